@@ -53,6 +53,11 @@ const e2e = {
 export default defineConfig({
   test: {
     reporters: ["default", new SummaryReporter()],
+    // Node parses this file at each start, which can take longer than the start itself. Only npm needs it.
+    env: {
+      NODE_EXTRA_CA_CERTS: "",
+      SKEP_TEST_EXTRA_CA_CERTS: process.env["NODE_EXTRA_CA_CERTS"] ?? "",
+    },
     // No retries: a flaky test has found a bug.
     retry: 0,
     // A forgotten `.only` would disable all other tests.
@@ -62,7 +67,9 @@ export default defineConfig({
       {
         test: {
           name: "unit",
-          include: ["{shared,manager,worker,node,cli,deploy,bench,scripts,test}/**/*.test.ts"],
+          include: [
+            "{shared,manager,worker,node,cli,dashboard,deploy,bench,scripts,test}/**/*.test.ts",
+          ],
           exclude: ["**/node_modules/**", "test/e2e/**", MORE_SEEDS, CDK_TESTS],
           globalSetup: fileURLToPath(new URL("./test/setup/programs.mjs", import.meta.url)),
           // For property tests and simulations on a machine with two busy cores.

@@ -19,6 +19,9 @@ import { join } from "node:path";
 import { LabError } from "./lab-error.js";
 import { pollUntil, type WaitOptions } from "./poll-until.js";
 
+/** For the containers of one host: as much as its two daemons have. */
+const CONTAINER_SHARES = 2 * 1024;
+
 export interface CgroupMounts {
   /** The hierarchy used for freezing. */
   readonly freezer: { readonly version: 1 | 2; readonly path: string };
@@ -69,6 +72,17 @@ export class LabCgroups {
     mkdirSync(this.#folder(host, "containers"), { recursive: true });
   }
 
+  /**
+   * With cgroup v1, each daemon and each command weighs as much as all containers of the laboratory
+   * together (autogroups, sched(7)), and servers in containers starve on a busy machine.
+   */
+  raiseContainerWeight(hosts: number): void {
+    const cpu = this.#mounts.all.find((path) => existsSync(join(path, "cpu.shares")));
+    if (cpu === undefined) return;
+    mkdirSync(join(cpu, this.#name), { recursive: true });
+    writeFileSync(join(cpu, this.#name, "cpu.shares"), String(hosts * CONTAINER_SHARES));
+  }
+
   /** `cgroup.procs` of the host's daemons: a process joins by writing its pid. */
   procsFile(host: string): string {
     return join(this.#folder(host, "daemons"), "cgroup.procs");
@@ -111,8 +125,13 @@ export class LabCgroups {
   /** Pids of all processes in these groups. */
   pids(part: LabPart): number[] {
     return foldersBelow(this.#folder(...part)).flatMap((folder) =>
-      readOrEmpty(join(folder, "cgroup.procs")).split("\n").filter(Boolean).map(Number),
+      pidsIn(join(folder, "cgroup.procs")),
     );
+  }
+
+  /** Pids of the host's processes outside of containers. */
+  daemonPids(host: string): number[] {
+    return pidsIn(this.procsFile(host));
   }
 
   /**
@@ -153,6 +172,10 @@ function tryRemove(folder: string): void {
     const { code } = error as NodeJS.ErrnoException;
     if (code !== "EBUSY" && code !== "ENOENT") throw error;
   }
+}
+
+function pidsIn(procsFile: string): number[] {
+  return readOrEmpty(procsFile).split("\n").filter(Boolean).map(Number);
 }
 
 function readOrEmpty(path: string): string {

@@ -75,6 +75,7 @@ async function makeHosts(
 ): Promise<ReadonlyMap<string, HostDaemons>> {
   const cgroups = new LabCgroups(labName(dir));
   cgroups.create(SWITCH);
+  cgroups.raiseContainerWeight(count);
   const switchPid = await startInitProcess(dir, SWITCH, cgroups, wait);
   await makeSwitch(switchPid, wait.signal);
   const hosts = hostsOf(dir, count);

@@ -13,7 +13,7 @@ import type { HostSettings, LiveRestore } from "./host-settings.js";
 import { LabError } from "./lab-error.js";
 import type { LabHost } from "./layout.js";
 import { pollUntil, type WaitOptions } from "./poll-until.js";
-import { processesInNamespaceOf, type ProcessInfo } from "./processes.js";
+import { processesOfHost, type ProcessInfo } from "./processes.js";
 import { launchDaemon, SYSTEM_PATH } from "./run-program.js";
 
 export const DAEMONS = ["skepd", "dockerd"] as const;
@@ -67,7 +67,7 @@ export class HostDaemons {
   /** Pid on this machine; undefined while the daemon is not running. */
   pidOf(name: DaemonName): number | undefined {
     const daemon = this.#daemons[name];
-    const matching = processesInNamespaceOf(this.#target.pid).filter((one) => daemon.is(one));
+    const matching = processesOfHost(this.#target).filter((one) => daemon.is(one));
     // A child of the daemon has the same command line until it runs its own program.
     const startedAt = ({ pid }: { pid: number }): number => Number(startTicks(pid) ?? Infinity);
     return matching.toSorted((a, b) => startedAt(a) - startedAt(b))[0]?.pid;
@@ -113,14 +113,17 @@ export class HostDaemons {
     const pid = this.pidOf(name);
     if (pid === undefined) throw new LabError(`${name} on ${host} is not running`);
     sendSignal(pid, signal);
-    await pollUntil(`${name} on ${host} to end`, wait, () => (isAlive(pid) ? undefined : "gone"));
+    // Not only until it is a zombie: its other threads may still hold its ports then.
+    await pollUntil(`${name} on ${host} to end`, wait, () =>
+      existsSync(`/proc/${pid}`) ? undefined : "gone",
+    );
     if (name === "dockerd") await this.#waitForContainerdExit(wait);
   }
 
   /** containerd exits shortly after its dockerd. */
   async #waitForContainerdExit(wait: WaitOptions): Promise<void> {
     await pollUntil(`containerd on ${this.#host.name} to exit`, wait, () => {
-      const left = processesInNamespaceOf(this.#target.pid).filter(
+      const left = processesOfHost(this.#target).filter(
         ({ argv }) => basename(argv[0] ?? "") === "containerd",
       );
       return left.length === 0 ? "gone" : undefined;

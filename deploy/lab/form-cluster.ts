@@ -1,5 +1,5 @@
 /** Joins the hosts into one cluster through the API that `swarm init` and `swarm join` use. */
-import { API_VERSION, Client } from "../../cli/client.js";
+import { Client } from "../../cli/client.js";
 import type { Node } from "../../shared/docker-api/node-spec.js";
 import type {
   Swarm,
@@ -19,7 +19,7 @@ function apiOf({ skepSocket }: LabHost, signal: AbortSignal): Client {
     address: `unix://${skepSocket}`,
     target: { kind: "unix", socketPath: skepSocket },
   } as const;
-  return new Client({ endpoint, apiVersion: API_VERSION, signal });
+  return new Client({ endpoint, apiVersion: "", signal });
 }
 
 /**

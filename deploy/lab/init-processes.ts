@@ -27,10 +27,18 @@ const JOIN_CGROUP_AND_EXEC = 'echo $$ > "$1" && shift && exec "$@"';
 
 const NAMESPACES = ["--net", "--uts", "--ipc", "--mount", "--pid"];
 
-/** The pids of the init processes in the laboratory of `dir`, by host. */
-export function findInitProcesses(dir: string): Map<string, number> {
-  const found = marked(dir).filter(({ pid, argv }) => argv[0] === "sh" && isInit(pid));
-  return new Map(found.map(({ pid, argv }) => [argv.at(-1) ?? "", pid]));
+/** Whether any host of the laboratory in `dir` exists. */
+export function hasInitProcesses(dir: string): boolean {
+  return marked(dir).some(isHolder);
+}
+
+/** @returns its pid; undefined if the host is off */
+export function findInitProcess(
+  dir: string,
+  host: string,
+  cgroups: LabCgroups,
+): number | undefined {
+  return cgroups.daemonPids(host).find((pid) => marked(dir, [pid]).some(isHolder));
 }
 
 /**
@@ -60,7 +68,7 @@ export async function startInitProcess(
   let ended = false;
   for (const event of ["error", "exit"]) child.on(event, () => (ended = true));
   const pid = await pollUntil(`the namespaces of ${host}`, wait, () =>
-    ended ? "ended" : findInitProcesses(dir).get(host),
+    ended ? "ended" : findInitProcess(dir, host, cgroups),
   );
   child.stderr.destroy();
   child.unref();
@@ -88,9 +96,14 @@ export async function killHosts(
   });
 }
 
+/** Until it runs the shell, the child of `unshare` has not mounted everything. */
+function isHolder({ argv, pid }: ProcessInfo): boolean {
+  return argv[0] === "sh" && isInit(pid);
+}
+
 /** Init processes, and the `unshare` processes that wait for them on this machine. */
-function marked(dir: string): ProcessInfo[] {
-  return processes().filter(
+function marked(dir: string, pids?: readonly number[]): ProcessInfo[] {
+  return processes(pids).filter(
     ({ argv }) =>
       argv.at(-3) === MARK && argv.at(-2) === dir && ["sh", "unshare"].includes(argv[0] ?? ""),
   );

@@ -20,7 +20,7 @@ import { createLab } from "./create-lab.js";
 import { type DaemonName, HostDaemons } from "./daemons.js";
 import { type Argv, commandInHost, type HostContext } from "./host-command.js";
 import { DEFAULT_SETTINGS, type HostSettings } from "./host-settings.js";
-import { findInitProcesses, killHosts } from "./init-processes.js";
+import { findInitProcess, hasInitProcesses, killHosts } from "./init-processes.js";
 import { LabError } from "./lab-error.js";
 import { checkLabSize, HOSTS_MAX, hostsOf, type LabHost, labName, SWITCH } from "./layout.js";
 import { takeLock } from "./lock.js";
@@ -124,7 +124,7 @@ export class Laboratory implements AsyncDisposable {
         `the laboratory in ${folder} is still starting, or failed to start: wait, or take it down`,
       );
     }
-    if (findInitProcesses(folder).size === 0) {
+    if (!hasInitProcesses(folder)) {
       throw new LabError(
         `the hosts of the laboratory in ${folder} no longer exist (was the machine restarted?): run "down" or "up" to remove the remains`,
       );
@@ -140,7 +140,7 @@ export class Laboratory implements AsyncDisposable {
     requireRoot();
     const folder = canonicalPath(dir);
     await using _lock = await takeLock(labName(folder), `another "up" or "down" of ${folder}`);
-    const exists = readRecord(folder) !== undefined || findInitProcesses(folder).size > 0;
+    const exists = readRecord(folder) !== undefined || hasInitProcesses(folder);
     await takeDown(folder, { clock, signal: NEVER, timeoutMs: TIMEOUT_MS });
     await dismissWatcher(folder);
     return exists ? "removed" : "not found";
@@ -282,7 +282,7 @@ export class Laboratory implements AsyncDisposable {
   }
 
   isOn(host: string): boolean {
-    return findInitProcesses(this.dir).has(this.host(host).name);
+    return findInitProcess(this.dir, this.host(host).name, this.#cgroups) !== undefined;
   }
 
   isPaused(host: string): boolean {
@@ -352,7 +352,7 @@ export class Laboratory implements AsyncDisposable {
   }
 
   #pidOf(name: string): number {
-    const pid = findInitProcesses(this.dir).get(name);
+    const pid = findInitProcess(this.dir, name, this.#cgroups);
     if (pid !== undefined) return pid;
     throw new LabError(
       name === SWITCH
@@ -367,7 +367,7 @@ export class Laboratory implements AsyncDisposable {
 }
 
 function isRunning(dir: string): boolean {
-  return readRecord(dir)?.made === "whole" && findInitProcesses(dir).size > 0;
+  return readRecord(dir)?.made === "whole" && hasInitProcesses(dir);
 }
 
 /** Resolves symbolic links as far as the path exists, so that each folder has one name. */

@@ -1,7 +1,8 @@
-/** Processes of hosts, found by their pid namespace. */
+/** Processes of hosts. */
 import { readFileSync, readlinkSync } from "node:fs";
 
 import { processes } from "../provision/processes.mjs";
+import type { HostContext } from "./host-command.js";
 
 export interface ProcessInfo {
   /** Pid on this machine, not in the host's pid namespace. */
@@ -9,11 +10,12 @@ export interface ProcessInfo {
   readonly argv: readonly string[];
 }
 
-/** Processes in the same pid namespace as `pid`: those of a host, without its containers. */
-export function processesInNamespaceOf(pid: number): ProcessInfo[] {
-  const namespace = pidNamespaceOf(pid);
+/** The processes of a host, without its containers. */
+export function processesOfHost({ cgroups, host, pid: init }: HostContext): ProcessInfo[] {
+  const namespace = pidNamespaceOf(init);
   if (namespace === undefined) return [];
-  return processes().filter(({ pid }) => pidNamespaceOf(pid) === namespace);
+  // The group also has the commands that enter the host from this machine.
+  return processes(cgroups.daemonPids(host).filter((pid) => pidNamespaceOf(pid) === namespace));
 }
 
 /** Whether it is the init process of a pid namespace. */

@@ -37,15 +37,15 @@ export function isAlive(pid, proc) {
 }
 
 /**
- * All processes with a command line, which zombies do not have.
+ * The processes that have a command line, which zombies do not.
+ * @param {readonly number[]} [pids] default: all
  * @returns {{ readonly pid: number, readonly argv: readonly string[] }[]}
  */
-export function processes() {
-  return readdirSync("/proc")
-    .filter((name) => /^\d+$/.test(name))
-    .map((name) => {
-      const line = readOrUndefined(`/proc/${name}/cmdline`) ?? "";
-      return { pid: Number(name), argv: line === "" ? [] : line.replace(/\0$/, "").split("\0") };
+export function processes(pids = readdirSync("/proc").map(Number).filter(Number.isInteger)) {
+  return pids
+    .map((pid) => {
+      const line = readOrUndefined(`/proc/${String(pid)}/cmdline`) ?? "";
+      return { pid, argv: line === "" ? [] : line.replace(/\0$/, "").split("\0") };
     })
     .filter(({ argv }) => argv.length > 0);
 }

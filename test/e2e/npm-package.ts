@@ -66,7 +66,8 @@ export class NpmPackage implements Disposable {
 
 /** Fails on warnings about the version of Node too. */
 function npm(args: readonly string[], cwd: string): void {
-  const result = spawnSync("npm", args, { cwd, encoding: "utf8" });
+  const env = { ...process.env, NODE_EXTRA_CA_CERTS: process.env["SKEP_TEST_EXTRA_CA_CERTS"] };
+  const result = spawnSync("npm", args, { cwd, env, encoding: "utf8" });
   checked(result, `npm ${args.join(" ")}`);
   expect(result.stderr).not.toContain("EBADENGINE");
 }

@@ -11,11 +11,15 @@ const DEBIAN_CLI_FOLDER = "/usr/bin";
  * @typedef {{ readonly kind: "unavailable", readonly reason: string }} UnavailableCli
  */
 
+/** @type {ReadyCli | undefined} kept, because tests ask before each command */
+let found;
+
 /**
  * The first `docker` on PATH that is the official CLI, with its version (`28.2.2`).
  * @returns {ReadyCli | UnavailableCli}
  */
 export function findDockerCli() {
+  if (found !== undefined) return found;
   const folders = [...(process.env["PATH"] ?? "").split(delimiter), DEBIAN_CLI_FOLDER];
   for (const folder of folders) {
     const path = join(folder, "docker");
@@ -23,7 +27,9 @@ export function findDockerCli() {
     // `podman-docker` also installs a `docker` command, but prints "podman version …".
     const answer = String(spawnSync(path, ["--version"]).stdout);
     const version = /^Docker version ([^,\s]+)/.exec(answer)?.[1];
-    if (version !== undefined) return { kind: "ready", path, version };
+    if (version === undefined) continue;
+    found = { kind: "ready", path, version };
+    return found;
   }
   return {
     kind: "unavailable",

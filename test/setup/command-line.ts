@@ -14,7 +14,7 @@ export interface RunningCommand {
   send(text: string): void;
   endInput(): void;
   /** Resolves when stdout matches `pattern`; rejects if the command ends before. */
-  waitForOutput(pattern: RegExp): Promise<void>;
+  waitForOutput(pattern: RegExp): Promise<RegExpExecArray>;
   kill(signal: NodeJS.Signals): void;
 }
 
@@ -100,7 +100,8 @@ function follow(
     waitForOutput: (pattern) =>
       new Promise((resolve, reject) => {
         const check = (): void => {
-          if (pattern.test(output.stdout)) resolve();
+          const match = pattern.exec(output.stdout);
+          if (match !== null) resolve(match);
           else if (ended)
             reject(new Error(`ended without ${String(pattern)}: ${JSON.stringify(output)}`));
           else return;
