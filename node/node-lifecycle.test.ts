@@ -7,7 +7,7 @@ import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { seededRandom } from "../shared/ports/random.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { parseHostPort } from "../shared/rpc/host-port.js";
-import { createHost as createTestHost, temporaryFolder } from "../test/test-host.js";
+import { createHost as createTestHost, joinRequest, temporaryFolder } from "../test/test-host.js";
 import { initIdentity } from "./identity.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";
 
@@ -92,4 +92,15 @@ test("the last manager can only leave by force, which removes all state", async 
   await host.leave({ forced: true });
   expect(host.status().state).toBe("inactive");
   expect(await readdir(dataDir)).toEqual([]);
+});
+
+test("a restore waits for a join that is in progress and fails", async () => {
+  const lost = createTestHost(await temporaryFolder());
+  await lost.init({});
+  const host = createHost();
+  const request = { ...joinRequest(lost), JoinToken: "invalid" };
+  const joining = expect(host.join(request)).rejects.toThrow("token");
+  await host.restore(lost.node!.manager!.backup().content, {});
+  await joining;
+  expect(host.status()).toMatchObject({ state: "active", role: "manager" });
 });

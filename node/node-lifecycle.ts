@@ -87,7 +87,7 @@ export class NodeLifecycle implements SwarmLifecycle {
   #options: NodeLifecycleOptions;
   #node: ClusterNode | undefined;
   #former: FormerNode | undefined;
-  #pending = false;
+  #pending: Promise<unknown> | undefined;
   /** Nodes that exist in the cluster although this host failed to join: the next one replaces them. */
   #failedJoins: readonly NodeId[] = [];
   /** Set while a removed node stops its tasks. */
@@ -145,7 +145,7 @@ export class NodeLifecycle implements SwarmLifecycle {
         },
       }),
       formerNodeId: this.#former?.nodeId,
-      isChanging: this.#pending,
+      isChanging: this.#pending !== undefined,
       isBeingRemoved: this.#removal !== undefined,
     });
   }
@@ -188,8 +188,10 @@ export class NodeLifecycle implements SwarmLifecycle {
     });
   }
 
-  restore(backup: AsyncIterable<Uint8Array>, request: SwarmInitRequest): Promise<NodeId> {
-    return this.#enter(async () => {
+  /** Waits for its turn, because `--join-from` keeps trying the managers that were lost. */
+  async restore(backup: AsyncIterable<Uint8Array>, request: SwarmInitRequest): Promise<NodeId> {
+    await this.#pending?.catch(() => undefined);
+    return await this.#enter(async () => {
       const settings = await this.#settings(request);
       const entry = await restoreFromBackup(backup, this.#options);
       await this.#begin({ ...entry, settings, entry: "first" });
@@ -324,13 +326,10 @@ export class NodeLifecycle implements SwarmLifecycle {
    * @throws FailedPreconditionError with `refusal`.
    */
   async #exclusively<T>(refusal: string, step: () => Promise<T>): Promise<T> {
-    if (this.#pending) throw new FailedPreconditionError(refusal);
-    this.#pending = true;
-    try {
-      return await step();
-    } finally {
-      this.#pending = false;
-    }
+    if (this.#pending !== undefined) throw new FailedPreconditionError(refusal);
+    const pending = step().finally(() => (this.#pending = undefined));
+    this.#pending = pending;
+    return await pending;
   }
 
   /**

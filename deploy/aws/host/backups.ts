@@ -27,16 +27,11 @@ import {
   type EncryptionKey,
 } from "../../../shared/encryption/encryption-key.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
-import type { Clock } from "../../../shared/ports/clock.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { BACKUP_NAME } from "../shared-settings.js";
 import type { AwsAccess } from "./aws-access.js";
 import type { Cluster } from "./cluster.js";
 import type { ParameterStore } from "./parameter-store.js";
-
-/** For several managers that do not respond. */
-const JOIN_LIMIT_MS = 2 * 60_000;
-const JOIN_PERIOD_MS = 250;
 
 export interface BackupsOptions {
   readonly access: AwsAccess;
@@ -44,7 +39,6 @@ export interface BackupsOptions {
   /** Name of the parameter with the keys. */
   readonly keyParameter: string;
   readonly cluster: Cluster;
-  readonly clock: Clock;
   readonly random: Random;
 }
 
@@ -96,19 +90,8 @@ export class Backups {
       throw new FailedPreconditionError(
         `the key of ${bucket}/${BACKUP_NAME} is not in the parameter ${keyParameter}`,
       );
-    await this.#waitForJoin();
     const content = Readable.from(decryptStream(Readable.from([bytes]), key, random));
     await cluster.client.upload("/skep/v1/swarm/restore", { type: BACKUP_TYPE, content }, {});
-  }
-
-  /** `skepd` refuses other requests while it tries to join the lost managers, which takes seconds. */
-  async #waitForJoin(): Promise<void> {
-    const { clock, cluster } = this.#options;
-    const untilMs = clock.nowMs() + JOIN_LIMIT_MS;
-    while ((await cluster.state()) === "joining") {
-      if (clock.nowMs() > untilMs) throw new UnavailableError("skepd is busy joining a cluster");
-      await clock.sleep(JOIN_PERIOD_MS, AbortSignal.timeout(JOIN_LIMIT_MS));
-    }
   }
 
   async #newestKey(): Promise<EncryptionKey> {

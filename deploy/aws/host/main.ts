@@ -155,8 +155,7 @@ async function backupsOf(host: Host): Promise<Backups | undefined> {
   const { backupKey: keyParameter } = settings;
   if (keyParameter === undefined) return undefined;
   const { Backups } = await import("./backups.js");
-  const system = { clock: systemClock, random: systemRandom() };
-  return new Backups({ access, cluster, keyParameter, parameters, ...system });
+  return new Backups({ access, cluster, keyParameter, parameters, random: systemRandom() });
 }
 
 function isFromAws(error: unknown): error is Error {
