@@ -1,6 +1,9 @@
-/** Rotation of the root certificate on three managers and a worker, by docker's command line. */
+/** Rotation of the root certificate on three managers and three workers, by docker's command line. */
+import { setTimeout as sleep } from "node:timers/promises";
+
 import { afterAll, beforeAll, expect, test } from "vitest";
 
+import type { ApiAnswer } from "../setup/api-client.js";
 import { dockerCommand } from "../setup/docker-command.js";
 import { describeIf } from "../setup/requirements.js";
 import { eventuallyPasses } from "./eventually.js";
@@ -8,8 +11,10 @@ import { join, managerAddress, nodesOf } from "./nodes.js";
 import { SkepdProcess } from "./skepd-process.js";
 import { taskCommands, type TaskProcess } from "./task-processes.js";
 
-const NAMES = ["host-a", "host-b", "host-c", "host-d"];
+const NAMES = ["host-a", "host-b", "host-c", "host-d", "host-e", "host-f"];
 const TLS_STATUS = ["node", "ls", "--format", "{{.Hostname}} {{.TLSStatus}}"];
+const SESSION_ENDED = "session with manager ended, trying the next one; tasks keep running";
+const WRITE_EVERY_MS = 50;
 
 const obstacle = dockerCommand("") === undefined ? "there is no docker command line" : undefined;
 
@@ -25,7 +30,7 @@ describeIf("a rotation of the root certificate", obstacle, () => {
     const token = await a.skep.output(["swarm", "join-token", "--quiet", "manager"]);
     for (const manager of [b, c])
       await manager.skep.output(["swarm", "join", "--token", token, await managerAddress(a)]);
-    await join(worker, a);
+    await Promise.all(hosts.slice(3).map((host) => join(host, a)));
     const service = ["service", "create", "--detach", "--name", "web", "--mode", "global"];
     await a.skep.output([...service, "none", "sleep", "10000"]);
     await eventuallyPasses(async () => expect((await tasks()).flat()).toHaveLength(NAMES.length));
@@ -54,8 +59,29 @@ describeIf("a rotation of the root certificate", obstacle, () => {
     expect(shown).toContain(after);
     await expectReady(a);
     expect(await tasks()).toEqual(running);
-    const ended = "session with manager ended, trying the next one; tasks keep running";
-    expect(hosts.flatMap((host) => host.logged(ended))).toEqual([]);
+    expect(hosts.flatMap((host) => host.logged(SESSION_ENDED))).toEqual([]);
+  });
+
+  test("certificates, unlock key and join tokens change under load, and nothing fails", async () => {
+    const running = await tasks();
+    const done = new AbortController();
+    const writing = Promise.all([a, b, c].map((host) => writeUntil(host, done.signal)));
+    await a.docker.output(["swarm", "update", "--autolock=true"]);
+    // Each new root replaces the certificates of all nodes.
+    for (const { docker } of [a, b, c]) {
+      await docker.output(["swarm", "ca", "--rotate", "--cert-expiry", "1h"]);
+      await docker.output(["swarm", "unlock-key", "--rotate"]);
+      for (const role of ["worker", "manager"])
+        await docker.output(["swarm", "join-token", "--rotate", role]);
+    }
+    await a.docker.output(["swarm", "update", "--autolock=false"]);
+    done.abort();
+    const answers = (await writing).flat();
+    expect(answers.filter(({ status }) => status !== 201)).toEqual([]);
+    expect((await a.call({ path: "/configs" })).json).toHaveLength(answers.length);
+    await expectReady(a);
+    expect(await tasks()).toEqual(running);
+    expect(hosts.flatMap((host) => host.logged(SESSION_ENDED))).toEqual([]);
   });
 
   test("it waits for a host that is away, and continues under another leader", async () => {
@@ -76,3 +102,13 @@ describeIf("a rotation of the root certificate", obstacle, () => {
     expect(await other.docker.output(["swarm", "ca"])).not.toBe(before);
   });
 });
+
+async function writeUntil(manager: SkepdProcess, done: AbortSignal): Promise<ApiAnswer[]> {
+  const answers: ApiAnswer[] = [];
+  while (!done.aborted) {
+    const body = { Name: `config-${manager.pid}-${answers.length}`, Data: "eA==" };
+    answers.push(await manager.call({ path: "/configs/create", body }));
+    await sleep(WRITE_EVERY_MS);
+  }
+  return answers;
+}

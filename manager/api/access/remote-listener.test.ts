@@ -7,17 +7,19 @@ import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { connect as connectWithTls, type TLSSocket } from "node:tls";
+import { connect as connectWithTls, createSecureContext, type TLSSocket } from "node:tls";
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
 import { createCertificateRequest } from "../../../shared/certificate-request.js";
 import type { IssuedClientCertificate } from "../../../shared/docker-api/client-certificate.js";
 import type { ClientRole } from "../../../shared/model/client-certificate.js";
+import type { NodeId } from "../../../shared/model/ids.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
+import { createAuthority, issueCertificate } from "../../ca/authority.js";
 import { RemoteListener } from "./remote-listener.js";
 
 let api: ApiFixture;
@@ -85,6 +87,29 @@ test("without a certificate, the answer says how to get one", async () => {
     body: expect.stringContaining("skep client-cert NAME"),
   });
 });
+
+test.each(["worker", "manager"] as const)(
+  "the certificate of a %s opens no route",
+  async (role) => {
+    const own = api.store.committed.cluster()!;
+    const ca = own.authority.certificatePem;
+    for (const authority of [own.authority, await createAuthority(own.id, Date.now())]) {
+      const { csrPem, keyPem: key } = await createCertificateRequest();
+      const subject = { nodeId: "node" as NodeId, role, clusterId: own.id };
+      const validity = { nowWallMs: Date.now(), lifeMs: 3_600_000 };
+      const cert = await issueCertificate(authority, csrPem, { subject, ...validity });
+      const agent = new Agent({
+        secureContext: createSecureContext({ ca, cert, key }),
+        keepAlive: true,
+      });
+      onTestFinished(() => agent.destroy());
+      for (const route of api.server.routes) {
+        const [method, path = ""] = route.split(" ");
+        expect([route, (await call(agent, path, method)).status]).toEqual([route, 401]);
+      }
+    }
+  },
+);
 
 test("a revoked certificate ends open connections, and opens nothing more", async () => {
   const credentials = await issue("dave", "admin");
