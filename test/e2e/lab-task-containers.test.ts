@@ -1,22 +1,31 @@
 // Commands for containers, given to a manager for a task on another host: the official docker CLI
 // must print and return the same as on that host's own engine; skep has its own.
 import { randomBytes } from "node:crypto";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
+import { SKEP } from "../../deploy/lab/built-programs.js";
 import type { CommandLine } from "../setup/command-line.js";
 import { describeWithLab } from "../setup/requirements.js";
 import { eventuallyPasses } from "./eventually.js";
+import { WITH_NODE } from "./lab-services.js";
 import { skepOn } from "./skep-on.js";
+import { Terminal } from "./terminal.js";
 import { createTestLab } from "./test-lab.js";
 
-const CREATE = ["service", "create", "--detach", "--no-resolve-image"];
+const CREATE = ["service", "create", "--detach", "--no-resolve-image", "--restart-delay", "100ms"];
+const ON_HOST2 = ["--constraint", "node.hostname==host2"];
 const IMAGE = "skep/busybox:1";
 const PROGRAM = `trap "echo usr1" USR1; trap "exit 3" TERM; mkdir /www; echo page > /www/index.html
 httpd -p 80 -h /www; echo started; while :; do sleep 1 & wait; done`;
+const UDP_ECHO = `const socket = require("dgram").createSocket("udp4").bind(7, () => console.log("up"));
+socket.on("message", (data, { port, address }) => socket.send(data, port, address));`;
+const PROMPT = /\/ #$/;
 const ARCHIVE_BYTES = 30_000_000;
 
 describeWithLab("containers of tasks on other hosts", () => {
@@ -32,8 +41,7 @@ describeWithLab("containers of tasks on other hosts", () => {
     docker = raised.docker("host1");
     engine = raised.engine("host2");
     skep = skepOn(raised.lab.host("host1"));
-    const on2 = ["--constraint", "node.hostname==host2", "--name", "web"];
-    await docker.output([...CREATE, ...on2, IMAGE, "sh", "-c", PROGRAM]);
+    await docker.output([...CREATE, ...ON_HOST2, "--name", "web", IMAGE, "sh", "-c", PROGRAM]);
     await eventuallyPasses(async () => {
       expect(await docker.output(["logs", "web.1"])).toBe("started");
     });
@@ -88,21 +96,66 @@ describeWithLab("containers of tasks on other hosts", () => {
     }
   });
 
-  test("skep gives a terminal, forwards a port and shows what tasks use", async () => {
-    const shell = skep.startInTerminal(["exec", "web.1", "--", "sh"]);
-    await shell.waitForOutput(/# /);
-    shell.send("tty; sleep 60\n");
-    await shell.waitForOutput(/\/dev\/pts\/\d/);
-    shell.send("\u0003");
-    shell.send("exit 7\n");
-    expect((await shell.finished).code).toBe(7);
-    const forwarding = skep.start(["port-forward", "web.1", ":80"]);
-    await forwarding.waitForOutput(/127\.0\.0\.1:\d+ to port 80/);
-    forwarding.kill("SIGINT");
-    const { stdout } = await forwarding.finished;
-    expect(stdout).toMatch(/^Forwarding/);
+  const programOf = (name: string): string[] => [
+    ...(name === "skep" ? [process.execPath, SKEP] : ["docker"]),
+    ...["--host", `unix://${raised.lab.host("host1").skepSocket}`],
+  ];
+
+  test.each([
+    ["docker", ["exec", "-it", "web.1", "sh"]],
+    ["skep", ["exec", "web.1", "--", "sh"]],
+  ])("%s gives a shell in a terminal", async (name, words) => {
+    await using terminal = await Terminal.open([...programOf(name), ...words]);
+    await terminal.waitFor(PROMPT);
+    await terminal.press("sh -c 'while sleep 0.1; do stty size; done'", "Enter");
+    await terminal.waitFor(/^24 80$/m);
+    await terminal.resize(100, 30);
+    await terminal.waitFor(/^30 100$/m);
+    await terminal.press("C-c");
+    await terminal.waitFor(PROMPT);
+    await terminal.press(`vi /${name}.txt`, "Enter");
+    await terminal.waitFor(/(~\n){28}- \/\w+\.txt/);
+    await terminal.press("ityped", "Escape");
+    await terminal.waitFor(/^- \S+ \[Modified\]/m);
+    await terminal.press("ZZ");
+    await terminal.waitFor(PROMPT);
+    await terminal.press(`tr a-z A-Z </${name}.txt; (exit 7)`, "Enter");
+    await terminal.waitFor(/TYPED\n\/ #$/);
+    await terminal.press("C-d");
+    await terminal.waitFor(/exit status 7/);
+  });
+
+  test("skep shows what tasks use", async () => {
     const stats = ["service", "stats", "--no-stream", "--format", "{{.Name}} {{.Node}}", "web"];
     expect(await skep.output(stats)).toBe("web.1 host2");
+    await using terminal = await Terminal.open([...programOf("skep"), "top"]);
+    await terminal.waitFor(/web.*\d(\.\d+)? ?[KM]i?B/);
+    await terminal.press("q");
+    await terminal.waitFor(/exit status 0/);
+  });
+
+  test("skep forwards TCP and UDP ports", async () => {
+    const servers = ["sh", "-c", 'echo page >/index.html; httpd -h /; exec "$0" -e "$1"'];
+    const flags = [...ON_HOST2, "--name", "echo", ...WITH_NODE];
+    await docker.output([...CREATE, ...flags, IMAGE, ...servers, process.execPath, UDP_ECHO]);
+    await eventuallyPasses(async () => expect(await docker.output(["logs", "echo.1"])).toBe("up"));
+    const forwarding = skep.start(["port-forward", "echo.1", ":80", ":7/udp"]);
+    onTestFinished(() => forwarding.kill("SIGINT"));
+    const [, tcp, udp] = await forwarding.waitForOutput(/:(\d+) to port 80.*:(\d+)\/udp/s);
+    expect(await (await fetch(`http://127.0.0.1:${tcp}/`)).text()).toBe("page\n");
+    await using socket = createSocket("udp4");
+    socket.send("ping", Number(udp), "127.0.0.1");
+    expect(String((await once(socket, "message"))[0])).toBe("ping");
+  });
+
+  test("after a restart, the slot has one container, which has started again", async () => {
+    const started = ["inspect", "--format", "{{.State.StartedAt}}", "echo.1"];
+    const before = await docker.output(started);
+    expect(await docker.output(["restart", "-t", "0", "echo.1"])).toBe("echo.1");
+    await eventuallyPasses(async () => {
+      expect(Date.parse(await docker.output(started))).toBeGreaterThan(Date.parse(before));
+      expect(await engine.output(["ps", "-qf", "name=echo"])).toMatch(/^\w+$/);
+    });
   });
 
   test("a command ends with a status of its own when the manager is killed", async () => {
