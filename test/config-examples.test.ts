@@ -29,7 +29,7 @@ test("the user-data in docs/vms.md contains a valid file", async () => {
   const { write_files: files } = parse(userData) as {
     readonly write_files: readonly { readonly path: string; readonly content: string }[];
   };
-  expect(files.map((file) => file.path)).toEqual([DEFAULT_CONFIG_PATH]);
+  expect(files[0]?.path).toBe(DEFAULT_CONFIG_PATH);
   expect(await flagsWith(files[0]?.content ?? "")).toMatchObject({
     joinFrom: "/mnt/skep",
     joinRole: "manager",

@@ -8,12 +8,11 @@ import { parse } from "yaml";
 
 import { parseSettings } from "../../deploy/aws/host/settings.js";
 import { hasApt } from "../../deploy/provision/apt.mjs";
-import { provideDebianPackages } from "../../deploy/provision/debian-packages.mjs";
 import { readFlags } from "../../node/flags.js";
 import { commandLine } from "../setup/command-line.js";
 import { describeIf } from "../setup/requirements.js";
+import { fillUserData, provideCloudInit, USER_DATA, type UserData } from "./cloud-init.js";
 
-const USER_DATA = readFileSync(new URL("../../deploy/aws/user-data.yaml", import.meta.url), "utf8");
 const VALUES: Readonly<Record<string, string>> = {
   Role: "manager",
   JoinParameters: "/skep/shop/1",
@@ -24,13 +23,7 @@ const VALUES: Readonly<Record<string, string>> = {
   EcrRegistries: "1.dkr.ecr.eu-test-1.amazonaws.com",
   Package: "s3://packages/skep.deb",
 };
-/** As the template does it. */
-const FILLED = USER_DATA.replaceAll(/\$\{(\w+)\}/g, (_all, name: string) => VALUES[name] ?? name);
-
-interface UserData {
-  readonly write_files: readonly { readonly path: string; readonly content: string }[];
-  readonly runcmd: readonly (readonly string[])[];
-}
+const FILLED = fillUserData(VALUES);
 const { runcmd, write_files: files } = parse(FILLED) as UserData;
 
 const folder = mkdtempSync(join(tmpdir(), "skep-user-data-"));
@@ -97,42 +90,14 @@ test("a package with another checksum is not installed", async () => {
 
 const obstacle = hasApt() ? undefined : "there is no apt to provide cloud-init and shellcheck";
 describeIf("Debian's checkers", obstacle, () => {
-  const LIBRARIES = [
-    "attr",
-    "jsonschema",
-    "pyrsistent",
-    "yaml",
-    "configobj",
-    "jinja2",
-    "markupsafe",
-  ];
-  const MORE_LIBRARIES = [
-    "jsonpatch",
-    "json-pointer",
-    "oauthlib",
-    "requests",
-    "urllib3",
-    "certifi",
-    "chardet",
-    "idna",
-    "six",
-  ];
-  let root: string;
+  let programs: Awaited<ReturnType<typeof provideCloudInit>>;
 
   beforeAll(async () => {
-    root = await provideDebianPackages({
-      name: "cloud-config-checkers",
-      packages: [
-        ...["cloud-init", "shellcheck"],
-        ...[...LIBRARIES, ...MORE_LIBRARIES].map((name) => `python3-${name}`),
-      ],
-      paths: ["usr"],
-    });
+    programs = await provideCloudInit();
   }, 120_000);
 
   test("cloud-init accepts the user-data", async () => {
-    const env = { ...process.env, PYTHONPATH: join(root, "usr/lib/python3/dist-packages") };
-    const cloudInit = commandLine(["/usr/bin/python3", "-m", "cloudinit.cmd.main"], env);
+    const cloudInit = commandLine(programs.cloudInit, process.env);
     const check = (content: string): Promise<{ readonly code: number | null }> =>
       cloudInit.run(["schema", "--config-file", write("user-data.yaml", content)]);
     expect(await check(FILLED)).toMatchObject({
@@ -144,7 +109,7 @@ describeIf("Debian's checkers", obstacle, () => {
   });
 
   test("shellcheck accepts the script", async () => {
-    const shellcheck = commandLine([join(root, "usr/bin/shellcheck")], process.env);
+    const shellcheck = commandLine(programs.shellcheck, process.env);
     expect(await shellcheck.run([write("install-skep")])).toMatchObject({ code: 0, stdout: "" });
   });
 });

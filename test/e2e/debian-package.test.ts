@@ -1,13 +1,17 @@
 // The Debian package on a system with systemd: installation, upgrade, removal and purge.
 import { spawnSync } from "node:child_process";
-import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
+import { createHash } from "node:crypto";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
 import { ROOT } from "../../deploy/package/package-error.js";
 import { IMAGE } from "../../deploy/provision/image.mjs";
+import { AwsServices } from "../aws/aws-services.js";
+import { fillUserData } from "../aws/cloud-init.js";
+import { prepareInstance } from "../aws/instance.js";
 import { describeIf } from "../setup/requirements.js";
 import { eventuallyPasses } from "./eventually.js";
 import { PrivateSystem } from "./private-system.js";
@@ -49,9 +53,13 @@ skep network create --driver overlay back
 skep service create --name web --network back --publish 8080:80 --secret word \\
   --mount type=volume,source=data,target=/data --stop-grace-period 1s ${IMAGE} sh -c "$1"`;
 
+const ROLES = ["manager", "manager", "manager", "worker", "worker"];
+
 describeIf("the Debian package", PrivateSystem.obstacle, () => {
   const folder = mkdtempSync(join(tmpdir(), "skep-deb-"));
   let system: PrivateSystem;
+  /** Of the package on this machine, and in the system. */
+  let path: string;
   let file: string;
 
   const output = (...[program, ...args]: readonly [string, ...string[]]): Promise<string> =>
@@ -70,7 +78,7 @@ describeIf("the Debian package", PrivateSystem.obstacle, () => {
     const args = [program, "--only", "deb", "--uncompressed", "--dir", folder];
     const built = spawnSync(process.execPath, args, { encoding: "utf8" });
     expect(built.stderr).toBe("");
-    const path = built.stdout.trim();
+    path = built.stdout.trim();
     system = await PrivateSystem.boot();
     copyFileSync(path, join(system.share, basename(path)));
     file = `/mnt/${basename(path)}`;
@@ -149,5 +157,52 @@ describeIf("the Debian package", PrivateSystem.obstacle, () => {
       expect(await page()).not.toBe(first);
       expect(await shell("journalctl --unit skepd | grep -E 'EPERM|EROFS|Warning' || :")).toBe("");
     });
+
+    test("five fresh hosts form a cluster from their user-data within a minute", async () => {
+      await using aws = await AwsServices.start();
+      const hub = await bootForTest();
+      const hosts = await Promise.all(ROLES.map((_, index) => launch(index, aws, path)));
+      for (const [index, host] of hosts.entries()) await host.connect(hub, `192.0.2.${index + 1}`);
+      const beganMs = performance.now();
+      await Promise.all(hosts.map((host) => host.program("cloud-init").output(["init"])));
+      await eventuallyPasses(async () => {
+        const format = ["--format", "{{.Hostname}} {{.Status}} {{.ManagerStatus}}"];
+        const listed = await hosts[0]!.program("skep").output(["node", "ls", ...format]);
+        expect(listed).toMatch(/^(i-[012] Ready (Leader|Reachable)\n){3}i-3 Ready ?\ni-4 Ready$/);
+      });
+      const tookMs = performance.now() - beganMs;
+      console.log(`five hosts were ready after ${(tookMs / 1000).toFixed(1)} s`);
+      expect(tookMs).toBeLessThan(60_000);
+      expect(aws.signals.filter((signal) => signal.endsWith("SUCCESS"))).toHaveLength(ROLES.length);
+    });
   });
 });
+
+/** An instance on which cloud-init has not run yet, removed after the test. */
+async function launch(
+  index: number,
+  aws: AwsServices,
+  packagePath: string,
+): Promise<PrivateSystem> {
+  const id = `i-${index}`;
+  aws.groups.set(
+    "shop",
+    (aws.groups.get("shop") ?? new Map<string, string>()).set(id, "InService"),
+  );
+  const userData = fillUserData({
+    ...{ Role: ROLES[index]!, JoinParameters: "/skep/shop/1", AutoScalingGroups: "shop" },
+    ...{ BackupBucket: "", RestoreBucket: "", EcrRegistries: "", SessionAgent: "" },
+    Package: "s3://packages/skep.deb",
+    PackageSha256: createHash("sha256").update(readFileSync(packagePath)).digest("hex"),
+  });
+  const system = await bootForTest();
+  const relay = await prepareInstance(system, { id, userData, packagePath, aws });
+  onTestFinished(() => void relay.close());
+  return system;
+}
+
+async function bootForTest(): Promise<PrivateSystem> {
+  const system = await PrivateSystem.boot();
+  onTestFinished(() => system[Symbol.asyncDispose]());
+  return system;
+}

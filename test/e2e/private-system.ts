@@ -15,7 +15,7 @@ import {
   rmSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 
 import { ensureImage } from "../../deploy/provision/image.mjs";
 import { type CommandLine, commandLine } from "../setup/command-line.js";
@@ -54,7 +54,7 @@ exec unshare --mount --pid --net --uts --ipc --cgroup --fork --kill-child sh -ec
   mount -t tmpfs -o mode=755 tmpfs run
   mount -t tmpfs tmpfs tmp
   # Not the services of this machine: only what its own units need.
-  rm -f usr/sbin/policy-rc.d
+  rm -f usr/sbin/policy-rc.d var/lib/man-db/auto-update
   echo private > etc/hostname
   echo "[Unit]" > etc/systemd/system/private.target
   ip link set lo up
@@ -81,6 +81,15 @@ printf '[Service]\\nEnvironment=HTTPS_PROXY=http://127.0.0.1:9\\n' \\
 systemctl daemon-reload
 systemctl start docker
 `;
+
+/** Argument: the first process of the system to connect. */
+const PLUG_IN = `set -e
+ip link show br0 || ip link add br0 up type bridge
+ip link add "port$1" up master br0 type veth peer name eth0 netns "$1"`;
+const CONFIGURE = `set -e
+ip address add "$1/24" dev eth0
+ip link set eth0 up
+ip route add default via "\${1%.*}.254"`;
 
 export class PrivateSystem implements AsyncDisposable {
   /** Shown at `/mnt`. */
@@ -120,7 +129,7 @@ export class PrivateSystem implements AsyncDisposable {
   }
 
   private constructor() {
-    this.#cgroup = join(cgroupRoot() ?? "", `skep-system-${process.pid}`);
+    this.#cgroup = join(cgroupRoot() ?? "", basename(this.#folder));
     mkdirSync(this.#cgroup);
     const procs = join(this.#cgroup, "cgroup.procs");
     this.#process = spawn("sh", ["-c", BOOT, "sh", this.#folder, procs, this.share], {
@@ -158,6 +167,13 @@ export class PrivateSystem implements AsyncDisposable {
       PATH: "/usr/sbin:/usr/bin:/sbin:/bin",
       LC_ALL: "C.UTF-8",
     });
+  }
+
+  /** Connects it as `eth0` to a bridge in `hub`, which it creates there if need be. */
+  async connect(hub: PrivateSystem, address: string): Promise<void> {
+    const inHub = commandLine(["nsenter", "--target", hub.#init, "--net", "sh"], process.env);
+    await inHub.output(["-c", PLUG_IN, "sh", this.#init]);
+    await this.program("sh").output(["-c", CONFIGURE, "sh", address]);
   }
 
   /** Starts Docker with the image of the tests. Before, the system has no engine. */
