@@ -3,7 +3,11 @@
  * and hosts. Entries are collected for a second, equal ones are counted, and the rest is dropped, so
  * that no client can keep the managers busy by being refused.
  */
-import { ClusterError, NoLeaderError } from "../../../shared/errors/cluster-error.js";
+import {
+  ClusterError,
+  NoLeaderError,
+  NotAManagerError,
+} from "../../../shared/errors/cluster-error.js";
 import type { AuditEntry } from "../../../shared/model/audit-entry.js";
 import type { Clock, Timer } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
@@ -50,7 +54,10 @@ export class AuditRecorder {
       await this.#record(entries);
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
-      this.#options.logger.warn({ error, entries }, "entries are missing from the audit log");
+      const { logger } = this.#options;
+      if (error instanceof NotAManagerError)
+        logger.info({ entries }, "audited requests on a host without an audit log");
+      else logger.warn({ error, entries }, "entries are missing from the audit log");
     }
   }
 
