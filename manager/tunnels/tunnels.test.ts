@@ -51,3 +51,10 @@ test.each([
   expect(socket).toBeInstanceOf(TunnelSocket);
   expect(await echoOf(socket, "hello")).toBe("hello");
 });
+
+test("a hundred tunnels to one node open at the same time", async () => {
+  await startEcho();
+  const texts = Array.from({ length: 100 }, (_, index) => `text ${index}`);
+  const echoes = texts.map(async (text) => await echoOf(await nodes.tunnels.open(NODE), text));
+  expect(await Promise.all(echoes)).toEqual(texts);
+});

@@ -18,13 +18,18 @@ interface GrpcCall {
   maxReceiveMessageSize?: number;
 }
 
+/** Once for each: Node destroys a session with more than ten unacknowledged changes of its settings. */
+const enlarged = new WeakSet<object>();
+
 /**
  * For what the client sends on this connection. gRPC has no option for it on the server; without
  * access to the session, the stream is only slower.
  */
 export function enlargeWindow(call: ServerInterceptingCallInterface): void {
-  const { stream } = call as GrpcCall;
-  stream?.session?.settings({ initialWindowSize: BULK_WINDOW_BYTES });
+  const session = (call as GrpcCall).stream?.session;
+  if (session === undefined || enlarged.has(session)) return;
+  enlarged.add(session);
+  session.settings({ initialWindowSize: BULK_WINDOW_BYTES });
 }
 
 /**
