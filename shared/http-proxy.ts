@@ -18,6 +18,7 @@ import { buffer } from "node:stream/consumers";
 
 import { olderVersion, type VersionedPath } from "./docker-api/core/versioned-path.js";
 import type { EngineClient } from "./engine-client.js";
+import { pipeInBatches } from "./pipe-in-batches.js";
 
 /** The engine behind a proxy: that of this host, or of another one. */
 export interface ProxiedEngine {
@@ -201,7 +202,7 @@ export class HttpProxy {
     request.on("error", () => engineRequest.destroy());
     // The client may have gone while the engine's version was requested.
     if (response.destroyed) engineRequest.destroy();
-    else request.pipe(engineRequest);
+    else pipeInBatches(request, engineRequest);
   }
 
   #relay(answer: IncomingMessage, response: ServerResponse): void {
@@ -212,7 +213,7 @@ export class HttpProxy {
     answer.on("aborted", () => response.destroy());
     const { socket } = answer;
     response.on("close", () => socket.destroy());
-    answer.pipe(response);
+    pipeInBatches(answer, response);
   }
 
   #fail(response: ServerResponse, error: unknown): void {

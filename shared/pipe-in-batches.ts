@@ -1,0 +1,30 @@
+/**
+ * `pipe` for bodies of gigabytes. A write costs about the same whatever its size, and TLS delivers
+ * 16 KiB at a time, so all that arrives in one turn of the event loop is written together.
+ */
+import type { Readable, Writable } from "node:stream";
+
+/** Of a batch, and of what may wait for a slow reader. */
+const BATCH_BYTES = 256 * 1024;
+
+export function pipeInBatches(from: Readable, to: Writable): void {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  const flush = (): void => {
+    if (bytes === 0) return;
+    const batch = Buffer.concat(chunks.splice(0), bytes);
+    bytes = 0;
+    const isBehind = to.writableLength >= BATCH_BYTES;
+    if (to.destroyed || (!to.write(batch) && isBehind)) from.pause();
+  };
+  from.on("data", (chunk: Buffer) => {
+    if (chunks.push(chunk) === 1) setImmediate(flush);
+    bytes += chunk.length;
+    if (bytes >= BATCH_BYTES) flush();
+  });
+  to.on("drain", () => from.resume());
+  from.once("end", () => {
+    flush();
+    to.end();
+  });
+}
