@@ -15,7 +15,7 @@ import { DaemonResponseError, DaemonUnreachableError, TlsError } from "./errors.
 export const API_VERSION = "1.50";
 
 /** The service history records this as the author of a change. */
-const USER_AGENT = `${userName()}@${hostname()} (skep)`.replace(/[^\x20-\x7e]/g, "?");
+export const USER_AGENT = `${userName()}@${hostname()} (skep)`.replace(/[^\x20-\x7e]/g, "?");
 
 /** Falls back to the numeric uid for an account without a name. */
 function userName(): string {

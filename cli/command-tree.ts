@@ -46,6 +46,12 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
   },
   {
     kind: "command",
+    name: "dashboard",
+    summary: "Open the dashboard in a browser",
+    load: async () => (await import("./commands/dashboard.js")).dashboardCommand,
+  },
+  {
+    kind: "command",
     name: "events",
     summary: "Show the events of the swarm and of this host as they occur",
     load: async () => (await import("./commands/events.js")).eventsCommand,

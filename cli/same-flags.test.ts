@@ -39,6 +39,7 @@ const ADDED = [
   "swarm restore",
   "completion",
   "cp",
+  "dashboard",
   "exec",
   "port-forward",
   "export",

@@ -14,12 +14,13 @@ export const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
 /** The folders that `tsconfig.build.json` compiles into `dist/`. */
 const BUILT_FOLDERS = ["shared", "manager", "worker", "node", "cli", "deploy", "bench", "test/sim"];
-/** Folders that are only compiled because others import them. */
-const COMPILED_ALONG = ["test/samples"];
+/** Folders that are only compiled because others import them, or by the bundler. */
+const COMPILED_ALONG = ["test/browser", "test/samples", "dashboard"];
 const BUILD_INPUTS = [
   "tsconfig.json",
   "tsconfig.build.json",
   "package-lock.json",
+  "scripts/build-dashboard.mjs",
   "scripts/bundle.mjs",
   "scripts/load-program.cjs",
   "scripts/store-bytecode.mjs",
@@ -124,7 +125,7 @@ function sourceOf(output) {
 function sourceFiles(folder) {
   if (!existsSync(join(ROOT, folder))) return [];
   return readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" })
-    .filter((path) => /\.(ts|mjs)$/.test(path) && !path.endsWith(".test.ts"))
+    .filter((path) => /\.(tsx?|mjs|css|html)$/.test(path) && !path.endsWith(".test.ts"))
     .filter((path) => !join(folder, path).startsWith(CDK_FOLDER))
     .map((path) => join(folder, path));
 }

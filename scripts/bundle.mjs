@@ -20,6 +20,7 @@ import { rolldown } from "rolldown";
 
 import { readProtoFiles } from "../shared/rpc/proto-files.mjs";
 import { ROOT } from "./bootstrap.mjs";
+import { buildDashboard } from "./build-dashboard.mjs";
 import { storeBytecode } from "./store-bytecode.mjs";
 
 const OUTPUT = join(ROOT, "dist", "bundle");
@@ -41,15 +42,19 @@ const FOR_AWS = /[\\/](deploy[\\/]aws|node_modules[\\/](@aws-sdk|@aws|@smithy|bo
 const PROGRAMS = ["cli", "node", "worker", AWS_FOLDER].flatMap((folder) => programsIn(folder));
 
 /**
- * Libraries of libraries, for what Skep does not use: gRPC's channelz, schemas of fastify's routes, and
- * traces in metrics.
+ * Libraries of libraries, for what Skep does not use: gRPC's channelz, schemas of fastify's routes and
+ * versions of its plugins, traces in metrics, and pino's transports.
  */
 const OMITTED = [
   "@grpc/proto-loader",
   "@opentelemetry/api",
   "@fastify/ajv-compiler",
   "@fastify/fast-json-stringify-compiler",
+  "semver",
+  "thread-stream",
 ];
+/** gRPC's load balancers other than the default one: a client has one address. */
+const OMITTED_BALANCERS = /grpc-js.*load-balancer-(outlier-detection|(weighted-)?round-robin)\.js$/;
 
 const bundle = await rolldown({
   cwd: ROOT,
@@ -57,11 +62,19 @@ const bundle = await rolldown({
     PROGRAMS.map((path) => [path.replace(AWS_FOLDER, "aws").replace(/\.ts$/, ""), path]),
   ),
   platform: "node",
+  // Of ES modules, only the parts that are used are bundled.
+  resolve: { mainFields: ["module", "main"] },
+  // Optional native addons of ws, which does without them.
+  external: ["bufferutil", "utf-8-validate"],
   plugins: [
     {
       name: "omit",
       resolveId: (id) => (OMITTED.includes(id) ? `\0${id}` : undefined),
       load: (id) => (OMITTED.includes(id.slice(1)) ? "module.exports = {};" : undefined),
+    },
+    {
+      name: "omit balancers",
+      load: (id) => (OMITTED_BALANCERS.test(id) ? "exports.setup = () => {};" : undefined),
     },
     {
       name: "parsed protocol files",
@@ -74,20 +87,24 @@ rmSync(OUTPUT, { recursive: true, force: true });
 const { output } = await bundle.write({
   dir: OUTPUT,
   format: "cjs", // Node keeps no bytecode of ES modules
+  dynamicImportInCjs: false, // `import()` fails in stored bytecode
   entryFileNames: "[name].code.js",
   // As deep as the programs, because paths of other files are relative to the chunk. What only
   // `skep-aws` needs is not in the npm package.
   chunkFileNames: ({ moduleIds }) =>
     `${moduleIds.some((id) => FOR_AWS.test(id)) ? "aws" : "chunks"}/[name]-[hash].js`,
+  comments: false, // the notices are in LICENSES.txt
   minify: {
     compress: true,
     // Stack traces keep the names of functions.
-    mangle: { toplevel: false, keepNames: { function: true, class: true } },
+    mangle: { toplevel: true, keepNames: { function: true, class: true } },
     codegen: { removeWhitespace: true },
   },
 });
 await bundle.close();
 const modules = output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : []));
+if (existsSync(join(ROOT, "dashboard")))
+  modules.push(...(await buildDashboard(join(OUTPUT, "dashboard"))));
 writeFileSync(join(OUTPUT, "LICENSES.txt"), licensesOf(modules));
 writeFileSync(join(OUTPUT, "package.json"), '{ "type": "commonjs" }\n');
 copyFileSync(join(ROOT, "scripts", LOADER), join(OUTPUT, LOADER));

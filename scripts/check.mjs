@@ -25,6 +25,7 @@ const STEPS = [
     command: ["typescript-native/bin/tsc", "-p", "tsconfig.core.json", "--listFiles"],
     validate: nodeTypesAmong,
   },
+  { name: "dashboard-types", command: ["typescript-native/bin/tsc", "-p", "dashboard"] },
   { name: "aws-types", command: ["typescript-native/bin/tsc", "-p", CDK_FOLDER] },
   { name: "aws-template", command: ["vitest/vitest.mjs", "run", "--project", "aws-cdk"] },
   { name: "dead-code", command: ["knip/bin/knip.js"] },

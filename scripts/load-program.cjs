@@ -7,7 +7,7 @@
 const { readFileSync, writeFileSync } = require("node:fs");
 const { createRequire } = require("node:module");
 const path = require("node:path");
-const { constants, Script } = require("node:vm");
+const { Script } = require("node:vm");
 
 /**
  * @typedef {(id: string) => unknown} Require
@@ -47,7 +47,6 @@ function load(file) {
   const script = new Script(`(function (${PARAMETERS}) {${readFileSync(file, "utf8")}\n})`, {
     filename: file,
     cachedData: storedBytecode(file),
-    importModuleDynamically: constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
   });
   scripts.set(file, script);
   const folder = path.dirname(file);

@@ -12,7 +12,7 @@ import { basename, join } from "node:path";
 
 import { ROOT } from "./bootstrap.mjs";
 
-const LINTED = /\.(ts|js|mjs)$/;
+const LINTED = /\.(tsx?|js|mjs)$/;
 
 if (existsSync(join(ROOT, "node_modules", "oxfmt"))) {
   const staged = gitNames(["diff", "--cached", "--name-only", "--diff-filter=ACMR"]);

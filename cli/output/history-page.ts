@@ -1,6 +1,6 @@
 /** Renders `service history`: each revision with its author, age and changes. */
+import { differences } from "../../shared/differences.js";
 import type { ServiceRevision } from "../../shared/docker-api/service-history.js";
-import { differences } from "./differences.js";
 import { humanDuration } from "./human.js";
 
 /** @param revisions newest first */

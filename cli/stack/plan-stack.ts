@@ -1,4 +1,5 @@
 /** `stack deploy --plan`: what a deployment would change, from a dry run of each service. */
+import { differences } from "../../shared/differences.js";
 import type { Config } from "../../shared/docker-api/config.js";
 import type { Network } from "../../shared/docker-api/network.js";
 import type { ServicePlan } from "../../shared/docker-api/plan-and-explain.js";
@@ -8,7 +9,6 @@ import type { NetworkAttachmentConfig } from "../../shared/docker-api/task-spec.
 import type { Client } from "../client.js";
 import { updateRequest } from "../commands/service/apply-update.js";
 import type { CommandContext } from "../context.js";
-import { differences } from "../output/differences.js";
 import { planPage } from "../output/plan-page.js";
 import { comparableSpec } from "./comparable-spec.js";
 import { resolveServices } from "./resolve-services.js";

@@ -12,15 +12,14 @@ import {
   type Server,
   type ServerResponse,
 } from "node:http";
-import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 
 import { splitVersion, type VersionedPath } from "../../shared/docker-api/core/versioned-path.js";
-import { assert } from "../../shared/errors/assert.js";
 import { responseOn } from "../../shared/http-proxy.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { type ApiClient, requireRole, setClient, unknownClient } from "./access/api-client.js";
+import { forbidScripts, requireSameOrigin } from "./access/browser-requests.js";
 import { roleOfPath } from "./access/core/route-roles.js";
 import type { MonitoringHandler } from "./api-host.js";
 import type { RequestAudit } from "./audit/request-audit.js";
@@ -33,6 +32,7 @@ import type { EventsHandler } from "./events/events-handler.js";
 import { limitIdleConnections } from "./idle-connections.js";
 import { type ListenAddress, listenOn } from "./listen.js";
 import { VERSION_INFO } from "./system/host-info.js";
+import { execOfWebSocket, startExec } from "./task-containers/exec-websocket.js";
 import type {
   TaskContainerHandler,
   TaskRequest,
@@ -122,7 +122,7 @@ export class ApiFrontend {
    * Serves a connection that another server has accepted.
    * @param client called for each request; throws UnauthenticatedError if it has no access any more
    */
-  accept(socket: Socket, client: () => ApiClient): void {
+  accept(socket: Duplex, client: () => ApiClient): void {
     this.#remoteClients.set(socket, client);
     this.#server.emit("connection", socket);
   }
@@ -139,6 +139,7 @@ export class ApiFrontend {
   #answer(request: IncomingMessage, response: ServerResponse): void {
     const { audit, logger, taskContainers } = this.#options;
     setOwnHeaders(response);
+    forbidScripts(request, response);
     const target = splitVersion(request.url ?? "/");
     const answered = { path: target.path, isForTask: false };
     audit?.observe(request, response, answered);
@@ -186,7 +187,6 @@ export class ApiFrontend {
   }
 
   #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
-    assert(socket instanceof Socket, "an HTTP server's connections are sockets");
     this.#upgraded.add(socket);
     socket.on("close", () => this.#upgraded.delete(socket));
     socket.on("error", () => socket.destroy());
@@ -203,6 +203,13 @@ export class ApiFrontend {
     const taskRequest = this.#admittedTaskRequest(request, target);
     if (taskRequest === "refused") {
       answerPlainly();
+      return;
+    }
+    const execId = execOfWebSocket(target.path);
+    if (execId !== undefined) {
+      const identify = this.#remoteClients.get(socket) ?? (() => this.#options.localClient);
+      const serve = (connection: Duplex): void => this.accept(connection, identify);
+      startExec(execId, request, client, serve).catch(() => socket.destroy());
       return;
     }
     audit?.upgraded(request, { path: target.path, isForTask: taskRequest !== undefined });
@@ -241,13 +248,14 @@ export class ApiFrontend {
     return found;
   }
 
-  /** @throws UnauthenticatedError */
+  /** @throws UnauthenticatedError, PermissionDeniedError */
   #identify(request: IncomingMessage): ApiClient {
     const remote = this.#remoteClients.get(request.socket);
     setClient(request, remote === undefined ? this.#options.localClient : unknownClient(request));
     if (remote === undefined) return this.#options.localClient;
     const client = remote();
     setClient(request, client);
+    requireSameOrigin(request);
     return client;
   }
 

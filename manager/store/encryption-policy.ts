@@ -4,7 +4,7 @@
  *
  * Called for every entry of the log, so the format is read without decoding the rest.
  */
-import protobuf from "protobufjs";
+import protobuf from "protobufjs/light.js";
 
 import type { EncryptionPolicy } from "../raft/encryption/disk-encryption.js";
 

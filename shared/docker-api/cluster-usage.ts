@@ -58,3 +58,12 @@ export interface ClusterUsage {
   readonly Nodes: readonly NodeWithUsage[];
   readonly Tasks: readonly TaskWithUsage[];
 }
+
+/** One entry of `GET /skep/v1/usage/history`. */
+export interface UsagePoint {
+  /** Wall clock of the manager. */
+  readonly AtMs: number;
+  /** Busy CPUs, on average since the entry before. */
+  readonly Cpus: number;
+  readonly MemoryBytes: number;
+}

@@ -1,11 +1,12 @@
 /** The official docker CLI and `skep` over TCP with certificates, and through SSH. */
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
 import { BUNDLE } from "../../deploy/lab/built-programs.js";
+import { chromiumObstacle, launchChromium } from "../browser/chromium.js";
 import { findDockerCli } from "../setup/cli.mjs";
 import { closedAddress } from "../setup/closed-address.js";
 import { type CommandLine, commandLine } from "../setup/command-line.js";
@@ -68,6 +69,24 @@ describeWithEngine("clients on other hosts", () => {
     expect(await as("docker", "admin").output(["swarm", "join-token", "-q", "worker"])).toMatch(
       /^SWMTKN-1-/,
     );
+  });
+
+  test("the dashboard offers what the role allows", async ({ skip }) => {
+    skip(chromiumObstacle() !== undefined, chromiumObstacle());
+    await using browser = await launchChromium();
+    const page = await browser.newPage();
+    for (const [role, actions] of Object.entries({ viewer: 0, operator: 4 })) {
+      const dashboard = as("skep", role).start(["dashboard", "--no-open"]);
+      onTestFinished(() => dashboard.kill("SIGINT"));
+      const [url] = await dashboard.waitForOutput(/http:\S+dashboard/);
+      for (const [route, count] of Object.entries({ "nodes/host1": 0, "services/web": actions })) {
+        await page.goto(`${url}#/${route}`);
+        await page.getByRole("heading", { name: basename(route) }).waitFor();
+        expect(await page.locator("main button").count(), role).toBe(count);
+      }
+    }
+    await page.getByRole("button", { name: "Restart" }).click();
+    await page.getByText("1 created").waitFor();
   });
 
   test("a docker context takes the files as they are", async () => {

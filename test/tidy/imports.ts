@@ -62,5 +62,7 @@ function kindOfImport(node: ts.ImportDeclaration): Import["kind"] {
 function resolve(from: string, specifier: string, paths: ReadonlySet<string>): string | undefined {
   if (!specifier.startsWith(".")) return undefined;
   const path = join(dirname(from), specifier);
-  return [path.replace(/\.js$/, ".ts"), path].find((candidate) => paths.has(candidate));
+  return [path.replace(/\.js$/, ".ts"), path.replace(/\.js$/, ".tsx"), path].find((candidate) =>
+    paths.has(candidate),
+  );
 }

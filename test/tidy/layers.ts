@@ -12,6 +12,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   worker: ["shared", "worker"],
   node: ["shared", "manager", "worker", "node"],
   cli: ["shared", "cli"],
+  dashboard: ["shared", "dashboard"],
   deploy: ["shared", "cli", "deploy"],
   // The benchmark of a thousand agents uses the simulated engine.
   bench: ["shared", "manager", "worker", "node", "cli", "deploy", "bench", "test"],

@@ -25,8 +25,8 @@ export interface Finding {
   readonly message: string;
 }
 
-const CODE = /\.(ts|js|mjs)$/;
-const TEXT = /(\.(ts|js|mjs|json|md|ya?ml|proto|sh|txt|service)|\/run|\/pre-commit|\.npmrc)$/;
+const CODE = /\.(tsx?|js|mjs)$/;
+const TEXT = /(\.(tsx?|js|mjs|json|md|ya?ml|proto|sh|txt|service)|\/run|\/pre-commit|\.npmrc)$/;
 const IGNORED_FOLDERS = new Set([".git", "node_modules", "dist", "coverage", "fixtures"]);
 
 export function readTree(root: string): Tree {

@@ -2,8 +2,8 @@
  * Finds the settings of services that a stack file cannot express: reads the file again, and
  * compares the result with the services.
  */
+import { differences } from "../../../shared/differences.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import { differences } from "../../output/differences.js";
 import { comparableSpec } from "../../stack/comparable-spec.js";
 import { loadProject } from "../../stack/project.js";
 import { requestedImage } from "../../stack/specs/image-name.js";

@@ -6,6 +6,7 @@ import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
+import { differences } from "../../../shared/differences.js";
 import type { Config } from "../../../shared/docker-api/config.js";
 import type { Network } from "../../../shared/docker-api/network.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
@@ -15,7 +16,6 @@ import { FakeDaemon } from "../../../test/setup/fake-daemon.js";
 import { describeWithShared } from "../../../test/setup/requirements.js";
 import { stackCases } from "../../../test/setup/stack-cases.js";
 import { parseResponse } from "../../client.js";
-import { differences } from "../../output/differences.js";
 import { withNamedReferences } from "../named-references.js";
 import { networkSettings } from "../network-settings.js";
 import { lostSettings, ownSettings } from "./lost-settings.js";

@@ -2,13 +2,13 @@
  * Compares a Docker Swarm with the swarm of Skep: what an import creates, what exists, and what it
  * cannot take over. Pure, so that a second run sees what the first one did.
  */
+import { differences } from "../../../shared/differences.js";
 import type { Config } from "../../../shared/docker-api/config.js";
 import type { NetworkCreateRequest } from "../../../shared/docker-api/network.js";
 import type { Node, NodeSpec } from "../../../shared/docker-api/node-spec.js";
 import type { Secret } from "../../../shared/docker-api/secret.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { isJob } from "../../../shared/model/service.js";
-import { differences } from "../../output/differences.js";
 import { comparableSpec } from "../../stack/comparable-spec.js";
 import { withChosenSubnets, withoutChosenSubnets } from "../chosen-subnets.js";
 import type { ClusterObjects, NamedService } from "../cluster-objects.js";

@@ -197,3 +197,33 @@ describe("an operator", () => {
     expect(answer.json).toEqual(needsAdmin("root2"));
   });
 });
+
+describe("a browser", () => {
+  test.each([
+    ["https://manager:2376", 200],
+    ["https://manager:8443", 403],
+    ["http://manager:2376", 403],
+    ["null", 403],
+  ])("with a page of %s gets %i", async (origin, status) => {
+    const headers = { host: "manager:2376", origin };
+    expect((await callAs("admin", { path: "/nodes", headers })).status).toBe(status);
+  });
+
+  test("runs no scripts in answers that it opens as a page", async () => {
+    const { headers } = await callAs("admin", {
+      path: "/containers/x/logs",
+      headers: { accept: "text/html" },
+    });
+    expect(headers["content-security-policy"]).toBe("sandbox");
+  });
+
+  test.each([
+    ["viewer", {}, "needs the role operator"],
+    ["operator", {}, "POST /exec/x/start needs the role admin"],
+    ["admin", { origin: "https://other.example" }, "other.example are refused"],
+  ] as const)("of the %s gets no more by a WebSocket", async (role, origin, message) => {
+    const headers = { connection: "Upgrade", upgrade: "websocket", ...origin };
+    const answer = await callAs(role, { path: "/skep/v1/exec/x/ws", headers });
+    expect(answer).toMatchObject({ status: 403, text: expect.stringContaining(message) });
+  });
+});

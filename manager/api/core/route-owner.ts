@@ -6,6 +6,7 @@ export type RouteOwner = "skep" | "engine";
 const SKEP_SEGMENTS: ReadonlySet<string> = new Set([
   "_ping",
   "configs",
+  "dashboard",
   "healthz",
   "info",
   "metrics",

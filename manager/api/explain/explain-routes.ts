@@ -15,6 +15,7 @@ import { forward, isForwarded } from "../forwarding.js";
 import { pathId } from "../request-input.js";
 import {
   readServiceCreate,
+  readServiceRollback,
   readServiceUpdate,
   type ServiceRequest,
 } from "../services/service-request.js";
@@ -30,6 +31,11 @@ export function serveExplain(app: FastifyInstance, context: ApiContext): void {
   app.post(
     "/skep/v1/services/:id/plan",
     async (request) => await plan(readServiceUpdate(request, context), context),
+  );
+
+  app.post(
+    "/skep/v1/services/:id/rollback/plan",
+    async (request) => await plan({ changeOf: readServiceRollback(request) }, context),
   );
 
   app.get("/skep/v1/services/:id/explain", async (request, reply) => {
@@ -48,7 +54,10 @@ export function serveExplain(app: FastifyInstance, context: ApiContext): void {
   });
 }
 
-async function plan({ changeOf }: ServiceRequest, context: ApiContext): Promise<ServicePlan> {
+async function plan(
+  { changeOf }: Pick<ServiceRequest, "changeOf">,
+  context: ApiContext,
+): Promise<ServicePlan> {
   return await readCommitted(context, (_view, manager) => {
     const input = dryRunInput(context, manager);
     const servicePlan = dryRunChange(input, (view) => changeOf(view, input.time.atMs));

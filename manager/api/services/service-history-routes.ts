@@ -8,10 +8,9 @@ import { planServiceCredential } from "../../orchestrator/core/updater/service-c
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { findService } from "../core/find-object.js";
-import { MalformedRequestError } from "../core/malformed-request.js";
-import { idempotent, pathId, queryText, queryVersion, userAgentOf } from "../request-input.js";
-import { planRollbackToRevision } from "./core/service-changes.js";
+import { idempotent, pathId } from "../request-input.js";
 import { showHistory } from "./core/show-history.js";
+import { readServiceRollback } from "./service-request.js";
 
 export function serveServiceHistory(app: FastifyInstance, context: ApiContext): void {
   app.get(
@@ -22,19 +21,11 @@ export function serveServiceHistory(app: FastifyInstance, context: ApiContext): 
 
   app.post("/skep/v1/services/:id/rollback", async (request, reply) => {
     const store = writerFor(request, context);
-    const to = queryText(request, "to") ?? "";
-    if (!/^[1-9][0-9]{0,8}$/.test(to)) {
-      throw new MalformedRequestError(
-        `invalid revision '${to}': must be a whole number of 1 or more`,
-      );
-    }
-    const expectedVersion = queryVersion(request, "service");
-    const by = userAgentOf(request);
+    const changeOf = readServiceRollback(request);
     await store.update(
       (tx) => {
-        const planned = { expectedVersion, atMs: tx.atMs, by };
         const service = findService(tx.view, pathId(request));
-        tx.apply(planRollbackToRevision(tx.view, service, Number(to), planned));
+        tx.apply(changeOf(tx.view, tx.atMs));
         for (const kept of planServiceCredential(tx.view, service.id, "current")) tx.apply(kept);
       },
       idempotent(request, "rollback-service", () => undefined),

@@ -24,6 +24,7 @@ import { checkService } from "./core/check-service.js";
 import { randomServiceName } from "./core/random-service-name.js";
 import {
   type AcceptedSpec,
+  planRollbackToRevision,
   planServiceCreate,
   planServiceRollback,
   planServiceUpdate,
@@ -131,4 +132,20 @@ function credentialOf(request: FastifyRequest): NextCredential {
   const auth = readRegistryAuth(request);
   if (auth !== undefined) return { auth };
   return source === "previous-spec" ? "previous" : "current";
+}
+
+/** `?to=REVISION&version=N` @throws MalformedRequestError */
+export function readServiceRollback(request: FastifyRequest): ServiceRequest["changeOf"] {
+  const to = queryText(request, "to") ?? "";
+  if (!/^[1-9][0-9]{0,8}$/.test(to)) {
+    throw new MalformedRequestError(
+      `invalid revision '${to}': must be a whole number of 1 or more`,
+    );
+  }
+  const expectedVersion = queryVersion(request, "service");
+  const by = userAgentOf(request);
+  return (view, atMs) => {
+    const service = findService(view, pathId(request));
+    return planRollbackToRevision(view, service, Number(to), { expectedVersion, atMs, by });
+  };
 }

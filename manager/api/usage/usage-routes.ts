@@ -1,11 +1,15 @@
-/** `GET /skep/v1/usage`: what the nodes and tasks of the cluster use. */
+/** `GET /skep/v1/usage`: what the nodes and tasks of the cluster use, and its history. */
 import type { FastifyInstance } from "fastify";
 
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
+import { findNode, findService } from "../core/find-object.js";
+import { queryText } from "../request-input.js";
 import { type ReportOutcome, showUsage } from "./core/show-usage.js";
+import { WHOLE_CLUSTER } from "./core/usage-history.js";
+import { UsageRecorder } from "./usage-recorder.js";
 
 export function serveUsage(app: FastifyInstance, context: ApiContext): void {
   app.get("/skep/v1/usage", async () => {
@@ -17,6 +21,15 @@ export function serveUsage(app: FastifyInstance, context: ApiContext): void {
       nodeIds.map(async (id) => [id, await readReport(manager, id)] as const),
     );
     return showUsage(manager.store.committed, new Map(reports));
+  });
+
+  const recorder = new UsageRecorder(context);
+  app.addHook("onClose", () => recorder.close());
+  app.get("/skep/v1/usage/history", (request) => {
+    const view = context.host.manager().store.committed;
+    const [node, service] = [queryText(request, "node"), queryText(request, "service")];
+    if (node !== undefined) return recorder.read(findNode(view, node).id);
+    return recorder.read(service === undefined ? WHOLE_CLUSTER : findService(view, service).id);
   });
 }
 

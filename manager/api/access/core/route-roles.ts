@@ -19,12 +19,16 @@ const ROUTE_ROLES: Readonly<Record<string, RouteRole>> = {
   "GET /readyz": "viewer",
   "GET /version": "viewer",
   "GET /events": "viewer",
+  "GET /dashboard": "viewer",
+  "GET /dashboard/:id": "viewer",
 
   // Without the join tokens, unless an administrator asks.
   "GET /swarm": "viewer",
   "GET /skep/v1/state": "viewer",
   "GET /skep/v1/swarm/raft": "viewer",
   "GET /skep/v1/usage": "viewer",
+  "GET /skep/v1/usage/history": "viewer",
+  "GET /skep/v1/overview": "viewer",
   "GET /skep/v1/audit": "viewer",
   "GET /skep/v1/client-certs": "viewer",
   "GET /nodes": "viewer",
@@ -46,6 +50,7 @@ const ROUTE_ROLES: Readonly<Record<string, RouteRole>> = {
   "POST /skep/v1/services/:id/plan": "operator",
   "POST /skep/v1/services/:id/rebalance": "operator",
   "POST /skep/v1/services/:id/rollback": "operator",
+  "POST /skep/v1/services/:id/rollback/plan": "operator",
 
   "GET /configs": "viewer",
   "GET /configs/:id": "viewer",
@@ -95,6 +100,8 @@ const ROUTE_ROLES: Readonly<Record<string, RouteRole>> = {
   "GET /exec/:id/json": "task-operator",
   "POST /exec/:id/resize": "task-operator",
   "POST /exec/:id/start": "task-operator",
+  // It becomes the request above.
+  "GET /skep/v1/exec/:id/ws": "operator",
 
   "GET /distribution/*/json": "viewer",
   "GET /images/json": "viewer",

@@ -1,0 +1,124 @@
+/**
+ * Changes of a service. Each shows its plan first, and names the version that the plan was made for, so
+ * that it fails if another user has changed the service since.
+ */
+import type { VNode } from "preact";
+
+import type { ServiceSummary } from "../../shared/docker-api/overview.js";
+import type { ServicePlan } from "../../shared/docker-api/plan-and-explain.js";
+import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import { get, post } from "../api/requests.js";
+import { Plan } from "../parts/plan.js";
+import { Action, type Step } from "./action.js";
+
+interface ServiceProps {
+  readonly service: ServiceSummary;
+}
+
+export function ServiceActions({ service: { ID, Mode, Name } }: ServiceProps): VNode {
+  const action = (label: string, step: (service: Service) => Step | Promise<Step>): VNode => (
+    <Action label={label} subject={Name} begin={() => get<Service>(`/services/${ID}`).then(step)} />
+  );
+  return (
+    <>
+      {Mode === "replicated" && action("Scale", scale)}
+      {action("Update", update)}
+      {action("Restart", restart)}
+      {action("Roll back", (service) => planUpdate(service, {}, "&rollback=previous"))}
+    </>
+  );
+}
+
+export function RollBack({
+  revision,
+  service,
+}: ServiceProps & { readonly revision: number }): VNode {
+  const path = `/skep/v1/services/${service.ID}/rollback`;
+  const query = `?to=${revision}&version=${service.Version}`;
+  return (
+    <Action
+      label="Restore"
+      subject={`revision ${revision}`}
+      begin={() => confirm(`${path}/plan${query}`, path + query, {})}
+    />
+  );
+}
+
+function scale(service: Service): Step {
+  const replicas = String(service.Spec.Mode?.Replicated?.Replicas ?? 1);
+  return {
+    content: (
+      <label>
+        Replicas <input name="replicas" type="number" min={0} required defaultValue={replicas} />
+      </label>
+    ),
+    button: "Show the plan",
+    submit: (field) =>
+      planUpdate(service, { Mode: { Replicated: { Replicas: Number(field("replicas")) } } }),
+  };
+}
+
+function update(service: Service): Step {
+  const { TaskTemplate: template } = service.Spec;
+  const { Env = [], Image = "" } = template?.ContainerSpec ?? {};
+  // Values of several lines cannot be edited line by line, and stay as they are.
+  const multiline = Env.filter((variable) => /[\r\n]/.test(variable));
+  const shown = Env.filter((variable) => !multiline.includes(variable)).join("\n");
+  return {
+    content: (
+      <>
+        <label>
+          Image <input name="image" required defaultValue={Image} />
+        </label>
+        <label>
+          Environment, one NAME=value per line{" "}
+          <textarea name="environment" rows={5} defaultValue={shown} />
+        </label>
+      </>
+    ),
+    button: "Show the plan",
+    submit: (field) => {
+      const lines = field("environment").split(/\r?\n/).filter(Boolean);
+      const environment = lines.join("\n") === shown ? {} : { Env: [...lines, ...multiline] };
+      const ContainerSpec = {
+        ...template?.ContainerSpec,
+        ...environment,
+        Image: editedImage(Image, field("image").trim()),
+      };
+      return planUpdate(service, { TaskTemplate: { ...template, ContainerSpec } });
+    },
+  };
+}
+
+/** A digest that was left behind a new tag would keep the old image running. */
+function editedImage(before: string, after: string): string {
+  const [name = "", digest] = after.split("@");
+  return after !== before && digest === before.split("@")[1] ? name : after;
+}
+
+function restart(service: Service): Promise<Step> {
+  const { TaskTemplate: template } = service.Spec;
+  return planUpdate(service, {
+    TaskTemplate: { ...template, ForceUpdate: (template?.ForceUpdate ?? 0) + 1 },
+  });
+}
+
+function planUpdate(
+  { ID, Spec, Version }: Service,
+  change: ServiceSpec,
+  options = "",
+): Promise<Step> {
+  const query = `?version=${Version.Index}${options}`;
+  return confirm(`/skep/v1/services/${ID}/plan${query}`, `/services/${ID}/update${query}`, {
+    ...Spec,
+    ...change,
+  });
+}
+
+async function confirm(planPath: string, path: string, body: object): Promise<Step> {
+  return {
+    content: <Plan plan={await post<ServicePlan>(planPath, body)} />,
+    button: "Apply",
+    submit: () => post(path, body).then(() => undefined),
+  };
+}

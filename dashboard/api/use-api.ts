@@ -1,0 +1,74 @@
+/**
+ * Hooks that keep reading from the API. They rest in hidden tabs: a browser has six connections to a
+ * server for all its tabs together.
+ */
+import { useEffect, useState } from "preact/hooks";
+
+import { get, messageOf, send } from "./requests.js";
+import { readLines } from "./streams.js";
+
+const RECONNECT_MS = 1_000;
+
+export interface Polled<T> {
+  readonly value: T | undefined;
+  readonly error: string | undefined;
+}
+
+/** @param version read again at once when it changes */
+export function usePolled<T>(path: string, periodMs: number, version = 0): Polled<T> {
+  const [value, setValue] = useState<T>();
+  const error = useRepeated(`${path} ${version}`, periodMs, async (signal, succeeded) => {
+    setValue(await get<T>(path, signal));
+    succeeded();
+  });
+  return { value, error };
+}
+
+/**
+ * @param open called for each new connection, which begins from the start; returns the reader of its lines
+ * @returns why there is no connection
+ */
+export function useStream(
+  path: string,
+  open: () => (lines: readonly string[]) => void,
+): string | undefined {
+  return useRepeated(path, RECONNECT_MS, async (signal, succeeded) => {
+    const response = await send(path, { signal });
+    const onLines = open();
+    succeeded();
+    for await (const lines of readLines(response)) onLines(lines);
+  });
+}
+
+function useRepeated(
+  key: string,
+  pauseMs: number,
+  attempt: (signal: AbortSignal, succeeded: () => void) => Promise<void>,
+): string | undefined {
+  const [error, setError] = useState<string>();
+  const isVisible = useVisibility();
+  useEffect(() => {
+    const ended = new AbortController();
+    const repeat = async (): Promise<void> => {
+      while (!ended.signal.aborted) {
+        await attempt(ended.signal, () => setError(undefined)).catch((cause: unknown) => {
+          if (!ended.signal.aborted) setError(messageOf(cause));
+        });
+        await new Promise((resolve) => setTimeout(resolve, pauseMs));
+      }
+    };
+    if (isVisible) void repeat();
+    return () => ended.abort();
+  }, [key, isVisible]);
+  return error;
+}
+
+function useVisibility(): boolean {
+  const [isVisible, setVisible] = useState(!document.hidden);
+  useEffect(() => {
+    const update = (): void => setVisible(!document.hidden);
+    document.addEventListener("visibilitychange", update);
+    return () => document.removeEventListener("visibilitychange", update);
+  }, []);
+  return isVisible;
+}

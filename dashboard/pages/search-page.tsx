@@ -1,0 +1,50 @@
+/** Services, nodes and tasks that match all words of a query. */
+import type { VNode } from "preact";
+
+import { nodeLink, ServiceList, TaskList } from "../parts/object-lists.js";
+import { Status } from "../parts/status.js";
+import { Table } from "../parts/table.js";
+import type { ClusterProps } from "../state/cluster.js";
+import { nodeHealth, serviceHealth } from "../state/health.js";
+
+/** Shorter words would match random ids. */
+const ID_LENGTH_MIN = 6;
+
+export function SearchPage({ cluster, query }: ClusterProps & { readonly query: string }): VNode {
+  const words = query.toLowerCase().split(/\s+/);
+  const matches = (id: string, ...fields: readonly string[]): boolean => {
+    const text = fields.join(" ").toLowerCase();
+    return words.every(
+      (word) => text.includes(word) || (word.length >= ID_LENGTH_MIN && id.startsWith(word)),
+    );
+  };
+  const services = cluster.services.sorted.filter((one) =>
+    matches(one.ID, one.Name, one.Image, serviceHealth(one).text),
+  );
+  const nodes = cluster.nodes.sorted.filter((one) =>
+    matches(one.ID, one.Name, one.Address, one.Role, nodeHealth(one).text),
+  );
+  const tasks = cluster.services.sorted.flatMap(({ ID }) =>
+    cluster.tasksOf(ID).filter((one) => matches(one.ID, one.Name, one.State, one.Error ?? "")),
+  );
+  return (
+    <>
+      <h1>Search</h1>
+      <h2>Services</h2>
+      <ServiceList services={services} />
+      <h2>Nodes</h2>
+      <Table
+        label="nodes"
+        rows={nodes}
+        columns={{
+          Node: nodeLink,
+          State: (node) => <Status {...nodeHealth(node)} />,
+          Role: ({ Role }) => Role,
+          Address: ({ Address }) => Address,
+        }}
+      />
+      <h2>Tasks</h2>
+      <TaskList cluster={cluster} tasks={tasks} />
+    </>
+  );
+}

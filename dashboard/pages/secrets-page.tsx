@@ -1,0 +1,56 @@
+/** Secrets and configs, with the services that use them. */
+import type { VNode } from "preact";
+
+import { usePolled } from "../api/use-api.js";
+import { formatTime } from "../parts/format.js";
+import { serviceLink } from "../parts/object-lists.js";
+import { Problem } from "../parts/status.js";
+import { Table } from "../parts/table.js";
+import { byName, type ClusterProps } from "../state/cluster.js";
+
+const PERIOD_MS = 10_000;
+
+interface StoredFile {
+  readonly ID: string;
+  readonly CreatedAt: string;
+  readonly Spec: { readonly Name: string };
+}
+
+export function SecretsPage({ cluster }: ClusterProps): VNode {
+  return (
+    <>
+      <h1>Secrets and configs</h1>
+      <h2>Secrets</h2>
+      <FileList cluster={cluster} kind="secrets" />
+      <h2>Configs</h2>
+      <FileList cluster={cluster} kind="configs" />
+    </>
+  );
+}
+
+function FileList({
+  cluster,
+  kind,
+}: ClusterProps & { readonly kind: "configs" | "secrets" }): VNode {
+  const { error, value } = usePolled<StoredFile[]>(`/${kind}`, PERIOD_MS);
+  const usersOf = ({ ID }: StoredFile): VNode | string => {
+    const users = cluster.services.sorted.filter(({ Files }) => Files.includes(ID));
+    return users.length === 0 ? "unused" : <span class="row">{users.map(serviceLink)}</span>;
+  };
+  return (
+    <>
+      <Problem text={error} />
+      {value && (
+        <Table
+          label={kind}
+          rows={value.map((file) => ({ ...file, Name: file.Spec.Name })).sort(byName)}
+          columns={{
+            Name: ({ Name }) => Name,
+            "Used by": usersOf,
+            Created: ({ CreatedAt }) => formatTime(Date.parse(CreatedAt)),
+          }}
+        />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,73 @@
+/** One service. */
+import type { VNode } from "preact";
+
+import type { ServiceSummary } from "../../shared/docker-api/overview.js";
+import type { ServiceExplanation } from "../../shared/docker-api/plan-and-explain.js";
+import { ServiceActions } from "../actions/service-actions.js";
+import { usePolled } from "../api/use-api.js";
+import { shortImage } from "../parts/format.js";
+import { Logs } from "../parts/logs.js";
+import { TaskList } from "../parts/object-lists.js";
+import { Waiting } from "../parts/plan.js";
+import { Revisions } from "../parts/revisions.js";
+import { Problem, Status } from "../parts/status.js";
+import { Tabs } from "../parts/tabs.js";
+import { UsagePlots } from "../parts/usage-plots.js";
+import { Waterfall } from "../parts/waterfall.js";
+import type { ClusterProps } from "../state/cluster.js";
+import { serviceHealth } from "../state/health.js";
+
+const TABS = { "": "Tasks", update: "Last update", revisions: "Revisions", logs: "Logs" };
+/** Each explanation is a dry run on the leader. */
+const EXPLAIN_EVERY_MS = 3_000;
+
+interface ServicePageProps extends ClusterProps {
+  readonly service: ServiceSummary;
+  readonly tab: string;
+}
+
+export function ServicePage({ cluster, service, tab }: ServicePageProps): VNode {
+  const { Desired, ID, Image, Mode, Name, Revision, Running } = service;
+  const health = serviceHealth(service);
+  return (
+    <>
+      <div class="row title">
+        <h1>{Name}</h1>
+        <Status {...health} />
+        {cluster.permits("operator") && <ServiceActions service={service} />}
+      </div>
+      <div class="figures">
+        <div class="card figure">
+          Running <b>{`${Running}/${Desired}`}</b>
+          <small>{`${shortImage(Image)}, ${Mode}, revision ${Revision}`}</small>
+        </div>
+        <UsagePlots query={`service=${ID}`} />
+      </div>
+      <Tabs label="Views of the service" base={["services", Name]} tabs={TABS} current={tab} />
+      {tab === "" && health.tone !== "good" && <Explanation {...service} />}
+      {tab === "" && <TaskList cluster={cluster} tasks={cluster.tasksOf(ID)} />}
+      {tab === "update" && <Waterfall cluster={cluster} service={service} />}
+      {tab === "revisions" && <Revisions cluster={cluster} service={service} />}
+      {tab === "logs" && <Logs cluster={cluster} path={`/services/${ID}`} />}
+    </>
+  );
+}
+
+function Explanation({ ID, Version }: ServiceSummary): VNode {
+  const { error, value } = usePolled<ServiceExplanation>(
+    `/skep/v1/services/${ID}/explain`,
+    EXPLAIN_EVERY_MS,
+    Version,
+  );
+  return (
+    <>
+      <Problem text={error} />
+      {value?.Circumstances.map((text) => (
+        <p>{text}</p>
+      ))}
+      {value?.Waiting.map((waiting) => (
+        <Waiting {...waiting} />
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,24 @@
+/** Numbers, times and names for display. */
+
+const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
+const DATE = new Intl.DateTimeFormat(undefined, { dateStyle: "medium" });
+
+/** With the date unless it is today. */
+export function formatTime(atMs: number): string {
+  const day = DATE.format(atMs);
+  return day === DATE.format(Date.now()) ? TIME.format(atMs) : `${day} ${TIME.format(atMs)}`;
+}
+
+export function formatSeconds(durationMs: number): string {
+  return `${(durationMs / 1000).toFixed(1)} s`;
+}
+
+export function formatBytes(bytes: number): string {
+  return bytes < 2 ** 30
+    ? `${(bytes / 2 ** 20).toFixed(1)} MiB`
+    : `${(bytes / 2 ** 30).toFixed(1)} GiB`;
+}
+
+export function shortImage(image: string): string {
+  return image.replace(/(@sha256:.{8}).*/, "$1…");
+}

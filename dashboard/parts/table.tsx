@@ -1,0 +1,57 @@
+/** A table that shows long lists a page at a time. */
+import type { ComponentChildren, VNode } from "preact";
+import { useState } from "preact/hooks";
+
+const PAGE_ROWS = 50;
+
+interface TableProps<Row> {
+  /** What the rows are, in the plural. */
+  readonly label: string;
+  readonly rows: readonly Row[];
+  /** By heading. */
+  readonly columns: Readonly<Record<string, (row: Row) => ComponentChildren>>;
+}
+
+export function Table<Row extends object>({ columns, label, rows }: TableProps<Row>): VNode {
+  const [wanted, setPage] = useState(0);
+  if (rows.length === 0) return <p class="muted">No {label}.</p>;
+  const last = Math.ceil(rows.length / PAGE_ROWS) - 1;
+  const page = Math.min(wanted, last);
+  const from = page * PAGE_ROWS;
+  const shown = rows.slice(from, from + PAGE_ROWS);
+  return (
+    <>
+      <div class="table" role="group" aria-label={label} tabIndex={0}>
+        <table>
+          <thead>
+            <tr>
+              {Object.keys(columns).map((heading) => (
+                <th scope="col">{heading}</th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {shown.map((row, index) => (
+              <tr key={"ID" in row ? row.ID : index}>
+                {Object.values(columns).map((cell) => (
+                  <td>{cell(row)}</td>
+                ))}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
+      {last > 0 && (
+        <p class="row">
+          <button disabled={page === 0} onClick={() => setPage(page - 1)}>
+            Previous
+          </button>
+          {`${from + 1}–${from + shown.length} of ${rows.length}`}
+          <button disabled={page === last} onClick={() => setPage(page + 1)}>
+            Next
+          </button>
+        </p>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,68 @@
+/** A terminal that is connected to a new shell in a task. */
+import "@xterm/xterm/css/xterm.css";
+
+import { FitAddon } from "@xterm/addon-fit";
+import { Terminal } from "@xterm/xterm";
+
+import { post } from "../api/requests.js";
+
+const SHELL = {
+  ...{ AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: true },
+  Cmd: ["sh", "-c", "command -v bash >/dev/null && exec bash; exec sh"],
+  Env: ["TERM=xterm-256color"],
+};
+
+interface TerminalOptions {
+  readonly parent: HTMLElement;
+  readonly taskId: string;
+  /** Tab belongs to the shell, so another key moves the focus out. */
+  readonly onLeave: () => void;
+}
+
+/** @throws Error the API refuses a shell */
+export async function openTerminal(
+  { onLeave, parent, taskId }: TerminalOptions,
+  closed: AbortSignal,
+): Promise<void> {
+  const { Id } = await post<{ readonly Id: string }>(`/containers/${taskId}/exec`, SHELL);
+  if (closed.aborted) return;
+  const terminal = new Terminal({ fontFamily: "monospace", fontSize: 14, screenReaderMode: true });
+  const fit = new FitAddon();
+  terminal.loadAddon(fit);
+  terminal.open(parent);
+  terminal.attachCustomKeyEventHandler(({ key, shiftKey }) => {
+    const leaves = shiftKey && key === "Escape";
+    if (leaves) onLeave();
+    return !leaves;
+  });
+  const socket = connect(terminal, Id);
+  const size = new ResizeObserver(() => fit.fit());
+  size.observe(parent);
+  terminal.focus();
+  closed.addEventListener("abort", () => {
+    size.disconnect();
+    socket.close();
+    terminal.dispose();
+  });
+}
+
+function connect(terminal: Terminal, execId: string): WebSocket {
+  const { href } = new URL(`./skep/v1/exec/${execId}/ws`, location.href);
+  const socket = new WebSocket(href.replace(/^http/, "ws"));
+  socket.binaryType = "arraybuffer";
+  const resize = (): void => {
+    // Refused after the end of the shell.
+    post(`/exec/${execId}/resize?h=${terminal.rows}&w=${terminal.cols}`).catch(() => undefined);
+  };
+  const onFirstOutput = (): void => {
+    resize();
+    terminal.onResize(resize);
+    terminal.onData((keys) => socket.send(keys));
+  };
+  socket.addEventListener("message", onFirstOutput, { once: true });
+  socket.addEventListener("message", ({ data }) =>
+    terminal.write(new Uint8Array(data as ArrayBuffer)),
+  );
+  socket.addEventListener("close", () => terminal.write("\r\n[The connection has ended.]"));
+  return socket;
+}

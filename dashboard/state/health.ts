@@ -1,0 +1,39 @@
+/** The state of nodes, services and tasks in a word and a colour. */
+import type { NodeSummary, ServiceSummary, TaskSummary } from "../../shared/docker-api/overview.js";
+import { type DesiredState, shouldRun } from "../../shared/model/task-state.js";
+
+export interface Health {
+  readonly tone: "good" | "busy" | "bad" | "off";
+  readonly text: string;
+}
+
+export function nodeHealth({ Availability, State }: NodeSummary): Health {
+  if (State !== "ready") return { tone: State === "down" ? "bad" : "busy", text: State };
+  return Availability === "active"
+    ? { tone: "good", text: State }
+    : { tone: "off", text: Availability };
+}
+
+export function serviceHealth({ Desired, Mode, Running, Update }: ServiceSummary): Health {
+  if (Update?.State.endsWith("paused") === true) return { tone: "bad", text: "update paused" };
+  if (Update?.State === "updating") return { tone: "busy", text: "updating" };
+  if (Update?.State === "rollback_started") return { tone: "busy", text: "rolling back" };
+  if (Mode === "job")
+    return Running > 0 ? { tone: "good", text: "running" } : { tone: "off", text: "idle" };
+  if (Desired === 0) return { tone: "off", text: "no tasks" };
+  if (Running >= Desired) return { tone: "good", text: "healthy" };
+  return Running === 0 ? { tone: "bad", text: "down" } : { tone: "busy", text: "degraded" };
+}
+
+export function taskHealth(task: TaskSummary, node: NodeSummary | undefined): Health {
+  const { State: text } = task;
+  if (text === "failed" || text === "rejected") return { tone: "bad", text };
+  if (hasEnded(task)) return { tone: "off", text };
+  if (node?.State === "down") return { tone: "bad", text: "lost" };
+  if (!shouldRun(task.DesiredState as DesiredState)) return { tone: "off", text: "stopping" };
+  return { tone: text === "running" ? "good" : "busy", text };
+}
+
+export function hasEnded({ EndedAtMs }: TaskSummary): boolean {
+  return EndedAtMs !== undefined;
+}

@@ -1,0 +1,21 @@
+/** Every view has an address: `#/services/web/logs`. */
+import { useEffect, useState } from "preact/hooks";
+
+export function linkTo(...segments: readonly string[]): string {
+  return `#/${segments.map(encodeURIComponent).join("/")}`;
+}
+
+export function useRoute(): readonly string[] {
+  const [hash, setHash] = useState(location.hash);
+  useEffect(() => {
+    const update = (): void => setHash(location.hash);
+    update();
+    addEventListener("hashchange", update);
+    return () => removeEventListener("hashchange", update);
+  }, []);
+  try {
+    return hash.slice(2).split("/").map(decodeURIComponent);
+  } catch {
+    return [hash]; // malformed: no page has this name
+  }
+}

@@ -1,0 +1,34 @@
+/** Follows the overview of the cluster. */
+import { useEffect, useState } from "preact/hooks";
+
+import { OVERVIEW_PATH, type OverviewUpdate } from "../../shared/docker-api/overview.js";
+import { useStream } from "../api/use-api.js";
+import { Cluster } from "./cluster.js";
+
+/** A manager sends a line each second. */
+const SILENCE_MS = 4_000;
+
+/** @returns `problem`: why the state may be outdated */
+export function useCluster(): { readonly cluster: Cluster; readonly problem: string | undefined } {
+  // A new wrapper for each update, because the cluster changes in place.
+  const [shown, show] = useState({ cluster: new Cluster() });
+  const [isSilent, setSilent] = useState(false);
+  const error = useStream(`${OVERVIEW_PATH}?follow=1`, () => {
+    const cluster = new Cluster();
+    return (lines) => {
+      for (const line of lines) cluster.apply(JSON.parse(line) as OverviewUpdate);
+      // After a reconnection the former state stays until the new one is whole, and so does an open shell.
+      show((former) => (former.cluster.isComplete && !cluster.isComplete ? former : { cluster }));
+    };
+  });
+  useEffect(() => {
+    setSilent(false);
+    const timer = setTimeout(() => setSilent(!document.hidden), SILENCE_MS);
+    return () => clearTimeout(timer);
+  }, [shown]);
+  const { cluster } = shown;
+  if (error !== undefined) return { cluster, problem: `No connection to the manager: ${error}` };
+  if (isSilent) return { cluster, problem: "The manager does not respond" };
+  const hasNoLeader = cluster.raft !== undefined && cluster.leader === undefined;
+  return { cluster, problem: hasNoLeader ? "This manager knows no leader" : undefined };
+}

@@ -1,0 +1,45 @@
+/** `GET /dashboard`: the files of the dashboard, which the build has stored compressed. */
+import { readFile } from "node:fs/promises";
+import { extname } from "node:path";
+import { promisify } from "node:util";
+import { brotliDecompress } from "node:zlib";
+
+import type { FastifyInstance, FastifyReply } from "fastify";
+
+import type { ApiContext } from "../api-context.js";
+import { pathId } from "../request-input.js";
+
+/** Seen from the bundled `skepd`. */
+const FOLDER = new URL("../dashboard/", import.meta.url);
+const FILE_NAME = /^[\w-]+\.\w+$/;
+const TYPES: Readonly<Record<string, string>> = {
+  ".css": "text/css; charset=utf-8",
+  ".html": "text/html; charset=utf-8",
+  ".js": "text/javascript; charset=utf-8",
+};
+const HEADERS = {
+  // The terminal creates style elements.
+  "content-security-policy":
+    "default-src 'self'; img-src data:; style-src 'self' 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+  // The address of `skep dashboard` is a secret.
+  "referrer-policy": "no-referrer",
+};
+
+export function serveDashboard(app: FastifyInstance, { host }: ApiContext): void {
+  app.get("/dashboard", async (_request, reply) => {
+    host.manager();
+    return await sendFile(reply, "index.html", "no-store");
+  });
+  // Their names contain a hash of their content.
+  app.get("/dashboard/:id", (request, reply) =>
+    sendFile(reply, pathId(request), "private, max-age=31536000, immutable"),
+  );
+}
+
+async function sendFile(reply: FastifyReply, name: string, caching: string): Promise<unknown> {
+  const type = FILE_NAME.test(name) ? TYPES[extname(name)] : undefined;
+  const stored = type && (await readFile(new URL(`${name}.br`, FOLDER)).catch(() => undefined));
+  if (!stored) return await reply.code(404).send({ message: "page not found" });
+  const headers = { ...HEADERS, "cache-control": caching, "content-type": type };
+  return await reply.headers(headers).send(await promisify(brotliDecompress)(stored));
+}

@@ -1,0 +1,90 @@
+/** Nodes, services and tasks in the short form of the overview. */
+import type {
+  NodeSummary,
+  ServiceSummary,
+  TaskSummary,
+  UpdateSummary,
+} from "../../../../shared/docker-api/overview.js";
+import {
+  type Node,
+  nodeAvailability,
+  nodeHostname,
+  nodeRole,
+} from "../../../../shared/model/node.js";
+import {
+  isGlobal,
+  isJob,
+  type Service,
+  serviceName,
+  type UpdateProgress,
+} from "../../../../shared/model/service.js";
+import { isPlaced, type Task } from "../../../../shared/model/task.js";
+import { isTerminal } from "../../../../shared/model/task-state.js";
+import { taskName } from "../../../explain/core/task-name.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { countTasks } from "../../services/core/show-service.js";
+
+export function summarizeNode(node: Node): NodeSummary {
+  return {
+    ID: node.id,
+    Name: nodeHostname(node),
+    Role: nodeRole(node),
+    Availability: nodeAvailability(node),
+    State: node.status.state,
+    Message: node.status.message,
+    Address: node.status.address,
+  };
+}
+
+export function summarizeService(view: StoreView, service: Service): ServiceSummary {
+  const { frame, id, revision, update } = service;
+  const container = view.revision(id, revision)?.template.ContainerSpec;
+  const { Configs = [], Image = "", Secrets = [] } = container ?? {};
+  const { DesiredTasks, RunningTasks } = countTasks(view, service);
+  return {
+    ID: id,
+    Name: serviceName(frame),
+    Version: service.version,
+    Image,
+    Revision: revision,
+    Mode: isJob(frame) ? "job" : isGlobal(service) ? "global" : "replicated",
+    Running: RunningTasks,
+    Desired: DesiredTasks,
+    Files: [
+      ...Secrets.flatMap(({ SecretID }) => SecretID ?? []),
+      ...Configs.flatMap(({ ConfigID }) => ConfigID ?? []),
+    ],
+    ...(update !== undefined && { Update: summarizeUpdate(update) }),
+  };
+}
+
+export function summarizeTask(view: StoreView, task: Task): TaskSummary {
+  const { nodeId = "", ranAtMs, status } = task;
+  return {
+    ID: task.id,
+    Name: taskName(view, task),
+    ServiceID: task.serviceId,
+    NodeID: isPlaced(task) ? nodeId : "",
+    Revision: task.revision,
+    State: status.state,
+    DesiredState: task.desired,
+    ...(status.error !== undefined && { Error: status.error }),
+    CreatedAtMs: task.createdAtMs,
+    ...(ranAtMs !== undefined && { StartedAtMs: ranAtMs }),
+    ...(isTerminal(status.state) && { EndedAtMs: status.atMs }),
+  };
+}
+
+function summarizeUpdate({
+  completedAtMs,
+  message,
+  startedAtMs,
+  state,
+}: UpdateProgress): UpdateSummary {
+  return {
+    State: state,
+    Message: message,
+    StartedAtMs: startedAtMs,
+    ...(completedAtMs !== undefined && { CompletedAtMs: completedAtMs }),
+  };
+}

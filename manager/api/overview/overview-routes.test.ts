@@ -1,0 +1,49 @@
+import { once } from "node:events";
+import { get, type IncomingMessage } from "node:http";
+import { createInterface } from "node:readline";
+
+import { expect, test } from "vitest";
+
+import { OVERVIEW_PATH, type OverviewUpdate } from "../../../shared/docker-api/overview.js";
+import { callApi } from "../../../test/setup/api-client.js";
+import { ApiFixture } from "../../../test/setup/api-fixture.js";
+
+test("many tasks come in several lines", async () => {
+  await using api = await ApiFixture.start();
+  await api.create("web");
+  await Promise.all(
+    Array.from({ length: 501 }, (_, index) => api.addTask("web", { slot: index + 1 })),
+  );
+  const lines = (await api.get(OVERVIEW_PATH)).text.trim().split("\n");
+  const updates = lines.map((line) => JSON.parse(line) as OverviewUpdate);
+  expect(updates.map(({ More, Services, Tasks }) => [Services.length, Tasks.length, More])).toEqual(
+    [
+      [1, 500, true],
+      [0, 1, false],
+    ],
+  );
+});
+
+test("a follower gets what has changed, until the host is no manager any more", async () => {
+  await using api = await ApiFixture.start();
+  const id = await api.create("web");
+  const request = get({ socketPath: api.socketPath, path: `${OVERVIEW_PATH}?follow=1` });
+  const [response] = (await once(request, "response")) as [IncomingMessage];
+  const reader = createInterface(response).on("error", () => undefined);
+  const lines = reader[Symbol.asyncIterator]();
+  const nextChange = async (): Promise<OverviewUpdate> => {
+    const update = JSON.parse(String((await lines.next()).value)) as OverviewUpdate;
+    return update.Services.length + update.Removed.length > 0 ? update : await nextChange();
+  };
+  expect(await nextChange()).toMatchObject({
+    Role: "admin",
+    Services: [{ Name: "web" }],
+    Tasks: [],
+  });
+  await api.addTask("web");
+  expect(await nextChange()).toMatchObject({ Nodes: [], Tasks: [{ Name: "web.1", NodeID: "" }] });
+  await callApi(api.socketPath, { method: "DELETE", path: "/services/web" });
+  expect((await nextChange()).Removed).toContain(id);
+  api.events.close();
+  await expect(once(response, "end")).rejects.toThrow("aborted");
+});

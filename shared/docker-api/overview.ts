@@ -1,0 +1,67 @@
+/** The stream of `GET /skep/v1/overview`: nodes, services and tasks in short form, and their changes. */
+import type { RaftReport } from "./raft-report.js";
+
+export const OVERVIEW_PATH = "/skep/v1/overview";
+
+export interface NodeSummary {
+  readonly ID: string;
+  readonly Name: string;
+  readonly Role: string;
+  readonly Availability: string;
+  readonly State: string;
+  /** Why it is not ready. */
+  readonly Message: string;
+  readonly Address: string;
+}
+
+export interface ServiceSummary {
+  readonly ID: string;
+  readonly Name: string;
+  readonly Version: number;
+  readonly Image: string;
+  readonly Revision: number;
+  readonly Mode: "replicated" | "global" | "job";
+  /** As in `service ls`. */
+  readonly Running: number;
+  readonly Desired: number;
+  /** Ids of the secrets and configs of the current revision. */
+  readonly Files: readonly string[];
+  readonly Update?: UpdateSummary;
+}
+
+export interface UpdateSummary {
+  readonly State: string;
+  readonly Message: string;
+  readonly StartedAtMs: number;
+  readonly CompletedAtMs?: number;
+}
+
+export interface TaskSummary {
+  readonly ID: string;
+  /** `web.1` */
+  readonly Name: string;
+  readonly ServiceID: string;
+  /** Empty until it is placed. */
+  readonly NodeID: string;
+  readonly Revision: number;
+  readonly State: string;
+  readonly DesiredState: string;
+  readonly Error?: string;
+  readonly CreatedAtMs: number;
+  readonly StartedAtMs?: number;
+  readonly EndedAtMs?: number;
+}
+
+/** One line. The first has all nodes and services; later ones have the objects that changed. */
+export interface OverviewUpdate {
+  /** Of the client. */
+  readonly Role: string;
+  readonly Raft: RaftReport;
+  readonly Nodes: readonly NodeSummary[];
+  readonly Services: readonly ServiceSummary[];
+  readonly Tasks: readonly TaskSummary[];
+  /** Ids of objects of any kind. */
+  readonly Removed: readonly string[];
+  /** More tasks follow at once. */
+  readonly More: boolean;
+}
