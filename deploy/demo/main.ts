@@ -1,20 +1,22 @@
 /**
  * `npm run demo [-- --keep | --stop] [--engine auto|docker|process]`: runs a cluster on this
  * machine, with a service, a killed task, scaling and a failed host, and prints the duration of
- * each step.
+ * each step. `npm run demo -- SCENARIO` demonstrates recovery instead (`recovery/`).
  */
-import { Command, Option } from "commander";
+import { Argument, Command, InvalidArgumentError, Option } from "commander";
 
 import { systemClock } from "../../shared/ports/system-clock.js";
+import { LabError } from "../lab/lab-error.js";
 import { DemoCluster } from "./cluster.js";
 import { DemoFailure } from "./demo-failure.js";
-import { DEMO_ENGINES, type DemoEngine, type DemoEngineChoice, findEngine } from "./find-engine.js";
+import { DEMO_ENGINES, type DemoEngine, findEngine } from "./find-engine.js";
 import { abandonedDemos, cleanUp } from "./record.js";
+import { demonstrate, type RecoveryFlags } from "./recovery/recovery-demo.js";
+import { type ScenarioName, SCENARIOS } from "./recovery/scenarios.js";
 import { StepRunner } from "./step-runner.js";
 import { type DemoContext, MAIN_STEPS, REMOVAL_STEPS } from "./steps.js";
 
-interface Flags {
-  readonly engine: DemoEngineChoice;
+interface Flags extends RecoveryFlags {
   readonly keep?: true;
   readonly stop?: true;
 }
@@ -27,8 +29,13 @@ const EXIT_INTERRUPTED = 130;
 const SAME_SIGNAL_MS = 500;
 const HOW_TO_STOP = "npm run demo -- --stop";
 
-const flags = new Command("npm run demo --")
-  .description("Runs a demo cluster on this machine. Takes less than a minute.")
+const command = new Command("npm run demo --")
+  .description(
+    "Runs a demo cluster on this machine. Without a scenario it takes less than a minute.",
+  )
+  .addArgument(
+    new Argument("[scenario]", "breaks a cluster under load").choices(Object.keys(SCENARIOS)),
+  )
   .addOption(
     new Option("--engine <kind>", "engine that runs the tasks")
       .choices(DEMO_ENGINES)
@@ -36,15 +43,27 @@ const flags = new Command("npm run demo --")
   )
   .option("--keep", "leave the cluster and its service running")
   .option("--stop", "stop what --keep left running")
-  .parse()
-  .opts<Flags>();
+  .optionsGroup("With a scenario:")
+  .option("--auto", "run it without waiting for keys")
+  .option("--runs <n>", "repeat it, and report the median and the worst", parseRuns, 1)
+  .option("--no-swarm", "do not run it on Docker Swarm, too")
+  .option("--report <file>", "default: skep-SCENARIO.html")
+  .parse();
+const flags = command.opts<Flags>();
+const scenario = command.args[0] as ScenarioName | undefined;
+const misplaced = (scenario === undefined ? ["auto", "runs", "swarm", "report"] : ["keep", "stop"])
+  .filter((name) => command.getOptionValueSource(name) === "cli")
+  .map((name) => command.options.find((option) => option.attributeName() === name)?.long);
+if (misplaced.length > 0)
+  command.error(`error: ${misplaced.join(", ")}: only ${scenario ? "without" : "with"} a scenario`);
 
 const reporter = new StepRunner(process.stdout, systemClock);
 const interrupted = new AbortController();
 let interruptedAtMs = Infinity;
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, interrupt);
 
-process.exitCode = flags.stop === true ? await stopAbandoned() : await runDemo();
+if (scenario !== undefined) process.exitCode = await runScenario(scenario);
+else process.exitCode = flags.stop === true ? await stopAbandoned() : await runDemo();
 process.exit(); // running daemons and idle connections would keep the process alive
 
 /** The first signal starts the cleanup, which takes seconds; a second one aborts it. */
@@ -56,6 +75,18 @@ function interrupt(): void {
   }
   interruptedAtMs = Math.min(interruptedAtMs, nowMs);
   interrupted.abort(new DemoFailure("interrupted"));
+}
+
+function parseRuns(text: string): number {
+  if (!/^[1-9]\d{0,2}$/.test(text)) throw new InvalidArgumentError("Expected 1 to 999.");
+  return Number(text);
+}
+
+function runScenario(name: ScenarioName): Promise<number> {
+  return demonstrate(name, flags, interrupted.signal).then(
+    () => EXIT_DONE,
+    (error: unknown) => reportFailure(error, undefined),
+  );
 }
 
 async function stopAbandoned(): Promise<number> {
@@ -109,9 +140,9 @@ function reportFailure(error: unknown, context: DemoContext | undefined): number
   return EXIT_FAILED;
 }
 
-/** Errors other than DemoFailure are bugs and are shown with their stack. */
+/** Other errors are bugs and are shown with their stack. */
 function describe(error: unknown): string {
-  if (error instanceof DemoFailure) return error.message;
+  if (error instanceof DemoFailure || error instanceof LabError) return error.message;
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 

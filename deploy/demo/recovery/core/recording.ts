@@ -1,0 +1,63 @@
+/** What was done and observed in one run of a demonstration. Times are of the wall clock. */
+
+export const REPLICAS = 6;
+
+/** `partition`: the host reaches its clients, and not the other hosts. */
+export type Fault = "cut" | "kill" | "partition" | "pause";
+
+export interface Incident {
+  readonly kind: Fault | "overload" | "update";
+  /** Empty if it concerns the whole cluster. */
+  readonly host: string;
+  readonly wasLeader: boolean;
+  readonly atMs: number;
+  /** When it was repaired, or was over. */
+  readonly untilMs: number;
+}
+
+export interface Target {
+  readonly taskId: string;
+  readonly host: string;
+  readonly address: string;
+}
+
+export interface RequestOutcome extends Omit<Target, "address"> {
+  readonly sentAtMs: number;
+  readonly endedAtMs: number;
+  readonly isAnswered: boolean;
+}
+
+export interface Sample {
+  readonly atMs: number;
+  /** Ids of the tasks that the engines of the intact hosts run. */
+  readonly running: readonly string[];
+  /** By the cluster's API. */
+  readonly readyHosts: readonly string[];
+}
+
+export interface Recording {
+  readonly system: string;
+  readonly fromMs: number;
+  readonly untilMs: number;
+  readonly incidents: readonly Incident[];
+  readonly requests: readonly RequestOutcome[];
+  /** When the cluster acknowledged a write. */
+  readonly writesAtMs: readonly number[];
+  readonly samples: readonly Sample[];
+}
+
+export function describeIncident({
+  host,
+  kind,
+  wasLeader,
+}: Pick<Incident, "host" | "kind" | "wasLeader">): string {
+  const name = wasLeader ? `${host} (the leader)` : host;
+  return {
+    cut: `the cable of ${name} is pulled`,
+    kill: `the daemon of ${name} is killed`,
+    partition: `${name} loses the other hosts, but not its clients`,
+    pause: `${name} is paused`,
+    overload: "all cores are busy, and there are five times as many requests",
+    update: "the service is updated, two tasks at a time",
+  }[kind];
+}

@@ -1,0 +1,169 @@
+/** One run of a demonstration: a new service under load, what a scenario does to it, and its removal. */
+import type { Service, ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { systemClock } from "../../../shared/ports/system-clock.js";
+import { pollUntil } from "../../lab/poll-until.js";
+import { callSocket, ignoreFailure } from "./call-socket.js";
+import {
+  describeIncident,
+  type Fault,
+  type Incident,
+  type Recording,
+  REPLICAS,
+} from "./core/recording.js";
+import { Observer } from "./observer.js";
+import { HOSTS, type Testbed } from "./testbed.js";
+
+/** Docker Swarm needs up to a minute, and so does a host that Skep has lost many times. */
+const LIMIT_MS = 180_000;
+/** Before and after each incident, to show the usual state. */
+export const CALM_MS = 1_000;
+const SERVICE = "/services/web";
+
+export type Scenario = (experiment: Experiment) => Promise<void>;
+
+export class Experiment {
+  readonly observer: Observer;
+  readonly signal: AbortSignal;
+  readonly #testbed: Testbed;
+  readonly #incidents: Incident[] = [];
+  readonly #repairs = new Map<string, () => Promise<void>>();
+  #fromMs = 0;
+  #version = 0;
+
+  constructor(testbed: Testbed, signal: AbortSignal) {
+    this.#testbed = testbed;
+    this.observer = new Observer(testbed);
+    this.signal = signal;
+  }
+
+  get elapsedMs(): number {
+    return Date.now() - this.#fromMs;
+  }
+
+  async run(scenario: Scenario): Promise<Recording> {
+    const done = new AbortController();
+    const [untilMs] = await Promise.all([
+      this.#play(scenario).finally(() => done.abort()),
+      this.observer.run(done.signal),
+    ]);
+    await callSocket(this.observer.socket, "DELETE", SERVICE);
+    await this.waitUntil("the service to be removed", async () => {
+      const running = await Promise.all(HOSTS.map((host) => this.#testbed.runningOn(host)));
+      return running.flat().length === 0;
+    });
+    const { samples, writesAtMs } = this.observer;
+    const requests = this.observer.requests.filter(({ sentAtMs }) => sentAtMs >= this.#fromMs);
+    const incidents = this.#incidents.toSorted((a, b) => a.atMs - b.atMs);
+    return {
+      system: this.#testbed.system,
+      fromMs: this.#fromMs,
+      untilMs,
+      incidents,
+      requests,
+      samples,
+      writesAtMs,
+    };
+  }
+
+  /** @returns a function that records its end */
+  begin(kind: Incident["kind"], host = ""): () => void {
+    const incident = { kind, host, wasLeader: host === this.observer.leader, atMs: Date.now() };
+    this.print(describeIncident(incident));
+    return () => void this.#incidents.push({ ...incident, untilMs: Date.now() });
+  }
+
+  async inject(fault: Fault, host: string): Promise<void> {
+    this.observer.brokenHosts.add(host);
+    const end = this.begin(fault, host);
+    const repair = await this.#testbed.inject(fault, host);
+    this.#repairs.set(host, () => repair().then(end));
+  }
+
+  async repair(host: string): Promise<void> {
+    await this.#repairs.get(host)?.();
+    this.#repairs.delete(host);
+    this.observer.brokenHosts.delete(host);
+    this.print(`${host} is repaired`);
+  }
+
+  /** Resolves when all tasks run the next version. */
+  async update(): Promise<void> {
+    const read = (): Promise<Service> => callSocket(this.observer.socket, "GET", SERVICE);
+    const query = { version: (await read()).Version.Index };
+    const end = this.begin("update");
+    await callSocket(this.observer.socket, "POST", `${SERVICE}/update`, {
+      query,
+      body: this.#nextSpec(),
+    });
+    await this.waitUntil(
+      "the update",
+      async () => (await read().catch(ignoreFailure))?.UpdateStatus?.State === "completed",
+    );
+    end();
+  }
+
+  /** Until the intact hosts are ready and run all replicas, no more, and all of them answer. */
+  async waitUntilWhole(): Promise<void> {
+    const { brokenHosts, requests, samples } = this.observer;
+    const [sampled, sent] = [samples.length, requests.length];
+    await this.waitUntil(`${REPLICAS} tasks on the intact hosts`, () => {
+      const { readyHosts = [], running = [] } = samples.slice(sampled).at(-1) ?? {};
+      const answers = (id: string): boolean =>
+        requests.findLastIndex(({ isAnswered, taskId }) => isAnswered && taskId === id) >= sent;
+      const areReady = HOSTS.every((host) => brokenHosts.has(host) || readyHosts.includes(host));
+      return areReady && running.length === REPLICAS && running.every(answers);
+    });
+  }
+
+  async waitUntil(awaited: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+    const wait = { clock: systemClock, signal: this.signal, timeoutMs: LIMIT_MS };
+    await pollUntil(awaited, wait, async () => (await holds()) || undefined);
+  }
+
+  sleep(durationMs: number): Promise<void> {
+    return systemClock.sleep(Math.max(0, durationMs), this.signal);
+  }
+
+  print(line: string): void {
+    console.log(`${(this.elapsedMs / 1000).toFixed(1).padStart(6)} s  ${line}`);
+  }
+
+  /** @returns the time of its end */
+  async #play(scenario: Scenario): Promise<number> {
+    const { observer } = this;
+    await this.waitUntil(
+      "all managers",
+      () => observer.samples.at(-1)?.readyHosts.length === HOSTS.length,
+    );
+    await callSocket(observer.socket, "POST", "/services/create", { body: this.#nextSpec() });
+    await this.waitUntilWhole();
+    this.#fromMs = Date.now();
+    this.print(
+      `${REPLICAS} tasks answer on ${HOSTS.length} hosts; ${observer.leader ?? "none"} leads`,
+    );
+    await this.sleep(CALM_MS);
+    await scenario(this);
+    for (const host of [...observer.brokenHosts]) await this.repair(host);
+    await this.waitUntilWhole();
+    this.print(`all hosts are ready, and exactly ${REPLICAS} tasks run`);
+    await this.sleep(CALM_MS);
+    return Date.now();
+  }
+
+  #nextSpec(): ServiceSpec {
+    const { server } = this.#testbed;
+    const container = server.TaskTemplate?.ContainerSpec;
+    return {
+      ...server,
+      Name: "web",
+      Mode: { Replicated: { Replicas: REPLICAS } },
+      TaskTemplate: {
+        ContainerSpec: {
+          ...container,
+          Env: [...(container?.Env ?? []), `VERSION=${++this.#version}`],
+        },
+      },
+      UpdateConfig: { Parallelism: 2, Order: "start-first", Monitor: 1e9 },
+    };
+  }
+}

@@ -1,0 +1,142 @@
+/** A demonstration of recovery: runs a scenario on Skep, then on Docker Swarm, and writes the report. */
+import { accessSync, constants, existsSync, writeFileSync } from "node:fs";
+import { connect, type Socket } from "node:net";
+import { cpus } from "node:os";
+import { dirname, resolve } from "node:path";
+
+import { DashboardProxy } from "../../../cli/dashboard/dashboard-proxy.js";
+import { openBrowser } from "../../../cli/dashboard/open-browser.js";
+import { labUnsupportedReason } from "../../lab/machine.js";
+import { ENGINE_PACKAGES } from "../../provision/packages.mjs";
+import { DemoFailure } from "../demo-failure.js";
+import type { DemoEngineChoice } from "../find-engine.js";
+import { figureTable } from "./core/figures.js";
+import { type Recording, REPLICAS } from "./core/recording.js";
+import { reportPage } from "./core/report.js";
+import { Experiment, type Scenario } from "./experiment.js";
+import { byKeyboard } from "./keyboard.js";
+import { LabTestbed } from "./lab-testbed.js";
+import { REQUESTS_PER_SECOND } from "./observer.js";
+import { ProcessTestbed } from "./process-testbed.js";
+import { replay, type ScenarioName, SCENARIOS } from "./scenarios.js";
+import { HOSTS, type Testbed } from "./testbed.js";
+
+const FOLLOW_EVERY_MS = 100;
+
+export interface RecoveryFlags {
+  readonly engine: DemoEngineChoice;
+  readonly auto?: true;
+  readonly runs: number;
+  readonly swarm: boolean;
+  readonly report?: string;
+}
+
+/** @throws DemoFailure, LabError, the signal's reason; everything is removed before */
+export async function demonstrate(
+  name: ScenarioName,
+  flags: RecoveryFlags,
+  signal: AbortSignal,
+): Promise<void> {
+  const path = reportPath(flags.report ?? `skep-${name}.html`);
+  const obstacle = labObstacle(flags.engine);
+  const hosts =
+    obstacle === undefined
+      ? "laboratory hosts with Docker"
+      : `this machine, with processes as tasks (${obstacle})`;
+  const setting = `Three managers on ${hosts}. ${REPLICAS} web servers get ${REQUESTS_PER_SECOND} requests per second.`;
+  console.log(setting);
+  const testbed = await (obstacle === undefined ? LabTestbed : ProcessTestbed).start(signal);
+  const runs: Recording[] = [];
+  try {
+    const isAutomatic = flags.auto === true || flags.runs > 1 || !process.stdin.isTTY;
+    const scenario = isAutomatic ? SCENARIOS[name] : byKeyboard(SCENARIOS[name]);
+    const scenarios = Array.from({ length: flags.runs }, () => scenario);
+    for await (const run of runAll(testbed, scenarios, signal)) runs.push(run);
+    if (flags.swarm && testbed instanceof LabTestbed) {
+      await testbed.changeToSwarm(signal);
+      const same = isAutomatic ? scenarios : runs.map(replay);
+      for await (const run of runAll(testbed, same, signal)) runs.push(run);
+    }
+  } finally {
+    await testbed.remove();
+    // Also after an interruption, for the runs that are complete.
+    if (runs.length > 0) {
+      const machine = `${cpus().length} × ${cpus()[0]?.model ?? "unknown processor"}`;
+      printFigures(runs);
+      writeFileSync(
+        path,
+        reportPage({ title: `Skep: ${name}`, setting: `${setting} ${machine}.` }, runs),
+      );
+      console.log(`\nReport: ${path}`);
+    }
+  }
+}
+
+async function* runAll(
+  testbed: Testbed,
+  scenarios: readonly Scenario[],
+  signal: AbortSignal,
+): AsyncIterable<Recording> {
+  let experiment: Experiment | undefined;
+  const socket = (): string => experiment?.observer.socket ?? testbed.socketOf(HOSTS[0]);
+  using _dashboard = testbed.system === "Skep" ? await openDashboard(socket) : undefined;
+  for (const [index, scenario] of scenarios.entries()) {
+    console.log(`\n${testbed.system}${scenarios.length > 1 ? `, run ${index + 1}` : ""}`);
+    experiment = new Experiment(testbed, signal);
+    yield await experiment.run(scenario);
+  }
+}
+
+/** @param socket of an intact manager: the dashboard changes to another one with it */
+async function openDashboard(socket: () => string): Promise<Disposable> {
+  const paths = new Map<Socket, string>();
+  const following = setInterval(() => {
+    for (const [connection, path] of paths) if (path !== socket()) connection.destroy();
+  }, FOLLOW_EVERY_MS);
+  const proxy = await DashboardProxy.listen(() => {
+    const connection: Socket = connect(socket()).once("close", () => paths.delete(connection));
+    paths.set(connection, socket());
+    return connection;
+  });
+  console.log(`Dashboard: ${proxy.url}`);
+  if (process.stdout.isTTY) openBrowser(proxy.url, process.env);
+  return {
+    [Symbol.dispose]: () => {
+      clearInterval(following);
+      proxy[Symbol.dispose]();
+    },
+  };
+}
+
+/** Packages are installed only if the user asks for Docker. */
+function labObstacle(engine: DemoEngineChoice): string | undefined {
+  if (engine !== "auto") return engine === "process" ? "as requested" : undefined;
+  const missing = ENGINE_PACKAGES.find(({ files }) => !files.some((file) => existsSync(file)));
+  const reason = labUnsupportedReason() ?? (missing && `--engine docker installs ${missing.name}`);
+  return reason && `no laboratory: ${reason}`;
+}
+
+/** Checked first, so that no run is lost. */
+function reportPath(file: string): string {
+  // npm has changed to the folder of the package.
+  const path = resolve(process.env["INIT_CWD"] ?? ".", file);
+  try {
+    accessSync(dirname(path), constants.W_OK);
+  } catch (cause) {
+    throw new DemoFailure(`cannot write the report: ${(cause as Error).message}`, { cause });
+  }
+  return path;
+}
+
+function printFigures(runs: readonly Recording[]): void {
+  const rows = figureTable(runs);
+  const width = (column: number): number =>
+    Math.max(...rows.map((row) => row[column]?.length ?? 0));
+  console.log();
+  for (const row of rows)
+    console.log(
+      row
+        .map((cell, column) => cell[column === 0 ? "padEnd" : "padStart"](width(column)))
+        .join("   "),
+    );
+}

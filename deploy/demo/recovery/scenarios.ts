@@ -1,0 +1,73 @@
+/** What each demonstration does. */
+import { availableParallelism } from "node:os";
+import { Worker } from "node:worker_threads";
+
+import { type Fault, type Incident, type Recording, REPLICAS } from "./core/recording.js";
+import { CALM_MS, type Experiment, type Scenario } from "./experiment.js";
+import { REQUESTS_PER_SECOND } from "./observer.js";
+
+/** Twice the silence after which a node is down. */
+const OVERLOAD_MS = 6_000;
+const OVERLOAD_FACTOR = 5;
+
+export const SCENARIOS = {
+  failover: (experiment) => loseLeader(experiment, "cut"),
+  update: (experiment) => experiment.update(),
+  partition: (experiment) => loseLeader(experiment, "partition"),
+  overload,
+} as const satisfies Record<string, Scenario>;
+export type ScenarioName = keyof typeof SCENARIOS;
+
+/** What a user did in another run, at the same times. The host that led then stands for the leader. */
+export function replay({ fromMs, incidents }: Recording): Scenario {
+  return async (experiment) => {
+    const [then, now = ""] = [
+      incidents.find(({ wasLeader }) => wasLeader)?.host,
+      experiment.observer.leader,
+    ];
+    const hostOf = ({ host }: Incident): string =>
+      host === then ? now : host === now ? (then ?? host) : host;
+    const steps = incidents.flatMap((incident) => {
+      const { atMs, kind, untilMs } = incident;
+      if (kind === "update" || kind === "overload")
+        return [{ atMs, act: () => SCENARIOS[kind](experiment) }];
+      return [
+        { atMs, act: () => experiment.inject(kind, hostOf(incident)) },
+        { atMs: untilMs, act: () => experiment.repair(hostOf(incident)) },
+      ];
+    });
+    for (const { act, atMs } of steps.sort((a, b) => a.atMs - b.atMs)) {
+      await experiment.sleep(atMs - fromMs - experiment.elapsedMs);
+      await act();
+    }
+  };
+}
+
+async function loseLeader(experiment: Experiment, fault: Fault): Promise<void> {
+  const { observer } = experiment;
+  await experiment.waitUntil("a leader", () => observer.leader !== undefined);
+  const { leader = "" } = observer;
+  await experiment.inject(fault, leader);
+  await experiment.waitUntil("another leader", () => (observer.leader ?? leader) !== leader);
+  experiment.print(`${observer.leader ?? ""} leads`);
+  await experiment.waitUntilWhole();
+  experiment.print(`${REPLICAS} tasks answer on the other hosts`);
+  await experiment.sleep(CALM_MS);
+  await experiment.repair(leader);
+}
+
+async function overload(experiment: Experiment): Promise<void> {
+  const end = experiment.begin("overload");
+  const loops = Array.from(
+    { length: availableParallelism() },
+    () => new Worker("for (;;);", { eval: true }),
+  );
+  experiment.observer.requestsPerSecond = OVERLOAD_FACTOR * REQUESTS_PER_SECOND;
+  try {
+    await experiment.sleep(OVERLOAD_MS);
+  } finally {
+    experiment.observer.requestsPerSecond = REQUESTS_PER_SECOND;
+    await Promise.all(loops.map((loop) => loop.terminate()));
+  }
+  end();
+}
