@@ -4,7 +4,7 @@
  */
 import { systemClock } from "../shared/ports/system-clock.js";
 import { EngineCalls } from "./engine-calls.js";
-import type { Progress } from "./main.js";
+import type { Progress, Storage } from "./main.js";
 import { runLoad } from "./raft/load.js";
 import type { LoadRequest } from "./raft/member-messages.js";
 import { median, type Report } from "./report.js";
@@ -33,8 +33,8 @@ interface Listed {
   readonly Version: { readonly Index: number };
 }
 
-export async function benchApi(progress: Progress): Promise<Report> {
-  const managers = await ThreeManagers.start();
+export async function benchApi(progress: Progress, storage: Storage): Promise<Report> {
+  const managers = await ThreeManagers.start({}, storage);
   try {
     const leader = new EngineCalls((await managers.leader()).socket);
     const other = managers.daemons.find(({ socket }) => socket !== leader.socketPath);

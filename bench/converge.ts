@@ -8,7 +8,7 @@ import { assert } from "../shared/errors/assert.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { benchEngine } from "./bench-engine.js";
 import { EngineCalls } from "./engine-calls.js";
-import type { Progress } from "./main.js";
+import type { Progress, Storage } from "./main.js";
 import { OneHost } from "./one-host.js";
 import { RawContainers } from "./raw-containers.js";
 import { median, type Report } from "./report.js";
@@ -26,12 +26,12 @@ const CALIBRATION_RUNS = 2;
 const IMAGE = "skep/busybox:1";
 const MEMORY_LIMIT_BYTES = 32 * 2 ** 20;
 
-export async function benchConverge(progress: Progress): Promise<Report> {
+export async function benchConverge(progress: Progress, storage: Storage): Promise<Report> {
   const engine = await benchEngine(progress);
   const calls = new EngineCalls(engine.socket);
   const containers = new RunContainers(calls);
   const events = await StartEvents.open(calls);
-  const skep = await OneHost.start(engine.socket);
+  const skep = await OneHost.start(engine.socket, storage);
   try {
     const raw = new RawContainers(calls);
     return await new Converge({ containers, events, raw, skep }).measure(progress);

@@ -1,33 +1,19 @@
 /**
  * A large cluster in normal use: a thousand services with ten replicas on two hundred nodes, one
- * manager process. Services are scaled one by one while a client lists them continuously. Real
- * agents over real connections, on simulated engines.
+ * manager process. Services are scaled one by one while a client lists them continuously.
  */
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-
 import { systemClock } from "../shared/ports/system-clock.js";
-import { Fleets } from "./agents/fleets.js";
-import { ManagerProcess } from "./agents/manager-process.js";
+import { LargeCluster } from "./large/large-cluster.js";
 import type { LoopDelay } from "./large/loop-probe.js";
 import type { Progress } from "./main.js";
 import { median, type Report } from "./report.js";
-import { waitUntil } from "./wait-until.js";
 
-const AGENTS = 200;
-const PROCESSES = 2;
 const SERVICES = 1_000;
 const REPLICAS = 10;
 /** Replicas added by each scale. */
 const MORE = 5;
 const SCALES = 40;
-/** Services created concurrently. */
-const CREATE_CONCURRENCY = 16;
-const LIST_EVERY_MS = 250;
-const POLL_EVERY_MS = 10;
-/** Slower steps fail the benchmark. */
-const LIMIT_MS = 300_000;
+const SCALE_EVERY_MS = 250;
 const NEVER = new AbortController().signal;
 
 interface NormalUse {
@@ -37,106 +23,38 @@ interface NormalUse {
   readonly cores: number;
 }
 
-interface Cluster {
-  readonly manager: ManagerProcess;
-  readonly fleets: Fleets;
-}
-
 export async function benchLarge(progress: Progress): Promise<Report> {
-  const folder = mkdtempSync(join(tmpdir(), "skep-large-"));
-  // In memory if possible, because real hosts have a disk each.
-  const memory = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
-  const agents = mkdtempSync(join(memory, "skep-large-"));
-  const manager = await ManagerProcess.create(folder);
-  const cluster: Cluster = { manager, fleets: new Fleets() };
-  try {
-    await startCluster(cluster, agents);
-    progress(`${AGENTS} agents joined`);
-    const filledS = await fill(cluster);
-    progress(`${SERVICES} services of ${REPLICAS} run after ${filledS.toFixed(1)} s`);
-    const use = await measureUse(cluster);
-    return reportOf(filledS, use, manager.peakBytes);
-  } finally {
-    await cluster.fleets.end();
-    await manager.kill();
-    manager.api.close();
-    for (const made of [folder, agents]) rmSync(made, { recursive: true, force: true });
-  }
-}
-
-async function startCluster({ manager, fleets }: Cluster, folder: string): Promise<void> {
-  await manager.start();
-  const init = { ListenAddr: manager.address, AdvertiseAddr: "127.0.0.1" };
-  await manager.api.call("POST", "/swarm/init", init);
-  const swarm = await manager.api.call<{ JoinTokens: { Worker: string } }>("GET", "/swarm");
-  const token = swarm.JoinTokens.Worker;
-  await fleets.join({ address: manager.address, token, agents: AGENTS, folder }, PROCESSES);
-  await waitUntil(
-    async () => (await fleets.report()).connected === AGENTS,
-    LIMIT_MS,
-    POLL_EVERY_MS,
-  );
-}
-
-/** @returns seconds from the first request until all replicas run */
-async function fill({ manager, fleets }: Cluster): Promise<number> {
+  await using cluster = await LargeCluster.start();
   const beganMs = systemClock.nowMs();
-  const numbers = Array.from({ length: SERVICES }, (_, i) => i);
-  const workers = Array.from({ length: CREATE_CONCURRENCY }, async () => {
-    for (let next = numbers.shift(); next !== undefined; next = numbers.shift()) {
-      await manager.api.call("POST", "/services/create", serviceSpec(next, REPLICAS));
-    }
-  });
-  await Promise.all(workers);
-  await waitUntil(
-    async () => (await fleets.report()).running === SERVICES * REPLICAS,
-    LIMIT_MS,
-    POLL_EVERY_MS,
-  );
-  return (systemClock.nowMs() - beganMs) / 1000;
+  await cluster.fill(SERVICES, REPLICAS);
+  const filledS = (systemClock.nowMs() - beganMs) / 1000;
+  progress(`${SERVICES} services of ${REPLICAS} run after ${filledS.toFixed(1)} s`);
+  return reportOf(filledS, await measureUse(cluster), cluster.manager.peakBytes);
 }
 
 /** Scales services one by one while another client lists them. */
-async function measureUse(cluster: Cluster): Promise<NormalUse> {
+async function measureUse(cluster: LargeCluster): Promise<NormalUse> {
   const { manager } = cluster;
-  const ended = new AbortController();
   await manager.loopDelay(); // discards the delay measured so far
   const beganMs = systemClock.nowMs();
   const beganCpu = manager.cpuSeconds;
-  const listing = listContinuously(manager, ended.signal);
   const scalesMs: number[] = [];
-  for (let scale = 0; scale < SCALES; scale++) {
-    scalesMs.push(await scaleOne(cluster, scale));
-    await systemClock.sleep(LIST_EVERY_MS, NEVER);
-  }
+  const [, listsMs] = await cluster.listDuring(async () => {
+    for (let scale = 0; scale < SCALES; scale++) {
+      scalesMs.push(await scaleOne(cluster, scale));
+      await systemClock.sleep(SCALE_EVERY_MS, NEVER);
+    }
+  });
   const delay = await manager.loopDelay();
   const cores = (manager.cpuSeconds - beganCpu) / ((systemClock.nowMs() - beganMs) / 1000);
-  ended.abort();
-  return { listsMs: await listing, scalesMs, delay, cores };
+  return { listsMs, scalesMs, delay, cores };
 }
 
-/** The request of `docker service ls`. */
-async function listContinuously(manager: ManagerProcess, end: AbortSignal): Promise<number[]> {
-  const tookMs: number[] = [];
-  while (!end.aborted) {
-    const beganMs = systemClock.nowMs();
-    const listed = await manager.api.call<unknown[]>("GET", "/services?status=true");
-    if (listed.length !== SERVICES) throw new Error(`${listed.length} services were listed`);
-    tookMs.push(systemClock.nowMs() - beganMs);
-    await systemClock.sleep(LIST_EVERY_MS, NEVER);
-  }
-  return tookMs;
-}
-
-/** @returns milliseconds from the request until the added replicas run */
-async function scaleOne({ manager, fleets }: Cluster, number: number): Promise<number> {
-  const path = `/services/${nameOf(number)}`;
-  const { Version } = await manager.api.call<{ Version: { Index: number } }>("GET", path);
-  const wanted = SERVICES * REPLICAS + (number + 1) * MORE;
+/** @returns milliseconds until the added replicas run */
+async function scaleOne(cluster: LargeCluster, number: number): Promise<number> {
   const beganMs = systemClock.nowMs();
-  const spec = serviceSpec(number, REPLICAS + MORE);
-  await manager.api.call("POST", `${path}/update?version=${Version.Index}`, spec);
-  await waitUntil(async () => (await fleets.report()).running === wanted, LIMIT_MS, POLL_EVERY_MS);
+  await cluster.scale(number, REPLICAS + MORE);
+  await cluster.untilRunning(SERVICES * REPLICAS + (number + 1) * MORE);
   return systemClock.nowMs() - beganMs;
 }
 
@@ -158,20 +76,5 @@ function reportOf(
       { name: "manager_cores", value: cores, unit: "x" },
       { name: "manager_peak_mb", value: peakBytes / 2 ** 20, unit: "MB" },
     ],
-  };
-}
-
-function nameOf(number: number): string {
-  return `service-${number}`;
-}
-
-function serviceSpec(number: number, replicas: number): object {
-  return {
-    Name: nameOf(number),
-    TaskTemplate: {
-      ContainerSpec: { Image: "none", Command: ["sleep", "10000"] },
-      Placement: { Constraints: ["node.role==worker"] },
-    },
-    Mode: { Replicated: { Replicas: replicas } },
   };
 }

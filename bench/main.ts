@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- NAME [--json]`: runs one benchmark and prints its figures with their targets,
+ * `npm run bench -- NAME [--json] [--encrypted]`: runs one benchmark and prints its figures with their targets,
  * and the machine.
  */
 import { benchAgents } from "./agents.js";
@@ -13,35 +13,46 @@ import { benchRaft } from "./raft.js";
 import { benchRecover } from "./recover.js";
 import { jsonReport, type Report, textReport } from "./report.js";
 import { benchSchedule } from "./schedule.js";
+import { benchShells } from "./shells.js";
 import { benchSteady } from "./steady.js";
 import { benchUpdate } from "./update.js";
 
 /** Written to standard error, so that standard output has the report only. */
 export type Progress = (line: string) => void;
 
-const BENCHES: Readonly<Record<string, (progress: Progress) => Promise<Report>>> = {
+/** Of the managers' logs and snapshots. */
+export type Storage = "plain" | "encrypted";
+
+type Bench = (progress: Progress, storage: Storage) => Promise<Report>;
+
+const WITH_ENCRYPTION = ["api", "converge", "raft"];
+const BENCHES: Readonly<Record<string, Bench>> = {
   agents: benchAgents,
   api: benchApi,
   schedule: benchSchedule,
   converge: benchConverge,
   copy: benchCopy,
+  // Loaded on demand: Playwright would enlarge the process of every other benchmark.
+  dashboard: async (progress) => (await import("./dashboard.js")).benchDashboard(progress),
   growth: benchGrowth,
   large: benchLarge,
   network: benchNetwork,
   raft: benchRaft,
   recover: benchRecover,
+  shells: benchShells,
   steady: benchSteady,
   update: benchUpdate,
 };
 
-const [name, ...flags] = process.argv.slice(2);
-const bench = name === undefined ? undefined : BENCHES[name];
-if (bench === undefined || flags.some((flag) => flag !== "--json")) {
+const [name = "", ...flags] = process.argv.slice(2);
+const bench = BENCHES[name];
+const known = ["--json", ...(WITH_ENCRYPTION.includes(name) ? ["--encrypted"] : [])];
+if (bench === undefined || flags.some((flag) => !known.includes(flag))) {
   console.error(`usage: npm run bench -- ${Object.keys(BENCHES).join("|")} [--json]`);
+  console.error(`       npm run bench -- ${WITH_ENCRYPTION.join("|")} --encrypted [--json]`);
   process.exitCode = 2;
 } else {
-  const report = await bench((line) => {
-    console.error(line);
-  });
+  const storage = flags.includes("--encrypted") ? "encrypted" : "plain";
+  const report = await bench((line) => console.error(line), storage);
   console.log(flags.includes("--json") ? jsonReport(report) : textReport(report));
 }

@@ -3,6 +3,7 @@ import type { Daemon } from "../deploy/demo/daemon.js";
 import type { ServiceSpec } from "../shared/docker-api/service-spec.js";
 import type { SwarmInitRequest } from "../shared/docker-api/swarm-spec.js";
 import { BenchCluster, START_LIMIT_MS } from "./bench-cluster.js";
+import type { Storage } from "./main.js";
 import { waitUntil } from "./wait-until.js";
 
 const LISTEN: SwarmInitRequest = { ListenAddr: "127.0.0.1:0", AdvertiseAddr: "127.0.0.1" };
@@ -12,10 +13,10 @@ export class OneHost {
   readonly #daemon: Daemon;
 
   /** Resolves once the node is ready. */
-  static async start(engineSocket: string): Promise<OneHost> {
+  static async start(engineSocket: string, storage: Storage): Promise<OneHost> {
     const host = new OneHost(engineSocket);
     try {
-      await host.#cluster.create(LISTEN);
+      await host.#cluster.create({ ...LISTEN, AutoLockManagers: storage === "encrypted" });
       await waitUntil(async () => {
         const nodes = await host.#daemon.call<{ Status: { State: string } }[]>("GET", "/nodes");
         return nodes.some(({ Status }) => Status.State === "ready");

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { LabError } from "../deploy/lab/lab-error.js";
-import type { Progress } from "./main.js";
+import type { Progress, Storage } from "./main.js";
 import { EtcdMembers, provideEtcd } from "./raft/etcd.js";
 import type { LoadFigures } from "./raft/member-messages.js";
 import { Members } from "./raft/members.js";
@@ -30,13 +30,13 @@ const TO_REACH: Readonly<Record<string, number>> = {
   etcd_ratio_256: 2,
 };
 
-export async function benchRaft(progress: Progress): Promise<Report> {
+export async function benchRaft(progress: Progress, storage: Storage): Promise<Report> {
   const folder = await mkdtemp(join(tmpdir(), "skep-bench-raft-"));
   try {
     const fsyncMs = await fsyncP50Ms(join(folder, "probe"));
     progress(`fsync: ${fsyncMs.toFixed(2)} ms`);
     const figures: Figure[] = [{ name: "fsync_p50_ms", value: fsyncMs, unit: "ms" }];
-    const ours = await loadSkep(join(folder, "skep"), progress);
+    const ours = await loadSkep(join(folder, "skep"), storage, progress);
     const etcds = await loadEtcd(join(folder, "etcd"), progress);
     for (const [inFlight, runs] of ours) {
       figures.push(...figuresOf("", inFlight, runs));
@@ -52,11 +52,12 @@ export async function benchRaft(progress: Progress): Promise<Report> {
 
 async function loadSkep(
   folder: string,
+  storage: Storage,
   progress: Progress,
 ): Promise<ReadonlyMap<number, readonly LoadFigures[]>> {
   const members = new Members();
   try {
-    await members.start(folder);
+    await members.start(folder, storage);
     return await eachLoad("skep", progress, (order) => members.load(order));
   } finally {
     await members.checkAgreement().finally(() => members.end());

@@ -7,6 +7,7 @@ import type { RaftReport } from "../shared/docker-api/raft-report.js";
 import type { SwarmInitRequest, SwarmSpec } from "../shared/docker-api/swarm-spec.js";
 import { assert } from "../shared/errors/assert.js";
 import { BenchCluster, START_LIMIT_MS } from "./bench-cluster.js";
+import type { Storage } from "./main.js";
 import { waitUntil } from "./wait-until.js";
 
 const HERE = { ListenAddr: "127.0.0.1:0", AdvertiseAddr: "127.0.0.1" };
@@ -16,10 +17,10 @@ export class ThreeManagers {
   readonly #cluster = new BenchCluster(NAMES, { kind: "process" });
 
   /** Resolves once all three are voters. */
-  static async start(spec: SwarmSpec = {}): Promise<ThreeManagers> {
+  static async start(spec: SwarmSpec = {}, storage: Storage = "plain"): Promise<ThreeManagers> {
     const managers = new ThreeManagers();
     try {
-      await managers.#form(spec);
+      await managers.#form({ ...HERE, Spec: spec, AutoLockManagers: storage === "encrypted" });
       return managers;
     } catch (error) {
       await managers.end();
@@ -52,8 +53,7 @@ export class ThreeManagers {
     await this.#cluster.end();
   }
 
-  async #form(Spec: SwarmSpec): Promise<void> {
-    const init: SwarmInitRequest = { ...HERE, Spec };
+  async #form(init: SwarmInitRequest): Promise<void> {
     await this.#cluster.create(init);
     const { JoinTokens } = await this.first.call<{ JoinTokens: { Manager: string } }>(
       "GET",

@@ -1,4 +1,5 @@
 /** IPC messages between the benchmark and the process of one manager. */
+import type { Storage } from "../main.js";
 
 export interface StartRequest {
   readonly kind: "start";
@@ -8,6 +9,7 @@ export interface StartRequest {
   /** Address of each member, by id. */
   readonly addresses: Readonly<Record<string, string>>;
   readonly folder: string;
+  readonly storage: Storage;
   readonly certificatePem: string;
   readonly keyPem: string;
   readonly rootPem: string;

@@ -90,12 +90,14 @@ async function start(order: StartRequest): Promise<RaftMember> {
   });
   transport.serveOn(server);
   await server.listen({ host: "127.0.0.1", port: order.port });
+  const isEncrypted = (): boolean => order.storage === "encrypted";
   const opened = await RaftMember.open({
     id,
     disk: nodeDisk,
     dir: order.folder,
     ...shared,
     stateMachine: counter,
+    encryption: { entry: isEncrypted, snapshot: isEncrypted },
     peers: transport,
     beginning: order.beginning,
     onFatal: (error) => {

@@ -14,6 +14,7 @@ import { type ClusterId, newId, type NodeId } from "../../shared/model/ids.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { systemRandom } from "../../shared/ports/system-random.js";
 import { askProcess, endProcess, freePorts } from "../child-processes.js";
+import type { Storage } from "../main.js";
 import type { LoadFigures, LoadRequest, MemberRequest, MemberResponse } from "./member-messages.js";
 
 const PROGRAM = fileURLToPath(new URL("./member-process.js", import.meta.url));
@@ -28,7 +29,7 @@ export class Members {
   readonly #children: ChildProcess[] = [];
 
   /** @param folder on the disk to measure */
-  async start(folder: string): Promise<void> {
+  async start(folder: string, storage: Storage): Promise<void> {
     const clusterId = newId<ClusterId>(systemRandom());
     const authority = await createAuthority(clusterId, Date.now());
     const ports = await freePorts(IDS.length);
@@ -42,6 +43,7 @@ export class Members {
         beginning: i === 0 ? "bootstrap" : "join",
         port: ports[i] ?? 0,
         addresses,
+        storage,
         folder: join(folder, id),
         ...(await certify(authority, clusterId, id)),
       });
