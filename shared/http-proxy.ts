@@ -323,8 +323,12 @@ function sendBody(
 export function responseOn(request: IncomingMessage, socket: Duplex): ServerResponse {
   const response = new ServerResponse(request);
   response.shouldKeepAlive = false;
-  // Any duplex stream works, which Node's types do not say.
-  response.assignSocket(socket as Socket);
+  try {
+    // Any duplex stream works, which Node's types do not say.
+    response.assignSocket(socket as Socket);
+  } catch {
+    socket.destroy(); // another response is still being sent on it
+  }
   response.on("finish", () => socket.end());
   return response;
 }

@@ -1,9 +1,9 @@
 /** What clients with a certificate may do, by role. */
-import { createServer, type Server } from "node:net";
+import { connect, createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 
 import { UnauthenticatedError } from "../../../shared/errors/cluster-error.js";
 import {
@@ -226,4 +226,12 @@ describe("a browser", () => {
     const answer = await callAs(role, { path: "/skep/v1/exec/x/ws", headers });
     expect(answer).toMatchObject({ status: 403, text: expect.stringContaining(message) });
   });
+});
+
+test("a refused upgrade behind an unanswered request only ends its connection", async () => {
+  const socket = connect(doors.get("viewer")!.path).on("error", () => undefined);
+  const upgrade = "POST /exec/x/start HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: tcp";
+  socket.resume().write(`GET /nodes HTTP/1.1\r\nHost: x\r\n\r\n${upgrade}\r\n\r\n`);
+  await vi.waitFor(() => expect(socket.closed).toBe(true), 5_000);
+  expect((await callAs("viewer", { path: "/nodes" })).status).toBe(200);
 });
