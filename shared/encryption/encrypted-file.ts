@@ -11,7 +11,13 @@
  * a log that continues after a crash writes to positions that were written before. 2^32 of them are
  * safe under one key (NIST SP 800-38D, 8.3): with a key per file that bound is never reached.
  */
-import { createCipheriv, createDecipheriv, hkdfSync } from "node:crypto";
+import {
+  createCipheriv,
+  createDecipheriv,
+  createSecretKey,
+  hkdfSync,
+  type KeyObject,
+} from "node:crypto";
 
 import type { FileCipher } from "../ports/file-cipher.js";
 import type { Random } from "../ports/random.js";
@@ -58,11 +64,11 @@ export function openEncryptedFile(
 
 class AesGcmCipher implements FileCipher {
   readonly extraBytes = NONCE_BYTES + TAG_BYTES;
-  readonly #key: Uint8Array;
+  readonly #key: KeyObject;
   readonly #random: Random;
 
   constructor(key: Uint8Array, random: Random) {
-    this.#key = key;
+    this.#key = createSecretKey(key);
     this.#random = random;
   }
 

@@ -1,8 +1,9 @@
 /** Reads entries from the segments: for the replay at startup, and for lagging members. */
 import { assert } from "../../../shared/errors/assert.js";
 import type { Entry } from "../core/message.js";
+import { entryIn } from "./core/entry-groups.js";
 import type { EntryIndex, EntryPosition } from "./core/entry-index.js";
-import { byteView, readHeader, readPayload } from "./core/record.js";
+import { byteView, type LogRecord, readHeader, readPayload } from "./core/record.js";
 import { DamagedLogError } from "./log-errors.js";
 import type { Segment } from "./segment.js";
 
@@ -31,17 +32,17 @@ export async function readEntries(source: Source, range: EntryRange): Promise<En
   assert(segment !== undefined, `segment ${first.segment} is gone, entry ${range.from} is not`);
   const bytes = await segment.read(first.offset, last.endOffset - first.offset);
   const records = byteView(bytes);
-  return run.map((position) => {
-    const at = position.offset - first.offset;
-    const place = {
-      segment: position.segment,
-      offset: position.offset,
-      cipher: segment.cipher,
-    };
-    const header = readHeader(records, at, place);
-    const record = header && readPayload(records, at, header, place);
-    const entry = typeof record === "object" && record.kind === "entry" ? record.entry : undefined;
-    if (entry?.index === position.index) return entry;
+  const recordAt = (offset: number): LogRecord | "altered" | undefined => {
+    const place = { segment: segment.number, offset, cipher: segment.cipher };
+    const header = readHeader(records, offset - first.offset, place);
+    return header && readPayload(records, offset - first.offset, header, place);
+  };
+  let record: ReturnType<typeof recordAt>;
+  return run.map((position, i) => {
+    // The entries of a group share their record.
+    if (position.offset !== run[i - 1]?.offset) record = recordAt(position.offset);
+    const entry = typeof record === "object" ? entryIn(record, position.index) : undefined;
+    if (entry !== undefined) return entry;
     const { path: file } = segment;
     const expected = `entry ${position.index} with the right checksum`;
     throw new DamagedLogError({ file, offset: position.offset, expected });

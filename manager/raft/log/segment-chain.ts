@@ -5,6 +5,7 @@
  */
 import type { Entry, HardState } from "../core/message.js";
 import { isDiskFull } from "../disk.js";
+import { groupEntries } from "./core/entry-groups.js";
 import type { EntryIndex } from "./core/entry-index.js";
 import type { LogState } from "./core/log-state.js";
 import type { LogRecord } from "./core/record.js";
@@ -47,13 +48,14 @@ export class SegmentChain {
   /**
    * Appends one batch, durable as a whole once resolved. After an error only `cutBack` may follow.
    */
-  async append(records: readonly LogRecord[]): Promise<void> {
+  async append(batch: readonly LogRecord[]): Promise<void> {
     const { encryption, sizes } = this.#location;
-    for (const record of records) {
+    for (const record of batch) {
       if (record.kind === "entry" && record.entry.kind === "data") {
         encryption.checkEntry(record.entry.data);
       }
     }
+    const records = encryption.required ? groupEntries(batch) : batch;
     const last = this.#last;
     const fits = last.endBytes + last.batchBytes(records) <= sizes.segmentBytes;
     if (!fits || (encryption.required && last.cipher === undefined)) await this.roll();

@@ -24,8 +24,9 @@ export class LogState {
     if (record.kind === "hard-state") this.#hardState = record.hardState;
     else if (record.kind === "reset") this.entries.resetTo(record.index, record.term);
     else if (record.kind === "entry") {
-      const { index, term, offset, endOffset } = record;
-      this.entries.put({ index, term, segment, offset, endOffset });
+      const { count = 1, term, offset, endOffset } = record;
+      for (let index = record.index; index < record.index + count; index++)
+        this.entries.put({ index, term, segment, offset, endOffset });
     }
   }
 }

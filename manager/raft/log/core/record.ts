@@ -28,6 +28,13 @@ import { crc32c } from "./crc32c.js";
 
 export type LogRecord =
   | { readonly kind: "entry"; readonly entry: Entry }
+  /** The data of consecutive entries from `index` on, each stored after its length (u32). */
+  | {
+      readonly kind: "entry-group";
+      readonly index: number;
+      readonly term: number;
+      readonly contents: readonly Uint8Array[];
+    }
   | { readonly kind: "hard-state"; readonly hardState: HardState }
   /** A snapshot replaced the whole log, which continues after entry `index` of `term`. */
   | { readonly kind: "reset"; readonly index: number; readonly term: number }
@@ -81,6 +88,7 @@ const KIND_NUMBER = {
   "sync-marker": 4,
   rolled: 5,
   "membership-entry": 6,
+  "entry-group": 7,
 } as const satisfies Record<RecordKind, number>;
 const KIND_OF: ReadonlyMap<number, RecordKind> = new Map(
   (Object.keys(KIND_NUMBER) as RecordKind[]).map((kind) => [KIND_NUMBER[kind], kind]),
@@ -115,12 +123,12 @@ export function writeRecord(
   view.setUint8(at + 3, position.lastOfBatch ? 1 : 0);
   view.setUint32(at + 4, length, true);
   view.setUint32(at + 8, position.durableBytes, true);
-  if (position.cipher === undefined || length === 0) writePayload(target, payloadAt, record);
-  else {
-    const payload = byteView(new Uint8Array(payloadBytes(record)));
-    writePayload(payload, 0, record);
+  writePayload(target, payloadAt, record);
+  if (position.cipher !== undefined && length > 0) {
+    // The encrypted payload is longer, and overwrites all of this one.
+    const payload = bytes.subarray(payloadAt, payloadAt + length - position.cipher.extraBytes);
     const context = contextOf(bytes, at, position);
-    bytes.set(position.cipher.encrypt(payload.bytes, context), payloadAt);
+    bytes.set(position.cipher.encrypt(payload, context), payloadAt);
   }
   view.setUint32(at + 12, crc32c(bytes, payloadAt, payloadAt + aligned(length)), true);
   view.setUint32(at + 16, headerCrc(bytes, at, position), true);
@@ -189,6 +197,17 @@ function parsePayload(
       const change = decodeMembershipChange(fromAscii(data));
       return { kind: "entry", entry: { ...id, kind: "membership", change } };
     }
+    case "entry-group": {
+      const contents: Uint8Array[] = [];
+      let next = at + ENTRY_PREFIX_BYTES;
+      while (next + 4 <= at + length) {
+        const from = next + 4;
+        next = from + view.getUint32(next, true);
+        contents.push(bytes.subarray(from, next));
+      }
+      if (next !== at + length) return undefined;
+      return { kind, index: getUint64(view, at), term: getUint64(view, at + 8), contents };
+    }
     case "hard-state": {
       if (length < 16) return undefined;
       const name = fromAscii(bytes.subarray(at + 16, at + length));
@@ -217,6 +236,8 @@ function payloadBytes(record: LogRecord): number {
   switch (record.kind) {
     case "entry":
       return ENTRY_PREFIX_BYTES + entryDataBytes(record.entry);
+    case "entry-group":
+      return record.contents.reduce((sum, { length }) => sum + 4 + length, ENTRY_PREFIX_BYTES);
     case "hard-state":
       return 16 + (record.hardState.vote?.length ?? 0);
     case "reset":
@@ -237,6 +258,17 @@ function writePayload({ bytes, view }: ByteView, at: number, record: LogRecord):
       if (record.entry.kind === "data") bytes.set(record.entry.data, at + ENTRY_PREFIX_BYTES);
       else setAscii(bytes, at + ENTRY_PREFIX_BYTES, encodeMembershipChange(record.entry.change));
       return;
+    case "entry-group": {
+      setUint64(view, at, record.index);
+      setUint64(view, at + 8, record.term);
+      let next = at + ENTRY_PREFIX_BYTES;
+      for (const data of record.contents) {
+        view.setUint32(next, data.length, true);
+        bytes.set(data, next + 4);
+        next += 4 + data.length;
+      }
+      return;
+    }
     case "hard-state": {
       const { term, commit, vote } = record.hardState;
       setUint64(view, at, term);

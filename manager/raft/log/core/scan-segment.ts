@@ -32,6 +32,8 @@ export type ScannedRecord =
       readonly kind: "entry";
       readonly index: number;
       readonly term: number;
+      /** Of a group: the number of its entries. */
+      readonly count?: number;
       readonly offset: number;
       readonly endOffset: number;
     }
@@ -104,6 +106,10 @@ export function scanSegment(
 
 /** The record without its data, at its place in the segment. */
 export function locate(record: LogRecord, offset: number, endOffset: number): ScannedRecord {
+  if (record.kind === "entry-group") {
+    const { contents, index, term } = record;
+    return { kind: "entry", index, term, count: contents.length, offset, endOffset };
+  }
   if (record.kind !== "entry") return { ...record, offset };
   const { index, term } = record.entry;
   return { kind: "entry", index, term, offset, endOffset };
