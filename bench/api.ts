@@ -2,6 +2,8 @@
  * REST API of three managers: writes per second, and the latency of a list while fifty clients
  * follow their services. Clients and managers share the machine.
  */
+import { setMaxListeners } from "node:events";
+
 import { systemClock } from "../shared/ports/system-clock.js";
 import { EngineCalls } from "./engine-calls.js";
 import type { Progress, Storage } from "./main.js";
@@ -120,6 +122,7 @@ async function listUnderDisplays(
 ): Promise<{ readonly p50Ms: number; readonly p99Ms: number }> {
   const services = await makeServices(api, "list", SERVICES);
   const end = new AbortController();
+  setMaxListeners(DISPLAYS + 1, NEVER);
   const displays = services.slice(0, DISPLAYS).map(({ ID }) => follow(api, ID, end.signal));
   try {
     return await measureLists(api, warmUpMs + durationMs);

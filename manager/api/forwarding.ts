@@ -54,8 +54,11 @@ export function assignRequestId(
 ): void {
   arrivedAtMs.set(request, clock.nowMs());
   if (isRead(request) || requestIdOf(request) !== undefined) return;
-  if (host.swarm.status().role !== "manager" || host.manager().isOnlyManager) return;
-  request.headers[REQUEST_ID_HEADER] = newId(random);
+  try {
+    if (!host.manager().isOnlyManager) request.headers[REQUEST_ID_HEADER] = newId(random);
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error; // otherwise there is no manager to forward it
+  }
 }
 
 function isRead({ method }: FastifyRequest): boolean {

@@ -41,13 +41,17 @@ const LENGTH_MAX: Readonly<Record<keyof AuditTexts, number>> = {
   objectName: 64,
   fields: 160,
 };
+const LIMITS = Object.entries(LENGTH_MAX) as [keyof AuditTexts, number][];
 
 type AuditTexts = Omit<AuditEntry, "atMs" | "attempts" | "outcome">;
 
 /** Truncates long texts, and replaces all characters that need more than a byte. */
 export function limitedEntry(entry: AuditEntry): AuditEntry {
-  const texts = Object.entries(LENGTH_MAX).map(([name, max]) => {
-    const text = entry[name as keyof AuditTexts].replace(/[^\x20-\x7e]/g, "?");
+  const fits = ([name, max]: (typeof LIMITS)[number]): boolean =>
+    entry[name].length <= max && /^[\x20-\x7e]*$/.test(entry[name]);
+  if (LIMITS.every(fits)) return entry;
+  const texts = LIMITS.map(([name, max]) => {
+    const text = entry[name].replace(/[^\x20-\x7e]/g, "?");
     return [name, text.length > max ? `${text.slice(0, max - 3)}...` : text];
   });
   return { ...entry, ...(Object.fromEntries(texts) as unknown as AuditTexts) };

@@ -38,14 +38,20 @@ export function unknownClient({ socket }: IncomingMessage): ApiClient {
   return { name: "unknown", role: "viewer", address: socket.remoteAddress ?? "" };
 }
 
+/** Most requests are of the same client as the one before, and each asks for it several times. */
+let last: { readonly client: ApiClient; readonly header: string } | undefined;
+
 export function setClient(request: IncomingMessage, client: ApiClient): void {
   request.headers[FORWARDED_HEADER] = undefined;
-  request.headers[CLIENT_HEADER] = encodeURIComponent(JSON.stringify(client));
+  if (last?.client !== client)
+    last = { client, header: encodeURIComponent(JSON.stringify(client)) };
+  request.headers[CLIENT_HEADER] = last.header;
 }
 
 /** A manager of an earlier release, which has only local users, forwards requests without a client. */
 export function clientOf({ headers }: Pick<FastifyRequest, "headers">): ApiClient {
   const header = headers[CLIENT_HEADER];
+  if (last !== undefined && header === last.header) return last.client;
   return typeof header === "string" && header !== ""
     ? (JSON.parse(decodeURIComponent(header)) as ApiClient)
     : localClient("");

@@ -5,9 +5,10 @@ import { canonicalText } from "../../../../shared/model/stable-hash.js";
 const MAPS: ReadonlySet<string> = new Set(["DriverOpts", "Labels", "Options", "Sysctls"]);
 
 export function changedFields(before: unknown, after: unknown, path = ""): readonly string[] {
-  if (canonicalText(before) === canonicalText(after)) return [];
+  if (before === after) return [];
   const isMap = MAPS.has(path.slice(path.lastIndexOf(".") + 1));
-  if (!isObject(before) || !isObject(after) || isMap) return [path];
+  if (!isObject(before) || !isObject(after) || isMap)
+    return canonicalText(before) === canonicalText(after) ? [] : [path];
   const names = new Set([...Object.keys(before), ...Object.keys(after)]);
   return [...names]
     .sort()
