@@ -5,6 +5,7 @@
 import { randomBytes, timingSafeEqual } from "node:crypto";
 import { once } from "node:events";
 import {
+  Agent,
   createServer,
   type IncomingMessage,
   type OutgoingHttpHeaders,
@@ -12,10 +13,10 @@ import {
   type ServerResponse,
 } from "node:http";
 import type { AddressInfo } from "node:net";
-import type { Duplex } from "node:stream";
+import { type Duplex, pipeline } from "node:stream";
 
 import type { VersionedPath } from "../../shared/docker-api/core/versioned-path.js";
-import { HttpProxy, responseOn, sendError } from "../../shared/http-proxy.js";
+import { type ErrorReply, HttpProxy, responseOn, sendError } from "../../shared/http-proxy.js";
 import { API_VERSION, USER_AGENT } from "../client.js";
 
 const LOOPBACK = "127.0.0.1";
@@ -25,7 +26,7 @@ export class DashboardProxy implements Disposable {
   readonly #server = createServer();
   readonly #sockets = new Set<Duplex>();
   readonly #prefix = `/${randomBytes(16).toString("hex")}`;
-  readonly #proxy: HttpProxy;
+  readonly #agent: Agent;
 
   /**
    * @param connect opens a connection to the API
@@ -38,17 +39,23 @@ export class DashboardProxy implements Disposable {
   }
 
   private constructor(connect: () => Duplex) {
-    this.#proxy = new HttpProxy(
+    // Kept open, because over SSH each connection is a login.
+    this.#agent = Object.assign(new Agent({ keepAlive: true }), {
+      createConnection: () => {
+        const connection = connect();
+        return connection.once("end", () => connection.destroy());
+      },
+    });
+    const upgrades = new HttpProxy(
       {
         apiVersion: () => Promise.resolve(API_VERSION),
         open: (options) => {
-          // A manager refuses pages of other sites, and does not know this one.
-          const { origin: _, ...headers } = options.headers as OutgoingHttpHeaders;
+          const headers = asOwn(options.headers as OutgoingHttpHeaders);
           return httpRequest({ ...options, headers, createConnection: connect });
         },
         unreachableError: (cause) => cause as Error,
       },
-      (error) => ({ status: 502, message: `cannot reach skepd: ${(error as Error).message}` }),
+      unreachable,
     );
     this.#server.on("connection", (socket) => {
       this.#sockets.add(socket.once("close", () => this.#sockets.delete(socket)));
@@ -58,7 +65,7 @@ export class DashboardProxy implements Disposable {
       socket.on("error", () => socket.destroy());
       const target = this.#targetOf(request);
       if (target === undefined) sendError(responseOn(request, socket), REFUSAL);
-      else this.#proxy.upgrade(request, { socket, head }, target);
+      else upgrades.upgrade(request, { socket, head }, target);
     });
   }
 
@@ -69,13 +76,25 @@ export class DashboardProxy implements Disposable {
 
   [Symbol.dispose](): void {
     this.#server.close();
+    this.#agent.destroy();
     for (const socket of this.#sockets) socket.destroy();
   }
 
   #answer(request: IncomingMessage, response: ServerResponse): void {
     const target = this.#targetOf(request);
-    if (target === undefined) sendError(response, REFUSAL);
-    else this.#proxy.forward(request, response, target, { "user-agent": USER_AGENT });
+    if (target === undefined) return sendError(response, REFUSAL);
+    const { method, headers } = request;
+    const options = { agent: this.#agent, method, path: target.path, headers: asOwn(headers) };
+    const forwarded = httpRequest(options, (answer) => {
+      response.writeHead(answer.statusCode ?? 502, answer.headers).flushHeaders();
+      pipeline(answer, response, () => undefined);
+    });
+    forwarded.on("error", (error) => {
+      if (response.headersSent) response.destroy();
+      else sendError(response, unreachable(error));
+    });
+    response.once("close", () => response.writableFinished || forwarded.destroy());
+    request.pipe(forwarded);
   }
 
   #targetOf({ url = "" }: IncomingMessage): VersionedPath | undefined {
@@ -84,4 +103,13 @@ export class DashboardProxy implements Disposable {
     if (given.length < expected.length || !timingSafeEqual(given, expected)) return undefined;
     return { version: undefined, path: url.slice(this.#prefix.length) };
   }
+}
+
+/** Without `Origin`: a manager refuses pages of other sites, and does not know this one. */
+function asOwn({ origin: _, ...headers }: OutgoingHttpHeaders): OutgoingHttpHeaders {
+  return { ...headers, "user-agent": USER_AGENT };
+}
+
+function unreachable(error: unknown): ErrorReply {
+  return { status: 502, message: `cannot reach skepd: ${(error as Error).message}` };
 }

@@ -26,13 +26,15 @@ export function usePolled<T>(path: string, periodMs: number, version = 0): Polle
 
 /**
  * @param open called for each new connection, which begins from the start; returns the reader of its lines
+ * @param version connects again when it changes
  * @returns why there is no connection
  */
 export function useStream(
   path: string,
   open: () => (lines: readonly string[]) => void,
+  version = 0,
 ): string | undefined {
-  return useRepeated(path, RECONNECT_MS, async (signal, succeeded) => {
+  return useRepeated(`${path} ${version}`, RECONNECT_MS, async (signal, succeeded) => {
     const response = await send(path, { signal });
     const onLines = open();
     succeeded();

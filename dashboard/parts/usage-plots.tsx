@@ -51,7 +51,7 @@ function Plot({ field, format, points, title }: PlotProps): VNode {
   });
   return (
     <div class="card figure">
-      {title} <b>{format(last[field])}</b>
+      {title} <b>{Date.now() - last.AtMs < GAP_MS ? format(last[field]) : "–"}</b>
       <svg viewBox="0 0 1 1" preserveAspectRatio="none" aria-hidden="true">
         <path d={line.join("")} />
       </svg>

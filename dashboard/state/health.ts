@@ -18,9 +18,9 @@ export function serviceHealth({ Desired, Mode, Running, Update }: ServiceSummary
   if (Update?.State.endsWith("paused") === true) return { tone: "bad", text: "update paused" };
   if (Update?.State === "updating") return { tone: "busy", text: "updating" };
   if (Update?.State === "rollback_started") return { tone: "busy", text: "rolling back" };
+  if (Desired === 0) return { tone: "off", text: Mode === "job" ? "done" : "no tasks" };
   if (Mode === "job")
-    return Running > 0 ? { tone: "good", text: "running" } : { tone: "off", text: "idle" };
-  if (Desired === 0) return { tone: "off", text: "no tasks" };
+    return Running > 0 ? { tone: "good", text: "running" } : { tone: "busy", text: "incomplete" };
   if (Running >= Desired) return { tone: "good", text: "healthy" };
   return Running === 0 ? { tone: "bad", text: "down" } : { tone: "busy", text: "degraded" };
 }

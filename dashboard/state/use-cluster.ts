@@ -7,24 +7,35 @@ import { Cluster } from "./cluster.js";
 
 /** A manager sends a line each second. */
 const SILENCE_MS = 4_000;
+const RECONNECT_MS = 20_000;
 
 /** @returns `problem`: why the state may be outdated */
 export function useCluster(): { readonly cluster: Cluster; readonly problem: string | undefined } {
   // A new wrapper for each update, because the cluster changes in place.
   const [shown, show] = useState({ cluster: new Cluster() });
   const [isSilent, setSilent] = useState(false);
-  const error = useStream(`${OVERVIEW_PATH}?follow=1`, () => {
-    const cluster = new Cluster();
-    return (lines) => {
-      for (const line of lines) cluster.apply(JSON.parse(line) as OverviewUpdate);
-      // After a reconnection the former state stays until the new one is whole, and so does an open shell.
-      show((former) => (former.cluster.isComplete && !cluster.isComplete ? former : { cluster }));
-    };
-  });
+  const [attempt, setAttempt] = useState(0);
+  const error = useStream(
+    `${OVERVIEW_PATH}?follow=1`,
+    () => {
+      const cluster = new Cluster();
+      return (lines) => {
+        for (const line of lines) cluster.apply(JSON.parse(line) as OverviewUpdate);
+        // After a reconnection the former state stays until the new one is whole, and so does an open shell.
+        show((former) => (former.cluster.isComplete && !cluster.isComplete ? former : { cluster }));
+      };
+    },
+    attempt,
+  );
   useEffect(() => {
     setSilent(false);
     const timer = setTimeout(() => setSilent(!document.hidden), SILENCE_MS);
-    return () => clearTimeout(timer);
+    // A connection to a host that has lost power never ends by itself.
+    const reconnect = setInterval(() => setAttempt((count) => count + 1), RECONNECT_MS);
+    return () => {
+      clearTimeout(timer);
+      clearInterval(reconnect);
+    };
   }, [shown]);
   const { cluster } = shown;
   if (error !== undefined) return { cluster, problem: `No connection to the manager: ${error}` };

@@ -21,7 +21,7 @@ export interface ServiceSummary {
   readonly Image: string;
   readonly Revision: number;
   readonly Mode: "replicated" | "global" | "job";
-  /** As in `service ls`. */
+  /** As in `service ls`, but a job that is complete desires none. */
   readonly Running: number;
   readonly Desired: number;
   /** Ids of the secrets and configs of the current revision. */

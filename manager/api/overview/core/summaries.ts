@@ -6,10 +6,10 @@ import type {
   UpdateSummary,
 } from "../../../../shared/docker-api/overview.js";
 import {
+  effectiveRole,
   type Node,
   nodeAvailability,
   nodeHostname,
-  nodeRole,
 } from "../../../../shared/model/node.js";
 import {
   isGlobal,
@@ -28,7 +28,7 @@ export function summarizeNode(node: Node): NodeSummary {
   return {
     ID: node.id,
     Name: nodeHostname(node),
-    Role: nodeRole(node),
+    Role: effectiveRole(node),
     Availability: nodeAvailability(node),
     State: node.status.state,
     Message: node.status.message,
@@ -40,7 +40,8 @@ export function summarizeService(view: StoreView, service: Service): ServiceSumm
   const { frame, id, revision, update } = service;
   const container = view.revision(id, revision)?.template.ContainerSpec;
   const { Configs = [], Image = "", Secrets = [] } = container ?? {};
-  const { DesiredTasks, RunningTasks } = countTasks(view, service);
+  const { CompletedTasks, DesiredTasks, RunningTasks } = countTasks(view, service);
+  const job = frame.Mode?.ReplicatedJob;
   return {
     ID: id,
     Name: serviceName(frame),
@@ -49,7 +50,13 @@ export function summarizeService(view: StoreView, service: Service): ServiceSumm
     Revision: revision,
     Mode: isJob(frame) ? "job" : isGlobal(service) ? "global" : "replicated",
     Running: RunningTasks,
-    Desired: DesiredTasks,
+    Desired:
+      job === undefined
+        ? DesiredTasks
+        : Math.max(
+            0,
+            Math.min(DesiredTasks, (job.TotalCompletions ?? DesiredTasks) - CompletedTasks),
+          ),
     Files: [
       ...Secrets.flatMap(({ SecretID }) => SecretID ?? []),
       ...Configs.flatMap(({ ConfigID }) => ConfigID ?? []),
