@@ -36,6 +36,8 @@ const SEQUENTIAL = [
   "overload", // response times below one second, with 10,000 connections
   "package-start", // starts of skepd within 600 ms
   "quorum", // an error of the command line within six seconds, with five hosts
+  "recovery-demo", // requests within one second, and busy loops
+  "root-rotation", // no election and no lost session, with six hosts
   "leader-stall", // pauses daemons for less than the failure detection time
   "service-logs-load", // 1,000 lines per second, twice
   "stalls",

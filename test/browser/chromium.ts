@@ -23,9 +23,13 @@ export function chromiumObstacle(): string | undefined {
     : "there is no Chromium on the PATH";
 }
 
-export async function launchChromium(): Promise<Browser> {
+export async function provideChromium(): Promise<void> {
   if (findChromium() === undefined)
     await installMissing([{ name: "chromium", files: [] }], console.error);
+}
+
+export async function launchChromium(): Promise<Browser> {
+  await provideChromium();
   return await chromium.launch({
     executablePath: findChromium() ?? "",
     args: [...OFFLINE, "--disable-gpu"],

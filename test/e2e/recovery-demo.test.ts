@@ -32,7 +32,7 @@ const demo = (...args: string[]) => commandLine(program(), process.env).output(a
 
 test.each([
   ["update", /duration of the update +\d.*\ntasks replaced +6\n/],
-  ["partition", /not its clients.*answered again +\d.*tasks replaced +2\n/s],
+  ["partition", /not its clients.*answered elsewhere +\d.*tasks replaced +2\n/s],
   ["overload", /all cores are busy.*tasks replaced +0\n/s],
 ])("%s, on processes", async (scenario, figures) => {
   expect(await demo(scenario, "--engine=process")).toMatch(figures);
@@ -63,7 +63,7 @@ describeWithLab("with a laboratory", () => {
   test("in a failover, only requests to the lost host fail", async () => {
     const printed = await demo("failover", "--auto", "--engine=docker", "--no-swarm");
     expect(printed).toMatch(/failed requests +[1-9].*\nof these, to tasks on intact hosts +0\n/);
-    expect(printed).toMatch(/answered again +[\d.]+ s\n.*by the engines +[\d.]+ s\n/);
+    expect(printed).toMatch(/answered elsewhere +[\d.]+ s\n.*by the engines +[\d.]+ s\n/);
   });
 
   describeIf("and Chromium", chromiumObstacle(), () => {

@@ -1,7 +1,7 @@
 /** Rotation of the root certificate on three managers and three workers, by docker's command line. */
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
 import type { ApiAnswer } from "../setup/api-client.js";
 import { dockerCommand } from "../setup/docker-command.js";
@@ -65,6 +65,7 @@ describeIf("a rotation of the root certificate", obstacle, () => {
   test("certificates, unlock key and join tokens change under load, and nothing fails", async () => {
     const running = await tasks();
     const done = new AbortController();
+    onTestFinished(() => done.abort());
     const writing = Promise.all([a, b, c].map((host) => writeUntil(host, done.signal)));
     await a.docker.output(["swarm", "update", "--autolock=true"]);
     // Each new root replaces the certificates of all nodes.

@@ -5,7 +5,6 @@ import { join } from "node:path";
 
 import { expect } from "vitest";
 
-import { installMissing } from "../../deploy/provision/packages.mjs";
 import { commandLine } from "../setup/command-line.js";
 import { eventuallyPasses } from "./eventually.js";
 
@@ -21,7 +20,6 @@ export class Terminal implements AsyncDisposable {
 
   /** With 80 columns and 24 rows. */
   static async open(command: readonly string[]): Promise<Terminal> {
-    await installMissing([{ name: "tmux", files: ["/usr/bin/tmux"] }], console.log);
     const terminal = new Terminal();
     const session = ["new-session", "-d", "-x", "80", "-y", "24"];
     await terminal.#tmux.output([...session, "sh", "-c", SHOW_STATUS, "sh", ...command]);

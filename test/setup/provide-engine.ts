@@ -4,6 +4,9 @@
  */
 import type { TestProject } from "vitest/node";
 
+import { hasApt } from "../../deploy/provision/apt.mjs";
+import { installMissing } from "../../deploy/provision/packages.mjs";
+import { provideChromium } from "../browser/chromium.js";
 import { MIXED_HOSTS } from "../matrix/host-sets.js";
 import { provideHosts } from "../matrix/provide-hosts.js";
 import { ensureEngine } from "./engine.mjs";
@@ -21,6 +24,7 @@ declare module "vitest" {
 
 export async function setup(project: TestProject): Promise<() => Promise<void>> {
   if (process.env["SKEP_TEST_HOSTS"] === "mixed") await provideHosts(project, MIXED_HOSTS);
+  await providePrograms();
   const engine = await ensureEngine({
     log: (line) => {
       console.log(`engine: ${line}`);
@@ -32,4 +36,15 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
   }
   project.provide("engine", { kind: "ready", socket: engine.socket });
   return () => engine.stop();
+}
+
+/** Outside of the time limits of tests. Elsewhere than in CI, only the tests that need it install Chromium. */
+async function providePrograms(): Promise<void> {
+  if (process.getuid?.() !== 0 || !hasApt()) return;
+  try {
+    await installMissing([{ name: "tmux", files: ["/usr/bin/tmux"] }], console.log);
+    if (process.env["CI"] === "true") await provideChromium();
+  } catch (error) {
+    console.log((error as Error).message);
+  }
 }

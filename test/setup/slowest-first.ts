@@ -11,6 +11,7 @@ const SLOWEST = [
   "package",
   "compatibility",
   "alerts",
+  "dashboard",
   "lab-updates",
   "lab-stack",
   "manager-crash",
@@ -29,6 +30,7 @@ const SLOWEST = [
   "mixed-releases",
   "force-new-cluster",
   "rolling-update",
+  "lab-hosts",
   "aws",
 ].map((name) => `/test/e2e/${name}.test.ts`);
 

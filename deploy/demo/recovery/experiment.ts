@@ -1,4 +1,7 @@
 /** One run of a demonstration: a new service under load, what a scenario does to it, and its removal. */
+import { randomUUID } from "node:crypto";
+
+import type { CallOptions, Method } from "../../../cli/client.js";
 import type { Service, ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { pollUntil } from "../../lab/poll-until.js";
@@ -17,6 +20,7 @@ import { HOSTS, type Testbed } from "./testbed.js";
 const LIMIT_MS = 180_000;
 /** Before and after each incident, to show the usual state. */
 export const CALM_MS = 1_000;
+const ATTEMPTS = 10;
 const SERVICE = "/services/web";
 
 export type Scenario = (experiment: Experiment) => Promise<void>;
@@ -46,12 +50,13 @@ export class Experiment {
       this.#play(scenario).finally(() => done.abort()),
       this.observer.run(done.signal),
     ]);
-    await callSocket(this.observer.socket, "DELETE", SERVICE);
+    await this.#call("DELETE", SERVICE);
     await this.waitUntil("the service to be removed", async () => {
       const running = await Promise.all(HOSTS.map((host) => this.#testbed.runningOn(host)));
       return running.flat().length === 0;
     });
-    const { samples, writesAtMs } = this.observer;
+    const { writesAtMs } = this.observer;
+    const samples = this.observer.samples.filter(({ atMs }) => atMs >= this.#fromMs);
     const requests = this.observer.requests.filter(({ sentAtMs }) => sentAtMs >= this.#fromMs);
     const incidents = this.#incidents.toSorted((a, b) => a.atMs - b.atMs);
     return {
@@ -88,16 +93,16 @@ export class Experiment {
 
   /** Resolves when all tasks run the next version. */
   async update(): Promise<void> {
-    const read = (): Promise<Service> => callSocket(this.observer.socket, "GET", SERVICE);
+    const read = (): Promise<Service> => this.#call("GET", SERVICE);
     const query = { version: (await read()).Version.Index };
     const end = this.begin("update");
-    await callSocket(this.observer.socket, "POST", `${SERVICE}/update`, {
+    await this.#call("POST", `${SERVICE}/update`, {
       query,
       body: this.#nextSpec(),
     });
     await this.waitUntil(
       "the update",
-      async () => (await read().catch(ignoreFailure))?.UpdateStatus?.State === "completed",
+      async () => (await read()).UpdateStatus?.State === "completed",
     );
     end();
   }
@@ -135,7 +140,7 @@ export class Experiment {
       "all managers",
       () => observer.samples.at(-1)?.readyHosts.length === HOSTS.length,
     );
-    await callSocket(observer.socket, "POST", "/services/create", { body: this.#nextSpec() });
+    await this.#call("POST", "/services/create", { body: this.#nextSpec() });
     await this.waitUntilWhole();
     this.#fromMs = Date.now();
     this.print(
@@ -148,6 +153,18 @@ export class Experiment {
     this.print(`all hosts are ready, and exactly ${REPLICAS} tasks run`);
     await this.sleep(CALM_MS);
     return Date.now();
+  }
+
+  /** Repeated while there is no leader; the request id keeps a change from being made twice. */
+  async #call<T>(method: Method, path: string, options: CallOptions = {}): Promise<T> {
+    const request = { ...options, headers: { "x-skep-request-id": randomUUID() } };
+    const send = (): Promise<T> => callSocket(this.observer.socket, method, path, request);
+    for (let attempt = 1; attempt < ATTEMPTS; attempt++) {
+      const answer = await send().then((value) => ({ value }), ignoreFailure);
+      if (answer !== undefined) return answer.value;
+      await this.sleep(CALM_MS);
+    }
+    return await send();
   }
 
   #nextSpec(): ServiceSpec {

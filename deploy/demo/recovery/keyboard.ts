@@ -2,6 +2,7 @@
 import { on } from "node:events";
 import { emitKeypressEvents } from "node:readline";
 
+import { REPLICAS } from "./core/recording.js";
 import type { Experiment, Scenario } from "./experiment.js";
 import { HOSTS } from "./testbed.js";
 
@@ -17,8 +18,19 @@ const HELP = `
 const CTRL_C = "\u0003";
 const STATE_EVERY_MS = 100;
 
-/** @param prepared what Enter does */
-export function byKeyboard(prepared: Scenario): Scenario {
+export interface PressedKey {
+  readonly key: string;
+  /** Since the key before it was handled. */
+  readonly afterMs: number;
+  /** The cluster had recovered from all faults so far. */
+  readonly hadRecovered: boolean;
+}
+
+/**
+ * @param prepared what Enter does
+ * @param pressed receives the keys
+ */
+export function byKeyboard(prepared: Scenario, pressed: PressedKey[]): Scenario {
   return async (experiment) => {
     const { stdin } = process;
     const interrupt = (key: string | undefined): void => {
@@ -28,14 +40,31 @@ export function byKeyboard(prepared: Scenario): Scenario {
     stdin.setRawMode(true).on("keypress", interrupt).resume();
     console.log(HELP);
     const printing = printChanges(experiment);
+    let handledMs = experiment.elapsedMs;
     try {
       for await (const [key] of on(stdin, "keypress", { signal: experiment.signal })) {
+        const hadRecovered =
+          experiment.observer.samples.at(-1)?.running.length === REPLICAS &&
+          experiment.observer.brokenHosts.size <= 1;
+        pressed.push({ key: String(key), afterMs: experiment.elapsedMs - handledMs, hadRecovered });
         if (key === "q") return;
         await handleKey(String(key), experiment, prepared);
+        handledMs = experiment.elapsedMs;
       }
     } finally {
       clearInterval(printing);
       stdin.setRawMode(false).off("keypress", interrupt).pause();
+    }
+  };
+}
+
+/** The same keys after the same pauses; where the user saw a recovery, this cluster gets the time for it, too. */
+export function replay(prepared: Scenario, pressed: readonly PressedKey[]): Scenario {
+  return async (experiment) => {
+    for (const { afterMs, hadRecovered, key } of pressed) {
+      await experiment.sleep(afterMs);
+      if (hadRecovered) await experiment.waitUntilWhole();
+      await handleKey(key, experiment, prepared);
     }
   };
 }

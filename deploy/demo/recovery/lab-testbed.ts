@@ -29,7 +29,13 @@ export class LabTestbed implements Testbed {
 
   static async start(signal: AbortSignal): Promise<LabTestbed> {
     const dir = join(tmpdir(), `skep-recovery-${process.pid}`);
-    const lab = await Laboratory.up({ dir, hosts: HOSTS.length, managers: HOSTS.length, signal });
+    const lab = await Laboratory.up({
+      dir,
+      hosts: HOSTS.length,
+      managers: HOSTS.length,
+      signal,
+      log: console.log,
+    });
     // The client runs on the switch.
     const address = lab.host(HOSTS[0]).address.replace(/\d+$/, `254/${PREFIX_LENGTH}`);
     await runProgram(lab.commandFor(SWITCH, ["ip", "address", "add", address, "dev", "br0"]));

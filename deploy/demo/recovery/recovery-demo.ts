@@ -14,11 +14,11 @@ import { figureTable } from "./core/figures.js";
 import { type Recording, REPLICAS } from "./core/recording.js";
 import { reportPage } from "./core/report.js";
 import { Experiment, type Scenario } from "./experiment.js";
-import { byKeyboard } from "./keyboard.js";
+import { byKeyboard, type PressedKey, replay } from "./keyboard.js";
 import { LabTestbed } from "./lab-testbed.js";
 import { REQUESTS_PER_SECOND } from "./observer.js";
 import { ProcessTestbed } from "./process-testbed.js";
-import { replay, type ScenarioName, SCENARIOS } from "./scenarios.js";
+import { type ScenarioName, SCENARIOS } from "./scenarios.js";
 import { HOSTS, type Testbed } from "./testbed.js";
 
 const FOLLOW_EVERY_MS = 100;
@@ -49,12 +49,13 @@ export async function demonstrate(
   const runs: Recording[] = [];
   try {
     const isAutomatic = flags.auto === true || flags.runs > 1 || !process.stdin.isTTY;
-    const scenario = isAutomatic ? SCENARIOS[name] : byKeyboard(SCENARIOS[name]);
+    const keys: PressedKey[] = [];
+    const scenario = isAutomatic ? SCENARIOS[name] : byKeyboard(SCENARIOS[name], keys);
     const scenarios = Array.from({ length: flags.runs }, () => scenario);
     for await (const run of runAll(testbed, scenarios, signal)) runs.push(run);
     if (flags.swarm && testbed instanceof LabTestbed) {
       await testbed.changeToSwarm(signal);
-      const same = isAutomatic ? scenarios : runs.map(replay);
+      const same = isAutomatic ? scenarios : [replay(SCENARIOS[name], keys)];
       for await (const run of runAll(testbed, same, signal)) runs.push(run);
     }
   } finally {

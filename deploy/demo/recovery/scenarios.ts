@@ -2,7 +2,7 @@
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
 
-import { type Fault, type Incident, type Recording, REPLICAS } from "./core/recording.js";
+import { type Fault, REPLICAS } from "./core/recording.js";
 import { CALM_MS, type Experiment, type Scenario } from "./experiment.js";
 import { REQUESTS_PER_SECOND } from "./observer.js";
 
@@ -17,31 +17,6 @@ export const SCENARIOS = {
   overload,
 } as const satisfies Record<string, Scenario>;
 export type ScenarioName = keyof typeof SCENARIOS;
-
-/** What a user did in another run, at the same times. The host that led then stands for the leader. */
-export function replay({ fromMs, incidents }: Recording): Scenario {
-  return async (experiment) => {
-    const [then, now = ""] = [
-      incidents.find(({ wasLeader }) => wasLeader)?.host,
-      experiment.observer.leader,
-    ];
-    const hostOf = ({ host }: Incident): string =>
-      host === then ? now : host === now ? (then ?? host) : host;
-    const steps = incidents.flatMap((incident) => {
-      const { atMs, kind, untilMs } = incident;
-      if (kind === "update" || kind === "overload")
-        return [{ atMs, act: () => SCENARIOS[kind](experiment) }];
-      return [
-        { atMs, act: () => experiment.inject(kind, hostOf(incident)) },
-        { atMs: untilMs, act: () => experiment.repair(hostOf(incident)) },
-      ];
-    });
-    for (const { act, atMs } of steps.sort((a, b) => a.atMs - b.atMs)) {
-      await experiment.sleep(atMs - fromMs - experiment.elapsedMs);
-      await act();
-    }
-  };
-}
 
 async function loseLeader(experiment: Experiment, fault: Fault): Promise<void> {
   const { observer } = experiment;

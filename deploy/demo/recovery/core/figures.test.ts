@@ -47,10 +47,19 @@ test("the figures of a lost host", () => {
     ["of these, to tasks on intact hosts", "2"],
     ["longest gap in answered requests", "4.99 s"],
     ["longest gap in writes", "4.10 s"],
-    ["until all tasks answered again", "3.01 s"],
-    ["until all ran again, by the engines", "2.90 s"],
+    ["until all tasks answered elsewhere", "3.01 s"],
+    ["until all ran there, by the engines", "2.90 s"],
     ["host's return: ready, surplus gone", "1.50 s"],
     ["tasks replaced", "2"],
+  ]);
+});
+
+test("a run without a recovery is the worst", () => {
+  const table = figureTable([RUN, RUN, { ...RUN, requests: [] }]);
+  expect(table).toContainEqual([
+    "until all tasks answered elsewhere",
+    "3.01 s",
+    "not before the repair",
   ]);
 });
 

@@ -1,7 +1,7 @@
 /** The figures of a report, computed from the recordings of its runs. */
 import { type Incident, type Recording, REPLICAS, type RequestOutcome } from "./recording.js";
 
-/** Undefined: it did not occur. Durations are in milliseconds, the longest of all incidents. */
+/** Undefined: it does not apply. Durations are in milliseconds, the longest of all incidents. */
 type Measure = (run: Recording) => number | undefined;
 
 const FIGURES: readonly (readonly [title: string, unit: "count" | "time", measure: Measure])[] = [
@@ -22,8 +22,8 @@ const FIGURES: readonly (readonly [title: string, unit: "count" | "time", measur
       ),
   ],
   ["longest gap in writes", "time", (run) => longestGap(run, run.writesAtMs)],
-  ["until all tasks answered again", "time", (run) => longest(run, allAnsweredMs)],
-  ["until all ran again, by the engines", "time", (run) => longest(run, allRanMs)],
+  ["until all tasks answered elsewhere", "time", (run) => longest(run, allAnsweredMs)],
+  ["until all ran there, by the engines", "time", (run) => longest(run, allRanMs)],
   ["host's return: ready, surplus gone", "time", (run) => longest(run, returnedMs)],
   ["duration of the update", "time", updateMs],
   [
@@ -54,6 +54,7 @@ export function figureTable(runs: readonly Recording[]): readonly (readonly stri
 
 function format(value: number | undefined, unit: "count" | "time"): string {
   if (value === undefined) return "–";
+  if (value === Infinity) return "not before the repair";
   return unit === "time" ? `${(value / 1000).toFixed(2)} s` : String(value);
 }
 
@@ -103,14 +104,14 @@ function allAnsweredMs(run: Recording, { atMs, host, untilMs }: Incident): numbe
       (request) => request.host !== host && request.sentAtMs >= atMs && request.sentAtMs <= untilMs,
     )
     .find(({ taskId }) => tasks.add(taskId).size >= REPLICAS);
-  return last && last.endedAtMs - atMs;
+  return (last?.endedAtMs ?? Infinity) - atMs;
 }
 
 function allRanMs({ samples }: Recording, { atMs, untilMs }: Incident): number | undefined {
   const first = samples.find(
     (one) => one.atMs > atMs && one.atMs < untilMs && one.running.length >= REPLICAS,
   );
-  return first && first.atMs - atMs;
+  return (first?.atMs ?? Infinity) - atMs;
 }
 
 function returnedMs({ samples }: Recording, { host, untilMs }: Incident): number | undefined {

@@ -54,7 +54,7 @@ export function describeIncident({
   const name = wasLeader ? `${host} (the leader)` : host;
   return {
     cut: `the cable of ${name} is pulled`,
-    kill: `the daemon of ${name} is killed`,
+    kill: `the daemon of ${name} is killed; its tasks run on`,
     partition: `${name} loses the other hosts, but not its clients`,
     pause: `${name} is paused`,
     overload: "all cores are busy, and there are five times as many requests",
