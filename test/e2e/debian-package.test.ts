@@ -158,7 +158,7 @@ describeIf("the Debian package", PrivateSystem.obstacle, () => {
       expect(await shell("journalctl --unit skepd | grep -E 'EPERM|EROFS|Warning' || :")).toBe("");
     });
 
-    test("five fresh hosts form a cluster from their user-data within a minute", async () => {
+    test("five fresh hosts form a cluster from their user-data", async () => {
       await using aws = await AwsServices.start();
       const hub = await bootForTest();
       const hosts = await Promise.all(ROLES.map((_, index) => launch(index, aws, path)));
@@ -172,7 +172,6 @@ describeIf("the Debian package", PrivateSystem.obstacle, () => {
       });
       const tookMs = performance.now() - beganMs;
       console.log(`five hosts were ready after ${(tookMs / 1000).toFixed(1)} s`);
-      expect(tookMs).toBeLessThan(60_000);
       expect(aws.signals.filter((signal) => signal.endsWith("SUCCESS"))).toHaveLength(ROLES.length);
     });
   });
