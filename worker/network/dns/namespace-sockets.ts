@@ -92,10 +92,12 @@ function redirectTable(
 
 /**
  * The kernel decides once per flow whether to redirect it: a query that the host's firewall has
- * dropped would be repeated the same way until the client gives up.
+ * dropped would be repeated the same way until the client gives up. Redirected flows stay, or the
+ * answers on their way would come from a port that the client did not ask.
  */
 async function forgetQueries(): Promise<void> {
-  const program = spawn("conntrack", ["-D", "-p", "udp", "--dport", "53"], { stdio: "ignore" });
+  const notRedirected = ["-p", "udp", "--dport", "53", "--reply-port-src", "53"];
+  const program = spawn("conntrack", ["-D", ...notRedirected], { stdio: "ignore" });
   // Without the program the client's next query is answered.
   await once(program, "exit").catch(() => undefined);
 }
