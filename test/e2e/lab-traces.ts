@@ -12,7 +12,9 @@ let folders = 0;
 /** Path of a folder that does not exist yet. */
 export function labFolder(): string {
   folders += 1;
-  return join(tmpdir(), `skep-lab-test-${process.pid}-${folders}`);
+  const folder = join(tmpdir(), `skep-lab-test-${process.pid}-${folders}`);
+  // An earlier process may have had the same id.
+  return existsSync(folder) ? labFolder() : folder;
 }
 
 export interface Traces {
