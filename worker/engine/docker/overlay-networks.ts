@@ -69,6 +69,7 @@ export class OverlayNetworks {
     string,
     { readonly subnetKey: string; readonly name: Promise<string> }
   >();
+  readonly #prunes = new Set<Promise<void>>();
 
   constructor({ client, identity, plane, logger }: OverlayNetworksOptions) {
     this.#client = client;
@@ -132,7 +133,13 @@ export class OverlayNetworks {
   }
 
   /** Removes the networks that this node has no part in any more, unless they are in use. */
-  async prune(signal: AbortSignal): Promise<void> {
+  prune(signal: AbortSignal): Promise<void> {
+    const pruned = this.#removeUnused(signal).finally(() => this.#prunes.delete(pruned));
+    this.#prunes.add(pruned);
+    return pruned;
+  }
+
+  async #removeUnused(signal: AbortSignal): Promise<void> {
     const wanted = this.plane.networkIds();
     const query = { filters: JSON.stringify({ label: ownLabels(this.#identity) }) };
     const list = { method: "GET", path: "/networks", query } as const;
@@ -182,6 +189,8 @@ export class OverlayNetworks {
       if (!(cause instanceof EngineResponseError) || !OVERLAPS.test(cause.message)) throw cause;
       // The conflicting network may be one of ours that is not used any more.
       await this.prune(signal);
+      // Another caller may be removing it. Its subnet is taken until that has ended.
+      await Promise.allSettled(this.#prunes);
       await this.#client.request(create, signal);
     }
     return engineNetworkName(attachment, bridge);

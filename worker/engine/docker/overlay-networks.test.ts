@@ -1,0 +1,55 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+
+import { expect, test } from "vitest";
+
+import { EngineResponseError } from "../../../shared/engine-client.js";
+import type { TaskId } from "../../../shared/model/ids.js";
+import { silentLogger } from "../../../shared/ports/logger.js";
+import type { EngineIdentity } from "../engine.js";
+import { networkLabels } from "./container-labels.js";
+import { OverlayNetworks, type OverlayNetworksOptions } from "./overlay-networks.js";
+
+const identity = { clusterId: "cluster", nodeId: "node", hostname: "host" } as EngineIdentity;
+const OLD = { Id: "old", Labels: networkLabels({ networkId: "old", name: "old" }, identity) };
+const NEW = {
+  networkId: "new",
+  name: "new",
+  bridges: ["skep1"],
+  subnets: [{ cidr: "10.0.0.0/24", gateway: "10.0.0.1" }],
+};
+
+/** An engine that stops listing a network before it releases the subnet. */
+class SlowEngine {
+  #old = "listed";
+
+  negotiate() {
+    return Promise.resolve({ major: 1, minor: 41 });
+  }
+
+  async request({ method }: { method: string }) {
+    if (method === "GET") return this.#old === "listed" ? [OLD] : [];
+    if (method === "DELETE") {
+      this.#old = "hidden";
+      await nextTurn();
+      this.#old = "gone";
+    }
+    if (this.#old !== "gone") throw new EngineResponseError("Pool overlaps with other one", 403);
+    return {};
+  }
+}
+
+test("a network gets the subnet of one that is being removed", async () => {
+  const plane = {
+    networkIds: () => new Set(["new"]),
+    prepare: () => Promise.resolve({ attachments: [NEW], resolvConf: "" }),
+  };
+  const options = { client: new SlowEngine(), identity, plane, logger: silentLogger };
+  const networks = new OverlayNetworks(options as unknown as OverlayNetworksOptions);
+  const { signal } = new AbortController();
+  const task = { taskId: "task" as TaskId, networkIds: ["new"] };
+  const [, prepared] = await Promise.all([
+    networks.prune(signal),
+    networks.prepare(task, { resolvers: [], search: [], options: [] }, signal),
+  ]);
+  expect(prepared.attachments).toMatchObject([{ engineName: "skep-new" }]);
+});
