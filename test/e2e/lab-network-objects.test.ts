@@ -7,7 +7,7 @@ import { dockerCommand } from "../setup/docker-command.js";
 import { describeWithLab } from "../setup/requirements.js";
 import { eventually, eventuallyPasses } from "./eventually.js";
 import { labFolder } from "./lab-traces.js";
-import { upTestLab } from "./test-lab.js";
+import { testHostSettings, upTestLab } from "./test-lab.js";
 
 interface Container {
   readonly host: string;
@@ -33,7 +33,7 @@ networks:
 /** Serves its hostname. */
 const SERVE = ["sh", "-c", "hostname > /index.html; exec httpd -f -p 80 -h /"];
 
-/** Pings a host by its underlay address. */
+/** Pings host2 by its underlay address. */
 const GO_OUT = "ping -c 1 -W 2 192.168.77.2 >/dev/null && echo out; true";
 
 describeWithLab("networks as objects", () => {
@@ -142,8 +142,11 @@ describeWithLab("networks as objects", () => {
       const added = after.filter(({ id }) => !before.some((one) => one.id === id));
       expect(added).toHaveLength(2);
       await expectMesh([...added, ...before.slice(0, 4)], `in-${network}`, after);
-      for (const container of [before[0]!, added[0]!])
-        expect(await within(container, GO_OUT), network).toBe(exit);
+      for (const container of [before[0]!, added[0]!]) {
+        // A firewall that forwards nothing lets a container reach only its own host.
+        const isDropped = testHostSettings().firewall === "drop" && container.host !== "host2";
+        expect(await within(container, GO_OUT), network).toBe(isDropped ? "" : exit);
+      }
       const listed = await docker.output(["network", "ls", "--format", "{{.Name}}"]);
       expect(listed.split("\n").filter((name) => name.startsWith("skep-"))).toEqual([]);
       await docker.output(["service", "rm", `in-${network}`]);

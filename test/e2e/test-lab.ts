@@ -21,10 +21,14 @@ export interface TestLab {
   readonly engine: (host: string) => CommandLine;
 }
 
-/** `Laboratory.up`, with the kind of hosts for which a project of the matrix runs the test. */
-export function upTestLab(options: LabOptions): Promise<Laboratory> {
+/** The kind of hosts for which a project of the matrix runs the test. */
+export function testHostSettings(): Partial<LabOptions> {
   const hosts = inject("hosts") as ProvidedContext["hosts"] | undefined;
-  return Laboratory.up({ ...(hosts?.kind === "ready" && hosts.settings), ...options });
+  return hosts?.kind === "ready" ? hosts.settings : {};
+}
+
+export function upTestLab(options: LabOptions): Promise<Laboratory> {
+  return Laboratory.up({ ...testHostSettings(), ...options });
 }
 
 export function createTestLab(size: {
