@@ -64,9 +64,11 @@ async function openTcp(family: NftTable["family"]): Promise<number> {
   return port;
 }
 
+/** Closes our copy: it would take queries away from the parent until this process ends. */
 function handOver(protocol: "udp" | "tcp", handle: Socket | Server): Promise<void> {
   return new Promise((resolve, reject) => {
     process.send?.(protocol, handle, undefined, (error) => {
+      handle.close();
       if (error === null) resolve();
       else reject(error);
     });
