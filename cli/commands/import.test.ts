@@ -88,12 +88,12 @@ describe("the import", () => {
     expect(agent).toMatchObject({
       TaskTemplate: { Placement: { Constraints: ["node.id==waits-for-its-hand-over"] } },
     });
-    const before = target.store.committed.sequence;
+    const before = target.changeCount;
     const again = await runImport(["--yes"]);
     expect(rowsOf(again).filter((row) => / \| (create|update|differs|missing)/.test(row))).toEqual(
       [],
     );
-    expect(target.store.committed.sequence).toBe(before);
+    expect(target.changeCount).toBe(before);
   });
 
   test("leaves what has other settings as it is", async () => {

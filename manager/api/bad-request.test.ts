@@ -85,7 +85,7 @@ describe("a malformed request", () => {
     ],
     ["an unknown path", "/services/a/b/c/d", {}, "", 404, "page not found"],
   ])("%s", async (_what, path, headers, body, status, message) => {
-    const before = api.store.committed.sequence;
+    const before = api.changeCount;
     const raw = openRaw(api.socketPath);
     const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
     await raw.write(
@@ -96,7 +96,7 @@ describe("a malformed request", () => {
     const received = messageOf(answer);
     if (typeof message === "string") expect(received).toBe(message);
     else expect(received).toMatch(message);
-    expect(api.store.committed.sequence).toBe(before);
+    expect(api.changeCount).toBe(before);
   });
 
   test.each<[string, string, number, string]>([

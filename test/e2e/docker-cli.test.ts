@@ -162,12 +162,12 @@ describeWithEngine("the docker CLI on a host without an engine", () => {
     ["an unknown network", ["--network", "back", IMAGE], "network back not found"],
     ["an unknown secret", ["--secret", "key", IMAGE], "secret not found: key"],
   ])("%s", async (_what, args, message) => {
-    const before = api.store.committed.sequence;
+    const before = api.changeCount;
     const { code, stdout, stderr } = await docker.run([...CREATE, ...args]);
     expect([code, stdout]).toEqual([1, ""]);
     expect(stderr).toContain(message);
     expect(stderr).not.toContain("{");
-    expect(api.store.committed.sequence).toBe(before);
+    expect(api.changeCount).toBe(before);
   });
 
   test("a stack is listed by its labels, and removed without the networks of the host", async () => {

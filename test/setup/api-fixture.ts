@@ -69,6 +69,8 @@ export class ApiFixture {
   role: "manager" | "worker" | "none" = "none";
   /** Set on a locked manager. */
   lockedWith: string | undefined;
+  /** Of objects. The store's sequence also counts audit entries, which are written a second late. */
+  changeCount = 0;
   readonly #folder: string;
   readonly #clock: Clock;
   readonly server: ApiServer;
@@ -94,6 +96,7 @@ export class ApiFixture {
     this.socketPath = options.socketPath ?? join(this.#folder, "skep.sock");
     this.#clock = options.clock ?? systemClock;
     this.store = createMemoryStore({ clock: this.#clock }).store;
+    this.store.watch(({ events }) => (this.changeCount += events.length));
     this.events = new EventLog({ store: this.store, clock: this.#clock });
     this.engineSocket = options.engineSocket;
     this.server = createApiServer({

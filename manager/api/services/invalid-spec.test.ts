@@ -278,11 +278,11 @@ describe("an invalid service spec", () => {
       `${INVALID}EndpointSpec: port published with ingress mode can't be used with dnsrr mode`,
     ],
   ])("%s", async (_what, body, status, message) => {
-    const before = api.store.committed.sequence;
+    const before = api.changeCount;
     const answer = await callApi(api.socketPath, { path: "/v1.50/services/create", body });
     expect([answer.status, answer.json]).toEqual([status, { message }]);
     expect(answer.headers["content-type"]).toBe("application/json");
-    expect(api.store.committed.sequence).toBe(before);
+    expect(api.changeCount).toBe(before);
   });
 });
 

@@ -113,11 +113,11 @@ describe("services", () => {
     for (const header of ["X-Skep-Request-Id", "Idempotency-Key"]) {
       const headers = { [header]: "request-1" };
       const first = await api.post("/services/create", body, headers);
-      const { sequence } = api.store.committed;
+      const { changeCount } = api;
       const second = await api.post("/services/create", body, headers);
       expect(first.status).toBe(201);
       expect([second.status, second.json]).toEqual([201, first.json]);
-      expect(api.store.committed.sequence).toBe(sequence);
+      expect(api.changeCount).toBe(changeCount);
     }
     const removed = (): Promise<ApiAnswer> =>
       callApi(api.socketPath, {
