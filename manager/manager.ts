@@ -123,6 +123,7 @@ export class Manager implements ApiManager {
       logger,
     });
     this.#dispatcher = new Dispatcher({
+      nodeId: identity.node.nodeId,
       store,
       clock,
       random: random.fork("dispatcher"),

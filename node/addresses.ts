@@ -5,13 +5,10 @@
 import { isIP } from "node:net";
 
 import { InvalidArgumentError } from "../shared/errors/cluster-error.js";
-import { formatHostPort, type HostPort } from "../shared/rpc/host-port.js";
-
-/** The registered port of Swarm's cluster management. */
-const DEFAULT_PORT = 2377;
+import { CLUSTER_PORT, formatHostPort, type HostPort } from "../shared/rpc/host-port.js";
 
 /** The docker CLI always sends this value, also when the user gave no `--listen-addr`. */
-export const DEFAULT_LISTEN_ADDRESS = `0.0.0.0:${DEFAULT_PORT}`;
+export const DEFAULT_LISTEN_ADDRESS = `0.0.0.0:${CLUSTER_PORT}`;
 
 export interface InterfaceAddress {
   readonly interfaceName: string;
@@ -31,7 +28,7 @@ export function parseAddress(
   what: string,
   text: string,
   addresses: readonly InterfaceAddress[],
-  defaultPort = DEFAULT_PORT,
+  defaultPort = CLUSTER_PORT,
 ): HostPort {
   const { host, port = defaultPort } = splitPort(what, text);
   const ofInterface = addresses.filter((a) => a.interfaceName === host);

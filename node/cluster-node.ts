@@ -15,6 +15,7 @@ import { NodeRemovedError } from "../worker/agent/agent-errors.js";
 import type { AttachmentReconciler } from "../worker/agent/attachment-reconciler.js";
 import { runConcurrently } from "../worker/agent/run-concurrently.js";
 import { TaskDb } from "../worker/agent/task-db.js";
+import { answerProbes } from "../worker/witness/answer-probes.js";
 import { selfAddress } from "./addresses.js";
 import { removeClusterState } from "./cluster-state.js";
 import { FormerEngine } from "./former-engine.js";
@@ -30,7 +31,15 @@ export interface ClusterNodeOptions
   extends
     Omit<
       WorkerOptions,
-      "address" | "client" | "dataPath" | "engine" | "managers" | "onRole" | "onRoots" | "storage"
+      | "address"
+      | "client"
+      | "dataPath"
+      | "engine"
+      | "managers"
+      | "onRole"
+      | "onRoots"
+      | "probePort"
+      | "storage"
     >,
     Pick<ManagerOptions, "answerRequest" | "founding" | "newNode" | "newRoot" | "onFatal"> {
   /** `host:port` of managers from the command line, in addition to the known ones. */
@@ -209,6 +218,7 @@ export class ClusterNode {
       engine,
       ...(addresses.dataPath && { dataPath: addresses.dataPath }),
       client: this.#client,
+      probePort: (addresses.advertise ?? addresses.listen).port,
       managers: this.#firstManagers,
       ...(advertised !== undefined && { address: advertised }),
       onRole: (role: NodeRole) => {
@@ -245,7 +255,9 @@ export class ClusterNode {
           signal,
         });
     const following = [this.#role.run(signal), this.#rootFollower.run(signal)];
-    for (const loop of [working, maintaining, ...following]) {
+    const { listen } = this.#settings.addresses;
+    const answering = answerProbes({ nodeId: identity.node.nodeId, listen, logger }, signal);
+    for (const loop of [working, maintaining, answering, ...following]) {
       this.#running.push(loop.catch(onFatal));
     }
   }

@@ -33,6 +33,7 @@ import type { NetworkCapability } from "../worker/network/core/network-capabilit
 import type { HostNetwork } from "../worker/network/host-network.js";
 import { VolumeContent } from "../worker/volumes/volume-content.js";
 import { VolumeServer } from "../worker/volumes/volume-server.js";
+import { probeNode } from "../worker/witness/probe-node.js";
 import { createEngine, type EngineKind, type HostEngine } from "./choose-engine.js";
 import { createAttachments, networkStateHandler } from "./create-attachments.js";
 import { createDiskMonitor } from "./create-disk-monitor.js";
@@ -62,6 +63,8 @@ export interface WorkerOptions {
   readonly managers: readonly string[];
   /** Address that other nodes use for this host, without a port. Absent: the managers detect it. */
   readonly address?: string;
+  /** The port at which other nodes probe this one. */
+  readonly probePort: number;
   readonly onRole: (role: NodeRole) => void;
   readonly onRoots: (roots: TrustedRoots) => void;
   readonly storage: AgentStorage;
@@ -271,6 +274,7 @@ export class Worker {
         options.measurements?.sessions.increase();
         this.#onFirstSession();
       },
+      witness: { port: options.probePort, probe: (probe) => probeNode(probe, clock) },
       onRole,
       onRoots,
       onConnectLogs: (target) => this.#logs.connect(target),

@@ -52,6 +52,7 @@ export class DispatcherWorld {
     this.#server = server;
     this.memory = createMemoryStore({ clock: this.clock });
     this.dispatcher = new Dispatcher({
+      nodeId: "leader" as NodeId,
       store: this.memory.store,
       clock: this.clock,
       random: seededRandom("dispatcher"),

@@ -239,6 +239,36 @@ Resources:
           IpProtocol: "-1"
       VpcId:
         Ref: Vpc8378EB38
+  HostsfromskepHosts46853F82237704385BA5:
+    Type: AWS::EC2::SecurityGroupIngress
+    Properties:
+      Description: Probes of hosts
+      FromPort: 2377
+      GroupId:
+        Fn::GetAtt:
+          - Hosts3EBB0FED
+          - GroupId
+      IpProtocol: tcp
+      SourceSecurityGroupId:
+        Fn::GetAtt:
+          - Hosts3EBB0FED
+          - GroupId
+      ToPort: 2377
+  HostsfromskepHosts46853F82UDP237716D7B964:
+    Type: AWS::EC2::SecurityGroupIngress
+    Properties:
+      Description: Probes of daemons
+      FromPort: 2377
+      GroupId:
+        Fn::GetAtt:
+          - Hosts3EBB0FED
+          - GroupId
+      IpProtocol: udp
+      SourceSecurityGroupId:
+        Fn::GetAtt:
+          - Hosts3EBB0FED
+          - GroupId
+      ToPort: 2377
   HostsfromskepHosts46853F82UDP4789C0682361:
     Type: AWS::EC2::SecurityGroupIngress
     Properties:

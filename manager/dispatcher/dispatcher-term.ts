@@ -32,12 +32,15 @@ import {
   receiveHello,
 } from "./handshake.js";
 import { NodeMonitor, type NodeMonitorOptions } from "./node-monitor.js";
+import { NodeProber } from "./node-prober.js";
 import { NodeWriter } from "./node-writer.js";
 import { receiveMessages } from "./receive-messages.js";
 import { StatusWriter } from "./status-writer.js";
 import { untilAborted } from "./until-aborted.js";
 
 export interface DispatcherOptions extends Pick<NodeMonitorOptions, "quorum" | "answers"> {
+  /** Of this manager. */
+  readonly nodeId: NodeId;
   readonly store: StoreAccess;
   readonly clock: Clock;
   readonly random: Random;
@@ -53,6 +56,7 @@ export class DispatcherTerm {
   readonly #term: number;
   readonly #liveness: Liveness;
   readonly #monitor: NodeMonitor;
+  readonly #prober: NodeProber;
   readonly #nodeWriter: NodeWriter;
   readonly #statusWriter: StatusWriter;
   readonly #networkState: NetworkStatePublisher;
@@ -75,7 +79,9 @@ export class DispatcherTerm {
     };
     this.#liveness = liveness;
     this.#nodeWriter = nodeWriter;
-    this.#monitor = new NodeMonitor({ ...options, liveness, nodeWriter, onLost });
+    const prober = new NodeProber({ ...options, liveness, sessions: this.#connections });
+    this.#prober = prober;
+    this.#monitor = new NodeMonitor({ ...options, liveness, nodeWriter, prober, onLost });
     this.#statusWriter = new StatusWriter(options);
     this.#networkState = new NetworkStatePublisher({ ...options, sessions: this.#connections });
   }
@@ -136,6 +142,7 @@ export class DispatcherTerm {
           clock,
           liveness: this.#liveness,
           nodeWriter: this.#nodeWriter,
+          prober: this.#prober,
           statusWriter: this.#statusWriter,
           networkState: this.#networkState,
           heartbeatPeriodMs: () => this.#monitor.heartbeatPeriodMs,
@@ -209,6 +216,7 @@ export class DispatcherTerm {
     const { description, engine } = hello;
     const host = { periodMs, engineReported: engine };
     const { state, message } = this.#liveness.sessionStarted(nodeId, host, clock.nowMs());
+    this.#prober.sessionStarted(nodeId, hello);
     await untilAborted(
       this.#nodeWriter.register(nodeId, { address, ...(description && { description }) }),
       connection.signal,
@@ -283,6 +291,7 @@ export class DispatcherTerm {
 
   #nodeRemoved(nodeId: NodeId): void {
     this.#liveness.remove(nodeId);
+    this.#prober.remove(nodeId);
     const connection = this.#connections.get(nodeId);
     if (connection === undefined) return;
     this.#sendRemoved(connection).catch((error: unknown) => connection.end(error as Error));

@@ -5,11 +5,13 @@
 import type { NodeId } from "../../shared/model/ids.js";
 import { heartbeatPeriodMs } from "./core/heartbeat-period.js";
 import { CHECK_PERIOD_MS } from "./core/stall-compensated-clock.js";
+import type { NodeProber } from "./node-prober.js";
 import type { NodeWriter } from "./node-writer.js";
 import { RestartingDaemons, type RestartingDaemonsOptions } from "./restarting-daemons.js";
 
 export interface NodeMonitorOptions extends RestartingDaemonsOptions {
   readonly nodeWriter: NodeWriter;
+  readonly prober: NodeProber;
   /**
    * Whether a majority of managers responded within about the last second; always `fresh` for a
    * single manager.
@@ -36,7 +38,7 @@ export class NodeMonitor {
   }
 
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const { clock, liveness, nodeWriter, onLost, quorum } = this.#options;
+    const { clock, liveness, nodeWriter, onLost, prober, quorum } = this.#options;
     for (;;) {
       await clock.sleep(CHECK_PERIOD_MS, signal).catch(() => undefined);
       if (signal.aborted) return;
@@ -45,6 +47,7 @@ export class NodeMonitor {
       const changed = liveness.check(clock.nowMs(), quorum());
       nodeWriter.enqueue(changed);
       for (const nodeId of changed) if (liveness.isLost(nodeId)) onLost(nodeId);
+      prober.sendProbes();
       // Blocking is intended: while the store accepts no writes, no node's timeout advances.
       await nodeWriter.write();
     }

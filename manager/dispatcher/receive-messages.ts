@@ -5,6 +5,7 @@ import type { AgentMessage } from "../../shared/rpc/dispatcher-messages.js";
 import type { NetworkStatePublisher } from "../network-state/network-state.js";
 import type { AgentConnection } from "./agent-connection.js";
 import type { Liveness } from "./core/liveness.js";
+import type { NodeProber } from "./node-prober.js";
 import type { NodeWriter } from "./node-writer.js";
 import type { StatusWriter } from "./status-writer.js";
 import { untilAborted } from "./until-aborted.js";
@@ -16,6 +17,7 @@ export interface MessageHandlers {
   readonly clock: Clock;
   readonly liveness: Liveness;
   readonly nodeWriter: NodeWriter;
+  readonly prober: NodeProber;
   readonly statusWriter: StatusWriter;
   readonly networkState: Pick<NetworkStatePublisher, "applied">;
   /** The period that agents must use from now on. */
@@ -66,6 +68,9 @@ function handleMessage(
         .add(nodeId, updates)
         .then(() => connection.sendAndDrain({ kind: "statuses-stored", batch }));
     }
+    case "probe-result":
+      handlers.prober.answered(nodeId, message);
+      return undefined;
     case "description":
       return nodeWriter.register(nodeId, { address, description: message.description });
     case "engine":

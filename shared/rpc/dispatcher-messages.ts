@@ -8,6 +8,7 @@ import type { EngineHealth } from "../model/engine-health.js";
 import type { Fence } from "../model/fence.js";
 import type { TaskId } from "../model/ids.js";
 import type { NodeRole } from "../model/node.js";
+import type { Probe, ProbeResult } from "../model/probe.js";
 import type { TaskStatus } from "../model/task.js";
 import type { TrustedRoots } from "../model/trusted-roots.js";
 import type { StreamTarget } from "./stream-target.js";
@@ -38,8 +39,13 @@ export type AgentMessage =
       readonly volumes?: "connect";
       /** `follow`: the agent accepts `trust`. Absent from agents of older releases. */
       readonly root?: "follow";
+      /** Where the node answers probes; it also accepts `probe`. Absent from older releases. */
+      readonly probePort?: number;
+      /** `host:port` of the manager of the last session, if that manager became silent. */
+      readonly silentManager?: string;
     }
   | { readonly kind: "heartbeat" }
+  | ({ readonly kind: "probe-result" } & ProbeResult)
   | {
       readonly kind: "statuses";
       /** Acknowledged by `statuses-stored` with the same number once the statuses are committed. */
@@ -83,6 +89,8 @@ export type ManagerMessage =
   | ({ readonly kind: "connect-tunnel" } & StreamTarget)
   /** Open a `TRANSFER_VOLUME` stream to this manager. Only sent to agents that accept it. */
   | ({ readonly kind: "connect-volume" } & StreamTarget)
+  /** Answered with `probe-result`. Only sent to agents that accept it. */
+  | ({ readonly kind: "probe" } & Probe)
   /** Includes a new heartbeat period; absent if it has not changed. */
   | { readonly kind: "heartbeat-received"; readonly heartbeatPeriodMs?: number }
   /**

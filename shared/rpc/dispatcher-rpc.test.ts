@@ -14,7 +14,24 @@ const status = sampleTask().status;
 const UP: {
   readonly [Kind in AgentMessage["kind"]]: readonly Extract<AgentMessage, { kind: Kind }>[];
 } = {
+  "probe-result": [
+    {
+      kind: "probe-result",
+      probeId: 7,
+      nodeId: "n1" as NodeId,
+      hostAnswers: true,
+      daemonAnswers: false,
+    },
+  ],
   hello: [
+    {
+      kind: "hello",
+      engine: { kind: "answers" },
+      fence: { epoch: 1, term: 2, sequence: 3 },
+      memory: "kept",
+      probePort: 2377,
+      silentManager: "10.0.0.1:2377",
+    },
     {
       kind: "hello",
       description: { Hostname: "host1" },
@@ -119,6 +136,7 @@ const encrypted: NodeNetworks = {
 const DOWN: {
   readonly [Kind in ManagerMessage["kind"]]: readonly Extract<ManagerMessage, { kind: Kind }>[];
 } = {
+  probe: [{ kind: "probe", probeId: 7, nodeId: "n1" as NodeId, address: "[fd00::1]:2377" }],
   welcome: [{ kind: "welcome", sessionId: "session", fence, heartbeatPeriodMs: 500 }],
   assignments: [
     { kind: "assignments", set },

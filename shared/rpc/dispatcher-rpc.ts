@@ -12,9 +12,11 @@ import type { EngineHealth } from "../model/engine-health.js";
 import type { Fence } from "../model/fence.js";
 import type { TaskId } from "../model/ids.js";
 import { NODE_ROLES, type NodeRole } from "../model/node.js";
+import type { Probe, ProbeResult } from "../model/probe.js";
 import type { TrustedRoots } from "../model/trusted-roots.js";
 import { assignmentSetConverter, dependenciesConverter } from "./assignment-codec.js";
 import type { AgentMessage, ManagerMessage } from "./dispatcher-messages.js";
+import { isPort, parseHostPort } from "./host-port.js";
 import type { WireObject } from "./object-codec.js";
 import { isSet, messageType } from "./protos.js";
 import { ANY_NODE, type Codec, type StreamMethod, type UnaryMethod } from "./rpc-method.js";
@@ -62,7 +64,10 @@ interface WireAgentMessage {
     acceptsTunnels: boolean;
     acceptsVolumes: boolean;
     followsRoot: boolean;
+    probePort: number;
+    silentManager: string;
   } | null;
+  probeResult?: ProbeResult | null;
   heartbeat?: object | null;
   statuses?: {
     batch: number;
@@ -93,11 +98,15 @@ function agentMessageToWire(message: AgentMessage): WireAgentMessage {
         acceptsTunnels: tunnels === "connect",
         acceptsVolumes: volumes === "connect",
         followsRoot: message.root === "follow",
+        probePort: message.probePort ?? 0,
+        silentManager: message.silentManager ?? "",
       };
       return { hello: { descriptionJson, fence, engine: engineToWire(engine), address, ...flags } };
     }
     case "heartbeat":
       return { heartbeat: {} };
+    case "probe-result":
+      return { probeResult: message };
     case "statuses": {
       const updates = message.updates.map(({ taskId, status }) => ({
         taskId,
@@ -128,6 +137,7 @@ function agentMessageFromWire(wire: WireAgentMessage): AgentMessage {
   if (isSet(wire.hello)) {
     const { address, descriptionJson, engine, fence, fresh } = wire.hello;
     const { acceptsTunnels, acceptsVolumes, followsRoot, sendsLogs } = wire.hello;
+    const { probePort, silentManager } = wire.hello;
     return {
       kind: "hello",
       ...(descriptionJson !== "" && { description: descriptionFromWire(descriptionJson) }),
@@ -139,11 +149,17 @@ function agentMessageFromWire(wire: WireAgentMessage): AgentMessage {
       ...(acceptsTunnels && { tunnels: "connect" }),
       ...(acceptsVolumes && { volumes: "connect" }),
       ...(followsRoot && { root: "follow" }),
+      ...(isPort(probePort) && { probePort }),
+      ...(silentManager !== "" && { silentManager }),
     };
   }
   if (isSet(wire.engine)) return { kind: "engine", health: engineFromWire(wire.engine) };
   if (isSet(wire.networksApplied)) {
     return { kind: "networks-applied", sequence: wire.networksApplied.sequence };
+  }
+  if (isSet(wire.probeResult)) {
+    const { daemonAnswers, hostAnswers, nodeId, probeId } = wire.probeResult;
+    return { kind: "probe-result", probeId, nodeId, hostAnswers, daemonAnswers };
   }
   if (isSet(wire.resend)) return { kind: "resend-assignments" };
   if (isSet(wire.descriptionJson)) {
@@ -186,6 +202,7 @@ interface WireManagerMessage {
   connectLogs?: StreamTarget | null;
   connectTunnel?: StreamTarget | null;
   connectVolume?: StreamTarget | null;
+  probe?: Probe | null;
   trust?: TrustedRoots | null;
 }
 
@@ -225,6 +242,8 @@ function managerMessageToWire(message: ManagerMessage): WireManagerMessage {
       return { connectTunnel: { streamId: message.streamId, address: message.address } };
     case "connect-volume":
       return { connectVolume: { streamId: message.streamId, address: message.address } };
+    case "probe":
+      return { probe: message };
     case "trust": {
       const { issuerPem, rootPem, spreadMs } = message;
       return { trust: { issuerPem, rootPem, spreadMs } };
@@ -257,6 +276,7 @@ function managerMessageFromWire(wire: WireManagerMessage): ManagerMessage {
   if (isSet(wire.connectLogs)) return { kind: "connect-logs", ...wire.connectLogs };
   if (isSet(wire.connectTunnel)) return { kind: "connect-tunnel", ...wire.connectTunnel };
   if (isSet(wire.connectVolume)) return { kind: "connect-volume", ...wire.connectVolume };
+  if (isSet(wire.probe)) return { kind: "probe", ...probeFromWire(wire.probe) };
   if (isSet(wire.trust)) return { kind: "trust", ...wire.trust };
   throw new InvalidArgumentError("unknown kind of manager message");
 }
@@ -264,6 +284,11 @@ function managerMessageFromWire(wire: WireManagerMessage): ManagerMessage {
 function assignmentsFromWire(wire: WireObject): AssignmentSet {
   fenceFromWire(wire["fence"] as WireFence | null);
   return assignmentSetConverter.fromMessage(wire);
+}
+
+function probeFromWire({ address, nodeId, probeId }: Probe): Probe {
+  if (isPort(parseHostPort(address).port)) return { probeId, nodeId, address };
+  throw new InvalidArgumentError(`cannot probe "${address}": it has no valid port`);
 }
 
 function roleFromWire(text: string): NodeRole {

@@ -4,6 +4,14 @@ export interface HostPort {
   readonly port: number;
 }
 
+/** The registered port of Swarm's cluster management. */
+export const CLUSTER_PORT = 2377;
+
+/** Whether a packet can be sent to it. */
+export function isPort(port: number): boolean {
+  return Number.isInteger(port) && port > 0 && port <= 65_535;
+}
+
 /** `host:port`, with brackets around an IPv6 address. */
 export function formatHostPort({ host, port }: HostPort): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;

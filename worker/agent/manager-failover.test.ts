@@ -42,6 +42,7 @@ function start(given: Record<string, Behaviour>): void {
     () => names.length,
   );
   const failover = new ManagerFailover({
+    onSilent: () => undefined,
     selector: selector,
     clock,
     checkReachable: async (address, signal) => {

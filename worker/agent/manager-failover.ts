@@ -50,6 +50,8 @@ export interface ManagerFailoverOptions {
     signal: AbortSignal,
   ) => Promise<never>;
   readonly onEstablished: (address: string) => void;
+  /** The manager of the established session is silent; undefined: it responds again. */
+  readonly onSilent: (address: string | undefined) => void;
   /** @throws to end the failover loop with this error */
   readonly onEnded: (address: string, cause: unknown, outcome: AttemptOutcome) => void;
 }
@@ -168,6 +170,7 @@ export class ManagerFailover {
     const { selector } = this.#options;
     if (this.#established?.address !== address) return;
     this.#responsiveness = responsiveness;
+    this.#options.onSilent(responsiveness === "silent" ? address : undefined);
     if (responsiveness === "silent") {
       selector.disconnected();
       void this.#endIfPartitioned(this.#established);

@@ -8,6 +8,7 @@ import { AssertionError } from "../../shared/errors/assert.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import type { Fence } from "../../shared/model/fence.js";
 import type { NodeRole } from "../../shared/model/node.js";
+import type { Probe, Reach } from "../../shared/model/probe.js";
 import type { TrustedRoots } from "../../shared/model/trusted-roots.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
@@ -56,6 +57,8 @@ export interface ManagerSessionsOptions {
   readonly onConnectTunnel?: (target: StreamTarget) => void;
   /** Absent if this host has no volumes. */
   readonly onConnectVolume?: (target: StreamTarget) => void;
+  /** Where this host answers probes, and how it probes others. Absent if it does neither. */
+  readonly witness?: { readonly port: number; readonly probe: (probe: Probe) => Promise<Reach> };
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -79,6 +82,8 @@ export class ManagerSessions {
   readonly #assignments: AssignmentHandler;
   /** Managers named by a non-leader. Also tried, but not stored. */
   #referrals: readonly string[] = [];
+  /** Reported to the next leader, which then probes that host without waiting for it. */
+  #silentManager: string | undefined;
   #description: NodeDescription | undefined;
   /** At most one of them is established. */
   readonly #sessions = new Set<Session>();
@@ -116,7 +121,9 @@ export class ManagerSessions {
       checkReachable,
       runSession: (attempt, callbacks, until) =>
         this.#runSession(attempt, callbacks, context, until),
+      onSilent: (address) => (this.#silentManager = address),
       onEstablished: (address) => {
+        this.#silentManager = undefined;
         this.#setState({ kind: "connected", address });
         logger.info({ manager: address }, "session with manager established");
       },
@@ -158,6 +165,7 @@ export class ManagerSessions {
       onConnectTunnel,
       onConnectVolume,
       onRoots,
+      witness,
     } = this.#options;
     const hello = {
       fence: this.#assignments.assignments.fence,
@@ -167,6 +175,8 @@ export class ManagerSessions {
       ...(onConnectTunnel && { tunnels: "connect" as const }),
       ...(onConnectVolume && { volumes: "connect" as const }),
       ...(onRoots && { root: "follow" as const }),
+      ...(witness && { probePort: witness.port }),
+      ...(this.#silentManager !== undefined && { silentManager: this.#silentManager }),
     };
     const session = new Session({
       stream: connect(address),
@@ -205,6 +215,7 @@ export class ManagerSessions {
       onRedirect: (addresses) => {
         this.#referrals = addresses;
       },
+      probe: this.#options.witness?.probe,
       onRole: (role) => this.#options.onRole?.(role),
       onRoots: (roots) => this.#options.onRoots?.(roots),
       onConnectLogs: (target) => this.#options.onConnectLogs?.(target),

@@ -9,6 +9,7 @@ import type { AssignmentSet, TaskDependencies } from "../../shared/model/assignm
 import type { EngineHealth } from "../../shared/model/engine-health.js";
 import type { Fence } from "../../shared/model/fence.js";
 import type { NodeRole } from "../../shared/model/node.js";
+import type { Probe, Reach } from "../../shared/model/probe.js";
 import type { TrustedRoots } from "../../shared/model/trusted-roots.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import type { AgentMessage, ManagerMessage } from "../../shared/rpc/dispatcher-messages.js";
@@ -62,6 +63,8 @@ export interface SessionHandlers extends FailoverCallbacks {
   readonly onManagers: (addresses: readonly string[]) => Promise<void>;
   /** A manager that is not the leader sent the addresses of all managers that it knows. */
   readonly onRedirect: (addresses: readonly string[]) => void;
+  /** Absent if this host is no witness. */
+  readonly probe?: ((probe: Probe) => Promise<Reach>) | undefined;
   readonly onRole: (role: NodeRole) => void;
   readonly onRoots: (roots: TrustedRoots) => void;
   readonly onConnectLogs: (target: StreamTarget) => void;
@@ -121,7 +124,7 @@ export class Session {
 
   /** @throws always: a ClusterError with the reason of the end, or the signal's reason. */
   async run(signal: AbortSignal): Promise<never> {
-    const { stream: stream, hello, reporter: reporter } = this.#options;
+    const { stream, hello, reporter } = this.#options;
     const end = (): void => {
       stream.cancel();
     };
@@ -169,7 +172,7 @@ export class Session {
   /** Sends changes of the host's state; call it whenever it may have changed. */
   sendHost(): void {
     if (this.#hasEnded) return;
-    const { stream: stream, host } = this.#options;
+    const { stream, host } = this.#options;
     const { description, engine } = host();
     const previous = this.#sentHost;
     this.#sentHost = { engine, ...(description && { description }) };
@@ -194,6 +197,10 @@ export class Session {
       this.#setHeartbeatPeriod(message.heartbeatPeriodMs);
       return;
     }
+    if (message.kind === "probe") {
+      this.#probe(message).catch((cause: unknown) => this.#controller.abort(cause));
+      return;
+    }
     if (this.#stage === "new" && message.kind === "managers") {
       this.#options.handlers.onRedirect(message.addresses);
       return;
@@ -216,8 +223,10 @@ export class Session {
     if (isLast || this.#queued >= MAX_QUEUED_MESSAGES) await this.#handling;
   }
 
-  async #handle(message: Exclude<ManagerMessage, { kind: "heartbeat-received" }>): Promise<void> {
-    const { handlers, reporter: reporter } = this.#options;
+  async #handle(
+    message: Exclude<ManagerMessage, { kind: "heartbeat-received" | "probe" }>,
+  ): Promise<void> {
+    const { handlers, reporter } = this.#options;
     if (this.#hasEnded) return;
     switch (message.kind) {
       case "welcome":
@@ -257,6 +266,13 @@ export class Session {
     }
   }
 
+  async #probe(probe: Probe): Promise<void> {
+    const reach = await this.#options.handlers.probe?.(probe);
+    if (reach === undefined || this.#hasEnded) return;
+    const { nodeId, probeId } = probe;
+    this.#options.stream.send({ kind: "probe-result", probeId, nodeId, ...reach });
+  }
+
   get #hasEnded(): boolean {
     return this.#stage === "ended" || this.#controller.signal.aborted;
   }
@@ -278,7 +294,7 @@ export class Session {
 
   /** Does not wait for the handling of messages: a slow disk must not make the node look dead. */
   #scheduleHeartbeat(): void {
-    const { clock, stream: stream } = this.#options;
+    const { clock, stream } = this.#options;
     this.#heartbeatTimer = clock.after(this.#heartbeatPeriodMs, () => {
       stream.send({ kind: "heartbeat" });
       this.#scheduleHeartbeat();
@@ -300,8 +316,7 @@ export class Session {
   }
 
   #restartSilenceTimer(): void {
-    const { timeoutFactor: timeoutFactor, firstMessageTimeoutMs: firstMessageTimeoutMs } =
-      this.#options;
+    const { timeoutFactor, firstMessageTimeoutMs } = this.#options;
     const usualMs = Math.max(
       SILENCE_TIMEOUT_MS,
       MAX_UNANSWERED_HEARTBEATS * this.#heartbeatPeriodMs,

@@ -65,6 +65,8 @@ export function createNetwork(
     Port.tcp(port.valueAsNumber),
   ) as [Port, Port];
   managers.addIngressRule(hosts, Port.tcp(CONTROL_PORT), "Control");
+  hosts.addIngressRule(hosts, Port.tcp(CONTROL_PORT), "Probes of hosts");
+  hosts.addIngressRule(hosts, Port.udp(CONTROL_PORT), "Probes of daemons");
   hosts.addIngressRule(hosts, Port.udp(OVERLAY_PORT), "Overlay networks");
   hosts.addIngressRule(loadBalancer, published, "Published port");
   loadBalancer.addIngressRule(Peer.anyIpv4(), listener, "Clients");

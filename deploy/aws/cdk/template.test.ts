@@ -91,8 +91,10 @@ test("hosts are open only on the ports of the cluster", () => {
   expect(rules.sort()).toEqual([
     "50  group",
     "tcp 2377 group",
+    "tcp 2377 group",
     "tcp parameter 0.0.0.0/0",
     "tcp parameter group",
+    "udp 2377 group",
     "udp 4789 group",
   ]);
   for (const { Properties } of Object.values(resources("AWS::EC2::SecurityGroup")))

@@ -1,8 +1,8 @@
 /**
- * Determines which nodes are alive. Failures are detected quickly (three seconds of silence), with
- * protection against false positives: stalls of this manager do not count, a host that closed its
- * stream gets more time, a flapping node must stay connected before it is ready, and a mass failure
- * is first treated as the manager's own.
+ * Determines which nodes are alive. Failures are detected quickly (by witnesses, or after three
+ * seconds of silence), with protection against false positives: stalls of this manager do not count,
+ * a host that closed its stream or answers probes gets more time, a flapping node must stay connected
+ * before it is ready, and a mass failure is first treated as the manager's own.
  *
  * Exists for one term of leadership: a new leader restarts all timeouts, and keeps nodes `down`
  * that were down.
@@ -12,8 +12,14 @@ import type { NodeId } from "../../../shared/model/ids.js";
 import type { NodeState } from "../../../shared/model/node.js";
 import { DEFAULT_LIVENESS_LIMITS, type LivenessLimits } from "./liveness-limits.js";
 import { type ContactSummary, MassFailureGuard } from "./mass-failure-guard.js";
-import { type LivenessStatus, NodeLiveness, silenceLimitMs } from "./node-liveness.js";
+import {
+  type Contact,
+  type LivenessStatus,
+  NodeLiveness,
+  silenceLimitMs,
+} from "./node-liveness.js";
 import { StallCompensatedClock } from "./stall-compensated-clock.js";
+import type { Verdict } from "./witnesses.js";
 
 /**
  * Time to accept one session at the start of a term, when all agents connect at once: a thousand of
@@ -102,6 +108,31 @@ export class Liveness {
     this.#nodes.get(nodeId)?.daemonRestarts();
   }
 
+  /** The nodes that witnesses should be asked about, as of the last check. */
+  get suspects(): readonly NodeId[] {
+    return [...this.#nodes].filter(([, { evidence }]) => evidence).map(([nodeId]) => nodeId);
+  }
+
+  contactOf(nodeId: NodeId, nowMs: number): Contact {
+    return this.#nodes.get(nodeId)?.contact(this.#clock.at(nowMs)) ?? "not-expected";
+  }
+
+  /** An agent's session with this manager's node became silent before this term. */
+  reportedSilent(nodeId: NodeId): void {
+    this.#nodes.get(nodeId)?.reportedSilent();
+  }
+
+  /** Takes effect at the next check. */
+  probed(nodeId: NodeId, verdict: Verdict, nowMs: number): void {
+    this.#nodes.get(nodeId)?.evidence?.probed(verdict, this.#clock.at(nowMs));
+  }
+
+  /** No other host is in contact with the leader. */
+  leaderIsolated(nowMs: number): void {
+    for (const { evidence } of this.#nodes.values())
+      evidence?.leaderIsolated(this.#clock.at(nowMs));
+  }
+
   /** The node left the cluster. */
   nodeLeft(nodeId: NodeId): void {
     this.#nodes.get(nodeId)?.nodeLeft();
@@ -135,7 +166,11 @@ export class Liveness {
 
   #contactSummary(atMs: number, quorum: "fresh" | "stale"): ContactSummary {
     const count = { fresh: 0, late: 0, silent: 0, due: 0, "not-expected": 0 };
-    for (const node of this.#nodes.values()) count[node.contact(atMs)]++;
+    for (const node of this.#nodes.values()) {
+      const contact = node.contact(atMs);
+      // One that stays up past its limit would prolong the guard's incident.
+      if (contact !== "due" || node.status?.state !== "disconnected") count[contact]++;
+    }
     const { fresh, late, silent, due } = count;
     return { expected: fresh + late + silent + due, due, silent: silent + due, fresh, quorum };
   }

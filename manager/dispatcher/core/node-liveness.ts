@@ -6,7 +6,8 @@ import { assertNever } from "../../../shared/errors/assert.js";
 import type { EngineHealth } from "../../../shared/model/engine-health.js";
 import type { NodeState } from "../../../shared/model/node.js";
 import { FailureHistory } from "./failure-history.js";
-import type { LivenessLimits } from "./liveness-limits.js";
+import { type LivenessLimits, SILENCE_LIMIT_MS } from "./liveness-limits.js";
+import { SilenceEvidence } from "./silence-evidence.js";
 
 /** With a longer heartbeat period a node may still miss two heartbeats. */
 const SILENCE_LIMIT_PERIODS = 3;
@@ -73,6 +74,8 @@ export class NodeLiveness {
   #engine: { readonly sinceMs: number; readonly reason: string } | undefined;
   readonly #failures = new FailureHistory();
   #status: LivenessStatus | undefined;
+  /** Set from when the node is suspected to its next message. */
+  #evidence: SilenceEvidence | undefined;
 
   readonly #limits: () => LivenessLimits;
 
@@ -107,6 +110,11 @@ export class NodeLiveness {
     return this.#phase.kind === "down";
   }
 
+  /** Set while the node is suspected: witnesses are asked about it. */
+  get evidence(): SilenceEvidence | undefined {
+    return this.isLost ? undefined : this.#evidence;
+  }
+
   /** A session started. @returns the node's new status: still `down` if it is flapping. */
   sessionStarted(
     host: { readonly periodMs: number; readonly engineReported: EngineHealth },
@@ -114,6 +122,7 @@ export class NodeLiveness {
   ): LivenessStatus {
     const wasDown = this.#phase.kind === "down" || this.#status?.state === "down";
     const { periodMs, engineReported } = host;
+    this.#evidence = undefined;
     const hold = wasDown ? this.#hold(atMs) : undefined;
     this.#phase = {
       kind: "connected",
@@ -136,7 +145,14 @@ export class NodeLiveness {
   }
 
   messageReceived(atMs: number): void {
-    if (this.#phase.kind === "connected") this.#phase = { ...this.#phase, lastMessageMs: atMs };
+    if (this.#phase.kind !== "connected") return;
+    this.#phase = { ...this.#phase, lastMessageMs: atMs };
+    this.#evidence = undefined;
+  }
+
+  /** Agents have found it silent before this term began. */
+  reportedSilent(): void {
+    if (this.#phase.kind === "awaited") this.#evidence ??= new SilenceEvidence();
   }
 
   /**
@@ -195,13 +211,16 @@ export class NodeLiveness {
     if (phase.kind !== "connected" && phase.kind !== "awaited") return "not-expected";
     const silenceMs = atMs - phase.lastMessageMs;
     const { limitMs, periodMs } = expectedContact(phase, this.#limits());
-    if (silenceMs >= limitMs) return "due";
+    // A user who has raised the limit wants to wait that long.
+    const isRefuted = this.#evidence?.isUnreachable === true && limitMs <= SILENCE_LIMIT_MS;
+    if (silenceMs >= limitMs || isRefuted) return "due";
     if (silenceMs >= limitMs - periodMs) return "silent";
     return silenceMs <= FRESH_PERIODS * periodMs ? "fresh" : "late";
   }
 
   /** @param down `suppress`: a silent node keeps its status for now. @returns whether it changed. */
   check(atMs: number, down: "allow" | "suppress"): "changed" | "same" {
+    if (this.#isOverdue(atMs)) this.#evidence ??= new SilenceEvidence();
     const next = this.#nextStatus(atMs, down);
     if (next === undefined || isSame(next, this.#status)) return "same";
     this.#status = next;
@@ -214,22 +233,34 @@ export class NodeLiveness {
       case "connected":
       case "awaited":
         if (this.contact(atMs) !== "due") return this.#whileConnected(atMs);
-        return down === "allow" ? this.#markDown(HEARTBEAT_FAILURE, atMs) : undefined;
+        if (down === "suppress") return undefined;
+        return this.#timeOut(HEARTBEAT_FAILURE, phase.lastMessageMs, atMs);
       case "closed":
         if (atMs - phase.sinceMs >= this.#limits().closedMs)
-          return this.#markDown(NO_SESSION, atMs);
+          return this.#timeOut(NO_SESSION, phase.sinceMs, atMs);
         if (atMs - phase.sinceMs < DISCONNECTED_AFTER_MS) return undefined;
         return this.#status?.state === "disconnected" ? undefined : DISCONNECTED;
       case "absent":
         return atMs - phase.sinceMs >= this.#limits().closedMs
-          ? this.#markDown(NO_SESSION, atMs)
+          ? this.#timeOut(NO_SESSION, phase.sinceMs, atMs)
           : undefined;
       case "down":
         return undefined;
     }
   }
 
-  #markDown(status: LivenessStatus, atMs: number): LivenessStatus {
+  /** Witnesses only extend the session limit, so they are not asked long before its end. */
+  #isOverdue(atMs: number): boolean {
+    const phase = this.#phase;
+    if (phase.kind === "closed" || phase.kind === "absent")
+      return atMs - phase.sinceMs >= this.#limits().closedMs - SILENCE_LIMIT_MS;
+    return phase.kind !== "down" && this.contact(atMs) !== "fresh";
+  }
+
+  #timeOut(status: LivenessStatus, silentSinceMs: number, atMs: number): LivenessStatus {
+    const message = this.#evidence?.reasonToWait(atMs - silentSinceMs, atMs, this.#limits());
+    if (message !== undefined && this.#status?.state !== "down")
+      return { state: "disconnected", message };
     this.#phase = { kind: "down" };
     this.#failures.record(atMs);
     return status;

@@ -5,6 +5,7 @@ import { FailureHistory } from "../../../manager/dispatcher/core/failure-history
 import { MassFailureGuard } from "../../../manager/dispatcher/core/mass-failure-guard.js";
 import { NodeLiveness } from "../../../manager/dispatcher/core/node-liveness.js";
 import { StallCompensatedClock } from "../../../manager/dispatcher/core/stall-compensated-clock.js";
+import { Witnesses } from "../../../manager/dispatcher/core/witnesses.js";
 import { NodeWriter } from "../../../manager/dispatcher/node-writer.js";
 import {
   type NodeEligibility,
@@ -69,6 +70,16 @@ const BUGS: Readonly<Record<string, DeliberateBug>> = {
     kind: "isolated",
     found: /into an isolation/,
     plant: () => void vi.spyOn(MassFailureGuard.prototype, "suppressesDown").mockReturnValue(false),
+  },
+  "witnesses that reach a node are ignored": {
+    kind: "witnesses",
+    found: /is down, but \w+ reaches it/,
+    plant: () => void vi.spyOn(Witnesses.prototype, "answered").mockReturnValue(undefined),
+  },
+  "every answer of a witness counts against the node": {
+    kind: "witnesses",
+    found: /is down after \d+ ms/,
+    plant: () => void vi.spyOn(Witnesses.prototype, "answered").mockReturnValue("unreachable"),
   },
   "a flapping node is ready at once": {
     kind: "any",

@@ -8,10 +8,18 @@ import {
   LEADER_LOST,
   LOSE_ENGINE,
   LOSE_HOST,
+  MISLEAD_WITNESSES,
 } from "./faults.js";
 import type { Simulation } from "./run-simulation.js";
 
-export const FAULT_SCENARIOS = ["harmless", "any", "leader-lost", "isolated", "volumes"] as const;
+export const FAULT_SCENARIOS = [
+  "harmless",
+  "any",
+  "leader-lost",
+  "isolated",
+  "volumes",
+  "witnesses",
+] as const;
 export type FaultScenario = (typeof FAULT_SCENARIOS)[number];
 
 const FAULTS: Readonly<Record<FaultScenario, readonly Fault[]>> = {
@@ -22,18 +30,22 @@ const FAULTS: Readonly<Record<FaultScenario, readonly Fault[]>> = {
   isolated: [...HARMLESS, ISOLATED],
   /** Tasks have local volumes, which must not be left behind. */
   volumes: [...HARMLESS, ...LOSE_HOST],
+  /** The other scenarios have none, and test the limits that apply then. */
+  witnesses: [...HARMLESS, ...LOSE_HOST, ...MISLEAD_WITNESSES],
 };
 
 export function simulationOf(kind: FaultScenario, number: number): Simulation {
   const others = kind === "leader-lost" ? 1 : 0;
   // The mass-failure guard needs at least six silent nodes.
   const fewest = kind === "isolated" ? 6 : 3;
+  const managers = 1 + others + (number % (3 - others));
   return {
     seed: `${kind} ${number}`,
     faults: FAULTS[kind],
     volumes: kind === "volumes" ? ["data"] : [],
-    managers: 1 + others + (number % (3 - others)),
+    managers,
     workers: fewest + (number % 7),
-    ownWorkers: number % 2,
+    ownWorkers: kind === "witnesses" ? managers : number % 2,
+    hasWitnesses: kind === "witnesses",
   };
 }

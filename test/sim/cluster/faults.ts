@@ -4,6 +4,7 @@
  */
 import type { Random } from "../../../shared/ports/random.js";
 import type { SimulatedEngine } from "../simulated-engine.js";
+import type { Link } from "./network.js";
 import type { SimCluster } from "./sim-cluster.js";
 import type { SimWorker } from "./sim-worker.js";
 
@@ -26,7 +27,9 @@ export const LOSE_HOST: readonly Fault[] = [
   RESET,
   fault("cut", [200, 20_000], (cluster, random) => {
     const worker = pick(cluster.workers, random);
-    return cutLinks(cluster, [worker], "both");
+    return cluster.hasWitnesses
+      ? cutHost(cluster, worker.name)
+      : cutLinks(cluster, [worker], "both");
   }),
   fault("cut upwards", [200, 10_000], (cluster, random) =>
     cutLinks(cluster, [pick(cluster.workers, random)], "up"),
@@ -44,6 +47,25 @@ export const LOSE_HOST: readonly Fault[] = [
     worker.kill();
     return () => worker.start();
   }),
+];
+
+/** Faults of the witnesses, and of the paths between them and the node that they probe. */
+export const MISLEAD_WITNESSES: readonly Fault[] = [
+  fault("cut from one host, one way", [500, 40_000], ({ network, workers }, random) => {
+    const from = pick(workers, random);
+    const to = pick(
+      workers.filter((other) => other !== from),
+      random,
+    );
+    return cut([network.link(from.name, to.name)]);
+  }),
+  ...(["packets", "results"] as const).map((loss) =>
+    fault(`${loss} of probes are lost`, [2_000, 30_000], (cluster, random) => {
+      const worker = pick(cluster.workers, random);
+      worker.probeLoss = loss;
+      return () => void (worker.probeLoss = "none");
+    }),
+  ),
 ];
 
 export const HARMLESS: readonly Fault[] = [
@@ -231,6 +253,13 @@ export function fault(name: string, lastsMs: Fault["lastsMs"], begin: Fault["beg
   return { name, lastsMs, begin };
 }
 
+/** From all others, in both directions. */
+export function cutHost({ managers, network, workers }: SimCluster, host: string): Repair {
+  const hosts = [...managers.map((one) => one.host), ...workers.map(({ name }) => name)];
+  const others = hosts.filter((other) => other !== host);
+  return cut(others.flatMap((other) => [network.link(host, other), network.link(other, host)]));
+}
+
 function cutLinks(
   cluster: SimCluster,
   workers: readonly SimWorker[],
@@ -247,10 +276,14 @@ function cutLinks(
         ...(which === "up" ? [] : [network.link(host, name)]),
       ]),
   );
-  const cut = links.filter(({ state }) => state === "open");
-  for (const link of cut) link.state = "cut";
+  return cut(links);
+}
+
+function cut(links: readonly Link[]): Repair {
+  const open = links.filter(({ state }) => state === "open");
+  for (const link of open) link.state = "cut";
   return () => {
-    for (const link of cut) link.state = "open";
+    for (const link of open) link.state = "open";
   };
 }
 

@@ -9,6 +9,8 @@ import {
 } from "../../../manager/dispatcher/core/liveness-limits.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { NodeStatus } from "../../../shared/model/node.js";
+import { PROBE_ATTEMPTS, PROBE_INTERVAL_MS } from "../../../shared/model/probe.js";
+import { ActualReach } from "./actual-reach.js";
 import {
   type ActualNodeState,
   type ActualState,
@@ -31,6 +33,8 @@ const TRIPS_TO_ASK = 6;
 const DECIDED_MS = 10;
 /** Time until an agent notices that its manager is unreachable and tries the next. */
 const NOTICES_MS = 1_500;
+/** Two missed heartbeats, after which witnesses are asked. */
+const SUSPECTED_MS = 1_000;
 const GUARD_MAX_MS = 5_000;
 const GUARD_MIN_NODES = 6;
 /** Losses are remembered for five minutes; slightly less here, because clocks may differ. */
@@ -45,6 +49,7 @@ const CLOSED_GUARD_MS = 150;
 
 export class NodeChecks {
   readonly #facts: ActualState;
+  readonly #reach: ActualReach;
   readonly #note: ReportViolation;
   /** When each node was marked down by the present leader. */
   readonly #lossesMs = new Map<NodeId, number[]>();
@@ -54,10 +59,12 @@ export class NodeChecks {
 
   constructor(facts: ActualState, note: ReportViolation) {
     this.#facts = facts;
+    this.#reach = new ActualReach(facts);
     this.#note = note;
   }
 
   tick(node: ActualNodeState): void {
+    this.#reach.tick(node);
     this.#downInTime(node);
     this.#backInTime(node);
   }
@@ -89,16 +96,19 @@ export class NodeChecks {
     // A change that was decided before the disk was slow may be committed after the node has
     // returned.
     const delayed = this.#facts.heldUpMs(limitMs) > 0;
-    if (silentMs < limitMs && !delayed) {
+    const windowMs = limitMs + this.#facts.heldUpMs(2 * limitMs) + BACK_WITHIN_MS;
+    const isUnreachable = message === SILENT && this.#reach.wasUnreachable(node, windowMs);
+    const witness = this.#reach.witnessOf(node);
+    if (witness !== undefined && !delayed) this.#note(`${name} is down, but ${witness} reaches it`);
+    if ((isUnreachable ? nowMs - heardMs < SUSPECTED_MS : silentMs < limitMs) && !delayed) {
       this.#note(`${name} is down after ${silentMs} ms: ${message}`);
     }
     const endedMs = nowMs - (node.endedMs ?? nowMs);
     if (limitMs < CLOSED_LIMIT_MS && wasClosedByHost(node) && endedMs < CLOSED_LIMIT_MS) {
       this.#note(`${name} ended its session, and is down ${endedMs} ms later: ${message}`);
     }
-    const windowMs = limitMs + this.#facts.heldUpMs(2 * limitMs) + BACK_WITHIN_MS;
     const impairedMs = this.#facts.impairedMs(node, windowMs);
-    if (impairedMs < EXPLAINS_DOWN_MS) {
+    if (impairedMs < (isUnreachable ? PROBE_ATTEMPTS * PROBE_INTERVAL_MS : EXPLAINS_DOWN_MS)) {
       this.#note(`${name} is down (${message}), with faults for ${impairedMs} ms only`);
     }
     const isolatedMs = nowMs - isolatedSinceMs;
@@ -134,7 +144,12 @@ export class NodeChecks {
     const unknown = state === "unknown" || state === "disconnected";
     const limitMs = ended || unknown ? CLOSED_LIMIT_MS : SILENCE_LIMIT_MS;
     const countedMs = ended ? awakeMs - Math.max(node.endedAwakeMs, leaderAwakeMs) : silentMs;
-    if (countedMs > limitMs + doubtMs + SLACK_MS + 2 * TICK_MS) {
+    const toleranceMs = doubtMs + SLACK_MS + 2 * TICK_MS;
+    const isRecent = (atMs: number): boolean =>
+      awakeMs - atMs < SILENCE_LIMIT_MS + SUSPECTED_MS + toleranceMs;
+    if (isRecent(this.#reach.reachedAwakeMs(node))) return;
+    if (isRecent(this.#reach.isolatedAwakeMs) && countedMs < CLOSED_LIMIT_MS + toleranceMs) return;
+    if (countedMs > limitMs + toleranceMs) {
       this.#note(`${name} is ${state} after ${countedMs} ms of silence`);
     }
   }

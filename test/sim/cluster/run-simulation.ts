@@ -23,6 +23,7 @@ export interface Simulation {
   readonly managers: number;
   readonly workers: number;
   readonly ownWorkers: number;
+  readonly hasWitnesses: boolean;
   /** Named volumes of every task. */
   readonly volumes: readonly string[];
 }
@@ -50,7 +51,7 @@ export async function runSimulation(simulation: Simulation): Promise<SimulationR
 }
 
 /** The simulation's only service. */
-async function createWeb(
+export async function createWeb(
   cluster: SimCluster,
   replicas: number,
   volumes: readonly string[],

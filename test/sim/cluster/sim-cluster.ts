@@ -6,6 +6,7 @@ import type { Change } from "../../../manager/store/core/change.js";
 import type { StoreView } from "../../../manager/store/core/view.js";
 import type { Transaction } from "../../../manager/store/store-access.js";
 import type { NodeId } from "../../../shared/model/ids.js";
+import type { Node } from "../../../shared/model/node.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { type Random, seededRandom } from "../../../shared/ports/random.js";
@@ -15,6 +16,7 @@ import type { PowerCut } from "../simulated-disk.js";
 import type { Item } from "./connection.js";
 import type { Consensus, ConsensusOptions } from "./consensus.js";
 import { Network } from "./network.js";
+import { simulateProbe } from "./probes.js";
 import { SharedLog } from "./shared-log.js";
 import { SimManager, type SimManagerOptions } from "./sim-manager.js";
 import { SimWorker } from "./sim-worker.js";
@@ -25,6 +27,8 @@ export interface SimClusterOptions {
   readonly workers: number;
   /** Number of workers that run on the managers' hosts. */
   readonly ownWorkers: number;
+  /** Without them, as with agents of the first release, only the time limits apply. */
+  readonly hasWitnesses: boolean;
   /** Whether the worker exists from the start; the default is all. */
   readonly joins?: (index: number) => "at once" | "later";
   /** Real Raft or a shared log; the default is the latter. */
@@ -43,6 +47,7 @@ export class SimCluster {
   readonly consensus: Consensus;
   readonly managers: readonly SimManager[];
   readonly workers: readonly SimWorker[];
+  readonly hasWitnesses: boolean;
   /** Maximum delay of a message. */
   slownessMs = 2;
   /** Since when the leader has been disconnected from all workers. */
@@ -82,10 +87,19 @@ export class SimCluster {
       const consensus = this.consensus.member(name);
       return new SimManager({ ...base, name, consensus, random, onFailed, onArrival });
     });
+    this.hasWitnesses = options.hasWitnesses;
+    const probing = options.hasWitnesses && { probe: simulateProbe.bind(undefined, this) };
     this.workers = Array.from({ length: options.workers }, (_, i) => {
       const name = i < options.ownWorkers ? `m${i + 1}` : `w${i + 1}`;
       const joins = options.joins?.(i) ?? "at once";
-      return new SimWorker({ ...base, name, joins, random: this.random.fork(name), onFailed });
+      return new SimWorker({
+        ...base,
+        ...probing,
+        name,
+        joins,
+        random: this.random.fork(name),
+        onFailed,
+      });
     });
   }
 
@@ -149,7 +163,10 @@ export class SimCluster {
 
   async #found(): Promise<void> {
     const present = this.workers.filter(({ hasJoined }) => hasJoined);
-    const nodes = present.map(({ nodeId }) => newNode(nodeId));
+    const nodes = present.map(({ name, nodeId }) => {
+      const isManager = this.hasWitnesses && this.managers.some(({ host }) => host === name);
+      return newNode(nodeId, isManager ? { manager: { memberId: name, address: name } } : {});
+    });
     const changes: Change[] = [{ kind: "create-cluster", cluster: sampleCluster() }, ...nodes];
     const startManagers = (): void => this.managers.forEach((manager) => manager.start());
     await this.consensus.bootstrap(startManagers, (tx) => applyAll(tx, changes));
@@ -157,9 +174,9 @@ export class SimCluster {
 }
 
 /** As the certificate authority creates it. */
-export function newNode(nodeId: NodeId): Change {
+export function newNode(nodeId: NodeId, role: Pick<Node, "manager"> = {}): Change {
   const { description: _unsaid, ...node } = sampleNode({ id: nodeId, state: "unknown" });
-  return { kind: "create-node", node };
+  return { kind: "create-node", node: { ...node, ...role } };
 }
 
 function applyAll(tx: Transaction, changes: readonly Change[]): void {

@@ -86,6 +86,7 @@ export class SimManager implements Listener {
   #opened(store: StoreAccess, process: ProcessClock, random: Random): void {
     const { logger, managers, onFailed } = this.#options;
     const dispatcher = new Dispatcher({
+      nodeId: this.host as NodeId,
       store,
       clock: process,
       random,

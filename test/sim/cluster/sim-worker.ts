@@ -5,9 +5,11 @@
 import { EngineUnavailableError } from "../../../shared/errors/engine-errors.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { NodeNetworks } from "../../../shared/model/node-networks.js";
+import type { Probe, Reach } from "../../../shared/model/probe.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
+import { CLUSTER_PORT } from "../../../shared/rpc/host-port.js";
 import { Agent } from "../../../worker/agent/agent.js";
 import { NodeRemovedError } from "../../../worker/agent/agent-errors.js";
 import type { SessionState } from "../../../worker/agent/manager-sessions.js";
@@ -32,6 +34,8 @@ export interface SimWorkerOptions {
   readonly onFailed: (error: unknown) => void;
   /** `later`: not a member of the cluster until `join` is called. */
   readonly joins: "at once" | "later";
+  /** Absent for a release without witnesses. */
+  readonly probe?: (witness: SimWorker, probe: Probe) => Promise<Reach>;
 }
 
 export class SimWorker {
@@ -43,6 +47,8 @@ export class SimWorker {
   /** Start of its session, or of the time without one. */
   stateSinceMs = 0;
   lagMs = 0;
+  /** `packets`: a third of the attempts of its probes fail. `results`: it reports none. */
+  probeLoss: "none" | "packets" | "results" = "none";
   readonly #options: SimWorkerOptions;
   /** The node was removed and has stopped its tasks. */
   hasLeft = false;
@@ -70,7 +76,7 @@ export class SimWorker {
 
   start(): void {
     if (this.#process !== undefined || this.hasLeft || !this.#hasJoined) return;
-    const { clock, random, logger, managers, name, network, onFailed } = this.#options;
+    const { clock, random, logger, managers, name, network, onFailed, probe } = this.#options;
     const life = random.fork(`life ${++this.#lives}`);
     const process = new ProcessClock(clock, life.fork("lag"));
     process.lagMs = this.lagMs;
@@ -90,6 +96,7 @@ export class SimWorker {
           return Promise.resolve();
         },
       },
+      ...(probe && { witness: { port: CLUSTER_PORT, probe: (asked) => probe(this, asked) } }),
       storage: this.disk.openFor(process),
       clock: process,
       random: life,

@@ -54,7 +54,14 @@ export async function runPlan(plan: Plan, print?: (line: string) => void): Promi
 function optionsOf({ seed, managers, hosts, ownWorkers, consensus }: Plan): SimClusterOptions {
   const joins = (index: number): "at once" | "later" =>
     hosts[index]?.joinsAtMs === 0 ? "at once" : "later";
-  const options = { seed: `whole ${seed}`, managers, workers: hosts.length, ownWorkers, joins };
+  const options = {
+    seed: `whole ${seed}`,
+    managers,
+    workers: hosts.length,
+    ownWorkers,
+    joins,
+    hasWitnesses: seed % 2 === 0,
+  };
   if (consensus === undefined) return options;
   return { ...options, consensus: (context) => new RaftConsensus(context, consensus) };
 }

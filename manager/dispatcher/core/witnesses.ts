@@ -1,0 +1,159 @@
+/**
+ * Decides which nodes are asked whether they reach a silent one, and draws a verdict from their
+ * answers. Exists for one term of leadership.
+ *
+ * A firewall may drop probes. So nodes are also probed while they work, and a witness counts against
+ * a worker only if it has reached that worker before. Every node must be able to reach the managers.
+ */
+import type { NodeId } from "../../../shared/model/ids.js";
+import type { NodeRole } from "../../../shared/model/node.js";
+import type { Probe, ProbeResult, Reach } from "../../../shared/model/probe.js";
+
+/** Managers come first: five include a member of every majority of up to nine. */
+const WITNESSES_MAX = 5;
+/** A single one may be on the leader's host, and see no more than the leader. */
+const WITNESSES_MIN = 2;
+/** A round is repeated after this time; later answers are ignored. */
+const ROUND_MS = 1_000;
+/** Bounds the sockets of a witness. For further silent nodes the limits without witnesses apply. */
+const ROUNDS_MAX = 32;
+/** Until a witness that did not reach a working node tries again. */
+const RETRY_MS = 60_000;
+
+/** `host-only`: the host answers, but its daemon hangs or has stopped, or UDP is blocked. */
+export type Verdict = "reachable" | "host-only" | "unreachable";
+
+export interface ProbedNode {
+  readonly nodeId: NodeId;
+  /** `host:port` */
+  readonly address: string;
+  readonly role: NodeRole;
+}
+
+export interface ProbeOrder {
+  readonly witness: NodeId;
+  readonly probe: Probe;
+}
+
+interface Round {
+  readonly probeId: number;
+  readonly node: ProbedNode;
+  /** `baseline`: the node works. */
+  readonly purpose: "baseline" | "suspicion";
+  /** By witness; undefined until it has answered. */
+  readonly answers: Map<NodeId, Reach | undefined>;
+  endMs: number;
+}
+
+/** By witness: it has reached the host, or when it was asked to. */
+type Baseline = Map<NodeId, "reached" | number>;
+
+export class Witnesses {
+  readonly #rounds = new Map<NodeId, Round>();
+  readonly #baselines = new Map<NodeId, { readonly address: string; readonly of: Baseline }>();
+  #lastProbeId = 0;
+  #turn = 0;
+
+  /**
+   * Called at every liveness check.
+   * @param working nodes with recent heartbeats that accept probes, in a stable order
+   */
+  plan(
+    suspects: readonly ProbedNode[],
+    working: readonly ProbedNode[],
+    nowMs: number,
+  ): readonly ProbeOrder[] {
+    const suspected = new Set(suspects.map(({ nodeId }) => nodeId));
+    for (const [nodeId, { endMs, purpose }] of this.#rounds) {
+      const isObsolete = suspected.has(nodeId) !== (purpose === "suspicion");
+      if (isObsolete || nowMs >= endMs) this.#rounds.delete(nodeId);
+    }
+    const workers = working.filter(({ role }) => role === "worker");
+    const witnesses = [...working.filter(({ role }) => role === "manager"), ...workers]
+      .slice(0, WITNESSES_MAX)
+      .map(({ nodeId }) => nodeId);
+    const next = workers[this.#turn++ % workers.length];
+    return [
+      ...suspects
+        .slice(0, ROUNDS_MAX)
+        .flatMap((node) => this.#ask(witnesses, node, "suspicion", nowMs)),
+      ...(next === undefined ? [] : this.#completeBaseline(witnesses, next, nowMs)),
+    ];
+  }
+
+  /** @returns undefined if the answers so far allow none */
+  answered(witness: NodeId, result: ProbeResult): Verdict | undefined {
+    const round = this.#rounds.get(result.nodeId);
+    if (round?.probeId !== result.probeId || !round.answers.has(witness)) return undefined;
+    round.answers.set(witness, result);
+    const baseline = this.#baselineOf(round.node);
+    if (result.hostAnswers) baseline.set(witness, "reached");
+    return round.purpose === "suspicion" ? verdictOf(round, baseline) : undefined;
+  }
+
+  remove(nodeId: NodeId): void {
+    this.#rounds.delete(nodeId);
+    this.#baselines.delete(nodeId);
+    for (const { of } of this.#baselines.values()) of.delete(nodeId);
+  }
+
+  #completeBaseline(
+    witnesses: readonly NodeId[],
+    node: ProbedNode,
+    nowMs: number,
+  ): readonly ProbeOrder[] {
+    const baseline = this.#baselineOf(node);
+    const missing = witnesses.filter((witness) => {
+      const known = baseline.get(witness);
+      return known === undefined || (known !== "reached" && nowMs - known >= RETRY_MS);
+    });
+    for (const witness of missing) baseline.set(witness, nowMs);
+    return this.#ask(missing, node, "baseline", nowMs);
+  }
+
+  /** Witnesses join a running round: after an election they connect one by one. */
+  #ask(
+    witnesses: readonly NodeId[],
+    node: ProbedNode,
+    purpose: Round["purpose"],
+    nowMs: number,
+  ): readonly ProbeOrder[] {
+    const { address, nodeId } = node;
+    const running = this.#rounds.get(nodeId);
+    const asked = witnesses.filter((one) => one !== nodeId && running?.answers.has(one) !== true);
+    if (asked.length === 0) return [];
+    const round: Round = running ?? {
+      probeId: ++this.#lastProbeId,
+      node,
+      purpose,
+      answers: new Map(),
+      endMs: 0,
+    };
+    round.endMs = nowMs + ROUND_MS;
+    for (const witness of asked) round.answers.set(witness, undefined);
+    this.#rounds.set(nodeId, round);
+    return asked.map((witness) => ({
+      witness,
+      probe: { probeId: round.probeId, nodeId, address },
+    }));
+  }
+
+  #baselineOf({ address, nodeId }: ProbedNode): Baseline {
+    const known = this.#baselines.get(nodeId);
+    if (known?.address === address) return known.of;
+    const of: Baseline = new Map();
+    this.#baselines.set(nodeId, { address, of });
+    return of;
+  }
+}
+
+function verdictOf({ answers, node }: Round, baseline: Baseline): Verdict | undefined {
+  const all = [...answers.values()];
+  if (all.some((reach) => reach?.daemonAnswers)) return "reachable";
+  if (all.some((reach) => reach?.hostAnswers)) return "host-only";
+  if (all.includes(undefined)) return undefined;
+  const counted = [...answers.keys()].filter(
+    (witness) => node.role === "manager" || baseline.get(witness) === "reached",
+  );
+  return counted.length >= WITNESSES_MIN ? "unreachable" : undefined;
+}

@@ -1,0 +1,84 @@
+/** Sends probes to witnesses, and passes their verdicts to the liveness of this term. */
+import type { NodeId } from "../../shared/model/ids.js";
+import type { ProbeResult } from "../../shared/model/probe.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import { CLUSTER_PORT, formatHostPort } from "../../shared/rpc/host-port.js";
+import type { StoreReader } from "../store/store-access.js";
+import type { AgentConnection } from "./agent-connection.js";
+import type { Liveness } from "./core/liveness.js";
+import { type ProbedNode, Witnesses } from "./core/witnesses.js";
+import type { Hello } from "./handshake.js";
+
+/** With a single silent node, the fault is as likely that node's as the leader's. */
+const SILENT_IF_ISOLATED = 2;
+
+export interface NodeProberOptions {
+  /** Of this manager. */
+  readonly nodeId: NodeId;
+  readonly store: StoreReader;
+  readonly clock: Clock;
+  readonly liveness: Liveness;
+  readonly sessions: ReadonlyMap<NodeId, Pick<AgentConnection, "send">>;
+}
+
+export class NodeProber {
+  readonly #options: NodeProberOptions;
+  readonly #witnesses = new Witnesses();
+  /** Of the nodes that accepted probes in their last session. */
+  readonly #ports = new Map<NodeId, number>();
+
+  constructor(options: NodeProberOptions) {
+    this.#options = options;
+  }
+
+  sessionStarted(nodeId: NodeId, { probePort, silentManager }: Hello): void {
+    const { liveness, store } = this.#options;
+    if (probePort === undefined) this.#ports.delete(nodeId);
+    else this.#ports.set(nodeId, probePort);
+    if (silentManager === undefined) return;
+    const silent = store.committed
+      .nodes()
+      .find(({ manager }) => manager?.address === silentManager);
+    if (silent !== undefined) liveness.reportedSilent(silent.id);
+  }
+
+  remove(nodeId: NodeId): void {
+    this.#ports.delete(nodeId);
+    this.#witnesses.remove(nodeId);
+  }
+
+  /** Called after every liveness check. */
+  sendProbes(): void {
+    const { clock, liveness, sessions } = this.#options;
+    const nowMs = clock.nowMs();
+    const { suspects } = liveness;
+    const fresh = [...sessions.keys()].filter((id) => liveness.contactOf(id, nowMs) === "fresh");
+    if (this.#isIsolated(suspects, fresh)) liveness.leaderIsolated(nowMs);
+    const working = this.#describe(fresh.filter((id) => this.#ports.has(id)));
+    for (const { witness, probe } of this.#witnesses.plan(this.#describe(suspects), working, nowMs))
+      sessions.get(witness)?.send({ kind: "probe", ...probe });
+  }
+
+  answered(witness: NodeId, result: ProbeResult): void {
+    const { clock, liveness } = this.#options;
+    const verdict = this.#witnesses.answered(witness, result);
+    if (verdict !== undefined) liveness.probed(result.nodeId, verdict, clock.nowMs());
+  }
+
+  #isIsolated(suspects: readonly NodeId[], fresh: readonly NodeId[]): boolean {
+    const isOther = (id: NodeId): boolean => id !== this.#options.nodeId;
+    const silent = suspects.filter((id) => isOther(id) && this.#ports.has(id));
+    return silent.length >= SILENT_IF_ISOLATED && !fresh.some(isOther);
+  }
+
+  /** A worker that has not connected in this term is expected at the default port. */
+  #describe(nodeIds: readonly NodeId[]): readonly ProbedNode[] {
+    return nodeIds.flatMap((nodeId): ProbedNode[] => {
+      const { manager, status } = this.#options.store.committed.node(nodeId) ?? {};
+      if (manager?.address) return [{ nodeId, address: manager.address, role: "manager" }];
+      if (!status?.address) return [];
+      const port = this.#ports.get(nodeId) ?? CLUSTER_PORT;
+      return [{ nodeId, address: formatHostPort({ host: status.address, port }), role: "worker" }];
+    });
+  }
+}

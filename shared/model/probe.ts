@@ -1,0 +1,23 @@
+/** A probe: the leader asks a node, the witness, whether it reaches another one. */
+import type { NodeId } from "./ids.js";
+
+export interface Probe {
+  /** Unique within the leader's term. */
+  readonly probeId: number;
+  readonly nodeId: NodeId;
+  /** `host:port`, for TCP and for UDP. */
+  readonly address: string;
+}
+
+export interface Reach {
+  /** Its kernel accepted or refused a TCP connection. A frozen host does that, too. */
+  readonly hostAnswers: boolean;
+  /** Its `skepd` answered a datagram. */
+  readonly daemonAnswers: boolean;
+}
+
+export interface ProbeResult extends Reach, Pick<Probe, "nodeId" | "probeId"> {}
+
+/** With a fifth of all packets lost, all attempts of one witness fail in one probe of 10^9. */
+export const PROBE_ATTEMPTS = 10;
+export const PROBE_INTERVAL_MS = 40;

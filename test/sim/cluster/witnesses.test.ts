@@ -1,0 +1,120 @@
+/** When a silent node is down, with real dispatchers and agents in simulated time. */
+import { expect, test } from "vitest";
+
+import type { NodeId } from "../../../shared/model/ids.js";
+import { cutHost } from "./faults.js";
+import { createWeb } from "./run-simulation.js";
+import { SimCluster } from "./sim-cluster.js";
+
+function start(hosts = 3, managers = 1) {
+  return SimCluster.start({
+    seed: "witnesses",
+    managers,
+    workers: hosts,
+    ownWorkers: managers,
+    hasWitnesses: true,
+  });
+}
+
+const stateOf = (cluster: SimCluster, name: string) =>
+  cluster.view.node(name as NodeId)!.status.state;
+
+async function downAfterMs(cluster: SimCluster, name: string, limitMs = 60_000) {
+  for (let ms = 0; ms < limitMs; ms += 50) {
+    if (stateOf(cluster, name) === "down") return ms;
+    await cluster.clock.advance(50);
+  }
+  return Infinity;
+}
+
+function expectBetween(value: number, least: number, most: number) {
+  expect(value).toBeGreaterThanOrEqual(least);
+  expect(value).toBeLessThanOrEqual(most);
+}
+
+test.each([3, 9])("a host that none of %i reaches is down after a probe", async (hosts) => {
+  const cluster = await start(hosts);
+  cutHost(cluster, "w3");
+  expectBetween(await downAfterMs(cluster, "w3"), 900, 1_650);
+});
+
+test("two hosts have no witnesses", async () => {
+  const cluster = await start(2);
+  cutHost(cluster, "w2");
+  expectBetween(await downAfterMs(cluster, "w2"), 2_500, 3_150);
+});
+
+test("a frozen host, whose kernel answers, has the whole silence limit", async () => {
+  const cluster = await start();
+  cluster.workers[2]!.process!.stop();
+  expectBetween(await downAfterMs(cluster, "w3"), 2_500, 3_150);
+});
+
+test("the silence limit applies while a witness does not answer", async () => {
+  const cluster = await start(4);
+  cluster.workers[1]!.probeLoss = "results";
+  cutHost(cluster, "w3");
+  expectBetween(await downAfterMs(cluster, "w3"), 2_500, 3_150);
+});
+
+test("a witness that has never reached a node does not count against it", async () => {
+  const cluster = await start();
+  cluster.network.link("w2", "w3").state = "cut";
+  cluster.elect(0);
+  await cluster.clock.advance(5_000);
+  cutHost(cluster, "w3");
+  expectBetween(await downAfterMs(cluster, "w3"), 2_500, 3_150);
+});
+
+test("a raised silence limit is not shortened", async () => {
+  const cluster = await start();
+  const { spec, version } = cluster.view.cluster()!;
+  await cluster.change({
+    kind: "update-cluster",
+    expectedVersion: version,
+    spec: { ...spec, Dispatcher: { SilenceLimit: 10e9 } },
+  });
+  cutHost(cluster, "w3");
+  expectBetween(await downAfterMs(cluster, "w3"), 9_500, 10_150);
+});
+
+test.each([
+  ["w3", "m1"],
+  ["m1", "w3"],
+])("a node keeps its tasks while only %s > %s is cut", async (from, to) => {
+  const cluster = await start();
+  await createWeb(cluster, 6, []);
+  const tasks = cluster.view.tasks();
+  cluster.network.link(from, to).state = "cut";
+  expect(await downAfterMs(cluster, "w3")).toBe(Infinity);
+  expect(stateOf(cluster, "w3")).toBe("disconnected");
+  cluster.network.link(from, to).state = "open";
+  await cluster.clock.advance(2_000);
+  expect(stateOf(cluster, "w3")).toBe("ready");
+  expect(cluster.view.tasks()).toEqual(tasks);
+});
+
+test("a node that only witnesses reach is down after five minutes", async () => {
+  const cluster = await start();
+  cluster.network.link("w3", "m1").state = "cut";
+  expectBetween(await downAfterMs(cluster, "w3", 400_000), 299_000, 301_000);
+});
+
+test("a leader that is cut off waits for the session limit", async () => {
+  const cluster = await start();
+  const repair = cutHost(cluster, "m1");
+  expect(await downAfterMs(cluster, "w3", 25_000)).toBe(Infinity);
+  repair();
+  expect(await downAfterMs(cluster, "w3", 10_000)).toBe(Infinity);
+  cutHost(cluster, "m1");
+  expectBetween(await downAfterMs(cluster, "w3"), 29_000, 31_000);
+});
+
+test("a new leader probes its predecessor as soon as agents report its silence", async () => {
+  const cluster = await start(5, 3);
+  cutHost(cluster, "m1");
+  await cluster.clock.advance(900);
+  cluster.elect(1);
+  // On its own it would wait for a second, and then for the probe.
+  expect(await downAfterMs(cluster, "m1")).toBeLessThan(1_400);
+});
