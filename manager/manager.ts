@@ -14,7 +14,6 @@ import type { HostPort } from "../shared/rpc/host-port.js";
 import { FIND_NAMED_IMAGES } from "../shared/rpc/images-rpc.js";
 import type { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { CertifiedNode } from "../shared/rpc/tls-identity.js";
-import { Allocator } from "./allocator/allocator.js";
 import { RecentlyReleased } from "./allocator/core/recently-released.js";
 import type { ApiManager, Backup, ManagerAddress, ManagerReachability } from "./api/api-host.js";
 import { AttachmentService } from "./attachments/attachment-service.js";
@@ -38,7 +37,6 @@ import { TaskStartMeter } from "./metrics/task-start-meter.js";
 import { KeyRotator } from "./network-keys/key-rotator.js";
 import { NodeAccess } from "./node-access.js";
 import { NodeReplacer, replacementObstacle } from "./node-replacement/node-replacer.js";
-import { Orchestrator } from "./orchestrator/orchestrator.js";
 import { MembershipReconciler } from "./raft-membership/membership-reconciler.js";
 import {
   JOIN_RAFT,
@@ -49,8 +47,8 @@ import {
 import { MembershipService } from "./raft-membership/membership-service.js";
 import { publishAddress } from "./raft-membership/publish-address.js";
 import { raftReport } from "./raft-membership/raft-report.js";
-import { Scheduler } from "./scheduler/scheduler.js";
 import type { Store } from "./store/store.js";
+import { TaskLoops } from "./task-loops.js";
 
 export interface ManagerOptions extends Omit<ConsensusOptions, "onLeader" | "onLeadership"> {
   /** Answers public API requests that other managers forward. */
@@ -81,9 +79,8 @@ export class Manager implements ApiManager {
   readonly #closing = new AbortController();
   #started = false;
   #knownManagers = "";
-  /** The orchestrator of the current term, or of the last one. */
-  #orchestrator: Orchestrator | undefined;
-  #scheduler: Scheduler | undefined;
+  /** Of the current term, or of the last one. */
+  #taskLoops: TaskLoops | undefined;
 
   /**
    * Recovers the state from disk. A single manager is the leader once this resolves.
@@ -133,6 +130,7 @@ export class Manager implements ApiManager {
       // A leader without a quorum steps down after an election timeout.
       quorum: () => (consensus.isLeader() ? "fresh" : "stale"),
       answers,
+      onDownProposed: (nodeIds) => this.#taskLoops?.replaceTasksOf(nodeIds),
     });
     this.#nodeAccess = new NodeAccess({
       leader: this.#leaderClient,
@@ -274,14 +272,14 @@ export class Manager implements ApiManager {
 
   get knowledge(): LeaderObservations {
     return this.#leader === "here"
-      ? (this.#orchestrator?.observations ?? NO_OBSERVATIONS)
+      ? (this.#taskLoops?.orchestrator.observations ?? NO_OBSERVATIONS)
       : NO_OBSERVATIONS;
   }
 
   /** Undefined unless this manager leads. */
   get leaderFigures(): LeaderFigures | undefined {
     if (this.#leader !== "here") return undefined;
-    const waiting = this.#scheduler?.waiting ?? new Map();
+    const waiting = this.#taskLoops?.scheduler.waiting ?? new Map();
     return { view: this.store.committed, sessions: this.#dispatcher.sessionCount, waiting };
   }
 
@@ -360,16 +358,11 @@ export class Manager implements ApiManager {
     this.#dispatcher.managersChanged();
   }
 
-  #createOrchestrator(): Orchestrator {
+  #createTaskLoops(): TaskLoops {
     const { clock, logger, random } = this.#options;
-    const { store } = this.#consensus;
-    const options = { store, clock, random: random.fork("orchestrator"), logger };
-    return (this.#orchestrator = new Orchestrator(options));
-  }
-
-  #createScheduler(): Scheduler {
-    const { clock, logger } = this.#options;
-    return (this.#scheduler = new Scheduler({ store: this.store, clock, logger }));
+    const options = { store: this.store, clock, random: random.fork("orchestrator"), logger };
+    this.#taskLoops = new TaskLoops({ ...options, recentlyReleased: this.#recentlyReleased });
+    return this.#taskLoops;
   }
 
   #leaderLoops(): LeaderLoops {
@@ -386,9 +379,7 @@ export class Manager implements ApiManager {
           logger,
         }),
         new NodeReplacer({ store, managers, clock, logger }),
-        this.#createOrchestrator(),
-        new Allocator({ store, clock, recentlyReleased: this.#recentlyReleased, logger }),
-        this.#createScheduler(),
+        ...this.#createTaskLoops().all,
         new KeyRotator({ store, clock, random: random.fork("network keys"), logger }),
         new RootRotator({ store, clock, random: random.fork("join tokens"), logger }),
         ...(measurements ? [new TaskStartMeter(store, measurements.taskStarts, clock)] : []),

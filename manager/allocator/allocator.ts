@@ -14,7 +14,7 @@ import { ControlLoop } from "../control-loop.js";
 import type { LeaderLoop } from "../leader-loops.js";
 import type { StoreAccess } from "../store/store-access.js";
 import { decideAllocation } from "./core/allocate.js";
-import { PendingAllocations } from "./core/pending-allocations.js";
+import { type AllocationKey, PendingAllocations } from "./core/pending-allocations.js";
 import type { RecentlyReleased } from "./core/recently-released.js";
 
 /** Per command: some 40 kB in the log. */
@@ -35,54 +35,69 @@ export interface AllocatorOptions {
 export class Allocator implements LeaderLoop {
   readonly name = "allocator";
   readonly #options: AllocatorOptions;
+  readonly #loop: ControlLoop<Key>;
+  /** Set once it runs. */
+  #pending: PendingAllocations | undefined;
 
   constructor(options: AllocatorOptions) {
     this.#options = options;
+    this.#loop = new ControlLoop<Key>({
+      name: this.name,
+      clock: options.clock,
+      logger: options.logger.child({ part: this.name }),
+      reconcile: (key) => this.#pass(key),
+    });
   }
 
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const { store, clock, recentlyReleased, logger } = this.#options;
-    let pending = new PendingAllocations(store.committed, clock.nowMs(), { recentlyReleased });
-    const loop: ControlLoop<Key> = new ControlLoop<Key>({
-      name: this.name,
-      clock,
-      logger: logger.child({ part: this.name }),
-      reconcile: async (key) => {
-        if (key === "blocked") pending.retryBlocked();
-        try {
-          await this.#pass(pending);
-        } catch (error) {
-          pending = new PendingAllocations(store.committed, clock.nowMs(), { former: pending });
-          throw error;
-        }
-        if (pending.hasWork) loop.enqueue("pending");
-        if (pending.hasBlocked) loop.enqueueAfter("blocked", TRY_AGAIN_MS);
-      },
-    });
+    const { store, clock, recentlyReleased } = this.#options;
+    this.#pending = new PendingAllocations(store.committed, clock.nowMs(), { recentlyReleased });
     const watch = store.watch(({ events }) => {
-      pending.observe(events, clock.nowMs());
-      if (pending.hasWork) loop.enqueue("pending");
+      this.#pending?.observe(events, clock.nowMs());
+      this.#enqueueWork();
     });
     try {
-      if (pending.hasWork) loop.enqueue("pending");
-      await loop.run({ signal });
+      this.#enqueueWork();
+      await this.#loop.run({ signal });
     } finally {
       watch.close();
     }
   }
 
-  async #pass(pending: PendingAllocations): Promise<void> {
+  /** Proposes one command before it returns. The objects need not be committed yet. */
+  allocate(keys: readonly AllocationKey[]): Promise<void> {
+    return this.#write(keys).finally(() => this.#enqueueWork());
+  }
+
+  async #write(keys: readonly AllocationKey[]): Promise<void> {
     const { store, clock } = this.#options;
-    const keys = pending.take(KEYS_PER_COMMAND);
-    if (keys.length === 0) return;
-    await store.update((tx) => {
-      const { view, atMs } = tx;
-      const allocation = { view, resources: pending.resources, nowMs: clock.nowMs(), atMs };
-      for (const key of keys) {
-        const { change, outcome } = decideAllocation(allocation, key);
-        if (change !== undefined) tx.apply(change);
-        if (outcome === "blocked") pending.markBlocked(key);
-      }
-    });
+    const pending = this.#pending;
+    if (pending === undefined || keys.length === 0) return;
+    try {
+      await store.update((tx) => {
+        const { view, atMs } = tx;
+        const allocation = { view, resources: pending.resources, nowMs: clock.nowMs(), atMs };
+        for (const key of keys) {
+          const { change, outcome } = decideAllocation(allocation, key);
+          if (change !== undefined) tx.apply(change);
+          if (outcome === "blocked") pending.markBlocked(key);
+        }
+      });
+    } catch (error) {
+      const former = this.#pending ?? pending;
+      this.#pending = new PendingAllocations(store.committed, clock.nowMs(), { former });
+      throw error;
+    }
+  }
+
+  async #pass(key: Key): Promise<void> {
+    if (key === "blocked") this.#pending?.retryBlocked();
+    await this.#write(this.#pending?.take(KEYS_PER_COMMAND) ?? []);
+    this.#enqueueWork();
+    if (this.#pending?.hasBlocked === true) this.#loop.enqueueAfter("blocked", TRY_AGAIN_MS);
+  }
+
+  #enqueueWork(): void {
+    if (this.#pending?.hasWork === true) this.#loop.enqueue("pending");
   }
 }

@@ -33,12 +33,15 @@ import {
 } from "./handshake.js";
 import { NodeMonitor, type NodeMonitorOptions } from "./node-monitor.js";
 import { NodeProber } from "./node-prober.js";
-import { NodeWriter } from "./node-writer.js";
+import { NodeWriter, type NodeWriterOptions } from "./node-writer.js";
 import { receiveMessages } from "./receive-messages.js";
 import { StatusWriter } from "./status-writer.js";
 import { untilAborted } from "./until-aborted.js";
 
-export interface DispatcherOptions extends Pick<NodeMonitorOptions, "quorum" | "answers"> {
+export interface DispatcherOptions
+  extends
+    Pick<NodeMonitorOptions, "quorum" | "answers">,
+    Pick<NodeWriterOptions, "onDownProposed"> {
   /** Of this manager. */
   readonly nodeId: NodeId;
   readonly store: StoreAccess;

@@ -16,17 +16,23 @@ import type { Liveness } from "./core/liveness.js";
 const NODES_PER_PROPOSAL = 500;
 const TASKS_PER_PROPOSAL = 500;
 
+export interface NodeWriterOptions {
+  readonly store: StoreWriter;
+  readonly logger: Logger;
+  readonly liveness: Liveness;
+  /** These nodes are down on the store's head: what is proposed now commits in the same round. */
+  readonly onDownProposed?: (nodeIds: readonly NodeId[]) => void;
+}
+
 export class NodeWriter {
   readonly #store: StoreWriter;
   readonly #logger: Logger;
   readonly #liveness: Liveness;
+  readonly #onDownProposed: NodeWriterOptions["onDownProposed"];
   readonly #changed = new Set<NodeId>();
 
-  constructor(options: {
-    readonly store: StoreWriter;
-    readonly logger: Logger;
-    readonly liveness: Liveness;
-  }) {
+  constructor(options: NodeWriterOptions) {
+    this.#onDownProposed = options.onDownProposed;
     this.#store = options.store;
     this.#logger = options.logger;
     this.#liveness = options.liveness;
@@ -47,9 +53,11 @@ export class NodeWriter {
       const batch = nodeIds.slice(from, from + NODES_PER_PROPOSAL);
       for (const nodeId of batch) this.#changed.delete(nodeId);
       try {
-        await this.#store.update((tx) => {
+        const written = this.#store.update((tx) => {
           for (const nodeId of batch) this.#writeStatus(tx, nodeId);
         });
+        this.#onDownProposed?.(batch.filter((id) => this.#liveness.statusOf(id)?.state === "down"));
+        await written;
       } catch (error) {
         if (!(error instanceof ClusterError)) throw error;
         this.#logger.warn(

@@ -94,6 +94,14 @@ export class Orchestrator {
     }
   }
 
+  /** @returns the actions, none of them executed, if they are too many for one command */
+  reconcileWithin(tx: Transaction, serviceId: ServiceId): readonly Action[] {
+    const actions = this.#plan(tx, serviceId);
+    if (actions.length > ACTIONS_PER_COMMAND) return actions;
+    for (const action of actions) executeAction(tx, { serviceId, action }, this.#options.random);
+    return [];
+  }
+
   #enqueue({ services, nodes }: AffectedObjects): void {
     for (const serviceId of services) this.#enqueueService(serviceId);
     for (const nodeId of nodes) this.#nodes.enqueueChanged(nodeId);
@@ -117,13 +125,10 @@ export class Orchestrator {
 
   async #reconcileService(serviceId: ServiceId, signal: AbortSignal): Promise<void> {
     const { store, random } = this.#options;
-    const { deferred, basis } = await store.update((tx) => {
-      const actions = this.#plan(tx, serviceId);
-      const basis = tx.view.service(serviceId)?.version;
-      if (actions.length > ACTIONS_PER_COMMAND) return { deferred: actions, basis };
-      for (const action of actions) executeAction(tx, { serviceId, action }, random);
-      return { deferred: [], basis };
-    });
+    const { deferred, basis } = await store.update((tx) => ({
+      basis: tx.view.service(serviceId)?.version,
+      deferred: this.reconcileWithin(tx, serviceId),
+    }));
     const write = (tx: Transaction, action: Action): void => {
       // The service changed since the plan was made: the rest of the plan is obsolete.
       if (tx.view.service(serviceId)?.version !== basis) return;

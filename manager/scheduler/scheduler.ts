@@ -7,7 +7,7 @@
  * that the store's head no longer allows is dropped for that task alone. Runs on the leader and
  * starts with a fresh state each term.
  */
-import type { TaskId } from "../../shared/model/ids.js";
+import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { ControlLoop } from "../control-loop.js";
@@ -16,6 +16,7 @@ import type { StoreAccess, Transaction } from "../store/store-access.js";
 import { ClusterState, type Decisions, isWaiting, type Refusal } from "./core/cluster-state.js";
 import { countWaiting, type WaitingReason } from "./core/count-waiting.js";
 import { observeAll, observeCommand } from "./core/observe.js";
+import { placeReplacements } from "./core/place-replacements.js";
 import { assignmentOf, type Placement } from "./core/place-tasks.js";
 
 /**
@@ -33,6 +34,7 @@ export class Scheduler implements LeaderLoop {
   readonly #store: StoreAccess;
   readonly #clock: Clock;
   readonly #logger: Logger;
+  readonly #loop: ControlLoop<Key>;
   /** Empty outside of `run`. */
   #state = new ClusterState();
 
@@ -44,6 +46,12 @@ export class Scheduler implements LeaderLoop {
     this.#store = options.store;
     this.#clock = options.clock;
     this.#logger = options.logger.child({ part: "scheduler" });
+    this.#loop = new ControlLoop<Key>({
+      name: this.name,
+      clock: this.#clock,
+      logger: this.#logger,
+      reconcile: () => this.#pass(this.#state, this.#loop),
+    });
   }
 
   /** Tasks that wait for a node, by reason. */
@@ -54,12 +62,7 @@ export class Scheduler implements LeaderLoop {
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     const state = new ClusterState();
     this.#state = state;
-    const loop: ControlLoop<Key> = new ControlLoop<Key>({
-      name: this.name,
-      clock: this.#clock,
-      logger: this.#logger,
-      reconcile: () => this.#pass(state, loop),
-    });
+    const loop = this.#loop;
     const watch = this.#store.watch(({ events }) => {
       observeCommand(state, events);
       if (state.hasWork) loop.enqueue("waiting tasks");
@@ -72,6 +75,26 @@ export class Scheduler implements LeaderLoop {
       watch.close();
       this.#state = new ClusterState();
     }
+  }
+
+  /**
+   * Places tasks that are not committed yet, and proposes that before it returns. Only while `run` is
+   * active.
+   */
+  placeReplacements(
+    taskIds: readonly TaskId[],
+    lostNodeIds: readonly NodeId[],
+  ): { readonly placements: readonly Placement[]; readonly written: Promise<unknown> } {
+    const state = this.#state;
+    let placements: readonly Placement[] = [];
+    const read = this.#store.update(({ view: head, atMs }) => {
+      const views = { committed: this.#store.committed, head };
+      placements = placeReplacements(state, views, { taskIds, lostNodeIds }, atMs);
+    });
+    const assigned = this.#assign(state, placements).finally(() => {
+      if (state.hasWork) this.#loop.enqueue("waiting tasks");
+    });
+    return { placements, written: Promise.all([read, assigned]) };
   }
 
   async #pass(state: ClusterState, loop: ControlLoop<Key>): Promise<void> {

@@ -2,14 +2,12 @@
  * A simulated manager with the real dispatcher, orchestrator, allocator and scheduler, started and
  * stopped by the real leadership code. Consensus is provided from outside.
  */
-import { Allocator } from "../../../manager/allocator/allocator.js";
 import { RecentlyReleased } from "../../../manager/allocator/core/recently-released.js";
 import { Dispatcher } from "../../../manager/dispatcher/dispatcher.js";
 import { LeaderLoops } from "../../../manager/leader-loops.js";
-import { Orchestrator } from "../../../manager/orchestrator/orchestrator.js";
 import type { Leadership } from "../../../manager/raft/replicated-log.js";
-import { Scheduler } from "../../../manager/scheduler/scheduler.js";
 import type { StoreAccess } from "../../../manager/store/store-access.js";
+import { TaskLoops } from "../../../manager/task-loops.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import type { ClusterId, NodeId } from "../../../shared/model/ids.js";
 import type { Clock } from "../../../shared/ports/clock.js";
@@ -85,6 +83,7 @@ export class SimManager implements Listener {
 
   #opened(store: StoreAccess, process: ProcessClock, random: Random): void {
     const { logger, managers, onFailed } = this.#options;
+    let taskLoops: TaskLoops | undefined;
     const dispatcher = new Dispatcher({
       nodeId: this.host as NodeId,
       store,
@@ -94,6 +93,7 @@ export class SimManager implements Listener {
       leadership: () => this.#leadership,
       managers: () => managers,
       quorum: () => "fresh",
+      onDownProposed: (nodeIds) => taskLoops?.replaceTasksOf(nodeIds),
     });
     dispatcher.serveOn(this.#server());
     const recentlyReleased = new RecentlyReleased();
@@ -103,12 +103,8 @@ export class SimManager implements Listener {
       loops: () => {
         // A separate random stream per term: the same one would generate the same ids again.
         const ids = random.fork(`orchestrator in term ${this.#leadership.term}`);
-        return [
-          dispatcher,
-          new Orchestrator({ store, clock: process, random: ids, logger }),
-          new Allocator({ store, clock: process, recentlyReleased, logger }),
-          new Scheduler({ store, clock: process, logger }),
-        ];
+        taskLoops = new TaskLoops({ store, clock: process, random: ids, recentlyReleased, logger });
+        return [dispatcher, ...taskLoops.all];
       },
       logger,
       onFailed,
