@@ -5,6 +5,7 @@
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { Fence } from "../../shared/model/fence.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
+import type { ImageRequest } from "../../shared/model/image-request.js";
 import type { NodeNetworks } from "../../shared/model/node-networks.js";
 import type { TrustedRoots } from "../../shared/model/trusted-roots.js";
 import type { Clock } from "../../shared/ports/clock.js";
@@ -27,6 +28,8 @@ export interface AgentConnectionOptions {
   readonly accepts: readonly StreamPurpose[];
   /** Undefined for a release that cannot replace its root. */
   readonly root: "follow" | undefined;
+  /** Undefined for a release that pulls no images in advance. */
+  readonly images: "prefetch" | undefined;
   readonly stream: SessionStream;
   readonly clock: Clock;
   /** The committed state with its fence, and the node's network state. */
@@ -107,6 +110,11 @@ export class AgentConnection {
 
   sendRoots(roots: TrustedRoots): void {
     if (this.#options.root === "follow") this.send({ kind: "trust", ...roots });
+  }
+
+  prefetch(request: ImageRequest): void {
+    if (this.#options.images === "prefetch" && this.#sending !== "not-yet")
+      this.send({ kind: "prefetch", request });
   }
 
   /** @throws FailedPreconditionError */

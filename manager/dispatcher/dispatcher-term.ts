@@ -31,6 +31,7 @@ import {
   isSameHistory,
   receiveHello,
 } from "./handshake.js";
+import { ImagePrefetcher } from "./image-prefetcher.js";
 import { NodeMonitor, type NodeMonitorOptions } from "./node-monitor.js";
 import { NodeProber } from "./node-prober.js";
 import { NodeWriter, type NodeWriterOptions } from "./node-writer.js";
@@ -60,6 +61,7 @@ export class DispatcherTerm {
   readonly #liveness: Liveness;
   readonly #monitor: NodeMonitor;
   readonly #prober: NodeProber;
+  readonly #prefetcher: ImagePrefetcher;
   readonly #nodeWriter: NodeWriter;
   readonly #statusWriter: StatusWriter;
   readonly #networkState: NetworkStatePublisher;
@@ -85,6 +87,7 @@ export class DispatcherTerm {
     const prober = new NodeProber({ ...options, liveness, sessions: this.#connections });
     this.#prober = prober;
     this.#monitor = new NodeMonitor({ ...options, liveness, nodeWriter, prober, onLost });
+    this.#prefetcher = new ImagePrefetcher({ ...options, sessions: this.#connections });
     this.#statusWriter = new StatusWriter(options);
     this.#networkState = new NetworkStatePublisher({ ...options, sessions: this.#connections });
   }
@@ -130,6 +133,7 @@ export class DispatcherTerm {
           address: hello.address ?? address,
           accepts: acceptedStreams(hello),
           root: hello.root,
+          images: hello.images,
           stream,
           clock,
           currentState: () => ({ ...this.#current(), networks: this.#networkState.of(nodeId) }),
@@ -250,6 +254,7 @@ export class DispatcherTerm {
 
   #onCommitted(batch: CommittedBatch): void {
     for (const event of batch.events) {
+      this.#prefetcher.observe(event);
       if (event.type === "node") {
         if (event.before === undefined && event.after !== undefined)
           this.#monitor.expect(event.after.id);

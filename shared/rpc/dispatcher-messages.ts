@@ -7,6 +7,7 @@ import type { AssignmentSet, TaskDependencies } from "../model/assignment.js";
 import type { EngineHealth } from "../model/engine-health.js";
 import type { Fence } from "../model/fence.js";
 import type { TaskId } from "../model/ids.js";
+import type { ImageRequest } from "../model/image-request.js";
 import type { NodeRole } from "../model/node.js";
 import type { Probe, ProbeResult } from "../model/probe.js";
 import type { TaskStatus } from "../model/task.js";
@@ -39,6 +40,8 @@ export type AgentMessage =
       readonly volumes?: "connect";
       /** `follow`: the agent accepts `trust`. Absent from agents of older releases. */
       readonly root?: "follow";
+      /** `prefetch`: the agent accepts that message. Absent from agents of older releases. */
+      readonly images?: "prefetch";
       /** Where the node answers probes; it also accepts `probe`. Absent from older releases. */
       readonly probePort?: number;
       /** `host:port` of the manager of the last session, if that manager became silent. */
@@ -89,6 +92,8 @@ export type ManagerMessage =
   | ({ readonly kind: "connect-tunnel" } & StreamTarget)
   /** Open a `TRANSFER_VOLUME` stream to this manager. Only sent to agents that accept it. */
   | ({ readonly kind: "connect-volume" } & StreamTarget)
+  /** An update will replace a task of the node next. Only sent to agents that accept it. */
+  | { readonly kind: "prefetch"; readonly request: ImageRequest }
   /** Answered with `probe-result`. Only sent to agents that accept it. */
   | ({ readonly kind: "probe" } & Probe)
   /** Includes a new heartbeat period; absent if it has not changed. */

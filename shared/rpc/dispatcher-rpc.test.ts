@@ -30,6 +30,7 @@ const UP: {
       fence: { epoch: 1, term: 2, sequence: 3 },
       memory: "kept",
       probePort: 2377,
+      images: "prefetch",
       silentManager: "10.0.0.1:2377",
     },
     {
@@ -136,6 +137,7 @@ const encrypted: NodeNetworks = {
 const DOWN: {
   readonly [Kind in ManagerMessage["kind"]]: readonly Extract<ManagerMessage, { kind: Kind }>[];
 } = {
+  prefetch: [{ kind: "prefetch", request: { image: "web:2", revision: "s/2", auths: ["{}"] } }],
   probe: [{ kind: "probe", probeId: 7, nodeId: "n1" as NodeId, address: "[fd00::1]:2377" }],
   welcome: [{ kind: "welcome", sessionId: "session", fence, heartbeatPeriodMs: 500 }],
   assignments: [

@@ -11,6 +11,7 @@ import type { AssignmentSet } from "../model/assignment.js";
 import type { EngineHealth } from "../model/engine-health.js";
 import type { Fence } from "../model/fence.js";
 import type { TaskId } from "../model/ids.js";
+import type { ImageRequest } from "../model/image-request.js";
 import { NODE_ROLES, type NodeRole } from "../model/node.js";
 import type { Probe, ProbeResult } from "../model/probe.js";
 import type { TrustedRoots } from "../model/trusted-roots.js";
@@ -64,6 +65,7 @@ interface WireAgentMessage {
     acceptsTunnels: boolean;
     acceptsVolumes: boolean;
     followsRoot: boolean;
+    prefetchesImages: boolean;
     probePort: number;
     silentManager: string;
   } | null;
@@ -98,6 +100,7 @@ function agentMessageToWire(message: AgentMessage): WireAgentMessage {
         acceptsTunnels: tunnels === "connect",
         acceptsVolumes: volumes === "connect",
         followsRoot: message.root === "follow",
+        prefetchesImages: message.images === "prefetch",
         probePort: message.probePort ?? 0,
         silentManager: message.silentManager ?? "",
       };
@@ -137,7 +140,7 @@ function agentMessageFromWire(wire: WireAgentMessage): AgentMessage {
   if (isSet(wire.hello)) {
     const { address, descriptionJson, engine, fence, fresh } = wire.hello;
     const { acceptsTunnels, acceptsVolumes, followsRoot, sendsLogs } = wire.hello;
-    const { probePort, silentManager } = wire.hello;
+    const { prefetchesImages, probePort, silentManager } = wire.hello;
     return {
       kind: "hello",
       ...(descriptionJson !== "" && { description: descriptionFromWire(descriptionJson) }),
@@ -149,6 +152,7 @@ function agentMessageFromWire(wire: WireAgentMessage): AgentMessage {
       ...(acceptsTunnels && { tunnels: "connect" }),
       ...(acceptsVolumes && { volumes: "connect" }),
       ...(followsRoot && { root: "follow" }),
+      ...(prefetchesImages && { images: "prefetch" }),
       ...(isPort(probePort) && { probePort }),
       ...(silentManager !== "" && { silentManager }),
     };
@@ -202,6 +206,7 @@ interface WireManagerMessage {
   connectLogs?: StreamTarget | null;
   connectTunnel?: StreamTarget | null;
   connectVolume?: StreamTarget | null;
+  prefetch?: ImageRequest | null;
   probe?: Probe | null;
   trust?: TrustedRoots | null;
 }
@@ -242,6 +247,8 @@ function managerMessageToWire(message: ManagerMessage): WireManagerMessage {
       return { connectTunnel: { streamId: message.streamId, address: message.address } };
     case "connect-volume":
       return { connectVolume: { streamId: message.streamId, address: message.address } };
+    case "prefetch":
+      return { prefetch: message.request };
     case "probe":
       return { probe: message };
     case "trust": {
@@ -276,6 +283,7 @@ function managerMessageFromWire(wire: WireManagerMessage): ManagerMessage {
   if (isSet(wire.connectLogs)) return { kind: "connect-logs", ...wire.connectLogs };
   if (isSet(wire.connectTunnel)) return { kind: "connect-tunnel", ...wire.connectTunnel };
   if (isSet(wire.connectVolume)) return { kind: "connect-volume", ...wire.connectVolume };
+  if (isSet(wire.prefetch)) return { kind: "prefetch", request: { ...wire.prefetch } };
   if (isSet(wire.probe)) return { kind: "probe", ...probeFromWire(wire.probe) };
   if (isSet(wire.trust)) return { kind: "trust", ...wire.trust };
   throw new InvalidArgumentError("unknown kind of manager message");

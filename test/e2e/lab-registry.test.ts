@@ -152,6 +152,35 @@ describeWithLab("a private registry", () => {
     });
   });
 
+  test("the next host of an update pulls the image while its old task runs", async () => {
+    const [old, next] = [`${registry.basic}/team/app:1`, `${registry.basic}/team/app:2`];
+    const engine = raised.engine("host1");
+    await engine.output(["create", "--name", "next", "skep/busybox:1"]);
+    await engine.output(["commit", "next", next]);
+    await engine.output([...config(), "push", next]);
+    await missingImage(registry.basic);
+    await login(registry.basic, "first");
+    const slowly = ["--update-delay", "1h", "--stop-signal", "SIGKILL"];
+    await skep.output(["service", "create", ...ON_EACH, ...slowly, "--name", "web", old, ...SLEEP]);
+    await runsOnEach("web");
+    await skep.output(["service", "update", "--detach", "--image", next, "web"]);
+    const list = ["image", "ls", "--quiet", `${registry.basic}/team/app`];
+    await eventuallyPasses(async () => {
+      for (const host of HOSTS)
+        expect((await raised.engine(host).output(list)).split("\n")).toHaveLength(2);
+    });
+    const images = [
+      "service",
+      "ps",
+      "--filter",
+      "desired-state=running",
+      "--format",
+      "{{.Image}}",
+      "web",
+    ];
+    expect((await skep.output(images)).split("\n").sort()).toEqual([old, next]);
+  });
+
   test("accepts the login that the docker CLI sends with a service", async () => {
     const image = await missingImage(registry.basic);
     await dockerLogin("first");

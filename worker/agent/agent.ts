@@ -18,6 +18,7 @@ import type { TLSInfo } from "../../shared/docker-api/tls-info.js";
 import { assert } from "../../shared/errors/assert.js";
 import type { EngineHealth } from "../../shared/model/engine-health.js";
 import type { TaskId } from "../../shared/model/ids.js";
+import { type ImageRequest, imageRequestOf } from "../../shared/model/image-request.js";
 import { canonicalText } from "../../shared/model/stable-hash.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Engine } from "../engine/engine.js";
@@ -131,7 +132,10 @@ export class Agent {
     try {
       await this.#assignments.restore(reporter);
       for (const assignment of this.#assignments.assignments.tasks.values()) {
-        reporter.merge(assignment.task.id, assignment.task.status);
+        const { task, template } = assignment;
+        reporter.merge(task.id, task.status);
+        if (template && reporter.current(task.id)?.state === "running")
+          engine.images?.markPulled(imageRequestOf(template));
         runners.assign(assignment);
       }
       await runConcurrently(signal, [
@@ -139,7 +143,9 @@ export class Agent {
         (until) => monitor.run(until),
         async (until) => {
           await monitor.waitForFirstResult(ENGINE_TIMEOUT_MS, until);
-          await this.#sessions.run({ runners, reporter, monitor }, until);
+          const prefetch = (image: ImageRequest): void =>
+            void engine.images?.prefetch(image, until);
+          await this.#sessions.run({ runners, reporter, monitor, prefetch }, until);
         },
       ]);
     } catch (cause) {

@@ -7,6 +7,7 @@ import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import { AssertionError } from "../../shared/errors/assert.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import type { Fence } from "../../shared/model/fence.js";
+import type { ImageRequest } from "../../shared/model/image-request.js";
 import type { NodeRole } from "../../shared/model/node.js";
 import type { Probe, Reach } from "../../shared/model/probe.js";
 import type { TrustedRoots } from "../../shared/model/trusted-roots.js";
@@ -75,6 +76,7 @@ export type SessionState =
 /** What the sessions of one run of the agent report, and whom they pass messages to. */
 export interface SessionContext extends RunningTasks {
   readonly monitor: EngineMonitor;
+  readonly prefetch: (image: ImageRequest) => void;
 }
 
 export class ManagerSessions {
@@ -170,6 +172,7 @@ export class ManagerSessions {
     const hello = {
       fence: this.#assignments.assignments.fence,
       memory: this.#assignments.memory,
+      images: "prefetch" as const,
       ...(advertisedAddress !== undefined && { address: advertisedAddress }),
       ...(onConnectLogs && { logs: "connect" as const }),
       ...(onConnectTunnel && { tunnels: "connect" as const }),
@@ -200,12 +203,13 @@ export class ManagerSessions {
     return { engine: health, ...(this.#description && { description: this.#description }) };
   }
 
-  #handlers(tasks: RunningTasks, callbacks: FailoverCallbacks): SessionHandlers {
+  #handlers(context: SessionContext, callbacks: FailoverCallbacks): SessionHandlers {
     const assignments = this.#assignments;
     return {
       ...callbacks,
       onWelcome: (fence) => assignments.handleWelcome(fence),
-      onAssignments: (set) => assignments.handleAssignments(set, tasks),
+      onAssignments: (set) => assignments.handleAssignments(set, context),
+      onPrefetch: context.prefetch,
       onDependencies: (dependencies) => assignments.handleDependencies(dependencies),
       onRemoved: (fence) => assignments.handleRemoval(fence),
       onManagers: async (addresses) => {

@@ -116,6 +116,7 @@ function begin(handlers: Partial<SessionHandlers> = {}, timeoutFactor = 1): void
       onRemoved: () => Promise.reject(new NodeRemovedError()),
       onManagers: () => Promise.resolve(),
       onRedirect: (addresses) => void (referrals = addresses),
+      onPrefetch: () => undefined,
       onRole: () => undefined,
       onRoots: () => undefined,
       onConnectLogs: () => undefined,

@@ -8,6 +8,7 @@ import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import type { AssignmentSet, TaskDependencies } from "../../shared/model/assignment.js";
 import type { EngineHealth } from "../../shared/model/engine-health.js";
 import type { Fence } from "../../shared/model/fence.js";
+import type { ImageRequest } from "../../shared/model/image-request.js";
 import type { NodeRole } from "../../shared/model/node.js";
 import type { Probe, Reach } from "../../shared/model/probe.js";
 import type { TrustedRoots } from "../../shared/model/trusted-roots.js";
@@ -65,6 +66,7 @@ export interface SessionHandlers extends FailoverCallbacks {
   readonly onRedirect: (addresses: readonly string[]) => void;
   /** Absent if this host is no witness. */
   readonly probe?: ((probe: Probe) => Promise<Reach>) | undefined;
+  readonly onPrefetch: (image: ImageRequest) => void;
   readonly onRole: (role: NodeRole) => void;
   readonly onRoots: (roots: TrustedRoots) => void;
   readonly onConnectLogs: (target: StreamTarget) => void;
@@ -247,6 +249,9 @@ export class Session {
         return;
       case "role":
         handlers.onRole(message.role);
+        return;
+      case "prefetch":
+        handlers.onPrefetch(message.request);
         return;
       case "trust":
         handlers.onRoots(message);

@@ -12,6 +12,7 @@ import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import type { TaskDependencies, TaskTemplate } from "../../shared/model/assignment.js";
 import type { GenericShare } from "../../shared/model/generic-resources.js";
 import type { ClusterId, NetworkId, NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";
+import type { ImageRequest } from "../../shared/model/image-request.js";
 import type { LogLines, LogOptions } from "../../shared/model/task-log.js";
 import type { TaskObservation } from "./core/observation.js";
 
@@ -62,6 +63,8 @@ export interface StopOptions {
  *   is then unknown, and it must not count as failed. Other errors are refusals by the engine.
  */
 export interface Engine {
+  /** Absent if tasks have no images. */
+  readonly images?: Images;
   /** Health check; must respond quickly even if the engine is busy. */
   ping(signal: AbortSignal): Promise<void>;
   /** The host's description, with its resources. */
@@ -87,6 +90,14 @@ export interface Engine {
    * aborts.
    */
   events(signal: AbortSignal): AsyncIterable<EngineEvent>;
+}
+
+/** Lets tasks start without waiting for the registry. */
+export interface Images {
+  /** Pulls the image of a task that is yet to come. Never fails: that task pulls it otherwise. */
+  prefetch(request: ImageRequest, signal: AbortSignal): Promise<void>;
+  /** A task of this revision was prepared before the daemon restarted. */
+  markPulled(request: ImageRequest): void;
 }
 
 /** What a running task has used. */

@@ -3,6 +3,7 @@ import type { EngineClient, EngineResponseError } from "../../../shared/engine-c
 import { TaskRefusedError } from "../../../shared/errors/engine-errors.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import { engineImageName } from "../../../shared/model/image-name.js";
+import { imageRequestOf } from "../../../shared/model/image-request.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { PulledImages } from "../../disk/pulled-images.js";
 import type { TaskObservation } from "../core/observation.js";
@@ -23,7 +24,7 @@ export class ContainerCreator {
   readonly #client: EngineClient;
   readonly #containers: TaskContainers;
   readonly #identity: EngineIdentity;
-  readonly #images: ImagePuller;
+  readonly images: ImagePuller;
   readonly #pulledImages: PulledImages | undefined;
   readonly logs: LogLimits;
   readonly #creates = new Limiter(CONCURRENT_CREATES);
@@ -40,7 +41,7 @@ export class ContainerCreator {
     this.#identity = options.identity;
     this.#pulledImages = options.pulledImages;
     this.logs = new LogLimits(options.client);
-    this.#images = new ImagePuller(options.client, options.logger, (image, signal) =>
+    this.images = new ImagePuller(options.client, options.logger, (image, signal) =>
       this.#recordPull(image, signal),
     );
   }
@@ -52,12 +53,9 @@ export class ContainerCreator {
     config: ContainerConfig,
     signal: AbortSignal,
   ): Promise<TaskObservation> {
-    const spec = run.template.template;
-    const image = spec.ContainerSpec?.Image ?? "";
-    const revision = `${run.serviceId}/${run.template.revision}`;
-    const request = { image, revision, auths: run.registryAuths ?? [] };
-    const failure = await this.#images.refresh(request, signal);
-    await this.#pulledImages?.used(image);
+    const request = { ...imageRequestOf(run.template), auths: run.registryAuths ?? [] };
+    const failure = await this.images.refresh(request, signal);
+    await this.#pulledImages?.used(request.image);
     try {
       return await this.#createOnce(run.taskId, name, config, signal);
     } catch (cause) {
@@ -65,7 +63,7 @@ export class ContainerCreator {
       // A second attempt would only repeat a refused login.
       if (failure !== undefined) throw failure;
     }
-    await this.#images.pull(request, signal);
+    await this.images.pull(request, signal);
     return this.#createOnce(run.taskId, name, config, signal);
   }
 

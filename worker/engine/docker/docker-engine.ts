@@ -27,6 +27,7 @@ import type {
   Engine,
   EngineEvent,
   EngineIdentity,
+  Images,
   LogSource,
   StopOptions,
   TaskRun,
@@ -132,6 +133,10 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
   /** With images and containers; empty until the engine has answered. */
   get dataFolders(): readonly string[] {
     return this.#dataFolders;
+  }
+
+  get images(): Images {
+    return this.#creator.images;
   }
 
   async ping(signal: AbortSignal): Promise<void> {

@@ -4,10 +4,11 @@ import type { ServerResponse } from "node:http";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { EngineClient } from "../../../shared/engine-client.js";
+import type { ImageRequest } from "../../../shared/model/image-request.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { reply, ScriptedEngine } from "../../../test/scripted-engine.js";
-import { ImagePuller, type ImageRequest } from "./image-puller.js";
+import { ImagePuller } from "./image-puller.js";
 
 const NEVER = new AbortController().signal;
 setMaxListeners(0, NEVER);
@@ -52,6 +53,22 @@ describe("an image with a tag", () => {
     await images.refresh(request("skep/x:1"), NEVER);
     await images.refresh(request("skep/x:1"), NEVER);
     expect(engine.requests).toHaveLength(1);
+  });
+
+  test("that was pulled in advance, or before a restart, needs no registry", async () => {
+    await images.prefetch(request("skep/x:1"), NEVER);
+    expect(engine.requests).toHaveLength(1);
+    images.markPulled(request("skep/x:2"));
+    await images.refresh(request("skep/x:1"), NEVER);
+    await images.refresh(request("skep/x:2"), NEVER);
+    expect(engine.requests).toHaveLength(1);
+  });
+
+  test("is pulled for its task if that failed in advance", async () => {
+    engine.answer = (_request, response) => reply(response, 500, { message: "timeout" });
+    await images.prefetch(request("skep/x:1"), NEVER);
+    await images.refresh(request("skep/x:1"), NEVER);
+    expect(engine.requests).toHaveLength(2);
   });
 
   test("is pulled again after a new login", async () => {

@@ -9,9 +9,12 @@ import {
   EngineTimeoutError,
 } from "../../../shared/engine-client.js";
 import { ImageUnavailableError } from "../../../shared/errors/engine-errors.js";
+import { engineImageName } from "../../../shared/model/image-name.js";
+import type { ImageRequest } from "../../../shared/model/image-request.js";
 import { registryOfImage } from "../../../shared/model/registry-host.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import { encodeRegistryAuth, REGISTRY_AUTH_HEADER } from "../../../shared/registry-auth-header.js";
+import type { Images } from "../engine.js";
 
 /** Timeout for the registry's first response. */
 const REGISTRY_TIMEOUT_MS = 15_000;
@@ -20,21 +23,13 @@ const REGISTRY_TIMEOUT_MS = 15_000;
  */
 const MAX_REMEMBERED_PULLS = 1000;
 
-export interface ImageRequest {
-  readonly image: string;
-  /** `<service>/<revision>`: tasks with the same one share a pull. */
-  readonly revision: string;
-  /** Credentials to try, in this order; then the image is pulled without one. */
-  readonly auths?: readonly string[];
-}
-
 interface Pull {
   readonly done: Promise<void>;
   readonly controller: AbortController;
   waiters: number;
 }
 
-export class ImagePuller {
+export class ImagePuller implements Images {
   readonly #client: EngineClient;
   readonly #logger: Logger;
   readonly #onPulled: (image: string, signal: AbortSignal) => Promise<void>;
@@ -77,6 +72,22 @@ export class ImagePuller {
     }
   }
 
+  markPulled(request: ImageRequest): void {
+    this.#remember(keyOf(request));
+  }
+
+  async prefetch(request: ImageRequest, signal: AbortSignal): Promise<void> {
+    const { image } = request;
+    try {
+      const isPresent = isPinned(image)
+        ? await this.#exists(image, signal)
+        : this.#pulled.has(keyOf(request));
+      if (!isPresent) await this.pull(request, signal);
+    } catch (error) {
+      if (!signal.aborted) this.#logger.info({ image, error }, "cannot pull an image in advance");
+    }
+  }
+
   /** Called after the engine has reported a missing image. @throws ImageUnavailableError */
   async pull(request: ImageRequest, signal: AbortSignal): Promise<void> {
     const key = keyOf(request);
@@ -89,6 +100,11 @@ export class ImagePuller {
       // No task needs the image any more: stop filling the disk.
       if (pull.waiters === 0) pull.controller.abort(signal.reason);
     }
+  }
+
+  async #exists(image: string, signal: AbortSignal): Promise<boolean> {
+    const path = `/images/${engineImageName(image)}/json`;
+    return (await this.#client.send({ method: "GET", path }, signal)).status === 200;
   }
 
   #start(request: ImageRequest): Pull {

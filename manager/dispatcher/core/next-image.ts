@@ -1,0 +1,55 @@
+/**
+ * Which nodes need the image of a rolling update next: those with the tasks of its next step, because
+ * a replacement usually runs on the node of the task that it replaces.
+ */
+import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
+import { type ImageRequest, imageRequestOf } from "../../../shared/model/image-request.js";
+import { nodeAvailability } from "../../../shared/model/node.js";
+import { authsFor } from "../../../shared/model/registry-credential.js";
+import { registryOfImage } from "../../../shared/model/registry-host.js";
+import { canonicalText } from "../../../shared/model/stable-hash.js";
+import { groupBySlot } from "../../orchestrator/core/slot.js";
+import {
+  isUpdateInProgress,
+  updateSettings,
+} from "../../orchestrator/core/updater/update-settings.js";
+import type { StoreView } from "../../store/core/view.js";
+
+export interface NextImage {
+  readonly request: ImageRequest;
+  readonly nodeIds: ReadonlySet<NodeId>;
+}
+
+/** @returns undefined unless an update or rollback is in progress */
+export function nextImage(view: StoreView, serviceId: ServiceId): NextImage | undefined {
+  const service = view.service(serviceId);
+  const template = service && view.revision(serviceId, service.revision)?.template;
+  if (!service || !template || !isUpdateInProgress(service.update)) return undefined;
+  const { revision } = service;
+  const nodeIds = groupBySlot(view.tasksOfService(serviceId))
+    .flatMap(({ active }) => active.slice(-1))
+    .filter((task) => task.revision !== revision)
+    .slice(0, updateSettings(service).parallelism)
+    .filter((task) =>
+      mayPrefetch(view.revision(serviceId, task.revision)?.template ?? {}, template),
+    )
+    .flatMap(({ nodeId }) => (nodeId && view.node(nodeId)) ?? [])
+    .filter((node) => nodeAvailability(node) === "active" && node.description?.Disk === undefined)
+    .map(({ id }) => id);
+  const request = imageRequestOf({ serviceId, revision, template });
+  const registry = registryOfImage(request.image);
+  const credentials = [serviceId, registry].flatMap((id) => view.registryCredential(id) ?? []);
+  return {
+    request: { ...request, auths: authsFor(registry, credentials) },
+    nodeIds: new Set(nodeIds),
+  };
+}
+
+/** A node gets no login that its own task does not need, and no image that it may not run. */
+function mayPrefetch(old: TaskSpec, next: TaskSpec): boolean {
+  const [before, after] = [old, next].map(({ ContainerSpec, Placement }) =>
+    canonicalText([registryOfImage(ContainerSpec?.Image ?? ""), Placement?.Constraints ?? []]),
+  );
+  return before === after;
+}
