@@ -1,12 +1,15 @@
 /**
- * `npm run bench -- NAME [--json] [--encrypted]`: runs one benchmark and prints its figures with their targets,
+ * `npm run bench -- NAME [--json] [--busy] [--encrypted]`: runs one benchmark and prints its figures with their targets,
  * and the machine.
  */
 import { benchAgents } from "./agents.js";
 import { benchApi } from "./api.js";
+import { startBusyLoops } from "./busy-loops.js";
 import { benchConverge } from "./converge.js";
 import { benchCopy } from "./copy.js";
+import { benchCost } from "./cost.js";
 import { benchGrowth } from "./growth.js";
+import { benchIdle } from "./idle.js";
 import { benchLarge } from "./large.js";
 import { benchNetwork } from "./network.js";
 import { benchRaft } from "./raft.js";
@@ -32,9 +35,11 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   schedule: benchSchedule,
   converge: benchConverge,
   copy: benchCopy,
+  cost: benchCost,
   // Loaded on demand: Playwright would enlarge the process of every other benchmark.
   dashboard: async (progress) => (await import("./dashboard.js")).benchDashboard(progress),
   growth: benchGrowth,
+  idle: benchIdle,
   large: benchLarge,
   network: benchNetwork,
   raft: benchRaft,
@@ -46,13 +51,14 @@ const BENCHES: Readonly<Record<string, Bench>> = {
 
 const [name = "", ...flags] = process.argv.slice(2);
 const bench = BENCHES[name];
-const known = ["--json", ...(WITH_ENCRYPTION.includes(name) ? ["--encrypted"] : [])];
+const known = ["--json", "--busy", ...(WITH_ENCRYPTION.includes(name) ? ["--encrypted"] : [])];
 if (bench === undefined || flags.some((flag) => !known.includes(flag))) {
-  console.error(`usage: npm run bench -- ${Object.keys(BENCHES).join("|")} [--json]`);
+  console.error(`usage: npm run bench -- ${Object.keys(BENCHES).join("|")} [--json] [--busy]`);
   console.error(`       npm run bench -- ${WITH_ENCRYPTION.join("|")} --encrypted [--json]`);
   process.exitCode = 2;
 } else {
   const storage = flags.includes("--encrypted") ? "encrypted" : "plain";
+  using _loops = flags.includes("--busy") ? startBusyLoops() : undefined;
   const report = await bench((line) => console.error(line), storage);
   console.log(flags.includes("--json") ? jsonReport(report) : textReport(report));
 }

@@ -10,6 +10,7 @@ import { join } from "node:path";
 import { Laboratory } from "../deploy/lab/laboratory.js";
 import type { Progress } from "./main.js";
 import { LeaderLoss, type LeaderRound } from "./recover/leader-loss.js";
+import { loseSwarmHost } from "./recover/swarm-loss.js";
 import { WorkerLoss, type WorkerRound } from "./recover/worker-loss.js";
 import { median, type Report } from "./report.js";
 
@@ -18,9 +19,20 @@ const HOSTS = 5;
 const MANAGERS = 3;
 const ROUNDS = 20;
 
+interface Losses<Round> {
+  readonly rounds: readonly Round[];
+  readonly swarmS: number;
+}
+
 export async function benchRecover(progress: Progress): Promise<Report> {
-  const workers = await withLaboratory(1, progress, (lab) => loseWorkers(lab, progress));
-  const leaders = await withLaboratory(MANAGERS, progress, (lab) => loseLeaders(lab, progress));
+  const workers = await withLaboratory(1, progress, async (lab) => ({
+    rounds: await loseWorkers(lab, progress),
+    swarmS: await loseSwarmHost(lab, 1, "host2"),
+  }));
+  const leaders = await withLaboratory(MANAGERS, progress, async (lab) => ({
+    rounds: await loseLeaders(lab, progress),
+    swarmS: await loseSwarmHost(lab, MANAGERS, "host1"),
+  }));
   return reportOf(workers, leaders);
 }
 
@@ -65,33 +77,32 @@ async function loseLeaders(lab: Laboratory, progress: Progress): Promise<LeaderR
   return rounds;
 }
 
-function reportOf(workers: readonly WorkerRound[], leaders: readonly LeaderRound[]): Report {
-  const lost = workers.map(({ lostS }) => lostS);
-  const surplus = workers.map(({ surplusS }) => surplusS);
-  const write = leaders.map(({ writeS }) => writeS);
-  const tasks = leaders.map(({ tasksS }) => tasksS);
-  const worker = "Docker Swarm 19.5 s";
+function reportOf(workers: Losses<WorkerRound>, leaders: Losses<LeaderRound>): Report {
+  const lost = workers.rounds.map(({ lostS }) => lostS);
+  const surplus = workers.rounds.map(({ surplusS }) => surplusS);
+  const write = leaders.rounds.map(({ writeS }) => writeS);
+  const tasks = leaders.rounds.map(({ tasksS }) => tasksS);
+  const worker = `Docker Swarm ${workers.swarmS.toFixed(1)} s`;
   return {
     bench: "recover",
     figures: [
-      { name: "worker_lost_s_median", value: median(lost), unit: "s", target: 4, note: worker },
-      { name: "worker_lost_s_max", value: Math.max(...lost), unit: "s" },
+      { name: "worker_lost_s_median", value: median(lost), unit: "s", target: 2, note: worker },
+      { name: "worker_lost_s_max", value: Math.max(...lost), unit: "s", target: 3 },
       { name: "surplus_gone_s_median", value: median(surplus), unit: "s" },
       { name: "surplus_gone_s_max", value: Math.max(...surplus), unit: "s", target: 10 },
       {
         name: "leader_lost_write_s_median",
         value: median(write),
         unit: "s",
-        target: 1.5,
-        note: "Docker Swarm 15.4 s",
+        target: 0.7,
       },
-      { name: "leader_lost_write_s_max", value: Math.max(...write), unit: "s" },
+      { name: "leader_lost_write_s_max", value: Math.max(...write), unit: "s", target: 1.2 },
       {
         name: "leader_lost_tasks_s_median",
         value: median(tasks),
         unit: "s",
-        target: 5,
-        note: "Docker Swarm 44.3 s",
+        target: 3,
+        note: `Docker Swarm ${leaders.swarmS.toFixed(1)} s`,
       },
       { name: "leader_lost_tasks_s_max", value: Math.max(...tasks), unit: "s" },
     ],

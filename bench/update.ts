@@ -96,7 +96,7 @@ function reportOf(ours: readonly UpdateRound[], swarms: readonly UpdateRound[]):
     figures: [
       { name: "skep_s", value: skep, unit: "s" },
       { name: "swarm_s", value: swarm, unit: "s", note: peer },
-      { name: "ratio", value: skep / swarm, unit: "x", target: 0.8 },
+      { name: "ratio", value: skep / swarm, unit: "x", target: 0.7 },
       {
         name: "skep_completed_s",
         value: skepCompleted,
@@ -104,7 +104,7 @@ function reportOf(ours: readonly UpdateRound[], swarms: readonly UpdateRound[]):
         note: "monitor period included",
       },
       { name: "swarm_completed_s", value: swarmCompleted, unit: "s", note: peer },
-      { name: "completed_ratio", value: skepCompleted / swarmCompleted, unit: "x", target: 0.8 },
+      { name: "completed_ratio", value: skepCompleted / swarmCompleted, unit: "x", target: 0.7 },
     ],
   };
 }

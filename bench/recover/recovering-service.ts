@@ -23,8 +23,9 @@ export interface SeenNode {
 export async function untilAllReady(api: EngineCalls): Promise<SeenNode[]> {
   const limit = AbortSignal.timeout(READY_LIMIT_MS);
   for (;;) {
-    const nodes = await api.call<SeenNode[]>("GET", "/nodes");
-    if (nodes.every(isReady)) return nodes;
+    // Fails during an election.
+    const nodes = await api.call<SeenNode[]>("GET", "/nodes").catch(() => undefined);
+    if (nodes?.every(isReady) === true) return nodes;
     await systemClock.sleep(POLL_EVERY_MS, limit);
   }
 }

@@ -16,12 +16,12 @@ const READY_LIMIT_MS = 60_000;
 export class SwarmMode implements AsyncDisposable {
   readonly #engines: readonly EngineCalls[];
 
-  /** Resolves once all hosts are ready; the first one is the manager. */
-  static async form(hosts: readonly LabHost[]): Promise<SwarmMode> {
+  /** Resolves once all hosts are ready; the first one is the leader. */
+  static async form(hosts: readonly LabHost[], managers = 1): Promise<SwarmMode> {
     const engines = hosts.map(({ dockerSocket }) => new EngineCalls(dockerSocket));
     const swarm = new SwarmMode(engines);
     try {
-      await swarm.#form(hosts);
+      await swarm.#form(hosts, managers);
     } catch (error) {
       await swarm[Symbol.asyncDispose]();
       throw error;
@@ -48,15 +48,19 @@ export class SwarmMode implements AsyncDisposable {
     }
   }
 
-  async #form(hosts: readonly LabHost[]): Promise<void> {
+  async #form(hosts: readonly LabHost[], managers: number): Promise<void> {
     const [first, ...others] = hosts;
     assert(first !== undefined, "there is a host");
     const init = { ...addressesOf(first), DataPathPort: DATA_PATH_PORT };
     await this.api.call("POST", "/swarm/init", init);
-    const { JoinTokens } = await this.api.call<{ JoinTokens: { Worker: string } }>("GET", "/swarm");
+    const { JoinTokens } = await this.api.call<{ JoinTokens: { Manager: string; Worker: string } }>(
+      "GET",
+      "/swarm",
+    );
     const RemoteAddrs = [`${first.address}:${PORT}`];
     for (const [i, host] of others.entries()) {
-      const body = { ...addressesOf(host), RemoteAddrs, JoinToken: JoinTokens.Worker };
+      const JoinToken = i + 1 < managers ? JoinTokens.Manager : JoinTokens.Worker;
+      const body = { ...addressesOf(host), RemoteAddrs, JoinToken };
       await this.#engines[i + 1]?.call("POST", "/swarm/join", body);
     }
     await this.#untilReady();

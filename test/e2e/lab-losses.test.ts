@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { hasLiveRestore } from "../../deploy/lab/daemons.js";
 import { Laboratory } from "../../deploy/lab/laboratory.js";
+import { dropPackets } from "../../deploy/lab/packet-loss.js";
 import type { CommandLine } from "../setup/command-line.js";
 import { dockerCommand } from "../setup/docker-command.js";
 import { describeWithLab } from "../setup/requirements.js";
@@ -110,6 +111,34 @@ describeWithLab("three hosts and a service of six", () => {
     await eventuallyPasses(async () => expect((await containers()).host3).toEqual([]));
     await nodesAreReady();
     expect(await containers()).toEqual({ ...cut, host3: [] });
+  });
+
+  test.each([
+    [
+      "only the way from a worker to the manager is cut",
+      { percent: 100, path: ["host3", "host1"] },
+      "the node answers probes",
+    ],
+    ["the manager reaches no worker", { percent: 100 }, "the leader reaches no other node"],
+  ] as const)("no task is replaced if %s", async (_what, loss, reason) => {
+    const before = await balance();
+    {
+      await using _loss = await dropPackets(lab, loss);
+      const status = [
+        "node",
+        "inspect",
+        "--format",
+        "{{.Status.State}} {{.Status.Message}}",
+        "host3",
+      ];
+      await eventuallyPasses(async () => {
+        expect(await docker("host1").output(status)).toMatch(
+          new RegExp(`^disconnected .*${reason}`),
+        );
+      });
+    }
+    await nodesAreReady();
+    expect(await containers()).toEqual(before);
   });
 
   test.each([
