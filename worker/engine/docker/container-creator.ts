@@ -91,16 +91,16 @@ export class ContainerCreator {
     config: ContainerConfig,
     signal: AbortSignal,
   ): Promise<string> {
-    const request = (): Promise<{ Id: string }> => {
-      const body = this.logs.withLimits(config);
+    const request = (body: ContainerConfig): Promise<{ Id: string }> => {
       const path = "/containers/create";
       return this.#client.request({ method: "POST", path, query: { name }, body }, signal);
     };
-    const { Id } = await request();
-    if (!(await this.logs.lacksLimits(Id, config, signal))) return Id;
+    const sent = this.logs.withLimits(config);
+    const { Id } = await request(sent);
+    if (!(await this.logs.lacksLimits(Id, sent, signal))) return Id;
     const query = { force: true, v: true };
     await this.#client.request({ method: "DELETE", path: `/containers/${Id}`, query }, signal);
-    return (await request()).Id;
+    return (await request(this.logs.withLimits(config))).Id;
   }
 
   async #recordPull(image: string, signal: AbortSignal): Promise<void> {

@@ -36,6 +36,13 @@ test("logs that the engine would keep for ever get a limit", async () => {
   expect(logs.withLimits(own)).toBe(own);
 });
 
+test("so do those of containers that were created at the same time as the first", async () => {
+  defaults = { Type: "json-file", Config: {} };
+  await logs.lacksLimits("c1", CONFIG, NEVER);
+  expect(await logs.lacksLimits("c2", CONFIG, NEVER)).toBe(true);
+  expect(await logs.lacksLimits("c3", logs.withLimits(CONFIG), NEVER)).toBe(false);
+});
+
 test.each([
   ["the engine's limit", { Type: "json-file", Config: { "max-size": "1g" } }],
   ["another driver", { Type: "journald", Config: {} }],

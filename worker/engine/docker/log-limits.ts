@@ -34,6 +34,7 @@ export class LogLimits {
 
   /**
    * Only a container shows the engine's defaults, and a log cannot be bounded later.
+   * @param config as sent to the engine
    * @returns whether this new container must be created again, with limits
    */
   async lacksLimits(
@@ -41,7 +42,8 @@ export class LogLimits {
     config: ContainerConfig,
     signal: AbortSignal,
   ): Promise<boolean> {
-    if (hasLogConfig(config) || this.#defaults !== "unknown") return false;
+    if (hasLogConfig(config)) return false;
+    if (this.#defaults !== "unknown") return this.#defaults === "unbounded";
     const { HostConfig } = await this.#client.request<{
       readonly HostConfig?: { readonly LogConfig?: LogConfig };
     }>({ method: "GET", path: `/containers/${containerId}/json` }, signal);
