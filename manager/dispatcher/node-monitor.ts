@@ -39,8 +39,8 @@ export class NodeMonitor {
 
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     const { clock, liveness, nodeWriter, onLost, prober, quorum } = this.#options;
-    for (;;) {
-      await clock.sleep(CHECK_PERIOD_MS, signal).catch(() => undefined);
+    for (let periodMs = CHECK_PERIOD_MS; ;) {
+      await clock.sleep(periodMs, signal).catch(() => undefined);
       if (signal.aborted) return;
       this.#heartbeatPeriodMs = this.#currentPeriodMs();
       this.#restartingDaemons.look();
@@ -48,6 +48,7 @@ export class NodeMonitor {
       nodeWriter.enqueue(changed);
       for (const nodeId of changed) if (liveness.isLost(nodeId)) onLost(nodeId);
       prober.sendProbes();
+      periodMs = liveness.scheduleCheck(clock.nowMs());
       // Blocking is intended: while the store accepts no writes, no node's timeout advances.
       await nodeWriter.write();
     }

@@ -25,6 +25,8 @@ export class ReadyLoop {
   readonly #options: ReadyLoopOptions;
   readonly #defer: (turn: () => void) => void;
   #tick: Timer | undefined;
+  /** A leader without other members has no timeouts, and saves the wake-ups. */
+  #ticks: "running" | "paused" | "stopped" = "running";
   #turnDue = false;
   #ended = false;
 
@@ -49,6 +51,7 @@ export class ReadyLoop {
   }
 
   stopTicks(): void {
+    this.#ticks = "stopped";
     this.#tick?.cancel();
   }
 
@@ -66,8 +69,14 @@ export class ReadyLoop {
       if (tickTiming !== undefined) node.setTickTiming(tickTiming());
       node.tick();
       this.wake();
-      this.#scheduleTick();
+      if (this.#leadsAlone) this.#ticks = "paused";
+      else this.#scheduleTick();
     });
+  }
+
+  get #leadsAlone(): boolean {
+    const { id, progress, role } = this.#options.node.status;
+    return role === "leader" && progress.size === 1 && progress.has(id);
   }
 
   #turn(): void {
@@ -79,5 +88,8 @@ export class ReadyLoop {
       onFailed(error);
     }
     if (proposals.hasQueued) this.wake();
+    if (this.#ticks !== "paused" || this.#leadsAlone) return;
+    this.#ticks = "running";
+    this.#scheduleTick();
   }
 }

@@ -1,5 +1,4 @@
 /** The system clock: monotonic time for decisions, wall clock for display. */
-import { setTimeout as delay } from "node:timers/promises";
 
 import type { Clock } from "./clock.js";
 
@@ -9,20 +8,19 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 export const systemClock: Clock = {
   nowMs: () => performance.now(),
   wallMs: () => Date.now(),
-  async sleep(delayMs, signal) {
-    signal.throwIfAborted();
-    try {
-      let leftMs = delayMs;
-      for (; leftMs > MAX_TIMER_MS; leftMs -= MAX_TIMER_MS) {
-        await delay(MAX_TIMER_MS, undefined, { signal });
-      }
-      await delay(leftMs, undefined, { signal });
-    } catch (cause) {
-      // Node rejects with its own AbortError; `Clock.sleep` throws the signal's reason.
+  sleep: (delayMs, signal) =>
+    new Promise((resolve, reject) => {
       signal.throwIfAborted();
-      throw cause;
-    }
-  },
+      const abort = (): void => {
+        timer.cancel();
+        reject(signal.reason as Error);
+      };
+      const timer = systemClock.after(delayMs, () => {
+        signal.removeEventListener("abort", abort);
+        resolve();
+      });
+      signal.addEventListener("abort", abort, { once: true });
+    }),
   after(delayMs, callback) {
     let timer: NodeJS.Timeout;
     const wait = (leftMs: number): void => {

@@ -18,7 +18,11 @@ import {
   NodeLiveness,
   silenceLimitMs,
 } from "./node-liveness.js";
-import { StallCompensatedClock } from "./stall-compensated-clock.js";
+import {
+  CHECK_PERIOD_MS,
+  QUIET_PERIOD_MS,
+  StallCompensatedClock,
+} from "./stall-compensated-clock.js";
 import type { Verdict } from "./witnesses.js";
 
 /**
@@ -152,6 +156,18 @@ export class Liveness {
       if (node.check(atMs, down) === "changed") changed.push(nodeId);
     }
     return changed;
+  }
+
+  /** Called after a check. @returns the time until the next one, in milliseconds */
+  scheduleCheck(nowMs: number): number {
+    const laterMs = this.#clock.at(nowMs) + QUIET_PERIOD_MS;
+    const isQuiet = [...this.#nodes.values()].every(
+      (node) =>
+        node.isLost || (node.status?.state === "ready" && node.contact(laterMs) === "fresh"),
+    );
+    const periodMs = isQuiet ? QUIET_PERIOD_MS : CHECK_PERIOD_MS;
+    this.#clock.expectCheck(periodMs);
+    return periodMs;
   }
 
   /** Undefined: unchanged from the store. */

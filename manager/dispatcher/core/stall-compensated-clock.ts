@@ -8,12 +8,15 @@
 /** Interval of the dispatcher's liveness checks. */
 export const CHECK_PERIOD_MS = 100;
 
-/** Maximum step per check: twice the interval, because timers are never exact. */
-const MAX_STEP_MS = 2 * CHECK_PERIOD_MS;
+/** The same while no limit can be reached before the next check: waking up costs more than checking. */
+export const QUIET_PERIOD_MS = 400;
+/** How late a check may be, because timers are never exact. */
+const TOLERANCE_MS = 100;
 
 export class StallCompensatedClock {
   #compensatedMs = 0;
   #lastCheckMs: number;
+  #periodMs = CHECK_PERIOD_MS;
 
   constructor(nowMs: number) {
     this.#lastCheckMs = nowMs;
@@ -29,8 +32,16 @@ export class StallCompensatedClock {
     return this.#compensatedMs;
   }
 
+  /** The next check is due so long after the last one. */
+  expectCheck(periodMs: number): void {
+    this.#periodMs = periodMs;
+  }
+
   /** The compensated time between two checks. */
   at(nowMs: number): number {
-    return this.#compensatedMs + Math.min(MAX_STEP_MS, Math.max(0, nowMs - this.#lastCheckMs));
+    return (
+      this.#compensatedMs +
+      Math.min(this.#periodMs + TOLERANCE_MS, Math.max(0, nowMs - this.#lastCheckMs))
+    );
   }
 }

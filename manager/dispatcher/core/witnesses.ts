@@ -17,6 +17,8 @@ const WITNESSES_MIN = 2;
 const ROUND_MS = 1_000;
 /** Bounds the sockets of a witness. For further silent nodes the limits without witnesses apply. */
 const ROUNDS_MAX = 32;
+/** Working nodes that are probed per check, in turns. */
+const BASELINES_AT_ONCE = 8;
 /** Until a witness that did not reach a working node tries again. */
 const RETRY_MS = 60_000;
 
@@ -72,12 +74,14 @@ export class Witnesses {
     const witnesses = [...working.filter(({ role }) => role === "manager"), ...workers]
       .slice(0, WITNESSES_MAX)
       .map(({ nodeId }) => nodeId);
-    const next = workers[this.#turn++ % workers.length];
+    const from = (this.#turn++ % Math.ceil(workers.length / BASELINES_AT_ONCE)) * BASELINES_AT_ONCE;
     return [
       ...suspects
         .slice(0, ROUNDS_MAX)
         .flatMap((node) => this.#ask(witnesses, node, "suspicion", nowMs)),
-      ...(next === undefined ? [] : this.#completeBaseline(witnesses, next, nowMs)),
+      ...workers
+        .slice(from, from + BASELINES_AT_ONCE)
+        .flatMap((node) => this.#completeBaseline(witnesses, node, nowMs)),
     ];
   }
 
