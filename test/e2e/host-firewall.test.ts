@@ -90,7 +90,7 @@ describeWithLab("a host's firewall", () => {
     const reconciler = new IngressReconciler(kernel, nodeId);
     const node = withSubnet(nodeNetworksFor(nodeId, [NET]), "fd00:77::/64", "fd00:77::1");
     await reconciler.apply(node);
-    await reconciler.applyDeferred(node, "");
+    await reconciler.applyDeferred(node, []);
     expect(list().match(/-A FORWARD -j SKEP-FORWARD/g), "IPv4 and IPv6").toHaveLength(2);
     expect(await reconciler.repair(node)).toEqual([]);
     await reconciler.remove();
@@ -107,7 +107,7 @@ describeWithLab("a host's firewall", () => {
     runInside(name, ["sh", "-ec", docker]);
     const node = nodeNetworksFor(nodeId, [NET]);
     const larger = withSubnet(node, "10.250.9.0/24", "10.250.9.251");
-    await new IngressReconciler(kernel, nodeId).applyDeferred(larger, "");
+    await new IngressReconciler(kernel, nodeId).applyDeferred(larger, []);
     for (const [from, source] of [
       ["a2", "10.250.1.7"],
       ["b", "10.250.1.6"],

@@ -243,7 +243,7 @@ describeWithLab("in the kernel", () => {
       await using server = await Server.start(a, "a", 80);
       const ingress = new IngressReconciler(kernel, nodeId);
       await ingress.apply(node);
-      await ingress.applyDeferred(node, "");
+      await ingress.applyDeferred(node, []);
       const vips = new VipReconciler(kernel, (_task, cause) => expect.unreachable(String(cause)));
       vips.addTask("a" as TaskId, server.pid);
       await vips.apply(node);

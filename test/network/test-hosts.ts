@@ -64,7 +64,7 @@ export async function publishPort(
     const keeper = new IngressReconciler(kernel, nodeId);
     const node = nodeNetworksFor(nodeId, networks, [published]);
     await keeper.apply(node);
-    await keeper.applyDeferred(node, "");
+    await keeper.applyDeferred(node, []);
     keeper.closeIdle();
   }
 }

@@ -7,6 +7,7 @@ import type { TaskId } from "../../shared/model/ids.js";
 import type { NodeNetworks } from "../../shared/model/node-networks.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { DnsServerSupervisor } from "./dns/dns-server-supervisor.js";
+import { encryptedPeers } from "./encryption/core/xfrm-state.js";
 import type { IngressReconciler } from "./ingress/ingress-reconciler.js";
 import type { Kernel } from "./kernel/kernel.js";
 import type { KernelTables } from "./kernel/kernel-tables.js";
@@ -64,6 +65,15 @@ export class DriftRepairer {
     await applyPending();
     this.#log(await ingress.repair(applied()), { what: "ingress" });
     await applyPending();
+    this.#log(await dnsServer.repair(), { what: "names" });
+    await tables.logDrops(this.#logger);
+  }
+
+  /** IPsec, the rules of legacy iptables, the DNS server and the kernel's counters. */
+  async repairUnmonitored(context: RepairContext): Promise<void> {
+    if (encryptedPeers(context.applied()) !== undefined) return this.repairHost(context);
+    const { dnsServer, tables } = this.#reconcilers;
+    await this.repairFirewall(context.applied());
     this.#log(await dnsServer.repair(), { what: "names" });
     await tables.logDrops(this.#logger);
   }

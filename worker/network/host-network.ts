@@ -253,13 +253,13 @@ export class HostNetwork implements NetworkPlane {
 
   taskEnded(taskId: TaskId): void {
     this.#tasks.ended(taskId);
-    this.#monitors?.update(this.#addresses.pids());
+    this.#monitors?.update(this.#addresses.pidsWithRules());
     this.#requestPass(); // the DNS server's sockets keep the namespace alive
   }
 
   async removeTask(taskId: TaskId): Promise<void> {
     if ((await this.#tasks.release(taskId)) === "unknown") return;
-    this.#monitors?.update(this.#addresses.pids());
+    this.#monitors?.update(this.#addresses.pidsWithRules());
     this.#requestPass();
   }
 
@@ -311,10 +311,10 @@ export class HostNetwork implements NetworkPlane {
     this.#applied = node;
     this.#onApplied.get(node)?.();
     this.#onApplied.delete(node);
-    await this.#ingress.applyDeferred(node, [...this.#addresses.pids().values()].join());
+    await this.#ingress.applyDeferred(node, [...this.#addresses.pids().values()]);
     for (const wake of [...this.#passWaiters]) wake();
     await this.#addresses.applyDeferred();
-    this.#monitors?.update(this.#addresses.pids());
+    this.#monitors?.update(this.#addresses.pidsWithRules());
     this.#retry?.cancel();
     if (!this.#tasks.isIncomplete) return;
     this.#retry = this.#options.clock.after(NAMESPACE_RETRY_MS, () => this.#requestPass());
@@ -364,6 +364,7 @@ export class HostNetwork implements NetworkPlane {
       applyPending: () => this.#applyPending(),
     };
     if (host === "due") await this.#driftRepair.repairHost(context);
+    if (host === "unmonitored") await this.#driftRepair.repairUnmonitored(context);
     if (this.#overlay.spentKey !== undefined) this.#routes.markChanged();
     const repaired = await this.#driftRepair.repairTasks(taskIds, context);
     for (const taskId of repaired) this.#tasks.repaired(taskId);

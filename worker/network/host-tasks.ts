@@ -4,8 +4,8 @@
  */
 import type { TaskId } from "../../shared/model/ids.js";
 import type { NodeNetworks } from "../../shared/model/node-networks.js";
-import { attachmentsOf, subnetsOf } from "./core/task-attachments.js";
-import { gatewaysOf, type TaskDns } from "./dns/core/dns-state.js";
+import { attachmentsOf, isIngressOnly, subnetsOf } from "./core/task-attachments.js";
+import { ENGINE_RESOLVER, gatewaysOf, type TaskDns } from "./dns/core/dns-state.js";
 import type { TaskDnsConfig, TaskNetwork } from "./network-plane.js";
 import { bridgeAltNames, bridgeName } from "./overlay/core/link-names.js";
 import type { OverlayReconciler } from "./overlay/overlay-reconciler.js";
@@ -51,10 +51,14 @@ export class HostTasks {
         .map(({ network }) => network.networkId),
     );
     if (!networkIds.every((id) => present.has(id))) return undefined;
-    const resolvConf = await this.#files.prepare(taskId, names, gatewaysOf(attachments));
+    // The engine's resolver works behind any firewall, and ours while the engine restarts.
+    const usesEngine = isIngressOnly(attachments);
+    const servers = [...(usesEngine ? [ENGINE_RESOLVER] : []), ...gatewaysOf(attachments)];
+    const resolvConf = await this.#files.prepare(taskId, names, servers);
     this.#records.set(taskId, { resolvers: names.resolvers });
     return {
       resolvConf,
+      ...(usesEngine && { engineResolvers: names.resolvers }),
       attachments: attachments.map(({ network, endpoint }) => ({
         networkId: network.networkId,
         name: network.name,

@@ -16,6 +16,8 @@ export interface TaskNetwork {
   readonly attachments: readonly NetworkAttachment[];
   /** Path of the file to mount as `/etc/resolv.conf`. */
   readonly resolvConf: string;
+  /** Where the engine's resolver forwards to; empty: to the host's. Absent: to the gateways. */
+  readonly engineResolvers?: readonly string[];
 }
 
 /** A network to declare to the engine, and the task's addresses on it. */

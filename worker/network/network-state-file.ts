@@ -14,6 +14,7 @@ export class NetworkStateFile {
   /** The name in version 0.1.0. */
   readonly #formerPath: string;
   readonly #logger: Logger;
+  #isMigrated = false;
 
   constructor(folder: string, logger: Logger) {
     this.#path = join(folder, "networks.json");
@@ -31,6 +32,7 @@ export class NetworkStateFile {
   /** @param state without the keys of encrypted networks, which must not reach the disk */
   async write(state: Omit<NodeNetworks, "keys">): Promise<void> {
     await replaceFile(this.#path, JSON.stringify(state), "soon");
-    await rm(this.#formerPath, { force: true });
+    if (!this.#isMigrated) await rm(this.#formerPath, { force: true });
+    this.#isMigrated = true;
   }
 }

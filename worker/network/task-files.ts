@@ -50,7 +50,7 @@ export class TaskFiles {
   async prepare(
     taskId: TaskId,
     { resolvers, search, options }: TaskDnsConfig,
-    gateways: readonly string[],
+    servers: readonly string[],
   ): Promise<string> {
     const folder = join(this.#folder, taskId);
     await makePrivateFolder(this.#folder);
@@ -61,7 +61,7 @@ export class TaskFiles {
     const searched = domains.filter((domain) => domain !== ".");
     // Written in place, because a container may have the file mounted already.
     const lines = [
-      ...gateways.slice(0, NAMESERVERS_MAX).map((gateway) => `nameserver ${gateway}`),
+      ...servers.slice(0, NAMESERVERS_MAX).map((server) => `nameserver ${server}`),
       ...(searched.length === 0 ? [] : [`search ${searched.join(" ")}`]),
       // The last occurrence of an option wins, so the user's follow ours.
       `options ${[...OPTIONS, ...options].join(" ")}`,

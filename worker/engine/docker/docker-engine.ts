@@ -265,7 +265,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     if (containerId !== undefined) await this.#removeContainer(taskId, containerId, signal);
     await this.#files.remove(taskId);
     await this.#networks?.plane.removeTask(taskId);
-    await this.#networks?.prune(signal);
+    await this.#networks?.pruneIfNeeded(signal);
   }
 
   async #removeContainer(taskId: TaskId, containerId: string, signal: AbortSignal): Promise<void> {

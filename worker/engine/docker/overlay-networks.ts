@@ -21,6 +21,7 @@ import type {
   NetworkAttachment,
   NetworkPlane,
   TaskDnsConfig,
+  TaskNetwork,
 } from "../../network/network-plane.js";
 import type { EngineIdentity } from "../engine.js";
 import type { ConfiguredNetwork, ContainerConfig } from "./container-config.js";
@@ -53,10 +54,8 @@ export interface OverlayNetworksOptions {
 }
 
 /** What a container on cluster networks is created with. */
-export interface PreparedNetworks {
+export interface PreparedNetworks extends TaskNetwork {
   readonly attachments: readonly EngineAttachment[];
-  /** Path of the file to mount as `/etc/resolv.conf`. */
-  readonly resolvConf: string;
 }
 
 export class OverlayNetworks {
@@ -69,6 +68,8 @@ export class OverlayNetworks {
     string,
     { readonly subnetKey: string; readonly name: Promise<string> }
   >();
+  /** The networks that the engine may have, from the last `prune` and from tasks since. */
+  readonly #present = new Set<string>();
   readonly #prunes = new Set<Promise<void>>();
 
   constructor({ client, identity, plane, logger }: OverlayNetworksOptions) {
@@ -89,11 +90,11 @@ export class OverlayNetworks {
     names: TaskDnsConfig,
     signal: AbortSignal,
   ): Promise<PreparedNetworks> {
-    const { attachments, resolvConf } = await this.plane.prepare(task, names, signal);
+    const { attachments, ...dns } = await this.plane.prepare(task, names, signal);
     const prepared: EngineAttachment[] = [];
     for (const attachment of attachments)
       prepared.push({ ...attachment, engineName: await this.#ensureOnce(attachment, signal) });
-    return { attachments: prepared, resolvConf };
+    return { attachments: prepared, ...dns };
   }
 
   /** Serialises the requests for each network, and shares the result among equal ones. */
@@ -139,14 +140,21 @@ export class OverlayNetworks {
     return pruned;
   }
 
+  /** As `prune`, without asking the engine if all that it had are still wanted. */
+  async pruneIfNeeded(signal: AbortSignal): Promise<void> {
+    const wanted = this.plane.networkIds();
+    if ([...this.#present].some((id) => !wanted.has(id))) await this.prune(signal);
+  }
+
   async #removeUnused(signal: AbortSignal): Promise<void> {
     const wanted = this.plane.networkIds();
     const query = { filters: JSON.stringify({ label: ownLabels(this.#identity) }) };
     const list = { method: "GET", path: "/networks", query } as const;
-    for (const { Id, Labels } of await this.#client.request<readonly EngineNetwork[]>(
-      list,
-      signal,
-    )) {
+    const found = await this.#client.request<readonly EngineNetwork[]>(list, signal);
+    for (const id of this.#present)
+      if (!wanted.has(id) && !this.plane.networkIds().has(id)) this.#present.delete(id);
+    for (const id of found.flatMap(({ Labels }) => networkOf(Labels) ?? [])) this.#present.add(id);
+    for (const { Id, Labels } of found) {
       const networkId = networkOf(Labels);
       if (networkId === undefined || wanted.has(networkId)) continue;
       try {
@@ -159,6 +167,7 @@ export class OverlayNetworks {
   }
 
   async #ensure(attachment: NetworkAttachment, signal: AbortSignal): Promise<string> {
+    this.#present.add(attachment.networkId);
     const present = await this.#list(attachment, signal);
     const existing = present.find((one) => isSubnetOf(one, attachment));
     if (existing !== undefined && isUpToDate(existing, attachment)) return existing.Name;
@@ -295,11 +304,12 @@ function isUpToDate(present: EngineNetwork, wanted: NetworkAttachment): boolean 
 
 /** The part of a container's body that connects it to cluster networks. */
 export function configuredNetwork(
-  { attachments, resolvConf }: PreparedNetworks,
+  { attachments, engineResolvers, resolvConf }: PreparedNetworks,
   api: ApiVersion,
 ): ConfiguredNetwork {
   const mode = attachments[0]?.engineName ?? "none";
-  const nameservers = attachments.flatMap(({ subnets }) => subnets.map(({ gateway }) => gateway));
+  const nameservers =
+    engineResolvers ?? attachments.flatMap(({ subnets }) => subnets.map(({ gateway }) => gateway));
   return { mode, resolvConf, nameservers, endpoints: endpointsConfig(attachments, api) };
 }
 

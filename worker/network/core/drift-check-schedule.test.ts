@@ -6,13 +6,18 @@ import { DriftCheckSchedule } from "./drift-check-schedule.js";
 const TASKS = Array.from({ length: 40 }, (_, i) => `task${i}` as TaskId);
 const [A, B] = TASKS as [TaskId, TaskId];
 
-test("without notifications everything is checked every 15 s, tasks in rotation", () => {
+test("without notifications tasks are checked every 15 s in rotation, the whole host every minute", () => {
   const schedule = new DriftCheckSchedule(1_000);
   expect(schedule.dueMs).toBe(16_000);
   expect(schedule.takeDue(16_000, TASKS)).toEqual({ host: "due", taskIds: TASKS.slice(0, 30) });
   expect(schedule.dueMs).toBe(31_000);
-  expect(schedule.takeDue(31_000, TASKS)).toEqual({ host: "due", taskIds: TASKS.slice(30) });
+  expect(schedule.takeDue(31_000, TASKS)).toEqual({
+    host: "unmonitored",
+    taskIds: TASKS.slice(30),
+  });
   expect(schedule.takeDue(46_000, TASKS).taskIds).toEqual(TASKS.slice(20));
+  expect(schedule.takeDue(61_000, TASKS).host).toBe("unmonitored");
+  expect(schedule.takeDue(76_000, TASKS).host).toBe("due");
 });
 
 test("a notification triggers a check of its subject, at least 2 s after the previous check", () => {

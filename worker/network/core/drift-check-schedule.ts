@@ -8,11 +8,14 @@ import type { TaskId } from "../../../shared/model/ids.js";
 const MIN_INTERVAL_MS = 2_000;
 /** Interval of periodic checks, for drift that no monitor reports. */
 const FULL_CHECK_INTERVAL_MS = 15_000;
+/** Every so many periodic checks also read what the monitors report on. */
+const ROUNDS_PER_HOST_CHECK = 4;
 /** Each task costs a few milliseconds of CPU time. */
 const TASKS_PER_CHECK = 30;
 
 export interface DueChecks {
-  readonly host: "due" | "not-due";
+  /** `unmonitored`: only the parts whose changes the kernel does not report. */
+  readonly host: "due" | "unmonitored" | "not-due";
   readonly taskIds: readonly TaskId[];
 }
 
@@ -47,7 +50,8 @@ export class DriftCheckSchedule {
   /** Marks what is due as checked now. @param running tasks that can be checked */
   takeDue(nowMs: number, running: readonly TaskId[]): DueChecks {
     const isFullCheck = nowMs >= this.#lastFullCheckMs + FULL_CHECK_INTERVAL_MS;
-    const host = this.#isHostHinted || isFullCheck ? "due" : "not-due";
+    const periodic = this.#round % ROUNDS_PER_HOST_CHECK === 0 ? "due" : "unmonitored";
+    const host = this.#isHostHinted ? "due" : isFullCheck ? periodic : "not-due";
     const batch = isFullCheck ? this.#nextBatch(running) : [];
     const taskIds = running.filter((one) => this.#hinted.has(one) || batch.includes(one));
     this.#isHostHinted = false;

@@ -21,6 +21,17 @@ export function attachmentsOf({ networks }: NodeNetworks, taskId: TaskId): reado
   });
 }
 
+/**
+ * The ingress network has no names and no virtual addresses, so a task on no other needs neither
+ * rules nor DNS sockets in its namespace.
+ */
+export function isIngressOnly(attachments: readonly Attachment[]): boolean {
+  return (
+    attachments.length === 1 &&
+    attachments.every(({ network }) => network.kind === "ingress" && network.exit === "open")
+  );
+}
+
 /** The same for many tasks, in one pass over the endpoints. Tasks without networks are left out. */
 export function attachmentsByTask(
   { networks }: NodeNetworks,

@@ -48,6 +48,8 @@ const FORMER_LOG = "answerer.log";
 export class DnsServerSupervisor {
   readonly #options: DnsServerSupervisorOptions;
   #lastWritten = "";
+  /** Of the server, when it was last found running. */
+  #pid: number | undefined;
 
   constructor(options: DnsServerSupervisorOptions) {
     this.#options = options;
@@ -58,14 +60,16 @@ export class DnsServerSupervisor {
     const text = JSON.stringify(state);
     if (text !== this.#lastWritten) await replaceFile(this.#statePath, text, "soon");
     this.#lastWritten = text;
-    await this.repair();
+    // Passes are frequent. Drift checks also notice a process id that was reused.
+    if (this.#pid === undefined || !existsSync(`/proc/${this.#pid}/exe`)) await this.repair();
   }
 
   /** Starts the server if it is not running. */
   async repair(): Promise<Repairs> {
     const known = await this.#readProcess();
     const isRunning = known !== undefined && (await isAlive(known));
-    if (isRunning && known.version === SKEP_VERSION) return [];
+    this.#pid = isRunning && known.version === SKEP_VERSION ? known.pid : undefined;
+    if (this.#pid !== undefined) return [];
     const predecessor = isRunning ? known : known?.predecessor;
     const hasPredecessor = predecessor !== undefined && (await isAlive(predecessor));
     await this.#start(hasPredecessor ? predecessor : undefined);
@@ -89,6 +93,7 @@ export class DnsServerSupervisor {
       if (one !== undefined) await signalGroup(one, "SIGTERM");
     }
     this.#lastWritten = "";
+    this.#pid = undefined;
     await rm(this.#options.folder, { recursive: true, force: true });
   }
 

@@ -7,11 +7,13 @@
 import { spawn } from "node:child_process";
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
+import { existsSync, readFileSync } from "node:fs";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { networkInterfaces } from "node:os";
 
 import { isIpv6 } from "../../../shared/model/node-networks.js";
 import { type NftTable, replaceTable } from "../kernel/core/nft-table.js";
+import { ENGINE_RESOLVER } from "./core/dns-state.js";
 
 /** What the process gets as its argument, as JSON. */
 export interface SocketRequest {
@@ -24,8 +26,8 @@ export interface SocketRequest {
 /** Before the chain of virtual addresses at -100. */
 const HOOK = "type nat hook output priority -110; policy accept;";
 const LOOPBACK = { ip: "127.0.0.1", ip6: "::1" } as const;
-/** The engine's resolver in each container, which programs are configured to use. */
-const ENGINE_RESOLVER = "127.0.0.11";
+/** Of the namespace of the process that reads it. */
+const FLOW_COUNT = "/proc/sys/net/netfilter/nf_conntrack_count";
 
 /** @throws Error if this is not the task's namespace, or the kernel refused the rules */
 export async function openSockets({ addresses, gateways }: SocketRequest): Promise<void> {
@@ -98,6 +100,8 @@ function redirectTable(
  * answers on their way would come from a port that the client did not ask.
  */
 async function forgetQueries(): Promise<void> {
+  // `conntrack` walks the table of the whole host, which takes longer than all the rest.
+  if (existsSync(FLOW_COUNT) && Number(readFileSync(FLOW_COUNT, "utf8")) === 0) return;
   const notRedirected = ["-p", "udp", "--dport", "53", "--reply-port-src", "53"];
   const program = spawn("conntrack", ["-D", ...notRedirected], { stdio: "ignore" });
   // Without the program the client's next query is answered.

@@ -24,7 +24,7 @@ export class IngressReconciler {
   /** The subnets for which the host's firewall was opened last. */
   #openedSubnets = "";
   /** The ingress bridges, and the tasks that had ports on them. */
-  #hairpinPorts = "";
+  #hairpinPorts: ReadonlySet<number | string> = new Set();
 
   constructor(kernel: Kernel, nodeId: NodeId) {
     this.#kernel = kernel;
@@ -47,17 +47,17 @@ export class IngressReconciler {
 
   /**
    * The part that may follow after the pass is reported as applied.
-   * @param tasks changes whenever the tasks with ports on the bridges do
+   * @param pids of the tasks with ports on the bridges
    * @throws KernelRefusedError
    */
-  async applyDeferred(node: NodeNetworks, tasks: string): Promise<void> {
+  async applyDeferred(node: NodeNetworks, pids: readonly number[]): Promise<void> {
     await this.#dropStaleFlows(node);
     const subnets = JSON.stringify(node.networks.map((network) => [network.vni, network.subnets]));
     if (subnets !== this.#openedSubnets) await this.#openHost(node);
     this.#openedSubnets = subnets;
-    const ports = `${ingressBridges(node).join()} ${tasks}`;
-    if (ports !== this.#hairpinPorts) await this.#enableHairpin(node);
-    this.#hairpinPorts = ports;
+    const ports = [...ingressBridges(node), ...pids];
+    if (ports.some((port) => !this.#hairpinPorts.has(port))) await this.#enableHairpin(node);
+    this.#hairpinPorts = new Set(ports);
   }
 
   /** Reads the kernel's state and repairs drift. @throws KernelRefusedError */

@@ -6,7 +6,7 @@
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { OverlayState } from "../overlay/core/overlay-state.js";
-import { hintsAtForwarding, hintsAtLinks } from "./core/monitor-output.js";
+import { hintsAtForwarding, hintsAtHostRoutes, hintsAtLinks } from "./core/monitor-output.js";
 import { type Kernel, type Namespace, namespaceOf } from "./kernel.js";
 import { NFT_ALIAS } from "./nft-alias.js";
 
@@ -42,8 +42,7 @@ const HOST_MONITORS: readonly Monitor[] = [
   {
     command: ["ip", "monitor", "label", "link", "address", "neigh", "route"],
     hintsAtDrift: hintsAtLinks,
-    hintsAtHostRoute: (lines) =>
-      /^\[ROUTE\](?!.* table local\b)(?!.*\b(?:skep|skvx)\d)/m.test(lines),
+    hintsAtHostRoute: hintsAtHostRoutes,
   },
   { command: ["bridge", "monitor", "fdb"], hintsAtDrift: hintsAtForwarding },
 ];

@@ -88,6 +88,11 @@ export class VipReconciler {
     return new Map([...this.#tasks].map(([taskId, { pid }]) => [taskId, pid]));
   }
 
+  /** Of the tasks whose namespaces have rules. */
+  pidsWithRules(): ReadonlyMap<TaskId, number> {
+    return new Map([...this.pids()].filter(([taskId]) => this.#tasks.get(taskId)?.desired.length));
+  }
+
   /** @returns the tasks whose namespaces are up to date */
   async apply(node: NodeNetworks): Promise<ReadonlySet<TaskId>> {
     const { byTask, byNetworks } = vipTablesOfTasks(node, this.#tasks.keys(), this.#tables);
@@ -109,7 +114,7 @@ export class VipReconciler {
    * backends.
    */
   async applyDeferred(): Promise<void> {
-    for (const { rules } of this.#tasks.values()) rules.open();
+    for (const { desired, rules } of this.#tasks.values()) if (desired.length > 0) rules.open();
     const outdated = [...this.#tasks].filter(([, { desired, flushed }]) => desired !== flushed);
     await this.#each(outdated, async ([, task]) => {
       const { desired } = task;

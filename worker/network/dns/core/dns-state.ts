@@ -10,13 +10,21 @@ import type {
   NodeNetworks,
   OverlayNetwork,
 } from "../../../../shared/model/node-networks.js";
-import { type Attachment, attachmentsByTask, subnetsOf } from "../../core/task-attachments.js";
+import {
+  type Attachment,
+  attachmentsByTask,
+  isIngressOnly,
+  subnetsOf,
+} from "../../core/task-attachments.js";
 
 /**
  * Port on the gateway addresses. Queries to port 53 are redirected to it, because other programs use
  * that port on all addresses of a host. Outside of the ranges of published and of ephemeral ports.
  */
 export const GATEWAY_PORT = 61_053;
+
+/** The engine's resolver in each container. */
+export const ENGINE_RESOLVER = "127.0.0.11";
 
 /** Next to the server's state: the process that serves, and the one that it replaces. */
 export const PROCESS_FILE = "dns-server.json";
@@ -48,7 +56,7 @@ export interface DnsClient {
   readonly resolvers: readonly string[];
   /** `host`: without resolvers of its own, the task uses those of the host. */
   readonly fallback: "host" | "none";
-  /** Absent until the task runs. */
+  /** Absent until the task runs, and for one that is answered on the gateway address only. */
   readonly process?: ClientProcess;
 }
 
@@ -154,8 +162,11 @@ function isServing({ state }: Endpoint): boolean {
   return state === "serving";
 }
 
+const NOTHING_TO_PROGRAM: Omit<TaskDns, "resolvers"> = { namespace: "programmed" };
+
 function clientOf(attachments: readonly Attachment[], task: TaskDns): DnsClient {
-  const { namespace, process, resolvers } = task;
+  const { resolvers } = task;
+  const { namespace, process } = isIngressOnly(attachments) ? NOTHING_TO_PROGRAM : task;
   const networks = attachments.map(({ network }) => network);
   const isInternal = networks.every(({ exit }) => exit === "closed");
   const reachable = resolvers.flatMap((address) => backendsOf(networks, address) ?? [address]);
@@ -166,7 +177,9 @@ function clientOf(attachments: readonly Attachment[], task: TaskDns): DnsClient 
     // The server asks from the host, which would reach what an internal network must not.
     resolvers: isInternal ? reachable.filter((one) => isWithin(networks, one)) : reachable,
     fallback: isInternal || resolvers.length > 0 ? "none" : "host",
-    ...(process !== undefined && { process: { ...process, gateways: gatewaysOf(attachments) } }),
+    ...(process !== undefined && {
+      process: { ...process, gateways: gatewaysOf(attachments) },
+    }),
   };
 }
 

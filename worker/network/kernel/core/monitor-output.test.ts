@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
 import type { OverlayState } from "../../overlay/core/overlay-state.js";
-import { hintsAtForwarding, hintsAtLinks } from "./monitor-output.js";
+import { hintsAtForwarding, hintsAtHostRoutes, hintsAtLinks } from "./monitor-output.js";
 
 const WANTED: OverlayState = {
   bridges: new Map(),
@@ -21,11 +21,22 @@ test.each([
   { line: "[NEIGH]192.0.2.9 dev skvx4097 lladdr 02:42:0a:f0:00:01 REACHABLE NOARP ", hint: false },
   { line: "[NEIGH]10.240.0.5 dev skep4097 lladdr 02:42:0a:f0:00:05 STALE ", hint: false },
   { line: "[NEIGH]192.0.2.2 dev eth0 lladdr 02:42:0a:f0:00:05 STALE ", hint: false },
+  { line: "[LINK]9: veth1a2b@if8: <BROADCAST,UP> mtu 1450 master skep4097 state UP", hint: false },
   { line: "[LINK]Deleted 3: skvx4097: <BROADCAST> mtu 1450", hint: true },
   { line: "[ROUTE]Deleted 10.240.0.0/24 dev skep4097 proto kernel scope link", hint: true },
 ])("ip monitor, $line: $hint", ({ line, hint }) => {
   expect(hintsAtLinks(`${line}\n`, WANTED)).toBe(hint);
   expect(hintsAtLinks(`[LINK]1: lo\n${line}\n`, undefined)).toBe(/skep|skvx/.test(line));
+});
+
+test.each([
+  ["10.20.0.0/16 via 192.0.2.1 dev eth0", true],
+  ["Deleted 10.20.0.0/16 dev wg0", true],
+  ["fe80::/64 dev veth1a2b proto kernel metric 256", false],
+  ["local 192.0.2.5 dev eth0 table local", false],
+  ["10.240.0.0/24 dev skep4097", false],
+])("%s is a route of the host: %s", (route, hint) => {
+  expect(hintsAtHostRoutes(`[ROUTE]${route}\n[NEIGH]192.0.2.2 dev eth0\n`)).toBe(hint);
 });
 
 test.each([

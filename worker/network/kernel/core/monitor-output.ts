@@ -12,6 +12,15 @@ const OURS = /\bskep\d|\bskvx\d/;
 const NEIGHBOUR =
   /^\[NEIGH\](?<gone>Deleted )?(?<key>\S+) dev (?<device>\S+)(?: lladdr (?<value>\S+))?(?<rest>.*)/;
 const FORWARDING = /^(?<gone>Deleted )?(?<key>\S+) dev (?<device>\S+) dst (?<value>\S+)/;
+/** A container's port names our bridge as its master, whenever the container starts or ends. */
+const OF_CONTAINER = /^\[LINK\](?:Deleted )?\d+: veth|^\[NEIGH\].*\bdev veth/;
+/** IPv4 only, as in the node's description: every container brings link-local IPv6 routes. */
+const HOST_ROUTE = /^\[ROUTE\](?=.*\d\.\d)(?!.* table local\b)(?!.*\b(?:skep|skvx)\d)/m;
+
+/** @param lines of `ip monitor label` */
+export function hintsAtHostRoutes(lines: string): boolean {
+  return HOST_ROUTE.test(lines);
+}
 
 /**
  * @param lines of `ip monitor label`
@@ -20,7 +29,7 @@ const FORWARDING = /^(?<gone>Deleted )?(?<key>\S+) dev (?<device>\S+) dst (?<val
 export function hintsAtLinks(lines: string, wanted: OverlayState | undefined): boolean {
   if (wanted === undefined || !OURS.test(lines)) return OURS.test(lines);
   return lines.split("\n").some((line) => {
-    if (!OURS.test(line)) return false;
+    if (!OURS.test(line) || OF_CONTAINER.test(line)) return false;
     const entry = NEIGHBOUR.exec(line)?.groups;
     if (entry === undefined) return true;
     const { gone, rest = "" } = entry;

@@ -4,7 +4,7 @@
  */
 import type { TaskId } from "../../../../shared/model/ids.js";
 import { isIpv6, type NodeNetworks } from "../../../../shared/model/node-networks.js";
-import { attachmentsOf } from "../../core/task-attachments.js";
+import { attachmentsOf, isIngressOnly } from "../../core/task-attachments.js";
 import type { NftTable } from "../../kernel/core/nft-table.js";
 import { type RemovedBackend, removedBackends, vipTable } from "./vip-rules.js";
 
@@ -28,7 +28,12 @@ export function vipTablesOfTasks(
   const byNetworks = new Map<string, TaskTables>();
   const byTask = new Map<TaskId, TaskTables>();
   for (const taskId of taskIds) {
-    const networks = attachmentsOf(node, taskId).map(({ network }) => network);
+    const attachments = attachmentsOf(node, taskId);
+    if (isIngressOnly(attachments)) {
+      byTask.set(taskId, []);
+      continue;
+    }
+    const networks = attachments.map(({ network }) => network);
     const key = networks.map(({ networkId }) => networkId).join(" ");
     const tables = byNetworks.get(key) ?? tablesOf(networks, before.get(key) ?? []);
     byNetworks.set(key, tables);
