@@ -4,7 +4,7 @@
  * writers (`manager/raft/`).
  */
 import { constants } from "node:fs";
-import { mkdir, open, readFile, rename } from "node:fs/promises";
+import { mkdir, open, readFile, rename, rm } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
 import type { Logger } from "./ports/logger.js";
@@ -25,11 +25,15 @@ export async function replaceFile(
   safety: "durable" | "soon",
 ): Promise<void> {
   const folder = dirname(path);
-  const created = await mkdir(folder, { recursive: true, mode: FOLDER_MODE });
   const temporary = `${path}.new`;
-  const file = await open(temporary, "w", FILE_MODE);
+  let created: string | undefined;
+  // Exclusive, because a file that a crash left behind would keep its mode.
+  const file = await open(temporary, "wx", FILE_MODE).catch(async () => {
+    created = await mkdir(folder, { recursive: true, mode: FOLDER_MODE });
+    await rm(temporary, { force: true });
+    return await open(temporary, "w", FILE_MODE);
+  });
   try {
-    await file.chmod(FILE_MODE); // `open` keeps the mode of a file that a crash left behind
     await file.writeFile(text);
     if (safety === "durable") await file.sync();
   } finally {

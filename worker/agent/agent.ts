@@ -124,7 +124,7 @@ export class Agent {
     const { engine, clock, random, storage } = this.#options;
     const reporter = new StatusReporter(() => {
       storage.saveStatuses(() => reporter.toStored());
-      this.#sessions.sendStatuses();
+      this.#sessions.sendStatuses(reporter);
     });
     const runners = new RunnerSet({ engine, clock, random, logger: this.#logger }, reporter);
     const monitor = this.#monitorEngine(runners);

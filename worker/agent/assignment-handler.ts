@@ -146,7 +146,11 @@ export class AssignmentHandler {
       logger.warn({ reason }, "missed an assignment, requesting a complete set");
       return "gap";
     }
-    await this.#save(result.assignments);
+    // Most increments only change the networks. The welcome has stored the term of their fence.
+    const hasSameTasks =
+      set.kind === "incremental" && result.changed.length + result.removed.length === 0;
+    if (hasSameTasks) this.#assignments = result.assignments;
+    else await this.#save(result.assignments);
     if (set.networks !== undefined)
       await networks?.update(set.networks, () => onNetworksApplied(set.fence));
     this.#memory = "kept";

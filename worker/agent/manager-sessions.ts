@@ -11,7 +11,7 @@ import type { ImageRequest } from "../../shared/model/image-request.js";
 import type { NodeRole } from "../../shared/model/node.js";
 import type { Probe, Reach } from "../../shared/model/probe.js";
 import type { TrustedRoots } from "../../shared/model/trusted-roots.js";
-import type { Clock } from "../../shared/ports/clock.js";
+import type { Clock, Timer } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { StreamTarget } from "../../shared/rpc/stream-target.js";
@@ -27,6 +27,10 @@ import {
   Session,
   type SessionHandlers,
 } from "./session.js";
+import type { StatusReporter } from "./status-reporter.js";
+
+/** Most tasks run by then, and their steps on the way cost no command each. */
+const PROGRESS_DELAY_MS = 500;
 
 export interface ManagerSessionsOptions {
   /**
@@ -86,6 +90,7 @@ export class ManagerSessions {
   #referrals: readonly string[] = [];
   /** Reported to the next leader, which then probes that host without waiting for it. */
   #silentManager: string | undefined;
+  #progressTimer: Timer | undefined;
   #description: NodeDescription | undefined;
   /** At most one of them is established. */
   readonly #sessions = new Set<Session>();
@@ -134,8 +139,15 @@ export class ManagerSessions {
     await failover.run(signal);
   }
 
-  sendStatuses(): void {
-    for (const session of this.#sessions) session.sendStatuses();
+  sendStatuses({ pending }: StatusReporter): void {
+    const send = (): void => {
+      this.#progressTimer?.cancel();
+      this.#progressTimer = undefined;
+      for (const session of this.#sessions) session.sendStatuses();
+    };
+    if (pending === "results") send();
+    if (pending === "progress")
+      this.#progressTimer ??= this.#options.clock.after(PROGRESS_DELAY_MS, send);
   }
 
   /** The engine's availability has changed. */

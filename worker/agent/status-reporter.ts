@@ -56,6 +56,15 @@ export class StatusReporter {
     this.#onChange();
   }
 
+  /** `progress`: only steps on the way to `running` are pending, which the managers do not act on. */
+  get pending(): "nothing" | "progress" | "results" {
+    for (const taskId of this.#pending) {
+      const { state = "running" } = this.#current.get(taskId) ?? {};
+      if (observedRank(state) >= observedRank("running")) return "results";
+    }
+    return this.#pending.size === 0 ? "nothing" : "progress";
+  }
+
   current(taskId: TaskId): TaskStatus | undefined {
     return this.#current.get(taskId);
   }

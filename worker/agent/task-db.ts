@@ -41,7 +41,7 @@ const STATUSES_FILE = "statuses.json";
  * A starting task changes its status five times within a second: one write covers all changes of
  * all tasks.
  */
-const WRITE_DELAY_MS = 100;
+const WRITE_DELAY_MS = 1_000;
 
 export class TaskDb implements AgentStorage {
   readonly #folder: string;

@@ -165,6 +165,8 @@ export class TaskRunner {
         return;
       case "stop":
         this.#observed = await engine.stop(this.taskId, this.#stopOptions(), signal);
+        // The event of this very end needs no second inspection.
+        if (this.#observed.kind === "exited") this.#eventsSeen = this.#events;
         return;
       case "remove":
         await engine.remove(this.taskId, signal);

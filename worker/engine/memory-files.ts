@@ -3,6 +3,7 @@
  * `/dev/shm`. All processes of a host see the same one, also engines with mounts of their own, and
  * it needs no privileges, survives restarts of the daemon, and is empty after a reboot.
  */
+import { existsSync } from "node:fs";
 import { chmod, chown, mkdir, readdir, rm, statfs, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
@@ -77,6 +78,7 @@ export class MemoryFiles {
 
   /** Never fails: what remains is tried again, because `tasks` returns it. */
   async remove(taskId: TaskId): Promise<void> {
+    if (!existsSync(this.#folderOf(taskId))) return; // most tasks have none; no disk can block this
     try {
       await rm(this.#folderOf(taskId), { recursive: true, force: true });
     } catch (error) {
