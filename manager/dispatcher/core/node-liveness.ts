@@ -22,6 +22,8 @@ const DISCONNECTED_AFTER_MS = 1_000;
  * closed by the host.
  */
 const FRESH_PERIODS = 2;
+/** Also with a short heartbeat period: a shorter outage must move no task. */
+const SUSPECTED_AFTER_MS = 1_000;
 const MS_PER_SECOND = 1_000;
 
 export interface LivenessStatus {
@@ -254,7 +256,8 @@ export class NodeLiveness {
     const phase = this.#phase;
     if (phase.kind === "closed" || phase.kind === "absent")
       return atMs - phase.sinceMs >= this.#limits().closedMs - SILENCE_LIMIT_MS;
-    return phase.kind !== "down" && this.contact(atMs) !== "fresh";
+    if (phase.kind === "down") return false;
+    return atMs - phase.lastMessageMs >= SUSPECTED_AFTER_MS && this.contact(atMs) !== "fresh";
   }
 
   #timeOut(status: LivenessStatus, silentSinceMs: number, atMs: number): LivenessStatus {

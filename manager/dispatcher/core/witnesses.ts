@@ -21,6 +21,8 @@ const ROUNDS_MAX = 32;
 const BASELINES_AT_ONCE = 8;
 /** Until a witness that did not reach a working node tries again. */
 const RETRY_MS = 60_000;
+/** The same for one that did: firewalls change. */
+const REFRESH_MS = 300_000;
 
 /** `host-only`: the host answers, but its daemon hangs or has stopped, or UDP is blocked. */
 export type Verdict = "reachable" | "host-only" | "unreachable";
@@ -47,8 +49,8 @@ interface Round {
   endMs: number;
 }
 
-/** By witness: it has reached the host, or when it was asked to. */
-type Baseline = Map<NodeId, "reached" | number>;
+/** By witness: when it was last asked about the working node, and whether it reached the host. */
+type Baseline = Map<NodeId, { readonly askedMs: number; isReached: boolean }>;
 
 export class Witnesses {
   readonly #rounds = new Map<NodeId, Round>();
@@ -91,8 +93,10 @@ export class Witnesses {
     if (round?.probeId !== result.probeId || !round.answers.has(witness)) return undefined;
     round.answers.set(witness, result);
     const baseline = this.#baselineOf(round.node);
-    if (result.hostAnswers) baseline.set(witness, "reached");
-    return round.purpose === "suspicion" ? verdictOf(round, baseline) : undefined;
+    if (round.purpose === "suspicion") return verdictOf(round, baseline);
+    const known = baseline.get(witness);
+    if (known !== undefined) known.isReached = result.hostAnswers;
+    return undefined;
   }
 
   remove(nodeId: NodeId): void {
@@ -109,9 +113,15 @@ export class Witnesses {
     const baseline = this.#baselineOf(node);
     const missing = witnesses.filter((witness) => {
       const known = baseline.get(witness);
-      return known === undefined || (known !== "reached" && nowMs - known >= RETRY_MS);
+      return (
+        known === undefined || nowMs - known.askedMs >= (known.isReached ? REFRESH_MS : RETRY_MS)
+      );
     });
-    for (const witness of missing) baseline.set(witness, nowMs);
+    for (const witness of missing)
+      baseline.set(witness, {
+        askedMs: nowMs,
+        isReached: baseline.get(witness)?.isReached === true,
+      });
     return this.#ask(missing, node, "baseline", nowMs);
   }
 
@@ -157,7 +167,7 @@ function verdictOf({ answers, node }: Round, baseline: Baseline): Verdict | unde
   if (all.some((reach) => reach?.hostAnswers)) return "host-only";
   if (all.includes(undefined)) return undefined;
   const counted = [...answers.keys()].filter(
-    (witness) => node.role === "manager" || baseline.get(witness) === "reached",
+    (witness) => node.role === "manager" || baseline.get(witness)?.isReached === true,
   );
   return counted.length >= WITNESSES_MIN ? "unreachable" : undefined;
 }

@@ -35,6 +35,7 @@ const DECIDED_MS = 10;
 const NOTICES_MS = 1_500;
 /** Two missed heartbeats, after which witnesses are asked. */
 const SUSPECTED_MS = 1_000;
+const PROBE_MS = PROBE_ATTEMPTS * PROBE_INTERVAL_MS;
 const GUARD_MAX_MS = 5_000;
 const GUARD_MIN_NODES = 6;
 /** Losses are remembered for five minutes; slightly less here, because clocks may differ. */
@@ -100,7 +101,9 @@ export class NodeChecks {
     const isUnreachable = message === SILENT && this.#reach.wasUnreachable(node, windowMs);
     const witness = this.#reach.witnessOf(node);
     if (witness !== undefined && !delayed) this.#note(`${name} is down, but ${witness} reaches it`);
-    if ((isUnreachable ? nowMs - heardMs < SUSPECTED_MS : silentMs < limitMs) && !delayed) {
+    // A new leader may have learned of the silence from the agents.
+    const earliestMs = PROBE_MS + (heardMs > leaderSinceMs ? SUSPECTED_MS : 0);
+    if (silentMs < (isUnreachable ? earliestMs : limitMs) && !delayed) {
       this.#note(`${name} is down after ${silentMs} ms: ${message}`);
     }
     const endedMs = nowMs - (node.endedMs ?? nowMs);
@@ -108,7 +111,7 @@ export class NodeChecks {
       this.#note(`${name} ended its session, and is down ${endedMs} ms later: ${message}`);
     }
     const impairedMs = this.#facts.impairedMs(node, windowMs);
-    if (impairedMs < (isUnreachable ? PROBE_ATTEMPTS * PROBE_INTERVAL_MS : EXPLAINS_DOWN_MS)) {
+    if (impairedMs < (isUnreachable ? PROBE_MS : EXPLAINS_DOWN_MS)) {
       this.#note(`${name} is down (${message}), with faults for ${impairedMs} ms only`);
     }
     const isolatedMs = nowMs - isolatedSinceMs;

@@ -66,16 +66,28 @@ test("a witness that has never reached a node does not count against it", async 
   expectBetween(await downAfterMs(cluster, "w3"), 2_500, 3_150);
 });
 
-test("a raised silence limit is not shortened", async () => {
+test("nor does one whose probes a new firewall drops", async () => {
+  const cluster = await start();
+  cluster.network.link("w2", "w3").state = "cut";
+  await cluster.clock.advance(300_000);
+  cutHost(cluster, "w3");
+  expectBetween(await downAfterMs(cluster, "w3"), 2_500, 3_150);
+});
+
+test.each([
+  ["a raised silence limit is not shortened", { SilenceLimit: 10e9 }, 9_500, 10_150],
+  ["frequent heartbeats do not shorten the first second", { HeartbeatPeriod: 1e8 }, 1_300, 1_650],
+])("%s", async (_what, Dispatcher, leastMs, mostMs) => {
   const cluster = await start();
   const { spec, version } = cluster.view.cluster()!;
   await cluster.change({
     kind: "update-cluster",
     expectedVersion: version,
-    spec: { ...spec, Dispatcher: { SilenceLimit: 10e9 } },
+    spec: { ...spec, Dispatcher },
   });
+  await cluster.clock.advance(2_000);
   cutHost(cluster, "w3");
-  expectBetween(await downAfterMs(cluster, "w3"), 9_500, 10_150);
+  expectBetween(await downAfterMs(cluster, "w3"), leastMs, mostMs);
 });
 
 test.each([
