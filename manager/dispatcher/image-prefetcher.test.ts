@@ -70,6 +70,11 @@ test("as many as the parallelism are ahead, and each is asked once", async () =>
 
 test.each<[string, TaskSpec, "updating" | "paused"]>([
   ["the update is paused", { ContainerSpec }, "paused"],
+  [
+    "the old tasks use the same tag",
+    { ContainerSpec: { Image: "web:1" }, ForceUpdate: 1 },
+    "updating",
+  ],
   ["the registry is another", { ContainerSpec: { Image: "registry.example/web:2" } }, "updating"],
   [
     "the constraints differ",

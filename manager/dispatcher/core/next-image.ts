@@ -48,6 +48,8 @@ export function nextImage(view: StoreView, serviceId: ServiceId): NextImage | un
 
 /** A node gets no login that its own task does not need, and no image that it may not run. */
 function mayPrefetch(old: TaskSpec, next: TaskSpec): boolean {
+  // The pull would move the tag, also for restarts of the old task if the update fails.
+  if (old.ContainerSpec?.Image === next.ContainerSpec?.Image) return false;
   const [before, after] = [old, next].map(({ ContainerSpec, Placement }) =>
     canonicalText([registryOfImage(ContainerSpec?.Image ?? ""), Placement?.Constraints ?? []]),
   );
