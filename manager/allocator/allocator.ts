@@ -73,8 +73,10 @@ export class Allocator implements LeaderLoop {
     const { store, clock } = this.#options;
     const pending = this.#pending;
     if (pending === undefined || keys.length === 0) return;
+    const transaction = { hasRun: false };
     try {
       await store.update((tx) => {
+        transaction.hasRun = true;
         const { view, atMs } = tx;
         const allocation = { view, resources: pending.resources, nowMs: clock.nowMs(), atMs };
         for (const key of keys) {
@@ -84,6 +86,12 @@ export class Allocator implements LeaderLoop {
         }
       });
     } catch (error) {
+      if (!transaction.hasRun) {
+        // The pools are intact, and may hold the addresses of another command in flight.
+        for (const key of keys) pending.markBlocked(key);
+        pending.retryBlocked();
+        throw error;
+      }
       const former = this.#pending ?? pending;
       this.#pending = new PendingAllocations(store.committed, clock.nowMs(), { former });
       throw error;
