@@ -27,6 +27,11 @@ import type { FailoverCallbacks, Responsiveness } from "./session.js";
 const CONNECT_TIMEOUT_MS = 400;
 /** A leader that is not overloaded has sent its welcome within this time. */
 const NEXT_ATTEMPT_DELAY_MS = 500;
+/**
+ * An attempt without a welcome by then checks the host again. After a partition, the kernel would
+ * take many seconds to retransmit on its connection.
+ */
+const RECHECK_MS = 3_000;
 /** Delay between checks while no manager address is known: the configuration may change. */
 const NO_MANAGER_DELAY_MS = 1_000;
 /** After a session of this length the manager is not considered overloaded any more. */
@@ -119,12 +124,16 @@ export class ManagerFailover {
     const controller = new AbortController();
     const end = (): void => controller.abort(signal.reason);
     signal.addEventListener("abort", end, { once: true });
-    const ended = this.#runAttempt(attempt, controller.signal).finally(() => {
+    const recheck = this.#options.clock.after(RECHECK_MS, () => {
+      if (this.#established !== openAttempt) void this.#endIfPartitioned(openAttempt);
+    });
+    const ended: Promise<void> = this.#runAttempt(attempt, controller.signal).finally(() => {
+      recheck.cancel();
       signal.removeEventListener("abort", end);
       this.#attempts.delete(address);
       if (this.#established?.address === address) this.#established = undefined;
     });
-    const openAttempt = { address, controller, ended };
+    const openAttempt: OpenAttempt = { address, controller, ended };
     this.#attempts.set(address, openAttempt);
     return openAttempt;
   }
@@ -186,7 +195,7 @@ export class ManagerFailover {
     try {
       await this.#checkReachable(address, controller.signal);
     } catch {
-      const isSilent = this.#established?.address === address && this.#responsiveness === "silent";
+      const isSilent = this.#established?.address !== address || this.#responsiveness === "silent";
       if (isSilent)
         controller.abort(
           new PartitionedManagerError(`${address} is silent and accepts no connection`),

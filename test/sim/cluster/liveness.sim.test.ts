@@ -20,3 +20,14 @@ test.each(FAULT_SCENARIOS)(
   },
   TIMEOUT_MS,
 );
+
+test.each([
+  [107, "check: a former leader's messages to itself do not count"],
+  [354, "an agent waited for a welcome on a connection that a partition had stalled"],
+])(
+  "seed %i with witnesses, which found: %s",
+  async (number) => {
+    expect((await runSimulation(simulationOf("witnesses", number))).violations).toEqual([]);
+  },
+  TIMEOUT_MS,
+);
