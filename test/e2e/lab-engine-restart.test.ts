@@ -9,7 +9,7 @@ import { Laboratory } from "../../deploy/lab/laboratory.js";
 import { describeWithLab } from "../setup/requirements.js";
 import { eventuallyPasses } from "./eventually.js";
 import { LabConnectivity } from "./lab-connectivity.js";
-import { ADDRESS_OF, type Host, HOSTS, LabServices } from "./lab-services.js";
+import { ADDRESS_OF, type Host, HOSTS, LabServices, WITH_NODE } from "./lab-services.js";
 import { labFolder } from "./lab-traces.js";
 import { upTestLab } from "./test-lab.js";
 
@@ -27,6 +27,14 @@ const HOST_MONITORS = 3;
  * Child processes that skepd uses to access the kernel: monitors, and those that wait for commands.
  */
 const KERNEL_PROGRAMS = /^(?:\S*nft|ip|bridge) /;
+/** Answers every query with 192.0.2.7. */
+const RESOLVER = `
+  const socket = dgram.createSocket("udp4").bind(53, "${ADDRESS_OF.host1}");
+  socket.on("message", (query, { address, port }) => {
+    const question = query.subarray(12, query.indexOf(0, 12) + 5);
+    const [header, answer] = ["81800001000100000000", "c00c00010001000000000004c0000207"];
+    socket.send([query.subarray(0, 2), Buffer.from(header, "hex"), question, Buffer.from(answer, "hex")], port, address);
+  });`;
 
 describeWithLab("a host whose engine restarts", () => {
   let lab: Laboratory;
@@ -109,5 +117,53 @@ describeWithLab("a host whose engine restarts", () => {
     expect(await idsOn("host3")).toEqual(tasks);
     await lab.start("host3", "skepd");
     await eventuallyPasses(allMonitored);
+  });
+
+  test("a task with only a published port resolves names with its engine and without", async () => {
+    const resolver = ["--constraint", "node.hostname==host1", "--network", "host"];
+    await on.run("host1", [
+      "iptables",
+      "-I",
+      "INPUT",
+      "-p",
+      "udp",
+      "--dport",
+      "53",
+      "-j",
+      "ACCEPT",
+    ]);
+    await on.serve("resolver", [...resolver, ...WITH_NODE], [process.execPath, "-e", RESOLVER]);
+    await on.serve("edge", [
+      "--constraint",
+      "node.hostname==host3",
+      "--publish",
+      "8082:80",
+      "--dns",
+      ADDRESS_OF.host1,
+    ]);
+    await on.allRun({ ...RUNNING, resolver: 1, edge: 1 });
+    const [edge] = await on.containersOf("edge", "ingress");
+    const pid = await on.run("host3", [
+      "docker",
+      "inspect",
+      "--format",
+      "{{.State.Pid}}",
+      edge!.id,
+    ]);
+    const lookUp = (...server: string[]): Promise<string> =>
+      on.run("host3", [
+        "nsenter",
+        "--target",
+        pid,
+        "--net",
+        "--mount",
+        "/bin/nslookup",
+        "-type=a",
+        "outside.test",
+        ...server,
+      ]);
+    await eventuallyPasses(async () => expect(await lookUp("127.0.0.11")).toContain("192.0.2.7"));
+    await lab.kill("host3", "dockerd");
+    expect(await lookUp()).toContain("192.0.2.7");
   });
 });

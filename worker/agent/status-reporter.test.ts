@@ -20,6 +20,17 @@ function book(): StatusReporter {
   return new StatusReporter(() => undefined);
 }
 
+test("steps on the way to running can wait, until any task runs or ends", () => {
+  const statuses = book();
+  expect(statuses.pending).toBe("nothing");
+  statuses.report(A, status("starting"));
+  expect(statuses.pending).toBe("progress");
+  for (const state of ["running", "rejected"] as const) {
+    statuses.report(B, status(state));
+    expect(statuses.pending).toBe("results");
+  }
+});
+
 test("a batch contains the latest status of each task, and the next one waits for its acknowledgement", () => {
   const statuses = book();
   statuses.report(A, status("accepted"));

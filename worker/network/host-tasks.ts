@@ -55,7 +55,7 @@ export class HostTasks {
     const usesEngine = isIngressOnly(attachments);
     const servers = [...(usesEngine ? [ENGINE_RESOLVER] : []), ...gatewaysOf(attachments)];
     const resolvConf = await this.#files.prepare(taskId, names, servers);
-    this.#records.set(taskId, { resolvers: names.resolvers });
+    this.#records.set(taskId, { resolvers: names.resolvers, usesEngine });
     return {
       resolvConf,
       ...(usesEngine && { engineResolvers: names.resolvers }),
@@ -115,13 +115,18 @@ export class HostTasks {
   dnsClients(): ReadonlyMap<TaskId, TaskDns> {
     const pids = this.#addresses.pids();
     return new Map(
-      [...this.#records].map(([taskId, { resolvers }]) => {
-        return [taskId, this.#dnsClient(taskId, resolvers, pids.get(taskId))];
+      [...this.#records].map(([taskId, record]) => {
+        return [taskId, this.#dnsClient(taskId, record, pids.get(taskId))];
       }),
     );
   }
 
-  #dnsClient(taskId: TaskId, resolvers: readonly string[], pid: number | undefined): TaskDns {
+  #dnsClient(
+    taskId: TaskId,
+    { resolvers, usesEngine }: TaskRecord,
+    pid: number | undefined,
+  ): TaskDns {
+    if (usesEngine === true) return { namespace: "programmed", resolvers };
     if (!this.#programmed.has(taskId)) return { namespace: "bare", resolvers };
     if (pid === undefined) return { namespace: "programmed", resolvers };
     const process = { pid, repairs: this.#repairs.get(taskId) ?? 0 };

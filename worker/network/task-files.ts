@@ -14,11 +14,14 @@ import {
   startTimeOf,
   UNKNOWN_START,
 } from "../engine/process/process-identity.js";
+import { ENGINE_RESOLVER } from "./dns/core/dns-state.js";
 import { hostSearchDomains } from "./dns/host-resolvers.js";
 import type { TaskDnsConfig } from "./network-plane.js";
 
 export interface TaskRecord {
   readonly resolvers: readonly string[];
+  /** It asks the engine's resolver first, and needs no DNS sockets in its namespace. */
+  readonly usesEngine?: boolean;
   /** Absent until the task runs. */
   readonly process?: ProcessIdentity;
 }
@@ -67,7 +70,10 @@ export class TaskFiles {
       `options ${[...OPTIONS, ...options].join(" ")}`,
     ];
     await writeFile(path, lines.map((line) => `${line}\n`).join(""), { mode: RESOLV_MODE });
-    await this.#write(taskId, { resolvers });
+    await this.#write(taskId, {
+      resolvers,
+      ...(servers.includes(ENGINE_RESOLVER) && { usesEngine: true }),
+    });
     return path;
   }
 

@@ -28,7 +28,10 @@ export function attachmentsOf({ networks }: NodeNetworks, taskId: TaskId): reado
 export function isIngressOnly(attachments: readonly Attachment[]): boolean {
   return (
     attachments.length === 1 &&
-    attachments.every(({ network }) => network.kind === "ingress" && network.exit === "open")
+    attachments.every(
+      ({ network }) =>
+        network.kind === "ingress" && network.exit === "open" && network.services.length === 0,
+    )
   );
 }
 

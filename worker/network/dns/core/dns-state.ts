@@ -10,12 +10,7 @@ import type {
   NodeNetworks,
   OverlayNetwork,
 } from "../../../../shared/model/node-networks.js";
-import {
-  type Attachment,
-  attachmentsByTask,
-  isIngressOnly,
-  subnetsOf,
-} from "../../core/task-attachments.js";
+import { type Attachment, attachmentsByTask, subnetsOf } from "../../core/task-attachments.js";
 
 /**
  * Port on the gateway addresses. Queries to port 53 are redirected to it, because other programs use
@@ -162,11 +157,8 @@ function isServing({ state }: Endpoint): boolean {
   return state === "serving";
 }
 
-const NOTHING_TO_PROGRAM: Omit<TaskDns, "resolvers"> = { namespace: "programmed" };
-
 function clientOf(attachments: readonly Attachment[], task: TaskDns): DnsClient {
-  const { resolvers } = task;
-  const { namespace, process } = isIngressOnly(attachments) ? NOTHING_TO_PROGRAM : task;
+  const { namespace, process, resolvers } = task;
   const networks = attachments.map(({ network }) => network);
   const isInternal = networks.every(({ exit }) => exit === "closed");
   const reachable = resolvers.flatMap((address) => backendsOf(networks, address) ?? [address]);
