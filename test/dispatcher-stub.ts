@@ -123,6 +123,7 @@ export class DispatcherStub {
         this.engine = message.health;
         return;
       case "networks-applied":
+      case "probe-result":
         return;
     }
   }

@@ -24,6 +24,9 @@ test.each(FAULT_SCENARIOS)(
 test.each([
   [107, "check: a former leader's messages to itself do not count"],
   [354, "an agent waited for a welcome on a connection that a partition had stalled"],
+  [785, "check: a slow disk commits a decision late"],
+  [1067, "check: unreachable followers delay the search for the leader"],
+  [1250, "check: the network was slow for most of a wait"],
 ])(
   "seed %i with witnesses, which found: %s",
   async (number) => {

@@ -29,6 +29,8 @@ const SLACK_MS = 400;
  * Network delays until an agent knows that a manager does not lead: probe, connect, hello, answer.
  */
 const TRIPS_TO_ASK = 6;
+/** An unreachable manager may be tried twice before the leader: last in one round, first in the next. */
+const TRIES_IN_VAIN_MS = 800;
 /** Time from a decision to its commit, during which new information is ignored. */
 const DECIDED_MS = 10;
 /** Time until an agent notices that its manager is unreachable and tries the next. */
@@ -36,6 +38,7 @@ const NOTICES_MS = 1_500;
 /** Two missed heartbeats, after which witnesses are asked. */
 const SUSPECTED_MS = 1_000;
 const PROBE_MS = PROBE_ATTEMPTS * PROBE_INTERVAL_MS;
+const SLOW_ABOVE_MS = 10;
 const GUARD_MAX_MS = 5_000;
 const GUARD_MIN_NODES = 6;
 /** Losses are remembered for five minutes; slightly less here, because clocks may differ. */
@@ -55,6 +58,8 @@ export class NodeChecks {
   /** When each node was marked down by the present leader. */
   readonly #lossesMs = new Map<NodeId, number[]>();
   #leaderSinceMs = -1;
+  /** The last slow phase of the network, which counts for waits that began in it. */
+  #slow = { slownessMs: 0, untilMs: -1 };
   /** When many nodes were last silent at the same time. */
   #massFailureMs = Number.NEGATIVE_INFINITY;
 
@@ -65,6 +70,8 @@ export class NodeChecks {
   }
 
   tick(node: ActualNodeState): void {
+    const { nowMs, slownessMs } = this.#facts.cluster;
+    if (slownessMs > SLOW_ABOVE_MS) this.#slow = { slownessMs, untilMs: nowMs };
     this.#reach.tick(node);
     this.#downInTime(node);
     this.#backInTime(node);
@@ -107,7 +114,12 @@ export class NodeChecks {
       this.#note(`${name} is down after ${silentMs} ms: ${message}`);
     }
     const endedMs = nowMs - (node.endedMs ?? nowMs);
-    if (limitMs < CLOSED_LIMIT_MS && wasClosedByHost(node) && endedMs < CLOSED_LIMIT_MS) {
+    if (
+      limitMs < CLOSED_LIMIT_MS &&
+      wasClosedByHost(node) &&
+      endedMs < CLOSED_LIMIT_MS &&
+      !delayed
+    ) {
       this.#note(`${name} ended its session, and is down ${endedMs} ms later: ${message}`);
     }
     const impairedMs = this.#facts.impairedMs(node, windowMs);
@@ -171,8 +183,13 @@ export class NodeChecks {
       worker.stateSinceMs,
       leaderSinceMs + NOTICES_MS,
     );
-    const slowMs = cluster.managers.length * TRIPS_TO_ASK * cluster.slownessMs;
-    if (nowMs - sinceMs > (BACK_WITHIN_MS + SLACK_MS) * stretch + slowMs) {
+    const slownessMs = this.#slow.untilMs >= sinceMs ? this.#slow.slownessMs : cluster.slownessMs;
+    const slowMs = cluster.managers.length * TRIPS_TO_ASK * slownessMs;
+    const cutOff = cluster.managers.filter(
+      ({ host }) => !cluster.network.isOpen(worker.name, host),
+    );
+    const allowedMs = BACK_WITHIN_MS + SLACK_MS + cutOff.length * TRIES_IN_VAIN_MS;
+    if (nowMs - sinceMs > allowedMs * stretch + slowMs) {
       this.#note(`${worker.name} has been ${state.kind} for ${nowMs - sinceMs} ms, unhindered`);
     }
   }
