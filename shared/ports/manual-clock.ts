@@ -1,5 +1,6 @@
 /** A clock controlled by a test. Timers fire in order of their due time, then of their creation. */
 import type { Clock, Timer } from "./clock.js";
+import { sleepOn } from "./sleep-on.js";
 
 interface Due {
   readonly atMs: number;
@@ -33,18 +34,7 @@ export class ManualClock implements Clock {
   }
 
   sleep(delayMs: number, signal: AbortSignal): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const cancel = (): void => {
-        timer.cancel();
-        reject(signal.reason as Error);
-      };
-      const timer = this.after(delayMs, () => {
-        signal.removeEventListener("abort", cancel);
-        resolve();
-      });
-      if (signal.aborted) cancel();
-      else signal.addEventListener("abort", cancel, { once: true });
-    });
+    return sleepOn(this, delayMs, signal);
   }
 
   /** Number of pending timers. */

@@ -1,6 +1,7 @@
 /** The system clock: monotonic time for decisions, wall clock for display. */
 
 import type { Clock } from "./clock.js";
+import { sleepOn } from "./sleep-on.js";
 
 /** Node fires a longer timer after one millisecond. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
@@ -8,19 +9,7 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 export const systemClock: Clock = {
   nowMs: () => performance.now(),
   wallMs: () => Date.now(),
-  sleep: (delayMs, signal) =>
-    new Promise((resolve, reject) => {
-      signal.throwIfAborted();
-      const abort = (): void => {
-        timer.cancel();
-        reject(signal.reason as Error);
-      };
-      const timer = systemClock.after(delayMs, () => {
-        signal.removeEventListener("abort", abort);
-        resolve();
-      });
-      signal.addEventListener("abort", abort, { once: true });
-    }),
+  sleep: (delayMs, signal) => sleepOn(systemClock, delayMs, signal),
   after(delayMs, callback) {
     let timer: NodeJS.Timeout;
     const wait = (leftMs: number): void => {

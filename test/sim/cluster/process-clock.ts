@@ -6,6 +6,7 @@
  */
 import type { Clock, Timer } from "../../../shared/ports/clock.js";
 import type { Random } from "../../../shared/ports/random.js";
+import { sleepOn } from "../../../shared/ports/sleep-on.js";
 
 export class ProcessClock implements Clock {
   /** Maximum delay of timers. */
@@ -52,18 +53,7 @@ export class ProcessClock implements Clock {
   }
 
   sleep(delayMs: number, signal: AbortSignal): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const abandon = (): void => {
-        timer.cancel();
-        reject(signal.reason as Error);
-      };
-      const timer = this.after(delayMs, () => {
-        signal.removeEventListener("abort", abandon);
-        resolve();
-      });
-      if (signal.aborted) abandon();
-      else signal.addEventListener("abort", abandon, { once: true });
-    });
+    return sleepOn(this, delayMs, signal);
   }
 
   /** Delivers something from outside: a message, or the result of a disk or engine operation. */
