@@ -135,6 +135,8 @@ function serviceSpec(run: string): ServiceSpec {
   return {
     Name: run,
     TaskTemplate: {
+      // Explicit, because only agents add limits to the log of a spec without a driver.
+      LogDriver: { Name: "json-file" },
       ContainerSpec: {
         Image: IMAGE,
         Command: ["sleep", "10000"],
