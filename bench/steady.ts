@@ -9,6 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { Laboratory } from "../deploy/lab/laboratory.js";
 import { dropPackets, type PacketLoss } from "../deploy/lab/packet-loss.js";
+import { assert } from "../shared/errors/assert.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { startBusyLoops } from "./busy-loops.js";
 import { EngineCalls } from "./engine-calls.js";
@@ -80,7 +81,7 @@ async function measure(size: (typeof CLUSTERS)[number], progress: Progress): Pro
   }
 }
 
-/** @returns the number of nodes that were seen down */
+/** @returns the number of nodes that were seen down; on an intact network, in any state but ready */
 async function disturb(
   lab: Laboratory,
   api: EngineCalls,
@@ -89,12 +90,15 @@ async function disturb(
   await using _loss = loss && (await dropPackets(lab, loss));
   const down = new Set<string>();
   const beganMs = systemClock.nowMs();
+  let hasAnswered = false;
   let pauseAtMs = beganMs + PAUSE_EVERY_MS / 2;
   while (systemClock.nowMs() - beganMs < PHASE_MS) {
     // Fails during an election.
     const nodes = await api.call<SeenNode[]>("GET", "/nodes").catch(() => []);
+    hasAnswered ||= nodes.length > 0;
     for (const { Description, Status } of nodes)
-      if (Status.State === "down") down.add(Description.Hostname);
+      if (loss === undefined ? Status.State !== "ready" : Status.State === "down")
+        down.add(Description.Hostname);
     if (systemClock.nowMs() >= pauseAtMs) {
       await lab.pause(leaderOf(nodes));
       await sleep(PAUSE_MS);
@@ -103,6 +107,7 @@ async function disturb(
     }
     await sleep(POLL_EVERY_MS);
   }
+  assert(hasAnswered, "the managers list the nodes");
   return down.size;
 }
 
