@@ -18,6 +18,6 @@ export interface Reach {
 
 export interface ProbeResult extends Reach, Pick<Probe, "nodeId" | "probeId"> {}
 
-/** With a fifth of all packets lost, all attempts of one witness fail in one probe of 10^9. */
+/** Each over TCP and UDP. With a fifth of all packets lost, all fail with probability 0.36^20. */
 export const PROBE_ATTEMPTS = 10;
 export const PROBE_INTERVAL_MS = 40;

@@ -214,8 +214,8 @@ export class NodeLiveness {
     const silenceMs = atMs - phase.lastMessageMs;
     const { limitMs, periodMs } = expectedContact(phase, this.#limits());
     // A user who has raised the limit wants to wait that long.
-    const isRefuted = this.#evidence?.isUnreachable === true && limitMs <= SILENCE_LIMIT_MS;
-    if (silenceMs >= limitMs || isRefuted) return "due";
+    const isUnreachable = this.#evidence?.isUnreachable === true && limitMs <= SILENCE_LIMIT_MS;
+    if (silenceMs >= limitMs || isUnreachable) return "due";
     if (silenceMs >= limitMs - periodMs) return "silent";
     return silenceMs <= FRESH_PERIODS * periodMs ? "fresh" : "late";
   }

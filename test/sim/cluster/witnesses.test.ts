@@ -130,3 +130,20 @@ test("a new leader probes its predecessor as soon as agents report its silence",
   // On its own it would wait for a second, and then for the probe.
   expect(await downAfterMs(cluster, "m1")).toBeLessThan(1_400);
 });
+
+test("the tasks of a lost node have new nodes as soon as it is down, however slow commits are", async () => {
+  const cluster = await start();
+  await createWeb(cluster, 6, []);
+  cluster.commitMs = 500;
+  cutHost(cluster, "w3");
+  await downAfterMs(cluster, "w3");
+  const active = cluster.view.tasks().filter(({ desired }) => desired === "running");
+  expect(active.map(({ nodeId }) => nodeId ?? "").toSorted()).toEqual([
+    "m1",
+    "m1",
+    "m1",
+    "w2",
+    "w2",
+    "w2",
+  ]);
+});
