@@ -90,9 +90,11 @@ describeWithLab("a host that listens on all of its addresses", () => {
       expect(await addressOf(manager, "host-b")).toBe("192.0.2.3");
       expect(await nodesOf(manager)).toEqual(["Leader host-a Ready", "host-b Ready"]);
     });
-    expect(await swarmOf(worker)).toMatchObject({
-      NodeAddr: "192.0.2.3",
-      RemoteManagers: [{ Addr: "192.0.2.3:2377" }],
+    await eventuallyPasses(async () => {
+      expect(await swarmOf(worker)).toMatchObject({
+        NodeAddr: "192.0.2.3",
+        RemoteManagers: [{ Addr: "192.0.2.3:2377" }],
+      });
     });
   });
 });

@@ -86,7 +86,9 @@ test("workers find a moved manager with --manager-addr, and persist its address"
   await manager.restartWith(["--listen-addr", "127.0.0.3:0"]);
   const address = await managerAddress(manager);
   expect(address).toMatch(/^127\.0\.0\.3:\d+$/);
-  expect(await addressOf(manager, "host-a")).toBe("127.0.0.3");
+  await eventuallyPasses(async () => {
+    expect(await addressOf(manager, "host-a")).toBe("127.0.0.3");
+  });
   await worker.restartWith(["--manager-addr", address]);
   await eventuallyPasses(async () => {
     expect((await swarmOf(worker)).RemoteManagers).toMatchObject([{ Addr: address }]);

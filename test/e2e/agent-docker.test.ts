@@ -24,6 +24,7 @@ import { DockerEngine } from "../../worker/engine/docker/docker-engine.js";
 import { DispatcherStub } from "../dispatcher-stub.js";
 import { EngineProxy } from "../engine-proxy.js";
 import { type TestCluster, testCluster } from "../identities.js";
+import { dockerCommand } from "../setup/docker-command.js";
 import { describeWithEngine } from "../setup/requirements.js";
 
 const provided = inject("engine");
@@ -192,15 +193,17 @@ describeWithEngine("an agent with Docker", () => {
 
   test("reports running only when healthy, and fails a task that becomes unhealthy", async () => {
     const one = await assigned({
-      Command: ["sh", "-c", "sleep 1; touch /tmp/well; sleep 3; rm /tmp/well; sleep 1000"],
+      Command: ["sh", "-c", "sleep 1; touch /tmp/well; sleep 1000"],
       Healthcheck: {
         Test: ["CMD-SHELL", "test -e /tmp/well"],
         Interval: SECOND_NS / 2,
         Retries: 4,
+        StartPeriod: 60 * SECOND_NS,
       },
     });
     const inspected = await docker.getContainer(containerIdOf(one)).inspect();
     expect(inspected.State.Health?.Status).toBe("healthy");
+    await dockerCommand(socketPath)!.output(["exec", inspected.Id, "sh", "-c", "rm /tmp/well"]);
     await reported(one, "failed");
     expect(manager.statuses.get(one.id)?.error).toMatch(
       /^task: non-zero exit \(1\d\d\): dockerexec: unhealthy container$/,

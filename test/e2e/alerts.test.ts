@@ -99,12 +99,17 @@ test("a lost majority", async () => {
   );
   await lost.skepd.kill();
   expect(await prometheus.alert("SkepNoLeader")).toMatchObject({ severity: "critical" });
-  expect(await prometheus.alert("SkepdDown")).toMatchObject({ instance: lost.address });
+  // One slow scrape of another host fires this alert, too.
+  const down = `ALERTS{alertname="SkepdDown", alertstate="firing", instance="${lost.address}"}`;
+  await eventuallyPasses(async () => expect(await prometheus.query(down)).toHaveLength(1));
   expect(await prometheus.alert("SkepManagerUnreachable")).toMatchObject({ node: "host2" });
   await prometheus.alert("SkepHostDisconnected");
   for (const { skepd } of [manager, worker]) {
-    const { status, text } = await skepd.call({ path: "/readyz" });
-    expect({ status, text }).toMatchObject({ status: 503 });
+    // The alert fires for the first host that loses its session.
+    await eventuallyPasses(async () => {
+      const { status, text } = await skepd.call({ path: "/readyz" });
+      expect({ status, text }).toMatchObject({ status: 503 });
+    });
     expect((await skepd.call({ path: "/healthz" })).status).toBe(200);
   }
   const { text } = await manager.skepd.call({ path: "/readyz" });

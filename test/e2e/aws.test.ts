@@ -125,8 +125,10 @@ test("hosts form a cluster, and leave it before their instance ends", MANY_PROGR
     expect(replicas).toBe("4/4");
   });
   const registries = ["registry", "ls", "--format", "{{.Server}} {{.Username}}"];
-  expect(await left.skepd.skep.output(registries)).toBe(`${REGISTRY} AWS`);
-  expect([...aws.objects.keys()]).toEqual(["backups/skep.backup"]);
+  await eventuallyPasses(async () => {
+    expect(await left.skepd.skep.output(registries)).toBe(`${REGISTRY} AWS`);
+    expect([...aws.objects.keys()]).toEqual(["backups/skep.backup"]);
+  });
 });
 
 test("a lost cluster is restored, and a new one starts from a backup", MANY_PROGRAMS, async () => {

@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { describeWithEngine } from "../setup/requirements.js";
+import { eventuallyPasses } from "./eventually.js";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 const STEPS = [
@@ -39,13 +40,16 @@ describe("on processes", () => {
     expect(leftBehind()).toEqual({ processes: [], files: [] });
   });
 
-  test("with --keep it runs until it is stopped", () => {
+  test("with --keep it runs until it is stopped", async () => {
     const { status, stdout } = demo(["--engine", "process", "--keep"]);
     expect(status).toBe(0);
     expect(stepsIn(stdout)).toEqual(STEPS);
     const host = /DOCKER_HOST=(\S+)/.exec(stdout)?.[1] ?? "";
-    const listed = skep(host, ["service", "ls", "--format", "{{.Name}} {{.Replicas}}"]);
-    expect(listed).toBe("web 9/9\n");
+    // The demo watches the processes; their statuses reach the manager later.
+    await eventuallyPasses(async () => {
+      const listed = skep(host, ["service", "ls", "--format", "{{.Name}} {{.Replicas}}"]);
+      expect(listed).toBe("web 9/9\n");
+    });
     expect(demo(["--stop"]).stdout).toContain("stopped the demo");
     expect(leftBehind()).toEqual({ processes: [], files: [] });
   });

@@ -21,7 +21,9 @@ import { systemClock } from "../../shared/ports/system-clock.js";
 import { systemRandom } from "../../shared/ports/system-random.js";
 import { DockerEngine } from "../../worker/engine/docker/docker-engine.js";
 import type { EngineEvent, EngineIdentity, TaskRun } from "../../worker/engine/engine.js";
+import { dockerCommand } from "../setup/docker-command.js";
 import { describeWithEngine } from "../setup/requirements.js";
+import { eventuallyPasses } from "./eventually.js";
 
 const provided = inject("engine");
 const socketPath = provided.kind === "ready" ? provided.socket : "";
@@ -124,10 +126,11 @@ async function logs(): Promise<string> {
 describeWithEngine("a container task", () => {
   test("is absent, created, running, exited and removed", async () => {
     expect(await engine.observe(task, NEVER)).toEqual({ kind: "absent" });
-    expect(await engine.prepare(shell("sleep 0.2; exit 3"), NEVER)).toMatchObject({
-      kind: "created",
-    });
+    const wanted = shell('trap "exit 3" USR1; echo on; while :; do sleep 0.05; done');
+    expect(await engine.prepare(wanted, NEVER)).toMatchObject({ kind: "created" });
     expect(await engine.start(task, NEVER)).toMatchObject({ kind: "running", health: "none" });
+    await eventuallyPasses(async () => expect(await logs()).toBe("on\n"));
+    await docker.getContainer(`web.2.${task}`).kill({ signal: "SIGUSR1" });
     expect(await observed((kind) => kind === "exited")).toMatchObject({ exitCode: 3 });
     await engine.remove(task, NEVER);
     expect(await engine.observe(task, NEVER)).toEqual({ kind: "absent" });
@@ -334,11 +337,15 @@ describeWithEngine("health", () => {
   const CHECK = { Test: ["CMD-SHELL", "test -e /tmp/well"], Interval: SECOND_NS / 2, Retries: 1 };
 
   test("changes from starting to healthy to unhealthy", async () => {
-    const wanted = shell("sleep 1; touch /tmp/well; sleep 3; rm /tmp/well; sleep 1000", {
-      Healthcheck: { ...CHECK, Retries: 3 },
+    const exec = (script: string): Promise<string> =>
+      dockerCommand(socketPath)!.output(["exec", `web.2.${task}`, "sh", "-c", script]);
+    const wanted = shell("sleep 1000", {
+      Healthcheck: { ...CHECK, Retries: 3, StartPeriod: 60 * SECOND_NS },
     });
     expect(await launch(wanted)).toMatchObject({ health: "starting" });
+    await exec("touch /tmp/well");
     await observed((_kind, health) => health === "healthy");
+    await exec("rm /tmp/well");
     await observed((_kind, health) => health === "unhealthy");
     // The last health status is kept after the exit: the agent derives the task's error from it.
     const stopped = await engine.stop(task, { graceMs: 0 }, NEVER);
