@@ -165,9 +165,11 @@ describeWithLab("containers attached to networks of the cluster", () => {
     });
     await run("host3", "four");
     expect(await addressOf("host3", "four")).not.toBe(address);
-    expect(await within("host1", "one", ask(await addressOf("host3", "four")))).toBe(
-      await idOf("host3", "four"),
-    );
+    await eventuallyPasses(async () => {
+      expect(await within("host1", "one", ask(await addressOf("host3", "four")))).toBe(
+        await idOf("host3", "four"),
+      );
+    });
   });
 
   test("can be connected to a network while running, and disconnected again", async () => {
@@ -207,6 +209,10 @@ describeWithLab("containers attached to networks of the cluster", () => {
       const create = ["network", "create", "-d", "overlay", "--attachable"];
       await docker("host1", ...create, "--subnet", "10.74.0.0/24", name);
       await docker("host2", "run", "--detach", "--name", name, "--network", name, IMAGE, ...SERVE);
+      // The name exists once the manager has the report that the container runs.
+      await eventuallyPasses(async () => {
+        expect(await within("host2", name, ask(name))).toBe(await idOf("host2", name));
+      });
       const once = ["run", "--rm", "--network", name, IMAGE, "sh", "-c", ask(name)];
       expect(await docker("host1", ...once)).toBe(await idOf("host2", name));
       await docker("host2", "rm", "--force", name);

@@ -104,6 +104,12 @@ describeWithLab("long-lived connections and UDP flows", () => {
     await on.allRun({ app: REPLICAS, client: 1 });
     vip = await on.vipOf("app", "front");
     [client] = (await on.containersOf("client", "front")) as [Container];
+    // A client connects only once: its host must route to the tasks, and they must listen.
+    await eventuallyPasses(async () => {
+      expect(await on.within(client, "nslookup tasks.app | grep -c ^Name:")).toBe(String(REPLICAS));
+      for (const { address } of await on.containersOf("app", "front"))
+        await on.within(client, `nc -w 1 ${address} 80 </dev/null`);
+    });
   });
 
   afterAll(async () => {

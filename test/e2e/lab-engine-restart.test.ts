@@ -95,9 +95,12 @@ describeWithLab("a host whose engine restarts", () => {
     const after = await idsOn(host);
     if (hasLiveRestore(lab.host(host), LIVE_RESTORE)) expect(after).toEqual(before);
     else expect(after.filter((id) => before.includes(id))).toEqual([]);
-    const log = await on.run(host, ["cat", lab.host(host).skepLog]);
-    expect(log).toContain("engine unavailable, its tasks are left as they are");
-    expect(log).toContain("engine available");
+    // With live-restore everything is correct even before skepd has reconnected to the engine.
+    await eventuallyPasses(async () => {
+      const log = await on.run(host, ["cat", lab.host(host).skepLog]);
+      expect(log).toContain("engine unavailable, its tasks are left as they are");
+      expect(log).toContain("engine available");
+    });
     await on.expectDefaultFirewalls();
   });
 

@@ -84,6 +84,7 @@ describeWithLab("a disk that fills up", () => {
     const create = ["service", "create", "--detach", "--no-resolve-image"];
     await skep.output([...create, "--name", "web", "skep/busybox:1", ...SLEEP]);
     await skep.output([...create, "--name", "idle", `${repository}:idle`, ...SLEEP]);
+    await expectRunning("web", "skep/busybox:1");
     await expectRunning("idle", `${repository}:idle`);
     await skep.output(["service", "scale", "--detach", "idle=0"]);
     const web = await shell("docker ps --quiet --no-trunc --filter name=web");
@@ -96,6 +97,10 @@ describeWithLab("a disk that fills up", () => {
       await skep.output([...update, "--stop-grace-period", "0s", "app"]);
       await expectRunning("app", image);
     }
+    // The disk is checked every few seconds.
+    await eventuallyPasses(async () => {
+      expect((await images()).split("\n")).not.toContain(`${repository}:1`);
+    });
     const kept = (await images()).split("\n");
     expect(kept).toEqual(
       expect.arrayContaining([
@@ -104,7 +109,6 @@ describeWithLab("a disk that fills up", () => {
         "skep/busybox:1",
       ]),
     );
-    expect(kept).not.toContain(`${repository}:1`);
 
     await eventuallyPasses(async () => {
       // Again after each image that is removed.

@@ -11,6 +11,8 @@ import { upTestLab } from "./test-lab.js";
 
 const HOSTS = ["host1", "host2"] as const;
 const DATA = { host1: "10.77.0.1", host2: "10.77.0.2" } as const;
+/** Tasks are chosen at random: one of two gets all of these once in two billion runs. */
+const REQUESTS = 32;
 
 /** Serves its hostname, and the client's address at `/cgi-bin/who`. */
 const SERVE = [
@@ -101,12 +103,16 @@ describeWithLab("hosts with their own routes", () => {
       expect(listed).toBe("2/2");
     });
     for (const host of HOSTS) {
+      const container = await on(host, "docker ps --quiet --filter name=web");
+      // A host updates its names after its kernel.
+      const lookup = `docker exec ${container} nslookup tasks.web.front | grep -c ^Name:`;
+      await eventuallyPasses(async () => expect(await on(host, lookup)).toBe("2"));
       const other = host === "host1" ? DATA.host2 : DATA.host1;
       expect(await on(host, "ip -details link show type vxlan")).toContain(`local ${DATA[host]}`);
       expect(await on(host, "bridge fdb show")).toContain(`dst ${other}`);
-      const ask =
-        "for i in 1 2 3 4 5 6 7 8; do printf 'GET / HTTP/1.0\\r\\n\\r\\n' | nc -w 3 web 80 | tail -n 1; done";
-      const container = await on(host, "docker ps --quiet --filter name=web");
+      const ask = "printf 'GET / HTTP/1.0\\r\\n\\r\\n' | nc -w 3 web 80 | tail -n 1;".repeat(
+        REQUESTS,
+      );
       const names = (await on(host, `docker exec ${container} sh -c "${ask}"`)).split("\n");
       expect(new Set(names).size).toBe(2);
     }

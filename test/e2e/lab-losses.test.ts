@@ -73,6 +73,7 @@ describeWithLab("three hosts and a service of six", () => {
     await eventuallyPasses(async () => expect(counts(await containers())).toEqual([0, 0, 0]));
     await docker("host1").output(["service", "scale", "--detach", "web=6"]);
     await eventuallyPasses(async () => expect(counts(await containers())).toEqual([2, 2, 2]));
+    await tasksAndContainersAgree();
     return containers();
   }
 
@@ -82,6 +83,11 @@ describeWithLab("three hosts and a service of six", () => {
     await eventuallyPasses(async () => expect(counts(await containers())).toEqual([4, 4, 4]));
     const more = await containers();
     for (const host of HOSTS) expect(more[host]).toEqual(expect.arrayContaining([...before[host]]));
+    // Tasks that are not yet reported as running would be removed first, on whichever host.
+    await eventuallyPasses(async () => {
+      const replicas = ["service", "ls", "--format", "{{.Replicas}}"];
+      expect(await docker("host1").output(replicas)).toBe("12/12");
+    });
     await docker("host1").output(["service", "scale", "--detach", "web=6"]);
     await eventuallyPasses(async () => expect(counts(await containers())).toEqual([2, 2, 2]));
   });

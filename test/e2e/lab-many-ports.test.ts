@@ -83,13 +83,16 @@ describeWithLab("many published ports", () => {
     return counted.reduce((sum, { ServiceStatus }) => sum + (ServiceStatus?.RunningTasks ?? 0), 0);
   }
 
-  async function published(ports: readonly number[]): Promise<void> {
+  async function allRun(ports: readonly number[]): Promise<void> {
     const running = (): Promise<number> => runningOf((name) => name !== "rest");
     const all = async (): Promise<true | undefined> => {
       await sleep(ASK_EACH_MS);
       return (await running()) === ports.length ? true : undefined;
     };
     await eventually("all tasks are running", all, START_LIMIT_MS);
+  }
+
+  async function expectAnswers(ports: readonly number[]): Promise<void> {
     const [first, last] = [ports[0], ports.at(-1)];
     for (const to of [...lab.hosts.map(({ address }) => address), "127.0.0.1"]) {
       const url = `http://${to}:[${first}-${last}]/`;
@@ -107,7 +110,9 @@ describeWithLab("many published ports", () => {
         return call("POST", "/services/create", JSON.stringify(spec));
       });
       for (const answer of await Promise.all(made)) expect(answer).toContain('"ID"');
-      await published(PORTS);
+      await allRun(PORTS);
+      // Hosts route to a task only after the manager lists it as running.
+      await eventuallyPasses(() => expectAnswers(PORTS));
     },
   );
 
@@ -128,7 +133,8 @@ describeWithLab("many published ports", () => {
       await run(FREE_ADDRESSES);
       const [first, ...others] = PORTS;
       await on.docker(["service", "rm", `s${first}`]);
-      await published(others);
+      await allRun(others);
+      await expectAnswers(others);
       // Released addresses are reused after a cooldown of one minute.
       await eventually(
         "the released addresses are used",

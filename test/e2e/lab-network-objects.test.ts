@@ -104,6 +104,12 @@ describeWithLab("networks as objects", () => {
     service: string,
     all: readonly Container[],
   ): Promise<void> {
+    // A host updates its names after its kernel.
+    const lookup = `nslookup tasks.${service} | grep -c ^Name:`;
+    await eventuallyPasses(async () => {
+      for (const container of containers)
+        expect(await within(container, lookup)).toBe(String(all.length));
+    });
     const targets = await Promise.all(containers.map(addressOf));
     const ask = (to: string): string =>
       `printf 'GET /index.html HTTP/1.0\\r\\n\\r\\n' | nc -w 3 ${to} 80 | tail -n 1`;

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { Laboratory } from "../../deploy/lab/laboratory.js";
 import { describeWithLab } from "../setup/requirements.js";
+import { eventuallyPasses } from "./eventually.js";
 import { ADDRESS_OF, HOSTS, LabServices } from "./lab-services.js";
 import { labFolder } from "./lab-traces.js";
 import { upTestLab } from "./test-lab.js";
@@ -27,6 +28,16 @@ describeWithLab("networks of three hosts", () => {
     await on.serve("secret", ["--network", "back", "--replicas", "3"]);
     await on.serve("app", ["--network", "front", "--publish", "8081:80", "--replicas", "3"]);
     await on.allRun({ web: REPLICAS, secret: 3, app: 3 });
+    // Hosts follow the manager, and update their names after their kernel.
+    const tasks = await on.containersOf("web", "front");
+    const names = ["tasks.app", ...tasks.map(({ name }) => name)].join(" ");
+    const lookup = `for name in ${names}; do nslookup $name; done | grep -c ^Name:`;
+    for (const host of HOSTS) {
+      const client = tasks.find((task) => task.host === host)!;
+      await eventuallyPasses(async () => {
+        expect(await on.within(client, lookup)).toBe(String(REPLICAS + 3));
+      });
+    }
   });
 
   afterAll(async () => {

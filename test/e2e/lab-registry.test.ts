@@ -178,7 +178,10 @@ describeWithLab("a private registry", () => {
       "{{.Image}}",
       "web",
     ];
-    expect((await skep.output(images)).split("\n").sort()).toEqual([old, next]);
+    // The desired state of the first new task is "ready" until its predecessor has stopped.
+    await eventuallyPasses(async () => {
+      expect((await skep.output(images)).split("\n").sort()).toEqual([old, next]);
+    });
   });
 
   test("accepts the login that the docker CLI sends with a service", async () => {

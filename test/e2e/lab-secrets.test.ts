@@ -88,6 +88,9 @@ describeWithLab("secrets and configs", () => {
 
     await docker("host1").output(["service", "rm", "web"]);
     await eventuallyPasses(async () => expect(await inMemory()).toEqual([]));
+    await eventuallyPasses(async () => {
+      expect(await engine("host2").output(["ps", "--all", "--quiet"])).toBe("");
+    });
     await expectNotStored();
   });
 });

@@ -94,6 +94,8 @@ describeWithLab("a stack of ten services", () => {
     });
 
     expect(await deploy({ WEB_VERSION: "2" })).toMatchObject({ code: 0, stderr: "" });
+    // A start-first update completes without waiting for the old tasks to stop.
+    await eventuallyPasses(async () => expect((await containers())["shop_web"]).toHaveLength(2));
     const updated = await containers();
     const { shop_web: old = [], ...others } = created;
     expect(updated).toMatchObject(others);
@@ -102,7 +104,7 @@ describeWithLab("a stack of ten services", () => {
     const failed = await deploy({ WEB_VERSION: "2", API_COMMAND: "false" });
     expect(failed.code).toBe(1);
     expect(failed.stderr).toMatch(/^api: service rolled back: /m);
-    expect(await containers()).toEqual(updated);
+    await eventuallyPasses(async () => expect(await containers()).toEqual(updated));
 
     expect(await stack(["rm", "shop"])).toMatchObject({ code: 0, stderr: "" });
     expect(await deploy()).toMatchObject({ code: 0, stderr: "" });

@@ -65,6 +65,11 @@ describeWithLab("three hosts", () => {
     return docker("host1").output(["service", "inspect", service, ...format]);
   }
 
+  /** The CLI times the monitor period itself, and may exit before the manager ends the update. */
+  async function waitForStatus(service: string, status: string): Promise<void> {
+    await eventuallyPasses(async () => expect(await statusOf(service)).toBe(status));
+  }
+
   test("start-first updates and a manual rollback always keep six tasks healthy", async () => {
     const healthy = await watchHealth("web");
     const settings = [
@@ -83,11 +88,11 @@ describeWithLab("three hosts", () => {
     expect(healthy.current).toBe(6);
     const output = await docker("host1").output([...UPDATE, "--env-add", "A=b", "web"]);
     expect(output).toMatch(/Service (web )?converged/);
-    expect(await statusOf("web")).toBe("completed: update completed");
+    await waitForStatus("web", "completed: update completed");
     await docker("host1").output(["service", "rollback", "web"]);
-    expect(await statusOf("web")).toBe("rollback_completed: rollback completed");
+    await waitForStatus("web", "rollback_completed: rollback completed");
     // Old tasks count while new ones are placed, so the result may be uneven.
-    expect((await containers()).flat()).toHaveLength(6);
+    await eventuallyPasses(async () => expect((await containers()).flat()).toHaveLength(6));
     healthy.close();
     expect(healthy.minimumSince(6)).toBe(6);
   });
@@ -116,9 +121,7 @@ describeWithLab("three hosts", () => {
     test("continues if configured so, until all are replaced", async () => {
       await create();
       await docker("host1").output(update("continue", "--detach", "--update-delay", "0s"));
-      await eventuallyPasses(async () => {
-        expect(await statusOf("web")).toBe("completed: update completed");
-      });
+      await waitForStatus("web", "completed: update completed");
       const old = (await containers()).flat().filter((line) => line.includes("sleep 10000"));
       expect(old).toEqual([]);
     });
@@ -127,7 +130,7 @@ describeWithLab("three hosts", () => {
       await create();
       const { stdout, stderr } = await docker("host1").run(update("rollback"));
       expect(stdout + stderr).toMatch(/update rolled back due to failure/);
-      expect(await statusOf("web")).toBe("rollback_completed: rollback completed");
+      await waitForStatus("web", "rollback_completed: rollback completed");
       await eventuallyPasses(async () => expect(await counts()).toEqual([1, 1, 1]));
       const now = (await containers()).flat();
       expect(now.filter((line) => line.includes("sleep 10000"))).toHaveLength(3);

@@ -114,6 +114,11 @@ describeWithLab(`${HOSTS} hosts of the first release`, () => {
         const before = await containers();
         const until = join(dir, "the upgrade is done");
         const url = `http://${ADDRESS_OF.host3}:8081/`;
+        // Without a health check, a task counts as running before it listens.
+        await eventuallyPasses(async () => {
+          const probe = await on.answersTo("host1", { url, count: 10 * REPLICAS, perSecond: 0 });
+          expect(Object.keys(probe.answers)).toHaveLength(REPLICAS);
+        });
         const load = on.answersTo("host1", { url, ...LOAD, until });
         const managers = lab.hosts.slice(0, MANAGERS);
         const writer = new Writer(managers.map(({ skepSocket }) => skepSocket));
@@ -140,8 +145,10 @@ describeWithLab(`${HOSTS} hosts of the first release`, () => {
         const stored = new Set(services.map(({ Spec }) => Spec.Name));
         expect(writer.acknowledged.filter((name) => !stored.has(name))).toEqual([]);
         expect(sent).toBeGreaterThan(LOAD.perSecond);
-        const upgraded = await lab.exec("host1", ["skep", "swarm", "upgrade"]);
-        expect(upgraded.stdout.match(/Upgraded/g)).toHaveLength(HOSTS);
+        await eventuallyPasses(async () => {
+          const upgraded = await lab.exec("host1", ["skep", "swarm", "upgrade"]);
+          expect(upgraded.stdout.match(/Upgraded/g)).toHaveLength(HOSTS);
+        });
       },
     );
   });
