@@ -117,8 +117,10 @@ describeWithLab("three managers", () => {
   test("operations that would lose the quorum are refused with Docker's message", async () => {
     await allManage();
     await raised.lab.cut("host3");
+    // Each manager reports its own connections, and either may be the leader that decides.
     await eventuallyPasses(async () => {
-      expect((await managersSeenBy("host1"))["host3"]).toBe("Unreachable");
+      for (const host of ["host1", "host2"] as const)
+        expect((await managersSeenBy(host))["host3"]).toBe("Unreachable");
     });
     const demote = await docker("host1").run(["node", "demote", "host2"]);
     expect(demote.stderr).toContain(

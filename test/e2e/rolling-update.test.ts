@@ -6,6 +6,7 @@ import { expect, test } from "vitest";
 
 import { describeWithEngine } from "../setup/requirements.js";
 import { containersOf } from "./cluster-containers.js";
+import { eventuallyPasses } from "./eventually.js";
 import { SkepdProcess } from "./skepd-process.js";
 
 const IMAGE = "skep/busybox:1";
@@ -31,16 +32,22 @@ describeWithEngine("the docker CLI waits for an update", (engineSocket) => {
     return all.filter((one) => one.service === "web" && one.running).length;
   }
 
+  /** The CLI times the monitor period itself, and may exit before the manager stores the result. */
+  async function expectStatus({ docker }: SkepdProcess, status: string): Promise<void> {
+    await eventuallyPasses(async () => expect(await docker.output(STATUS)).toBe(status));
+  }
+
   test("that succeeds with --force and start-first, and is rolled back manually", async () => {
     await using skepd = await SkepdProcess.init(settings);
     const { docker, skep } = skepd;
     await docker.output([...CREATE, "--update-order", "start-first", ...SLEEP]);
     expect(await docker.output([...UPDATE, "--force", "web"])).toMatch(/Service (web )?converged/);
-    expect(await docker.output(STATUS)).toBe("completed: update completed");
-    expect(await running(skepd)).toBe(3);
+    await expectStatus(skepd, "completed: update completed");
+    // With start-first, an update does not wait for the old tasks to stop.
+    await eventuallyPasses(async () => expect(await running(skepd)).toBe(3));
     await docker.output([...UPDATE, "--env-add", "A=b", "--update-parallelism", "0", "web"]);
     expect(await docker.output(["service", "rollback", "web"])).toMatch(/Service (web )?converged/);
-    expect(await docker.output(STATUS)).toBe("rollback_completed: rollback completed");
+    await expectStatus(skepd, "rollback_completed: rollback completed");
     expect(await skep.output(["service", "history", "web"])).toMatch(
       /^\* 4 .* by Docker-Client\/.* rollback to 2 {2}3 tasks\n {4}- ContainerSpec\.Env\[A=b\]$/m,
     );
@@ -48,7 +55,7 @@ describeWithEngine("the docker CLI waits for an update", (engineSocket) => {
     expect(await skep.output(["service", "history", "web"])).toMatch(
       /^\* 5 .*\(skep\) {2}rollback to 1/m,
     );
-    expect(await running(skepd)).toBe(3);
+    await eventuallyPasses(async () => expect(await running(skepd)).toBe(3));
   });
 
   test("that fails and is paused", async () => {
@@ -74,7 +81,7 @@ describeWithEngine("the docker CLI waits for an update", (engineSocket) => {
     expect(stdout + stderr).toMatch(
       /update rolled back due to failure or early termination of task \w{25}/,
     );
-    expect(await docker.output(STATUS)).toBe("rollback_completed: rollback completed");
+    await expectStatus(skepd, "rollback_completed: rollback completed");
     expect(await running(skepd)).toBe(3);
   });
 

@@ -1,7 +1,9 @@
 /** Logs of containers through the official docker CLI and through skep. */
 import { expect, test } from "vitest";
 
+import { dockerCommand } from "../setup/docker-command.js";
 import { describeWithEngine } from "../setup/requirements.js";
+import { containersOf } from "./cluster-containers.js";
 import { eventuallyPasses } from "./eventually.js";
 import { SkepdProcess } from "./skepd-process.js";
 
@@ -16,8 +18,14 @@ describeWithEngine("logs of containers", (engineSocket) => {
   test("of tasks that have ended are shown as docker shows them", async () => {
     await using skepd = await SkepdProcess.init(settings);
     const once = [...CREATE, "--restart-condition", "none", "--name"];
-    const write = "echo one; echo two; sleep 0.1; echo problem >&2; exit 3";
+    const write = `trap "echo problem >&2; exit 3" USR1; echo one; echo two; while :; do sleep 1 & wait; done`;
     await skepd.skep.output([...once, "batch", IMAGE, "sh", "-c", write]);
+    // The engine reads the two streams independently: it must have stored the first lines.
+    await eventuallyPasses(async () => {
+      expect(await skepd.skep.output(["service", "logs", "--raw", "batch"])).toBe("one\ntwo");
+    });
+    const [batch] = await containersOf(engineSocket, await skepd.clusterId());
+    await dockerCommand(engineSocket)!.output(["kill", "--signal", "USR1", batch!.id]);
     await skepd.skep.output([...once, "terminal", "--tty", IMAGE, "echo", "shown"]);
     await eventuallyPasses(async () => {
       const states = ["service", "ps", "--format", "{{.CurrentState}}"];

@@ -21,9 +21,12 @@ describeWithEngine("a host without CAP_NET_ADMIN", (engineSocket) => {
     await using skepd = await SkepdProcess.init(settings);
     const inspect = ["node", "inspect", "self", "--format"];
     const label = '{{index .Description.Engine.Labels "skep.network"}}';
-    expect(await skepd.skep.output([...inspect, label])).toMatch(
-      /^unavailable: skepd runs without CAP_NET_ADMIN\b/,
-    );
+    // A node whose engine is slow registers first, and sends its description later.
+    await eventuallyPasses(async () => {
+      expect(await skepd.skep.output([...inspect, label])).toMatch(
+        /^unavailable: skepd runs without CAP_NET_ADMIN\b/,
+      );
+    });
     const plugins = await skepd.skep.output([...inspect, "{{json .Description.Engine.Plugins}}"]);
     expect(plugins).toContain('"Name":"bridge"');
     expect(plugins).not.toContain("overlay");
@@ -49,6 +52,8 @@ describeWithEngine("a host without CAP_NET_ADMIN", (engineSocket) => {
 
 test("a host with the process engine reports that its tasks have no networks", async () => {
   await using skepd = await SkepdProcess.init({ engine: "process" });
-  const page = await skepd.skep.output(["node", "inspect", "self", "--pretty"]);
-  expect(page).toMatch(/^ - skep\.network=unavailable: tasks are plain processes/m);
+  await eventuallyPasses(async () => {
+    const page = await skepd.skep.output(["node", "inspect", "self", "--pretty"]);
+    expect(page).toMatch(/^ - skep\.network=unavailable: tasks are plain processes/m);
+  });
 });
