@@ -13,7 +13,10 @@ export const ClusterVolume = reply(
     /** Names of the tasks on the node that use it, without their ids: `db.1`. */
     Tasks: TextList,
   },
-  {},
+  {
+    /** All of `Tasks` were told to stop. */
+    Stopping: Type.Boolean(),
+  },
 );
 export type ClusterVolume = Static<typeof ClusterVolume>;
 

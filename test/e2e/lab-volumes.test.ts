@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 
 import { digestOf } from "../../cli/commands/volume/archive-digest.js";
 import { describeWithLab } from "../setup/requirements.js";
-import { eventually } from "./eventually.js";
+import { eventually, eventuallyPasses } from "./eventually.js";
 import { skepOn } from "./skep-on.js";
 import { createTestLab } from "./test-lab.js";
 
@@ -27,7 +27,7 @@ describeWithLab("volumes", () => {
       if (id === "") continue;
       const script = "cat /data/same; stat -c '%u:%g %a' /data /data/at";
       const { stdout } = await engine(host).run(["exec", id, "sh", "-c", script]);
-      if (stdout.includes("660") || stdout.includes("644")) return `${host}\n${stdout}`;
+      if (stdout.includes("2770")) return `${host}\n${stdout}`;
     }
     return undefined;
   }
@@ -44,7 +44,9 @@ describeWithLab("volumes", () => {
     );
     const content = "first\n33:7 2770\n33:7 644\n";
     expect(await eventually("a task with its data", found)).toBe(`host1\n${content}`);
-    expect(await skep("volume", "ls")).toMatch(/^data +host1 +db\.1 +db\.1$/m);
+    await eventuallyPasses(async () => {
+      expect(await skep("volume", "ls")).toMatch(/^data +host1 +db\.1 +db\.1$/m);
+    });
     await skep("service", "update", "--detach", "--constraint-rm", "node.hostname==host1", "db");
 
     await skep("node", "update", "--availability", "drain", "host1");

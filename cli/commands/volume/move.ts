@@ -17,7 +17,7 @@ import { type FlagSet, text } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { humanSize } from "../../output/human.js";
 import { digestOf } from "./archive-digest.js";
-import { whileStopped } from "./stop-services.js";
+import { untilUnused, whileStopped } from "./stop-services.js";
 import { NODE_FLAG, volumePath } from "./volume-path.js";
 
 const FLAGS = {
@@ -41,7 +41,13 @@ export const moveCommand = defineCommand({
   async run(context, { flags, args: [name = ""] }) {
     const { client, stdout } = context;
     if (flags.to === undefined) throw new UsageError("--to is required: the node for the volume");
-    const move = await findMove(client, name, { from: flags.node, to: flags.to });
+    const nodes = { from: flags.node, to: flags.to };
+    let move = await findMove(client, name, nodes);
+    if (move.volume.Stopping === true && flags.stop !== true) {
+      printLine(stdout, `waiting for ${move.volume.Tasks.join(", ")} to stop`);
+      await untilUnused(context, move.volume, "stopping");
+      move = await findMove(client, name, nodes);
+    }
     const { volume, target } = move;
     const act = async (): Promise<void> => {
       const bytes = await moveVolume(client, move);

@@ -1,4 +1,5 @@
 /** Stops services while their volumes are moved. */
+import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import { type CommandContext, printLine } from "../../context.js";
@@ -35,7 +36,7 @@ export async function whileStopped(
       stopped.push(service);
       await scale(context, name, 0);
     }
-    await untilUnused(context, volume);
+    await untilUnused(context, volume, "all");
     await act();
   } finally {
     for (const { name, replicas } of stopped) {
@@ -51,14 +52,24 @@ async function scale(context: CommandContext, name: string, Replicas: number): P
   await applyUpdate(context, { before, spec });
 }
 
-async function untilUnused(
+/**
+ * Waits for the tasks that use the volume.
+ * @param tasks `stopping`: only while all of them were told to stop
+ * @throws UsageError the node is down, so that its tasks would never be reported as stopped
+ */
+export async function untilUnused(
   { client, clock, interrupted }: CommandContext,
-  { Name, NodeID }: ClusterVolume,
+  { Hostname, Name, NodeID }: ClusterVolume,
+  tasks: "all" | "stopping",
 ): Promise<void> {
   for (;;) {
     const volumes = await client.call<ClusterVolume[]>("GET", "/skep/v1/volumes");
     const volume = volumes.find((one) => one.Name === Name && one.NodeID === NodeID);
     if ((volume?.Tasks ?? []).length === 0) return;
+    if (tasks === "stopping" && volume?.Stopping !== true) return;
+    const { Status } = await client.call<Node>("GET", `/nodes/${NodeID}`);
+    if (Status.State === "down")
+      throw new UsageError(`volume ${Name} is on ${Hostname}, which is down`);
     await clock.sleep(POLL_MS, interrupted);
   }
 }

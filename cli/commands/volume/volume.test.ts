@@ -12,7 +12,9 @@ import {
   FailedPreconditionError,
   UnavailableError,
 } from "../../../shared/errors/cluster-error.js";
-import type { NodeId } from "../../../shared/model/ids.js";
+import type { NodeId, TaskId } from "../../../shared/model/ids.js";
+import type { Task } from "../../../shared/model/task.js";
+import { systemClock } from "../../../shared/ports/system-clock.js";
 import { ApiFixture, TASK_TEMPLATE, type VolumesOfNodes } from "../../../test/setup/api-fixture.js";
 import { runSkep, type SkepRun } from "../../../test/setup/run-skep.js";
 
@@ -119,6 +121,7 @@ test("volumes that do not exist, or not only once, are named", async () => {
 
 describe("a move", () => {
   const MOVE = ["move", "--to", "host2", "data"] as const;
+  const status = { state: "running", atMs: 0, message: "started" } as const;
 
   test("removes the original once the copy is the same, and keeps its slot", async () => {
     const archive = archiveOf("hello");
@@ -154,7 +157,7 @@ describe("a move", () => {
     expect([...stored.keys()].sort()).toEqual([`${ONE}/data`, `${TWO}/data`]);
   });
 
-  test("stops the services that use the volume only if asked to, and starts them again", async () => {
+  async function addUser(task: Partial<Task> = {}): Promise<TaskId> {
     await setVolume(ONE, "data", archiveOf("hello"), "db.1");
     const Mounts = [{ Type: "volume", Source: "data", Target: "/data" }];
     const ContainerSpec = { ...TASK_TEMPLATE.ContainerSpec, Mounts };
@@ -162,8 +165,34 @@ describe("a move", () => {
       TaskTemplate: { ContainerSpec },
       Mode: { Replicated: { Replicas: 2 } },
     });
-    const status = { state: "running", atMs: 0, message: "started" } as const;
-    const taskId = await api.addTask("db", { nodeId: ONE, status });
+    return await api.addTask("db", { nodeId: ONE, status, ...task });
+  }
+
+  test("waits for a task that is stopping, as after a drain", async () => {
+    const taskId = await addUser({ desired: "shutdown" });
+    const sleep = async (): Promise<void> => {
+      expect([...stored.keys()]).toEqual([`${ONE}/data`]);
+      await api.store.update((tx) =>
+        tx.apply({ kind: "observe-task", taskId, status: { ...status, state: "shutdown" } }),
+      );
+    };
+    const options = { socketPath: api.socketPath, clock: { ...systemClock, sleep } };
+    const { stdout } = await runSkep(["volume", ...MOVE], options);
+    expect(stdout).toMatch(/^waiting for db.1 to stop\nvolume data moved/);
+    expect([...stored.keys()]).toEqual([`${TWO}/data`]);
+  });
+
+  test.each([[], ["--stop"]])("does not wait for a node that is down (%s)", async (...flags) => {
+    await addUser({ desired: "shutdown" });
+    await api.store.update((tx) => {
+      const down = { ...tx.view.node(ONE)!.status, state: "down" } as const;
+      tx.apply({ kind: "observe-node", nodeId: ONE, status: down });
+    });
+    expect((await skep(...MOVE, ...flags)).stderr).toContain("is on host1, which is down");
+  });
+
+  test("stops the services that use the volume only if asked to, and starts them again", async () => {
+    const taskId = await addUser();
     const refused = await skep(...MOVE);
     expect(refused.stderr).toContain("volume data on host1 is in use by db.1: stop it first");
 

@@ -5,7 +5,7 @@ import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import { isPlaced } from "../../../../shared/model/task.js";
-import { isTerminal } from "../../../../shared/model/task-state.js";
+import { type DesiredState, isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import { slotKey } from "../../../orchestrator/core/slot.js";
 import { volumeNamesOn } from "../../../scheduler/core/slot-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -17,17 +17,27 @@ export function listVolumes(view: StoreView): ClusterVolume[] {
     .nodes()
     .flatMap((node) => {
       const { Volumes: reported = {} } = node.description ?? {};
-      return Object.entries(reported).map(([Name, Slot]) => ({
-        ...{ Name, NodeID: node.id, Hostname: nodeHostname(node), Slot },
-        Tasks: (users.get(`${node.id}/${Name}`) ?? []).sort(),
-      }));
+      return Object.entries(reported).map(([Name, Slot]) => {
+        const tasks = users.get(`${node.id}/${Name}`) ?? [];
+        const isStopping = tasks.length > 0 && !tasks.some(({ desired }) => shouldRun(desired));
+        return {
+          ...{ Name, NodeID: node.id, Hostname: nodeHostname(node), Slot },
+          Tasks: tasks.map(({ name }) => name).sort(),
+          ...(isStopping && { Stopping: true }),
+        };
+      });
     })
     .sort((a, b) => compare(a.Name, b.Name) || compare(a.Hostname, b.Hostname));
 }
 
-/** Task names by `NODE/VOLUME`. */
-function volumeUsers(view: StoreView): ReadonlyMap<string, string[]> {
-  const users = new Map<string, string[]>();
+interface VolumeUser {
+  readonly name: string;
+  readonly desired: DesiredState;
+}
+
+/** Tasks by `NODE/VOLUME`. */
+function volumeUsers(view: StoreView): ReadonlyMap<string, VolumeUser[]> {
+  const users = new Map<string, VolumeUser[]>();
   for (const service of view.services()) {
     const templates = new Map(
       view.revisions(service.id).map(({ number, template }) => [number, template] as const),
@@ -40,7 +50,7 @@ function volumeUsers(view: StoreView): ReadonlyMap<string, string[]> {
       for (const name of volumeNamesOn(node, { service, slot: task.slot, template })) {
         const key = `${node.id}/${name}`;
         const taskName = `${serviceName(service.frame)}.${slotKey(task)}`;
-        users.set(key, [...(users.get(key) ?? []), taskName]);
+        users.set(key, [...(users.get(key) ?? []), { name: taskName, desired: task.desired }]);
       }
     }
   }
