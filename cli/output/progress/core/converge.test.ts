@@ -227,6 +227,14 @@ describe("an update", () => {
     expect(lastOf(observations, change).verdict.kind).toBe(kind);
   });
 
+  test("fails also if the managers still monitor its rollback", () => {
+    const status = { State: "rollback_started" as const, Message: "task x failed" };
+    expect(lastOf(Array.from({ length: 6 }, () => ({ ...up, status }))).verdict).toEqual({
+      kind: "failed",
+      reason: "service rolled back: task x failed",
+    });
+  });
+
   test("with status completed has converged, even if a task failed since", () => {
     const status = { State: "completed" as const };
     expect(lastOf([{ tasks: ["1 running"], status }]).verdict.kind).toBe("converged");

@@ -164,7 +164,7 @@ function stable(
     const untilMs = nowMs + (leftMs % MS_PER_S === 0 ? MS_PER_S : leftMs % MS_PER_S);
     return { rows: [...rows, verify], verdict: { kind: "waiting", untilMs }, next };
   }
-  if (status?.State === "rollback_completed" && before.requestedChange === "forward") {
+  if (status?.State?.startsWith("rollback") === true && before.requestedChange === "forward") {
     return failed(`service rolled back: ${status.Message ?? "the update failed"}`, rows, next);
   }
   const name = service.Spec.Name ?? service.ID;
