@@ -19,13 +19,13 @@ import type { RpcServer } from "../../shared/rpc/rpc-server.js";
 import type { Change } from "../store/core/change.js";
 import type { StoreView } from "../store/core/view.js";
 import type { StoreAccess } from "../store/store-access.js";
+import { waitForState } from "../store/wait-for-state.js";
 import {
   planAttach,
   planDetach,
   planObserve,
   planRemoveUnallocated,
 } from "./core/plan-attachment.js";
-import { waitForAttachments } from "./wait-for-attachments.js";
 
 /** Allocation takes some milliseconds; longer if a new leader is still reading the state. */
 const ALLOCATION_TIMEOUT_MS = 5_000;
@@ -68,7 +68,11 @@ export class AttachmentService {
       const current = view.attachment(id);
       return current === undefined || isAllocated(current) || current.error !== undefined;
     };
-    await waitForAttachments(store, isSettled, { clock, timeoutMs: ALLOCATION_TIMEOUT_MS });
+    await waitForState(store, isSettled, {
+      type: "attachment",
+      clock,
+      timeoutMs: ALLOCATION_TIMEOUT_MS,
+    });
     const attachment = store.committed.attachment(id);
     if (attachment === undefined) throw new NotFoundError("task", id); // detached in the meantime
     if (!isAllocated(attachment)) {

@@ -10,7 +10,7 @@ import { NotAManagerError, NotFoundError } from "../../../shared/errors/cluster-
 import { describeRequirement } from "../../../shared/model/engine-features.js";
 import { type NetworkId, newId } from "../../../shared/model/ids.js";
 import { isEncrypted, PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
-import { waitUntilDetached } from "../../attachments/wait-for-attachments.js";
+import { waitUntilDetached } from "../../attachments/wait-until-detached.js";
 import { firstKeys } from "../../network-keys/new-keys.js";
 import { clientOf, requireRole } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";

@@ -1,5 +1,5 @@
 /** Listing, draining, demoting and removing nodes. */
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 
 import {
   Node as NodeSchema,
@@ -15,6 +15,21 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await api[Symbol.asyncDispose]();
+});
+
+test("the removal of a node waits for its demotion", async () => {
+  await using host = await ApiFixture.start();
+  const nodeId = await host.addNode("demoted", { Role: "manager" });
+  const manager = { memberId: "2", address: "10.0.0.2:2377" };
+  await host.store.update((tx) => {
+    tx.apply({ kind: "set-manager", nodeId, manager });
+    tx.apply({ kind: "update-node", nodeId, spec: { Role: "worker", Availability: "active" } });
+  });
+  const watch = vi.spyOn(host.store, "watch");
+  const removed = callApi(host.socketPath, { method: "DELETE", path: "/nodes/demoted?force=1" });
+  await vi.waitFor(() => expect(watch).toHaveBeenCalled(), 10_000);
+  await host.store.update((tx) => tx.apply({ kind: "set-manager", nodeId }));
+  expect((await removed).status).toBe(200);
 });
 
 describe("nodes", () => {

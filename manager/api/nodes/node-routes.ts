@@ -7,6 +7,7 @@ import {
   UncheckedNodeSpec,
 } from "../../../shared/docker-api/node-spec.js";
 import type { Node } from "../../../shared/model/node.js";
+import { waitForState } from "../../store/wait-for-state.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
@@ -23,12 +24,16 @@ import {
 } from "../request-input.js";
 import {
   checkNodeSpec,
+  isBeingDemoted,
   isDemotion,
   planDrain,
   planNodeRemoval,
   planNodeUpdate,
 } from "./core/node-changes.js";
 import { showNode } from "./core/show-node.js";
+
+/** A removal often follows a demotion at once, which may first have to move the leadership. */
+const DEMOTION_TIMEOUT_MS = 5_000;
 
 /** Response to a repeated request, which has no content. */
 const replay = (): void => undefined;
@@ -80,6 +85,8 @@ export function serveNodes(app: FastifyInstance, context: ApiContext): void {
     const writer = writerFor(request, context);
     const mode = queryFlag(request, "force") ? "forced" : "only-if-down";
     const { id } = await readCommitted(context, (view) => findNode(view, pathId(request)));
+    const waiting = { type: "node", clock: context.clock, timeoutMs: DEMOTION_TIMEOUT_MS } as const;
+    await waitForState(store, (view) => !isBeingDemoted(view.node(id)), waiting);
     let complete = false;
     for (let part = 0; !complete; part++) {
       complete = await writer.update(

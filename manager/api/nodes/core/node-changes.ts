@@ -51,6 +51,11 @@ export function isDemotion(node: Node, spec: NodeSpec): boolean {
   return nodeRole(node) === "manager" && spec.Role === "worker";
 }
 
+/** It is to be a worker, but still a member of the Raft group. */
+export function isBeingDemoted(node: Node | undefined): boolean {
+  return node?.manager !== undefined && nodeRole(node) === "worker";
+}
+
 /** @throws FailedPreconditionError for a demotion of the last manager */
 export function planNodeUpdate(
   view: StoreView,
