@@ -17,6 +17,7 @@ import type { GenericResource } from "../../shared/docker-api/resources.js";
 import type { TLSInfo } from "../../shared/docker-api/tls-info.js";
 import { assert } from "../../shared/errors/assert.js";
 import type { EngineHealth } from "../../shared/model/engine-health.js";
+import { compareFences, LOWEST_FENCE } from "../../shared/model/fence.js";
 import type { TaskId } from "../../shared/model/ids.js";
 import { type ImageRequest, imageRequestOf } from "../../shared/model/image-request.js";
 import { canonicalText } from "../../shared/model/stable-hash.js";
@@ -63,6 +64,8 @@ export interface AgentOptions extends ManagerSessionsOptions {
  * registers the node with its engine reported as away.
  */
 const ENGINE_TIMEOUT_MS = 1_000;
+/** The same for a node that has just joined: no task depends on it, and its user expects it ready. */
+const NEW_NODE_ENGINE_TIMEOUT_MS = 3_000;
 
 export class Agent {
   readonly #options: AgentOptions;
@@ -142,7 +145,11 @@ export class Agent {
         (until) => runners.run(until),
         (until) => monitor.run(until),
         async (until) => {
-          await monitor.waitForFirstResult(ENGINE_TIMEOUT_MS, until);
+          const isNew = compareFences(this.#assignments.assignments.fence, LOWEST_FENCE) === 0;
+          await monitor.waitForFirstResult(
+            isNew ? NEW_NODE_ENGINE_TIMEOUT_MS : ENGINE_TIMEOUT_MS,
+            until,
+          );
           const prefetch = (image: ImageRequest): void =>
             void engine.images?.prefetch(image, until);
           await this.#sessions.run({ runners, reporter, monitor, prefetch }, until);
