@@ -15,8 +15,8 @@ const WITNESSES_MAX = 5;
 const WITNESSES_MIN = 2;
 /** A round is repeated after this time; later answers are ignored. */
 const ROUND_MS = 1_000;
-/** Bounds the sockets of a witness. For further silent nodes the limits without witnesses apply. */
-const ROUNDS_MAX = 32;
+/** Silent nodes whose round starts per check, in turns. Bounds the sockets of a witness. */
+const SUSPECTS_AT_ONCE = 16;
 /** Working nodes that are probed per check, in turns. */
 const BASELINES_AT_ONCE = 8;
 /** Until a witness that did not reach a working node tries again. */
@@ -55,6 +55,8 @@ type Baseline = Map<NodeId, { readonly askedMs: number; isReached: boolean }>;
 export class Witnesses {
   readonly #rounds = new Map<NodeId, Round>();
   readonly #baselines = new Map<NodeId, { readonly address: string; readonly of: Baseline }>();
+  /** When the last round about a silent node started. */
+  readonly #suspectedMs = new Map<NodeId, number>();
   #lastProbeId = 0;
   #turn = 0;
 
@@ -78,9 +80,9 @@ export class Witnesses {
       .map(({ nodeId }) => nodeId);
     const from = (this.#turn++ % Math.ceil(workers.length / BASELINES_AT_ONCE)) * BASELINES_AT_ONCE;
     return [
-      ...suspects
-        .slice(0, ROUNDS_MAX)
-        .flatMap((node) => this.#ask(witnesses, node, "suspicion", nowMs)),
+      ...this.#nextSuspects(suspects, nowMs).flatMap((node) =>
+        this.#ask(witnesses, node, "suspicion", nowMs),
+      ),
       ...workers
         .slice(from, from + BASELINES_AT_ONCE)
         .flatMap((node) => this.#completeBaseline(witnesses, node, nowMs)),
@@ -101,8 +103,20 @@ export class Witnesses {
 
   remove(nodeId: NodeId): void {
     this.#rounds.delete(nodeId);
+    this.#suspectedMs.delete(nodeId);
     this.#baselines.delete(nodeId);
     for (const { of } of this.#baselines.values()) of.delete(nodeId);
+  }
+
+  /** Those with a running round, and those that have waited longest for one. */
+  #nextSuspects(suspects: readonly ProbedNode[], nowMs: number): readonly ProbedNode[] {
+    const lastMs = ({ nodeId }: ProbedNode): number => this.#suspectedMs.get(nodeId) ?? -1;
+    const starting = suspects
+      .filter(({ nodeId }) => !this.#rounds.has(nodeId))
+      .sort((a, b) => lastMs(a) - lastMs(b))
+      .slice(0, SUSPECTS_AT_ONCE);
+    for (const { nodeId } of starting) this.#suspectedMs.set(nodeId, nowMs);
+    return [...suspects.filter(({ nodeId }) => this.#rounds.has(nodeId)), ...starting];
   }
 
   #completeBaseline(
