@@ -121,6 +121,7 @@ export class Manager implements ApiManager {
     });
     this.#dispatcher = new Dispatcher({
       nodeId: identity.node.nodeId,
+      ownAgent: identity.node.nodeId,
       store,
       clock,
       random: random.fork("dispatcher"),

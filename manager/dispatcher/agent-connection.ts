@@ -63,6 +63,7 @@ export class AgentConnection {
   /** Whether the node was down when the session started: applies to the first set. */
   #initialState: "down" | "up";
   #sending: "not-yet" | "idle" | "scheduled" = "not-yet";
+  #sentClusterSize = 0;
 
   /** @param controller aborted when the manager ends the session; the agent receives the reason. */
   constructor(options: AgentConnectionOptions, controller: AbortController) {
@@ -137,10 +138,15 @@ export class AgentConnection {
    * Skipped while the agent has unread messages: these already show that the manager is alive.
    * @param heartbeatPeriodMs the period to use from now on; default: unchanged
    */
-  answerHeartbeat(heartbeatPeriodMs?: number): "answered" | "silent" {
+  answerHeartbeat(
+    heartbeatPeriodMs?: number,
+    clusterSize = this.#sentClusterSize,
+  ): "answered" | "silent" {
     if (this.#options.stream.backlog > BACKLOG_SMALL) return "silent";
     const period = heartbeatPeriodMs === undefined ? {} : { heartbeatPeriodMs };
-    this.send({ kind: "heartbeat-received", ...period });
+    const size = clusterSize === this.#sentClusterSize ? {} : { clusterSize };
+    this.#sentClusterSize = clusterSize;
+    this.send({ kind: "heartbeat-received", ...period, ...size });
     return "answered";
   }
 

@@ -41,7 +41,7 @@ import { untilAborted } from "./until-aborted.js";
 
 export interface DispatcherOptions
   extends
-    Pick<NodeMonitorOptions, "quorum" | "answers">,
+    Pick<NodeMonitorOptions, "quorum" | "answers" | "ownAgent">,
     Pick<NodeWriterOptions, "onDownProposed"> {
   /** Of this manager. */
   readonly nodeId: NodeId;
@@ -152,7 +152,8 @@ export class DispatcherTerm {
           prober: this.#prober,
           statusWriter: this.#statusWriter,
           networkState: this.#networkState,
-          heartbeatPeriodMs: () => this.#monitor.heartbeatPeriodMs,
+          heartbeatPeriodMs: () => this.#monitor.heartbeatPeriodMs(nodeId),
+          clusterSize: () => this.#liveness.clusterSize,
         });
       } finally {
         connection.end(new UnavailableError("the session has ended"));
@@ -219,7 +220,7 @@ export class DispatcherTerm {
       if (isSameHistory(hello.fence, this.#current().fence)) await this.#sendRemoved(connection);
       throw new NotFoundError("node", nodeId);
     }
-    const periodMs = this.#monitor.heartbeatPeriodMs;
+    const periodMs = this.#monitor.heartbeatPeriodMs(nodeId);
     const { description, engine } = hello;
     const host = { periodMs, engineReported: engine };
     const { state, message } = this.#liveness.sessionStarted(nodeId, host, clock.nowMs());

@@ -9,7 +9,17 @@ import type { NodeProber } from "./node-prober.js";
 import type { NodeWriter } from "./node-writer.js";
 import { RestartingDaemons, type RestartingDaemonsOptions } from "./restarting-daemons.js";
 
+/** An agent in the leader's process cannot be lost without the leader, nor the leader without it. */
+const OWN_AGENT_PERIOD_MS = 2_000;
+/**
+ * While many nodes have yet to connect. Node accepts one connection per turn of its event loop, so the
+ * heartbeats of the first agents would keep the last ones out of a slow manager.
+ */
+const CROWD_PERIOD_MS = 3_000;
+
 export interface NodeMonitorOptions extends RestartingDaemonsOptions {
+  /** The node whose agent runs in this process, if any. */
+  readonly ownAgent?: NodeId;
   readonly nodeWriter: NodeWriter;
   readonly prober: NodeProber;
   /**
@@ -32,9 +42,10 @@ export class NodeMonitor {
     this.#heartbeatPeriodMs = this.#currentPeriodMs();
   }
 
-  /** The period that agents must use, as of the last check. */
-  get heartbeatPeriodMs(): number {
-    return this.#heartbeatPeriodMs;
+  /** The period that the node's agent must use, as of the last check. */
+  heartbeatPeriodMs(nodeId: NodeId): number {
+    const periodMs = this.#heartbeatPeriodMs;
+    return nodeId === this.#options.ownAgent ? Math.max(periodMs, OWN_AGENT_PERIOD_MS) : periodMs;
   }
 
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
@@ -71,6 +82,8 @@ export class NodeMonitor {
 
   #currentPeriodMs(): number {
     const view = this.#options.store.committed;
-    return heartbeatPeriodMs(view.nodes().length, view.cluster()?.spec.Dispatcher?.HeartbeatPeriod);
+    const requested = view.cluster()?.spec.Dispatcher?.HeartbeatPeriod;
+    const periodMs = heartbeatPeriodMs(view.nodes().length, requested);
+    return this.#options.liveness.awaitsCrowd ? Math.max(periodMs, CROWD_PERIOD_MS) : periodMs;
   }
 }

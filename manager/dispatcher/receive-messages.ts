@@ -22,6 +22,7 @@ export interface MessageHandlers {
   readonly networkState: Pick<NetworkStatePublisher, "applied">;
   /** The period that agents must use from now on. */
   readonly heartbeatPeriodMs: () => number;
+  readonly clusterSize: () => number;
 }
 
 /** Resolves when the agent ends the stream. @throws the reason if the manager ends the session */
@@ -58,7 +59,7 @@ function handleMessage(
   switch (message.kind) {
     case "heartbeat": {
       const periodMs = handlers.heartbeatPeriodMs();
-      if (connection.answerHeartbeat(periodMs) === "answered")
+      if (connection.answerHeartbeat(periodMs, handlers.clusterSize()) === "answered")
         liveness.periodSent(nodeId, periodMs);
       return undefined;
     }

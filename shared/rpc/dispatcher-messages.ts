@@ -96,8 +96,13 @@ export type ManagerMessage =
   | { readonly kind: "prefetch"; readonly request: ImageRequest }
   /** Answered with `probe-result`. Only sent to agents that accept it. */
   | ({ readonly kind: "probe" } & Probe)
-  /** Includes a new heartbeat period; absent if it has not changed. */
-  | { readonly kind: "heartbeat-received"; readonly heartbeatPeriodMs?: number }
+  /** A field is absent if it has not changed. */
+  | {
+      readonly kind: "heartbeat-received";
+      readonly heartbeatPeriodMs?: number;
+      /** Number of nodes, rounded down to hundreds. */
+      readonly clusterSize?: number;
+    }
   /**
    * The node was removed from the cluster and must stop all tasks. May be sent instead of the
    * welcome, but never to a node that the manager merely does not know.

@@ -167,7 +167,11 @@ const DOWN: {
   managers: [{ kind: "managers", addresses: ["10.0.0.1:2377"] }],
   role: [{ kind: "role", role: "manager" }],
   "statuses-stored": [{ kind: "statuses-stored", batch: 0 }],
-  "heartbeat-received": [{ kind: "heartbeat-received" }],
+  "heartbeat-received": [
+    { kind: "heartbeat-received" },
+    { kind: "heartbeat-received", clusterSize: 0 },
+    { kind: "heartbeat-received", heartbeatPeriodMs: 667, clusterSize: 1_000 },
+  ],
   removed: [{ kind: "removed", fence }],
   "connect-logs": [{ kind: "connect-logs", streamId: "stream1", address: "10.0.0.1:2377" }],
   "connect-tunnel": [{ kind: "connect-tunnel", streamId: "stream1", address: "10.0.0.1:2377" }],

@@ -201,7 +201,7 @@ interface WireManagerMessage {
   managers?: { addresses: readonly string[] } | null;
   role?: { role: string } | null;
   statusesStored?: { batch: number } | null;
-  heartbeatReceived?: { heartbeatPeriodMs?: number | null } | null;
+  heartbeatReceived?: { heartbeatPeriodMs?: number | null; clusterSize?: number | null } | null;
   removed?: { fence: WireFence | null } | null;
   connectLogs?: StreamTarget | null;
   connectTunnel?: StreamTarget | null;
@@ -236,8 +236,13 @@ function managerMessageToWire(message: ManagerMessage): WireManagerMessage {
     case "statuses-stored":
       return { statusesStored: { batch: message.batch } };
     case "heartbeat-received": {
-      const { heartbeatPeriodMs } = message;
-      return { heartbeatReceived: { ...(heartbeatPeriodMs && { heartbeatPeriodMs }) } };
+      const { clusterSize, heartbeatPeriodMs } = message;
+      return {
+        heartbeatReceived: {
+          ...(heartbeatPeriodMs && { heartbeatPeriodMs }),
+          ...(isSet(clusterSize) && { clusterSize }),
+        },
+      };
     }
     case "removed":
       return { removed: { fence: message.fence } };
@@ -260,8 +265,12 @@ function managerMessageToWire(message: ManagerMessage): WireManagerMessage {
 
 function managerMessageFromWire(wire: WireManagerMessage): ManagerMessage {
   if (isSet(wire.heartbeatReceived)) {
-    const { heartbeatPeriodMs } = wire.heartbeatReceived;
-    return { kind: "heartbeat-received", ...(isSet(heartbeatPeriodMs) && { heartbeatPeriodMs }) };
+    const { clusterSize, heartbeatPeriodMs } = wire.heartbeatReceived;
+    return {
+      kind: "heartbeat-received",
+      ...(isSet(heartbeatPeriodMs) && { heartbeatPeriodMs }),
+      ...(isSet(clusterSize) && { clusterSize }),
+    };
   }
   if (isSet(wire.statusesStored)) {
     return { kind: "statuses-stored", batch: wire.statusesStored.batch };

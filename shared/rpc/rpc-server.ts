@@ -64,6 +64,8 @@ const PING_PERIOD_MS = 10_000;
 const PING_TIMEOUT_MS = 10_000;
 /** Callers without a certificate send a join token, a certificate request and a node's id. */
 const OPEN_MESSAGE_LIMIT_BYTES = 64 * 1024;
+/** Linux's default maximum. Agents take a host whose queue is full for one that is cut off. */
+const BACKLOG = 4_096;
 /** Anyone can cause them. */
 const REJECTIONS_LOGGED_PER_SECOND = 10;
 
@@ -171,7 +173,9 @@ export class RpcServer {
         const target = formatHostPort(address);
         reject(new UnavailableError(`cannot listen on ${target}: ${cause.message}`, { cause }));
       });
-      listener.listen(address, () => resolve((listener.address() as AddressInfo).port));
+      listener.listen({ ...address, backlog: BACKLOG }, () =>
+        resolve((listener.address() as AddressInfo).port),
+      );
     });
   }
 

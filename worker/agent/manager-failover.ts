@@ -124,7 +124,7 @@ export class ManagerFailover {
     const controller = new AbortController();
     const end = (): void => controller.abort(signal.reason);
     signal.addEventListener("abort", end, { once: true });
-    const recheck = this.#options.clock.after(RECHECK_MS, () => {
+    const recheck = this.#options.clock.after(RECHECK_MS + this.#options.selector.queueMs, () => {
       if (this.#established !== openAttempt) void this.#endIfPartitioned(openAttempt);
     });
     const ended: Promise<void> = this.#runAttempt(attempt, controller.signal).finally(() => {
@@ -153,6 +153,7 @@ export class ManagerFailover {
           outcome = "established";
           this.#sessionEstablished(address);
         },
+        onClusterSize: (nodes) => selector.setClusterSize(nodes),
         onResponsiveness: (responsiveness) => this.#responsivenessChanged(address, responsiveness),
       };
       await runSession({ ...attempt, timeoutFactor }, callbacks, signal);

@@ -24,6 +24,12 @@ describe("selecting a manager", () => {
     }
   });
 
+  test("waits longer for the first message in a large cluster", () => {
+    const search = searchOf("a");
+    search.setClusterSize(1_000);
+    expect(search.next()?.firstMessageTimeoutMs).toBe(53_000);
+  });
+
   test("never waits a second, and hardly within a round", () => {
     const all = attempts(searchOf("a", "b", "c"), 60);
     all.forEach(({ delayMs }, index) => {

@@ -12,11 +12,16 @@ const BACKOFF_LIMIT_MS = 900;
 /** Random delay before each attempt, so that a thousand agents do not connect at the same time. */
 const JITTER_MS = 100;
 /**
- * First timeout for a manager's first message once its host has accepted the connection: a thousand
- * agents may have connected at once. Doubled after each timeout at this address.
+ * First timeout for a manager's first message once its host has accepted the connection.
+ * Doubled after each timeout at this address.
  */
 const FIRST_MESSAGE_TIMEOUT_MS = 3_000;
 const FIRST_MESSAGE_TIMEOUT_LIMIT_MS = 12_000;
+/**
+ * Added per node of the cluster, because all may connect at once. An abandoned attempt stays in the
+ * manager's queue and costs it a handshake, so agents that give up early keep each other out.
+ */
+const QUEUE_PER_NODE_MS = 50;
 /**
  * Upper limit of the timeout factor for a single manager. If it becomes silent while its host
  * accepts connections, it is overloaded, and reconnecting agents add to its load. So each such
@@ -48,6 +53,7 @@ export class ManagerSelector {
   /** Number of first-message timeouts per address. */
   readonly #timeouts = new Map<string, number>();
   #timeoutFactor = 1;
+  #clusterSize = 0;
   #last: string | undefined;
 
   /**
@@ -65,6 +71,15 @@ export class ManagerSelector {
     return this.#managerCount() <= 1;
   }
 
+  /** How long a connection may wait behind those of all other agents. */
+  get queueMs(): number {
+    return this.#clusterSize * QUEUE_PER_NODE_MS;
+  }
+
+  setClusterSize(nodes: number): void {
+    this.#clusterSize = nodes;
+  }
+
   /** @returns undefined if no manager address is known. */
   next(): ConnectionAttempt | undefined {
     let delayMs = this.#random.below(JITTER_MS);
@@ -79,7 +94,7 @@ export class ManagerSelector {
     return {
       address,
       delayMs,
-      firstMessageTimeoutMs: this.#firstMessageTimeoutMs(address),
+      firstMessageTimeoutMs: this.#firstMessageTimeoutMs(address) + this.queueMs,
       timeoutFactor: this.#currentTimeoutFactor(),
     };
   }

@@ -107,6 +107,7 @@ function begin(handlers: Partial<SessionHandlers> = {}, timeoutFactor = 1): void
     handlers: {
       onWelcome: () => Promise.resolve(),
       onEstablished: () => undefined,
+      onClusterSize: () => undefined,
       onResponsiveness: (voice) => void responsiveness.push(voice),
       onDependencies: () => Promise.resolve(),
       onAssignments: (set) => {

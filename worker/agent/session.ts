@@ -23,6 +23,7 @@ import type { StatusReporter } from "./status-reporter.js";
  * longer.
  */
 const SILENCE_TIMEOUT_MS = 1_000;
+const FIRST_TIMER_SHARE = 0.55;
 /** Number of heartbeats that may stay unanswered. */
 const MAX_UNANSWERED_HEARTBEATS = 2;
 /** Used until the manager's welcome contains the period. */
@@ -46,6 +47,7 @@ export interface FailoverCallbacks {
   readonly onEstablished: () => void;
   /** The manager has exceeded the usual silence timeout, or responds again. */
   readonly onResponsiveness: (responsiveness: Responsiveness) => void;
+  readonly onClusterSize: (nodes: number) => void;
 }
 
 /**
@@ -197,6 +199,8 @@ export class Session {
     this.#setResponsiveness("responsive");
     if (message.kind === "heartbeat-received") {
       this.#setHeartbeatPeriod(message.heartbeatPeriodMs);
+      if (message.clusterSize !== undefined)
+        this.#options.handlers.onClusterSize(message.clusterSize);
       return;
     }
     if (message.kind === "probe") {
@@ -342,13 +346,14 @@ export class Session {
   }
 
   /**
-   * Two timers of half the length: after a stall of this process, messages received meanwhile are
-   * read before the second one fires.
+   * Two timers: after a stall of this process, messages received meanwhile are read before the
+   * second one fires. The first outlasts a heartbeat period, so that it does not wake an idle process.
    */
   #startSilenceTimer(ms: number, then: () => void): void {
     const { clock } = this.#options;
-    this.#silenceTimer = clock.after(ms / 2, () => {
-      this.#silenceTimer = clock.after(ms / 2, then);
+    const firstMs = Math.round(ms * FIRST_TIMER_SHARE);
+    this.#silenceTimer = clock.after(firstMs, () => {
+      this.#silenceTimer = clock.after(ms - firstMs, then);
     });
   }
 

@@ -9,6 +9,15 @@ import { CHECK_PERIOD_MS } from "./stall-compensated-clock.js";
 const names = (count: number, prefix = "n"): string[] =>
   Array.from({ length: count }, (_, index) => `${prefix}${index}`);
 
+test("a slow new leader waits for its nodes as long as others keep connecting", () => {
+  const world = new LivenessWorld();
+  for (const name of [...names(150), "lost"]) world.expect(name, "ready");
+  expect(world.liveness).toMatchObject({ awaitsCrowd: true, clusterSize: 100 });
+  for (const name of names(150)) world.run(200).connect(name);
+  expect(world.liveness.awaitsCrowd).toBe(false);
+  expect(world.run(10_000).log.filter((line) => line.endsWith("down"))).toEqual(["33.1 lost down"]);
+});
+
 describe("silence", () => {
   test("a node that sends heartbeats stays ready", () => {
     const world = new LivenessWorld();

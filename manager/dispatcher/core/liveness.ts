@@ -30,11 +30,15 @@ import type { Verdict } from "./witnesses.js";
  * them may take ten seconds, and the last ones must not count as silent.
  */
 const SESSION_START_MS = 10;
+/** From so many agents on, those that connect at once have to queue. */
+const CROWD_NODES = 100;
 
 export class Liveness {
   readonly #clock: StallCompensatedClock;
   readonly #massFailureGuard = new MassFailureGuard();
   readonly #nodes = new Map<NodeId, NodeLiveness>();
+  /** Whether an awaited node has connected since the last check. */
+  #hasArrivals = false;
 
   readonly #limits: () => LivenessLimits;
 
@@ -79,6 +83,7 @@ export class Liveness {
   ): LivenessStatus {
     let node = this.#nodes.get(nodeId);
     if (node === undefined) this.#nodes.set(nodeId, (node = NodeLiveness.unknown(this.#limits)));
+    this.#hasArrivals ||= node.isAwaited;
     return node.sessionStarted(host, this.#clock.at(nowMs));
   }
 
@@ -105,6 +110,16 @@ export class Liveness {
   missing(nowMs: number): readonly NodeId[] {
     const atMs = this.#clock.at(nowMs);
     return [...this.#nodes].filter(([, node]) => node.isMissing(atMs)).map(([nodeId]) => nodeId);
+  }
+
+  /** Number of nodes, rounded down so that it seldom changes. */
+  get clusterSize(): number {
+    return this.#nodes.size - (this.#nodes.size % CROWD_NODES);
+  }
+
+  /** Many nodes have yet to connect in this term. */
+  get awaitsCrowd(): boolean {
+    return [...this.#nodes.values()].filter(({ isAwaited }) => isAwaited).length >= CROWD_NODES;
   }
 
   /** The host of a missing node answers, so its daemon is restarting. */
@@ -148,6 +163,9 @@ export class Liveness {
    */
   check(nowMs: number, quorum: "fresh" | "stale"): readonly NodeId[] {
     const atMs = this.#clock.tick(nowMs);
+    if (this.#hasArrivals && this.#nodes.size >= CROWD_NODES)
+      for (const node of this.#nodes.values()) node.keepAwaiting(atMs);
+    this.#hasArrivals = false;
     const down = this.#massFailureGuard.suppressesDown(this.#contactSummary(atMs, quorum), atMs)
       ? "suppress"
       : "allow";

@@ -112,6 +112,11 @@ export class NodeLiveness {
     return this.#phase.kind === "down";
   }
 
+  /** Was ready in an earlier term, and has not connected in this one. */
+  get isAwaited(): boolean {
+    return this.#phase.kind === "awaited";
+  }
+
   /** Set while the node is suspected: witnesses are asked about it. */
   get evidence(): SilenceEvidence | undefined {
     return this.isLost ? undefined : this.#evidence;
@@ -194,6 +199,11 @@ export class NodeLiveness {
   isMissing(atMs: number): boolean {
     const phase = this.#phase;
     return phase.kind === "awaited" && atMs - phase.lastMessageMs >= DISCONNECTED_AFTER_MS;
+  }
+
+  /** It may be queued behind other nodes that connect: its timeout starts again. */
+  keepAwaiting(atMs: number): void {
+    if (this.#phase.kind === "awaited") this.#phase = { ...this.#phase, lastMessageMs: atMs };
   }
 
   /** Its host answers, so its daemon is restarting. */
