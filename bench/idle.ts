@@ -7,8 +7,8 @@ import type { Progress } from "./main.js";
 import type { Figure, Report } from "./report.js";
 
 const SETTLE_MS = 30_000;
-/** A multiple of the periods of the daemon's checks. */
-const MEASURED_S = 60;
+/** A multiple of the periods of the daemon's checks. In one minute a single full garbage collection is 0.25 %. */
+const MEASURED_S = 180;
 const ROLES = [
   { role: "manager", host: "host1", cpuTarget: 1, memoryTarget: 100 },
   { role: "worker", host: "host2", cpuTarget: 0.7, memoryTarget: 80 },

@@ -358,10 +358,11 @@ function queryOf(query: EngineRequest["query"]): string {
 
 function parsed(content: string): unknown {
   if (content.trim() === "") return undefined;
+  if (content === "OK") return content; // the response to a ping, too frequent for an exception
   try {
     return JSON.parse(content);
   } catch {
-    return content; // such as "OK", the response to a ping
+    return content;
   }
 }
 

@@ -68,7 +68,7 @@ const HEADERS_TIMEOUT_MS = 10_000;
 /**
  * Upper limit of the interval between checks for late headers; each check visits all connections.
  */
-const CHECK_EVERY_MS = 1_000;
+const CHECK_EVERY_MS = 5_000;
 /**
  * Longer than clients keep idle connections (Go: 90 s), so that the client closes first and never
  * writes to a connection that is being closed.

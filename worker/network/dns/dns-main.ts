@@ -17,8 +17,10 @@ import { DnsServer } from "./dns-server.js";
 import { STATISTICS_SOCKET } from "./dns-statistics.js";
 import { TaskSockets } from "./task-sockets.js";
 
-/** Fallback for missed inotify events: name changes must take effect within a second. */
+/** Without inotify: name changes must take effect within a second. */
 const POLL_PERIOD_MS = 500;
+/** With it, only a folder that was moved or replaced goes unnoticed. */
+const WATCHED_POLL_PERIOD_MS = 10_000;
 const DNS_PORT = 53;
 const NEVER_ABORTED = new AbortController().signal;
 const HOST_RESOLVERS = "/etc/resolv.conf";
@@ -44,17 +46,28 @@ async function serve(path: string, predecessor: ProcessIdentity | undefined): Pr
     if (!hasSuccessor(dirname(path))) taskSockets.update(state.clients);
     last = version;
   };
+  const folder = watchFolder(dirname(path), reload);
   reload();
   server.statistics.serve(join(dirname(path), STATISTICS_SOCKET));
-  watch(dirname(path), reload).on("error", () => undefined);
   let replaced = predecessor;
   for (;;) {
-    await systemClock.sleep(POLL_PERIOD_MS, NEVER_ABORTED);
+    const isQuiet = folder.isWatched && replaced === undefined;
+    await systemClock.sleep(isQuiet ? WATCHED_POLL_PERIOD_MS : POLL_PERIOD_MS, NEVER_ABORTED);
     reload();
     if (replaced === undefined || !taskSockets.isSettled) continue;
     await signalGroup(replaced, "SIGTERM");
     replaced = undefined;
   }
+}
+
+function watchFolder(folder: string, onChange: () => void): { readonly isWatched: boolean } {
+  const state = { isWatched: true };
+  try {
+    watch(folder, onChange).on("error", () => (state.isWatched = false));
+  } catch {
+    state.isWatched = false; // containers may have used up the host's inotify instances
+  }
+  return state;
 }
 
 /** A replaced file has a new inode; undefined if the file does not exist. */
