@@ -3,6 +3,7 @@
  * each, opened by the agent. Their number is limited, so that forgotten shells on one node never
  * prevent those on others.
  */
+import { setMaxListeners } from "node:events";
 import type { Duplex } from "node:stream";
 
 import { TryAgainError, UnavailableError } from "../../shared/errors/cluster-error.js";
@@ -53,6 +54,7 @@ export class Tunnels {
     this.#agents = new AgentStreams(PROTOCOL, options);
     this.#bulk = new BulkTunnels(options.clock);
     this.#limits = limits;
+    setMaxListeners(0, this.#closing.signal); // one per tunnel that is opening
   }
 
   /** @param access the same server, but refuses callers that are no manager any more */
