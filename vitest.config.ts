@@ -26,6 +26,7 @@ const SEQUENTIAL = [
   "bad-input", // response times below one second
   "debian-package", // a watchdog of three seconds
   "encrypted-networks", // an emulated machine, in which a look at the kernel takes 15 of 30 seconds
+  "lab-discovery", // no failed request, while a host has one second to stop routing to a task
   "lab-engine-restart", // recovery within five seconds
   "host-network", // repair within five seconds
   "lab-many-ports", // starts 300 containers

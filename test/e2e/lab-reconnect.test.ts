@@ -14,7 +14,7 @@ import { labFolder } from "./lab-traces.js";
 import { upTestLab } from "./test-lab.js";
 
 const TIMES = 20;
-/** Too short for the host to be marked down, and long enough for its tasks to be replaced. */
+/** At the limit at which witnesses find the host down, and long enough for its tasks to be replaced. */
 const AWAY_MS = { shortly: 1_000, lost: 5_000 } as const;
 const LOST_EVERY = 5;
 const RECOVERY_LIMIT_MS = 2_000;

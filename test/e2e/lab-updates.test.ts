@@ -99,6 +99,8 @@ describeWithLab("three hosts", () => {
 
   describe("an update to a command that exits at once", () => {
     const crash = ["--args", "false"];
+    /** A busy engine may report the exit seconds later. */
+    const monitor = ["--update-monitor", "8s"];
     /** The CLI waits for the end of the update. */
     const update = (action: string, ...flags: string[]): string[] => [
       ...[...UPDATE, ...crash, "--update-failure-action", action, ...flags, "web"],
@@ -111,7 +113,7 @@ describeWithLab("three hosts", () => {
 
     test("is paused: one slot is down, the others are not touched", async () => {
       await create();
-      const { code, stdout, stderr } = await docker("host1").run(update("pause"));
+      const { code, stdout, stderr } = await docker("host1").run(update("pause", ...monitor));
       expect([code, stdout + stderr]).toEqual([1, expect.stringContaining("update paused due to")]);
       expect(await statusOf("web")).toMatch(/^paused: update paused due to failure/);
       const old = (await containers()).flat().filter((line) => line.includes("sleep 10000"));
@@ -128,7 +130,7 @@ describeWithLab("three hosts", () => {
 
     test("is rolled back, and all run as before", async () => {
       await create();
-      const { stdout, stderr } = await docker("host1").run(update("rollback"));
+      const { stdout, stderr } = await docker("host1").run(update("rollback", ...monitor));
       expect(stdout + stderr).toMatch(/update rolled back due to failure/);
       await waitForStatus("web", "rollback_completed: rollback completed");
       await eventuallyPasses(async () => expect(await counts()).toEqual([1, 1, 1]));

@@ -17,7 +17,8 @@ const CREATE = [
 ];
 const UPDATE = ["service", "update", "--no-resolve-image"];
 const SLEEP = [IMAGE, "sleep", "10000"];
-const CRASH = ["--args", "sleep 1"];
+/** A busy engine may report the exit seconds later. */
+const CRASH = ["--args", "sleep 1", "--update-monitor", "10s"];
 const STATUS = [
   ...["service", "inspect", "web", "--format"],
   "{{.UpdateStatus.State}}: {{.UpdateStatus.Message}}",
