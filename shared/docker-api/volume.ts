@@ -14,7 +14,7 @@ export const ClusterVolume = reply(
     Tasks: TextList,
   },
   {
-    /** All of `Tasks` were told to stop. */
+    /** None of `Tasks` should run any more. */
     Stopping: Type.Boolean(),
   },
 );

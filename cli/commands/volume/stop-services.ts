@@ -2,6 +2,7 @@
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
+import type { Client } from "../../client.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
 import { applyUpdate, inspectService } from "../service/apply-update.js";
@@ -27,6 +28,7 @@ export async function whileStopped(
       throw new UsageError(`${name} is no replicated service: stop its tasks yourself`);
     }),
   );
+  await requireNodeUp(context.client, volume);
   const stopped: typeof services = [];
   try {
     for (const service of services) {
@@ -54,8 +56,8 @@ async function scale(context: CommandContext, name: string, Replicas: number): P
 
 /**
  * Waits for the tasks that use the volume.
- * @param tasks `stopping`: only while all of them were told to stop
- * @throws UsageError the node is down, so that its tasks would never be reported as stopped
+ * @param tasks `stopping`: only while none of them should run
+ * @throws UsageError the node is down
  */
 export async function untilUnused(
   { client, clock, interrupted }: CommandContext,
@@ -67,9 +69,17 @@ export async function untilUnused(
     const volume = volumes.find((one) => one.Name === Name && one.NodeID === NodeID);
     if ((volume?.Tasks ?? []).length === 0) return;
     if (tasks === "stopping" && volume?.Stopping !== true) return;
-    const { Status } = await client.call<Node>("GET", `/nodes/${NodeID}`);
-    if (Status.State === "down")
-      throw new UsageError(`volume ${Name} is on ${Hostname}, which is down`);
+    await requireNodeUp(client, { Hostname, Name, NodeID });
     await clock.sleep(POLL_MS, interrupted);
   }
+}
+
+/** The tasks of a node that is down are never reported as stopped. */
+async function requireNodeUp(
+  client: Client,
+  { Hostname, Name, NodeID }: Pick<ClusterVolume, "Hostname" | "Name" | "NodeID">,
+): Promise<void> {
+  const { Status } = await client.call<Node>("GET", `/nodes/${NodeID}`);
+  if (Status.State === "down")
+    throw new UsageError(`volume ${Name} is on ${Hostname}, which is down`);
 }

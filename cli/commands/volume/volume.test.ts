@@ -188,7 +188,9 @@ describe("a move", () => {
       const down = { ...tx.view.node(ONE)!.status, state: "down" } as const;
       tx.apply({ kind: "observe-node", nodeId: ONE, status: down });
     });
+    const services = api.store.committed.services();
     expect((await skep(...MOVE, ...flags)).stderr).toContain("is on host1, which is down");
+    expect(api.store.committed.services()).toEqual(services);
   });
 
   test("stops the services that use the volume only if asked to, and starts them again", async () => {
