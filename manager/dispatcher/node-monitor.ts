@@ -9,13 +9,8 @@ import type { NodeProber } from "./node-prober.js";
 import type { NodeWriter } from "./node-writer.js";
 import { RestartingDaemons, type RestartingDaemonsOptions } from "./restarting-daemons.js";
 
-/** An agent in the leader's process cannot be lost without the leader, nor the leader without it. */
+/** Heartbeats are most of an idle leader's work, and an agent in its process is not lost without it. */
 const OWN_AGENT_PERIOD_MS = 2_000;
-/**
- * While many nodes have yet to connect. Node accepts one connection per turn of its event loop, so the
- * heartbeats of the first agents would keep the last ones out of a slow manager.
- */
-const CROWD_PERIOD_MS = 3_000;
 
 export interface NodeMonitorOptions extends RestartingDaemonsOptions {
   /** The node whose agent runs in this process, if any. */
@@ -82,8 +77,6 @@ export class NodeMonitor {
 
   #currentPeriodMs(): number {
     const view = this.#options.store.committed;
-    const requested = view.cluster()?.spec.Dispatcher?.HeartbeatPeriod;
-    const periodMs = heartbeatPeriodMs(view.nodes().length, requested);
-    return this.#options.liveness.awaitsCrowd ? Math.max(periodMs, CROWD_PERIOD_MS) : periodMs;
+    return heartbeatPeriodMs(view.nodes().length, view.cluster()?.spec.Dispatcher?.HeartbeatPeriod);
   }
 }

@@ -96,7 +96,7 @@ export type ManagerMessage =
   | { readonly kind: "prefetch"; readonly request: ImageRequest }
   /** Answered with `probe-result`. Only sent to agents that accept it. */
   | ({ readonly kind: "probe" } & Probe)
-  /** A field is absent if it has not changed. */
+  /** An absent field keeps its last value. */
   | {
       readonly kind: "heartbeat-received";
       readonly heartbeatPeriodMs?: number;

@@ -64,7 +64,7 @@ const PING_PERIOD_MS = 10_000;
 const PING_TIMEOUT_MS = 10_000;
 /** Callers without a certificate send a join token, a certificate request and a node's id. */
 const OPEN_MESSAGE_LIMIT_BYTES = 64 * 1024;
-/** Linux's default maximum. Agents take a host whose queue is full for one that is cut off. */
+/** Of the accept queue: Linux's default `somaxconn`. To agents a full queue looks like a partition. */
 const BACKLOG = 4_096;
 /** Anyone can cause them. */
 const REJECTIONS_LOGGED_PER_SECOND = 10;

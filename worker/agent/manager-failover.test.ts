@@ -91,6 +91,15 @@ function lose(address: string): void {
 }
 
 describe("without a session", () => {
+  test("an attempt ends if its host is cut off while it waits", async () => {
+    start({ a: "hangs" });
+    await clock.advance(4_000);
+    expect(log).toEqual(["a tried"]);
+    behaviours["a"] = "is out of reach";
+    await clock.advance(3_000);
+    expect(log).toEqual(["a tried", "a aborted"]);
+  });
+
   test("the leader is found among several managers within 400 ms", async () => {
     start({ a: "sends away", b: "sends away", c: "welcomes" });
     await clock.advance(400);

@@ -7,7 +7,7 @@
  */
 import { setMaxListeners } from "node:events";
 
-import type { Clock } from "../../shared/ports/clock.js";
+import type { Clock, Timer } from "../../shared/ports/clock.js";
 import {
   FirstResponseTimeoutError,
   ManagerTimeoutError,
@@ -28,10 +28,12 @@ const CONNECT_TIMEOUT_MS = 400;
 /** A leader that is not overloaded has sent its welcome within this time. */
 const NEXT_ATTEMPT_DELAY_MS = 500;
 /**
- * An attempt without a welcome by then checks the host again. After a partition, the kernel would
+ * An attempt without a welcome checks the host again so often. After a partition, the kernel would
  * take many seconds to retransmit on its connection.
  */
 const RECHECK_MS = 3_000;
+/** Each takes a place in the manager's queue, so they are rarer in a large cluster. */
+const RECHECKS_IN_QUEUE = 10;
 /** Delay between checks while no manager address is known: the configuration may change. */
 const NO_MANAGER_DELAY_MS = 1_000;
 /** After a session of this length the manager is not considered overloaded any more. */
@@ -124,9 +126,14 @@ export class ManagerFailover {
     const controller = new AbortController();
     const end = (): void => controller.abort(signal.reason);
     signal.addEventListener("abort", end, { once: true });
-    const recheck = this.#options.clock.after(RECHECK_MS + this.#options.selector.queueMs, () => {
-      if (this.#established !== openAttempt) void this.#endIfPartitioned(openAttempt);
-    });
+    const { clock, selector } = this.#options;
+    const scheduleRecheck = (): Timer =>
+      clock.after(RECHECK_MS + selector.queueMs / RECHECKS_IN_QUEUE, () => {
+        if (this.#established === openAttempt) return;
+        void this.#endIfPartitioned(openAttempt);
+        recheck = scheduleRecheck();
+      });
+    let recheck = scheduleRecheck();
     const ended: Promise<void> = this.#runAttempt(attempt, controller.signal).finally(() => {
       recheck.cancel();
       signal.removeEventListener("abort", end);

@@ -23,6 +23,7 @@ import type { StatusReporter } from "./status-reporter.js";
  * longer.
  */
 const SILENCE_TIMEOUT_MS = 1_000;
+/** Of the silence timeout: more than a heartbeat period, so that the timer wakes no idle process. */
 const FIRST_TIMER_SHARE = 0.55;
 /** Number of heartbeats that may stay unanswered. */
 const MAX_UNANSWERED_HEARTBEATS = 2;
@@ -347,7 +348,7 @@ export class Session {
 
   /**
    * Two timers: after a stall of this process, messages received meanwhile are read before the
-   * second one fires. The first outlasts a heartbeat period, so that it does not wake an idle process.
+   * second one fires.
    */
   #startSilenceTimer(ms: number, then: () => void): void {
     const { clock } = this.#options;

@@ -12,9 +12,8 @@ const names = (count: number, prefix = "n"): string[] =>
 test("a slow new leader waits for its nodes as long as others keep connecting", () => {
   const world = new LivenessWorld();
   for (const name of [...names(150), "lost"]) world.expect(name, "ready");
-  expect(world.liveness).toMatchObject({ awaitsCrowd: true, clusterSize: 100 });
+  expect(world.liveness.clusterSize).toBe(100);
   for (const name of names(150)) world.run(200).connect(name);
-  expect(world.liveness.awaitsCrowd).toBe(false);
   expect(world.run(10_000).log.filter((line) => line.endsWith("down"))).toEqual(["33.1 lost down"]);
 });
 

@@ -31,7 +31,7 @@ import type { Verdict } from "./witnesses.js";
  */
 const SESSION_START_MS = 10;
 /** From so many agents on, those that connect at once have to queue. */
-const CROWD_NODES = 100;
+const LARGE_CLUSTER_NODES = 100;
 
 export class Liveness {
   readonly #clock: StallCompensatedClock;
@@ -114,12 +114,7 @@ export class Liveness {
 
   /** Number of nodes, rounded down so that it seldom changes. */
   get clusterSize(): number {
-    return this.#nodes.size - (this.#nodes.size % CROWD_NODES);
-  }
-
-  /** Many nodes have yet to connect in this term. */
-  get awaitsCrowd(): boolean {
-    return [...this.#nodes.values()].filter(({ isAwaited }) => isAwaited).length >= CROWD_NODES;
+    return this.#nodes.size - (this.#nodes.size % LARGE_CLUSTER_NODES);
   }
 
   /** The host of a missing node answers, so its daemon is restarting. */
@@ -163,7 +158,7 @@ export class Liveness {
    */
   check(nowMs: number, quorum: "fresh" | "stale"): readonly NodeId[] {
     const atMs = this.#clock.tick(nowMs);
-    if (this.#hasArrivals && this.#nodes.size >= CROWD_NODES)
+    if (this.#hasArrivals && this.#nodes.size >= LARGE_CLUSTER_NODES)
       for (const node of this.#nodes.values()) node.keepAwaiting(atMs);
     this.#hasArrivals = false;
     const down = this.#massFailureGuard.suppressesDown(this.#contactSummary(atMs, quorum), atMs)

@@ -203,7 +203,8 @@ export class NodeLiveness {
 
   /** It may be queued behind other nodes that connect: its timeout starts again. */
   keepAwaiting(atMs: number): void {
-    if (this.#phase.kind === "awaited") this.#phase = { ...this.#phase, lastMessageMs: atMs };
+    if (this.#phase.kind !== "awaited" || this.#evidence?.isUnreachable === true) return;
+    this.#phase = { ...this.#phase, lastMessageMs: atMs };
   }
 
   /** Its host answers, so its daemon is restarting. */

@@ -51,7 +51,7 @@ export function isDemotion(node: Node, spec: NodeSpec): boolean {
   return nodeRole(node) === "manager" && spec.Role === "worker";
 }
 
-/** It is to be a worker, but still a member of the Raft group. */
+/** Its desired role is worker, but it is still a member of the Raft group. */
 export function isBeingDemoted(node: Node | undefined): boolean {
   return node?.manager !== undefined && nodeRole(node) === "worker";
 }
