@@ -7,12 +7,10 @@ import type {
   SwarmJoinRequest,
 } from "../../shared/docker-api/swarm-spec.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
+import { CLUSTER_PORT } from "../../shared/rpc/host-port.js";
 import { LabError } from "./lab-error.js";
 import type { LabHost } from "./layout.js";
 import { pollUntil, type WaitOptions } from "./poll-until.js";
-
-/** Default port for cluster management. */
-const SWARM_PORT = 2377;
 
 function apiOf({ skepSocket }: LabHost, signal: AbortSignal): Client {
   const endpoint = {
@@ -41,7 +39,7 @@ export async function formCluster(
   const { JoinTokens } = await api.call<Swarm>("GET", "/swarm");
   const join = (host: LabHost, role: "manager" | "worker"): Promise<void> => {
     const JoinToken = role === "manager" ? JoinTokens.Manager : JoinTokens.Worker;
-    const RemoteAddrs = [`${first.address}:${SWARM_PORT}`];
+    const RemoteAddrs = [`${first.address}:${CLUSTER_PORT}`];
     const body: SwarmJoinRequest = { ...addressesOf(host), RemoteAddrs, JoinToken };
     return withContext(`${host.name} could not join as a ${role}`, () =>
       apiOf(host, wait.signal).call("POST", "/swarm/join", { body }),
@@ -58,7 +56,7 @@ export async function formCluster(
 }
 
 function addressesOf({ address }: LabHost): { ListenAddr: string; AdvertiseAddr: string } {
-  return { ListenAddr: `0.0.0.0:${SWARM_PORT}`, AdvertiseAddr: address };
+  return { ListenAddr: `0.0.0.0:${CLUSTER_PORT}`, AdvertiseAddr: address };
 }
 
 async function withContext(context: string, act: () => Promise<void>): Promise<void> {
