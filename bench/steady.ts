@@ -66,11 +66,20 @@ async function measure(size: (typeof CLUSTERS)[number], progress: Progress): Pro
       const name = `managers_${size.managers}_${phase}`;
       const before = new Set(containers.running.map(({ id }) => id));
       const loss = lossOf(leaderOf(await untilAllReady(api)), `host${size.hosts}`);
-      const down = await disturb(lab, api, loss);
+      const { down, disconnected } = await disturb(lab, api, loss);
       const replaced = containers.running.filter(({ id }) => !before.has(id)).length;
-      progress(`${name}: ${down} nodes down, ${replaced} tasks replaced`);
+      progress(
+        `${name}: ${down} nodes down, ${disconnected} disconnected, ${replaced} tasks replaced`,
+      );
       figures.push(
         { name: `${name}_nodes_down`, value: down, unit: "count", target: 0 },
+        // A paused leader has no session with its successor, and a lossy link breaks sessions.
+        {
+          name: `${name}_nodes_disconnected`,
+          value: disconnected,
+          unit: "count",
+          ...(size.managers === 1 && loss === undefined && { target: 0 }),
+        },
         { name: `${name}_tasks_replaced`, value: replaced, unit: "count", target: 0 },
       );
     }
@@ -81,14 +90,15 @@ async function measure(size: (typeof CLUSTERS)[number], progress: Progress): Pro
   }
 }
 
-/** @returns the number of nodes that were seen down; on an intact network, in any state but ready */
+/** @returns how many nodes were seen in these states */
 async function disturb(
   lab: Laboratory,
   api: EngineCalls,
   loss: PacketLoss | undefined,
-): Promise<number> {
+): Promise<{ readonly down: number; readonly disconnected: number }> {
   await using _loss = loss && (await dropPackets(lab, loss));
   const down = new Set<string>();
+  const disconnected = new Set<string>();
   const beganMs = systemClock.nowMs();
   let hasAnswered = false;
   let pauseAtMs = beganMs + PAUSE_EVERY_MS / 2;
@@ -97,8 +107,8 @@ async function disturb(
     const nodes = await api.call<SeenNode[]>("GET", "/nodes").catch(() => []);
     hasAnswered ||= nodes.length > 0;
     for (const { Description, Status } of nodes)
-      if (loss === undefined ? Status.State !== "ready" : Status.State === "down")
-        down.add(Description.Hostname);
+      if (Status.State !== "ready")
+        (Status.State === "down" ? down : disconnected).add(Description.Hostname);
     if (systemClock.nowMs() >= pauseAtMs) {
       await lab.pause(leaderOf(nodes));
       await sleep(PAUSE_MS);
@@ -108,7 +118,7 @@ async function disturb(
     await sleep(POLL_EVERY_MS);
   }
   assert(hasAnswered, "the managers list the nodes");
-  return down.size;
+  return { down: down.size, disconnected: disconnected.size };
 }
 
 /** The first manager while there is none. */
