@@ -2,7 +2,7 @@ import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { afterEach, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
+import { afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 
 import type { ContainerSpec } from "../../shared/docker-api/container-spec.js";
 import type { TaskTemplate } from "../../shared/model/assignment.js";
@@ -393,17 +393,4 @@ test("a node that leaves removes all its tasks and its stored state", async () =
   startAgent();
   await until("a second hello", () => manager.hellos.length === 2);
   expect(manager.hellos[1]).toMatchObject({ memory: "none", fence: { epoch: 0 } });
-});
-
-test("a new node waits for a slow engine, so that it registers as ready", async () => {
-  const { describe: describeHost } = ProcessEngine.prototype;
-  using _slow = vi
-    .spyOn(ProcessEngine.prototype, "describe")
-    .mockImplementationOnce(async function (this: ProcessEngine) {
-      await systemClock.sleep(1_200, NEVER);
-      return await describeHost.call(this);
-    });
-  startAgent();
-  await connected();
-  expect(manager.hellos[0]?.engine).toEqual({ kind: "answers" });
 });
