@@ -13,6 +13,8 @@ import { SkepdProcess } from "./skepd-process.js";
 const MIB = 1024 * 1024;
 const ANSWER_MS = 1_000;
 const IDLE_CONNECTIONS = 10_000;
+/** For the connections in the kernel's accept queue. Far below the 30 s after which idle ones end anyway. */
+const ACCEPT_MS = 5_000;
 /** Of `skepd` in all of these tests; without them it has about 100 MB. */
 const MEMORY_MAX_BYTES = 600 * MIB;
 const SPEC = {
@@ -80,7 +82,9 @@ test("10,000 idle connections to the API", async () => {
 test("10,000 idle connections to the port for other hosts", async () => {
   await openIdle({ port, host: "127.0.0.1" });
   await expectUsualAnswers();
-  expect(sockets.filter(({ closed }) => !closed).length).toBeLessThan(5_000);
+  await expect
+    .poll(() => sockets.filter(({ closed }) => !closed).length, { timeout: ACCEPT_MS })
+    .toBeLessThan(5_000);
   expect(await skepd.skep.output(["node", "ls", "--format", "{{.Status}}"])).toBe("Ready");
 });
 
