@@ -10,13 +10,13 @@ import {
   type RequestOptions,
 } from "node:http";
 import { connect, type Socket } from "node:net";
-import { text } from "node:stream/consumers";
 
 import { ClusterError } from "./errors/cluster-error.js";
 import { EngineUnavailableError } from "./errors/engine-errors.js";
 import { engineRoute } from "./metrics/core/engine-route.js";
 import type { Measurements } from "./metrics/measurements.js";
 import type { Clock } from "./ports/clock.js";
+import { RequestDeadline } from "./request-deadline.js";
 import { textLines } from "./text-lines.js";
 
 /** Far more than an engine under load needs; a longer request is considered lost. */
@@ -159,14 +159,14 @@ export class EngineClient {
   ): Promise<AsyncIterable<Item>> {
     const deadline = this.#withDeadline(signal, request.limitMs);
     try {
-      const response = await this.#dial(this.#versionPrefix, request, deadline.signal);
+      const response = await this.#dial(this.#versionPrefix, request, deadline);
       const { statusCode = 500 } = response;
-      if (statusCode >= 400) throw responseError(statusCode, parsed(await text(response)));
+      if (statusCode >= 400) throw responseError(statusCode, parsed(await readText(response)));
       deadline.disarm();
       return this.#read(itemsOf(response), { response, deadline, signal });
     } catch (cause) {
       deadline.release();
-      throw this.#failure(cause, deadline.signal);
+      throw this.#failure(cause, { request, deadline, signal });
     }
   }
 
@@ -212,21 +212,21 @@ export class EngineClient {
   async #send(prefix: string, request: EngineRequest, signal: AbortSignal): Promise<EngineReply> {
     const deadline = this.#withDeadline(signal, request.limitMs);
     try {
-      const response = await this.#dial(prefix, request, deadline.signal);
+      const response = await this.#dial(prefix, request, deadline);
       const { statusCode: status = 500, headers } = response;
-      return { status, headers, body: parsed(await text(response)) };
+      return { status, headers, body: parsed(await readText(response)) };
     } catch (cause) {
-      throw this.#failure(cause, deadline.signal);
+      throw this.#failure(cause, { request, deadline, signal });
     } finally {
       deadline.release();
     }
   }
 
-  /** Resolves with the response's headers; aborting the signal also ends its body. */
+  /** Resolves with the response's headers; the deadline also ends its body. */
   async #dial(
     prefix: string,
     request: EngineRequest,
-    signal: AbortSignal,
+    deadline: RequestDeadline,
   ): Promise<IncomingMessage> {
     const startMs = this.#clock.nowMs();
     const record = (outcome: "answered" | "refused" | "failed"): void => {
@@ -236,12 +236,11 @@ export class EngineClient {
       this.#measurements?.engineDurations.observeMs(this.#clock.nowMs() - startMs, method, route);
     };
     try {
-      const response = await this.#connect(prefix, request, signal);
+      const response = await this.#connect(prefix, request, deadline);
       record((response.statusCode ?? 500) < 400 ? "answered" : "refused");
       return response;
     } catch (cause) {
-      const isCancelled = signal.aborted && !(signal.reason instanceof EngineTimeoutError);
-      if (!isCancelled && this.socketPath !== undefined) record("failed");
+      if (deadline.state !== "cancelled" && this.socketPath !== undefined) record("failed");
       throw cause;
     }
   }
@@ -249,10 +248,9 @@ export class EngineClient {
   async #connect(
     prefix: string,
     { method, path, query, headers, body }: EngineRequest,
-    signal: AbortSignal,
+    deadline: RequestDeadline,
   ): Promise<IncomingMessage> {
     const socketPath = this.#requireSocket();
-    signal.throwIfAborted();
     const content = typeof body === "object" ? JSON.stringify(body) : (body ?? "");
     return await new Promise((resolve, reject) => {
       const sent = httpRequest({
@@ -265,8 +263,8 @@ export class EngineClient {
           "content-type": "application/json",
           "content-length": Buffer.byteLength(content),
         },
-        signal,
       });
+      deadline.watch(sent);
       sent.on("response", resolve).on("error", reject);
       sent.end(content);
     });
@@ -278,7 +276,7 @@ export class EngineClient {
       response,
       deadline,
       signal,
-    }: { response: IncomingMessage; deadline: Deadline; signal: AbortSignal },
+    }: { response: IncomingMessage; deadline: RequestDeadline; signal: AbortSignal },
   ): AsyncIterable<Item> {
     try {
       yield* items;
@@ -295,9 +293,19 @@ export class EngineClient {
     }
   }
 
-  /** @param signal of the request: aborted by the caller, or at the deadline */
-  #failure(cause: unknown, signal: AbortSignal): unknown {
-    if (signal.aborted) return signal.reason;
+  #failure(
+    cause: unknown,
+    {
+      request,
+      deadline,
+      signal,
+    }: { request: EngineRequest; deadline: RequestDeadline; signal: AbortSignal },
+  ): unknown {
+    if (deadline.state === "cancelled") return signal.reason;
+    if (deadline.state === "expired")
+      return new EngineTimeoutError(
+        `the Docker engine at unix://${this.#socketPath() ?? ""} did not answer within ${request.limitMs ?? REQUEST_LIMIT_MS} ms`,
+      );
     if (cause instanceof ClusterError) return cause;
     this.#versions = undefined; // The engine may be about to be replaced by another version.
     return this.unreachableError(cause);
@@ -309,27 +317,9 @@ export class EngineClient {
     return path;
   }
 
-  #withDeadline(signal: AbortSignal, limitMs = REQUEST_LIMIT_MS): Deadline {
-    const controller = new AbortController();
-    const follow = (): void => {
-      controller.abort(signal.reason);
-    };
-    const timer = this.#clock.after(limitMs, () => {
-      const message = `the Docker engine at unix://${this.#socketPath() ?? ""} did not answer within ${limitMs} ms`;
-      controller.abort(new EngineTimeoutError(message));
-    });
-    if (signal.aborted) follow();
-    else signal.addEventListener("abort", follow, { once: true });
-    return {
-      signal: controller.signal,
-      disarm: () => {
-        timer.cancel();
-      },
-      release: () => {
-        timer.cancel();
-        signal.removeEventListener("abort", follow);
-      },
-    };
+  #withDeadline(signal: AbortSignal, limitMs = REQUEST_LIMIT_MS): RequestDeadline {
+    signal.throwIfAborted();
+    return new RequestDeadline(this.#clock, limitMs, signal);
   }
 }
 
@@ -338,11 +328,16 @@ const NEVER = new AbortController().signal;
 /** Errors of operations that the engine aborts while it shuts down: the task has not failed. */
 const SHUTTING_DOWN = /daemon is shutting down|ttrpc: closed|transport is closing|context canceled/;
 
-interface Deadline {
-  readonly signal: AbortSignal;
-  /** Removes the deadline; the caller's signal stays in effect. */
-  readonly disarm: () => void;
-  readonly release: () => void;
+/** Node's `text` creates an iterator and a decoder for each response. */
+function readText(response: IncomingMessage): Promise<string> {
+  return new Promise((resolve, reject) => {
+    if (response.destroyed) reject(response.errored ?? new Error("the response has ended"));
+    const chunks: Buffer[] = [];
+    response
+      .on("data", (chunk: Buffer) => chunks.push(chunk))
+      .on("end", () => resolve(Buffer.concat(chunks).toString()))
+      .on("error", reject);
+  });
 }
 
 async function* jsonLines(stream: IncomingMessage): AsyncIterable<unknown> {

@@ -46,7 +46,7 @@ export class Measurements {
   });
   readonly engineRequests = new Counter({
     name: "skep_engine_requests_total",
-    help: "Requests of skepd to the container engine; outcome refused: an error status, failed: no response.",
+    help: "Requests of skepd to the container engine, without routine pings; outcome refused: an error status, failed: no response.",
     labels: ["method", "route", "outcome"],
   });
   readonly engineDurations = new Histogram({

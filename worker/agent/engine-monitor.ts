@@ -107,10 +107,16 @@ export class EngineMonitor {
   async #pingPeriodically(silent: AbortController): Promise<void> {
     const { clock, engine } = this.#options;
     const { signal } = silent;
+    const timeOut = (): void => {
+      silent.abort(
+        new EngineUnavailableError(`the engine did not answer within ${PING_TIMEOUT_MS} ms`),
+      );
+    };
     try {
       for (;;) {
         await clock.sleep(PING_PERIOD_MS, signal);
-        await withTimeout(PING_TIMEOUT_MS, clock, signal, (until) => engine.ping(until));
+        const timer = clock.after(PING_TIMEOUT_MS, timeOut);
+        await engine.ping(signal).finally(() => timer.cancel());
         this.#lastCheckMs = clock.nowMs();
       }
     } catch (cause) {
@@ -132,26 +138,5 @@ export class EngineMonitor {
       return;
     }
     onHealth(health);
-  }
-}
-
-async function withTimeout<T>(
-  limitMs: number,
-  clock: Clock,
-  signal: AbortSignal,
-  act: (until: AbortSignal) => Promise<T>,
-): Promise<T> {
-  const limit = new AbortController();
-  const end = (): void => limit.abort(signal.reason);
-  signal.addEventListener("abort", end, { once: true });
-  const timer = clock.after(limitMs, () => {
-    limit.abort(new EngineUnavailableError(`the engine did not answer within ${limitMs} ms`));
-  });
-  try {
-    signal.throwIfAborted();
-    return await act(limit.signal);
-  } finally {
-    timer.cancel();
-    signal.removeEventListener("abort", end);
   }
 }

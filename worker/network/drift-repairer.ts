@@ -8,6 +8,7 @@ import type { NodeNetworks } from "../../shared/model/node-networks.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { DnsServerSupervisor } from "./dns/dns-server-supervisor.js";
 import { encryptedPeers } from "./encryption/core/xfrm-state.js";
+import { isFirewallMonitored } from "./ingress/host-firewall.js";
 import type { IngressReconciler } from "./ingress/ingress-reconciler.js";
 import type { Kernel } from "./kernel/kernel.js";
 import type { KernelTables } from "./kernel/kernel-tables.js";
@@ -41,6 +42,7 @@ export class DriftRepairer {
   readonly #reconcilers: Reconcilers;
   readonly #logger: Logger;
   readonly #count: Measurements["networkRepairs"] | undefined;
+  #isFirewallMonitored: boolean | undefined;
 
   constructor(keepers: Reconcilers, logger: Logger, count?: Measurements["networkRepairs"]) {
     this.#reconcilers = keepers;
@@ -72,8 +74,9 @@ export class DriftRepairer {
   /** IPsec, the rules of legacy iptables, the DNS server and the kernel's counters. */
   async repairUnmonitored(context: RepairContext): Promise<void> {
     if (encryptedPeers(context.applied()) !== undefined) return this.repairHost(context);
-    const { dnsServer, tables } = this.#reconcilers;
-    await this.repairFirewall(context.applied());
+    const { dnsServer, kernel, tables } = this.#reconcilers;
+    this.#isFirewallMonitored ??= await isFirewallMonitored(kernel);
+    if (!this.#isFirewallMonitored) await this.repairFirewall(context.applied());
     this.#log(await dnsServer.repair(), { what: "names" });
     await tables.logDrops(this.#logger);
   }

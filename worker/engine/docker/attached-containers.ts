@@ -148,6 +148,7 @@ export class AttachedContainers {
     );
     yield;
     for await (const event of events) {
+      if (this.networks.isEmpty) continue;
       const labels = (event as ContainerEvent).Actor?.Attributes;
       if (taskOf(labels, this.#options.identity) === undefined) yield;
     }

@@ -50,6 +50,7 @@ import {
   type EngineInfo,
 } from "./engine-description.js";
 import { containerEvents, withOtherEvents } from "./engine-events.js";
+import { EnginePinger } from "./engine-pinger.js";
 import { FileMounts } from "./file-mounts.js";
 import { configuredNetwork, OverlayNetworks, type PreparedNetworks } from "./overlay-networks.js";
 import { requireApi } from "./required-api.js";
@@ -92,6 +93,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #client: EngineClient;
+  readonly #pinger: EnginePinger;
   readonly #creator: ContainerCreator;
   readonly #files: FileMounts;
   readonly #apiSocket: ApiSocket | undefined;
@@ -115,6 +117,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     this.#network = options.network;
     this.#clock = options.clock;
     this.#client = new EngineClient(() => options.socketPath, options.clock, options.measurements);
+    this.#pinger = new EnginePinger(this.#client, options.socketPath);
     this.#containers = new TaskContainers(this.#client, options.identity);
     this.#files = new FileMounts(options.identity, logger);
     this.#apiSocket = options.apiSocket;
@@ -139,8 +142,8 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     return this.#creator.images;
   }
 
-  async ping(signal: AbortSignal): Promise<void> {
-    await this.#client.request({ method: "GET", path: "/_ping" }, signal);
+  ping(signal: AbortSignal): Promise<void> {
+    return this.#pinger.ping(signal);
   }
 
   async describe(signal: AbortSignal): Promise<NodeDescription> {

@@ -46,6 +46,21 @@ test("changes are yielded between events until the stream ends", async () => {
   expect(seen).toEqual(["task", "task", "resync", "resync"]);
 });
 
+test("frequent events do not interrupt the search for missed ones", async () => {
+  const stop = new AbortController();
+  const searches: AbortSignal[] = [];
+  const search = (signal: AbortSignal) => {
+    searches.push(signal);
+    return new Changes().next(signal);
+  };
+  const source = eventsUntil(stop.signal, TASK, TASK, TASK);
+  const events = withOtherEvents(source, search, stop.signal)[Symbol.asyncIterator]();
+  for (let i = 0; i < 3; i++) await events.next();
+  expect(searches.map(({ aborted }) => aborted)).toEqual([false]);
+  await events.return?.();
+  expect(searches.map(({ aborted }) => aborted)).toEqual([true]);
+});
+
 test("ending the iteration early does not wait for the source", async () => {
   const stop = new AbortController();
   const changes = new Changes();

@@ -38,20 +38,29 @@ export async function* containerEvents(
 
 /**
  * Adds the events with which `others` resolves. Ends with `events`.
- * @param others called again after each event
+ * @param others called again whenever it has resolved
  */
 export async function* withOtherEvents(
   events: AsyncIterable<EngineEvent>,
   others: (signal: AbortSignal) => Promise<readonly EngineEvent[]>,
   signal: AbortSignal,
 ): AsyncIterable<EngineEvent> {
+  const ended = new AbortController();
+  const until = AbortSignal.any([signal, ended.signal]);
   const source = events[Symbol.asyncIterator]();
   let next = source.next();
+  let other: Promise<readonly EngineEvent[]> | undefined;
   try {
     for (;;) {
-      const event = await firstOf(next, others, signal);
+      other ??= others(until).catch((cause: unknown) => {
+        if (!signal.aborted) throw cause;
+        return [];
+      });
+      // The signal ends the source, which gives the reason.
+      const event = await (signal.aborted ? next : Promise.race([other, next]));
       if ("length" in event) {
-        yield* event;
+        other = undefined;
+        if (!signal.aborted) yield* event;
         continue;
       }
       if (event.done === true) return;
@@ -59,32 +68,9 @@ export async function* withOtherEvents(
       next = source.next();
     }
   } finally {
+    ended.abort();
     // The pending event may never arrive; the caller's signal ends the source.
     next.catch(() => undefined);
     void source.return?.();
-  }
-}
-
-/** Aborts `others` if `next` settles first, so that no listener is left. */
-async function firstOf<Next, Others>(
-  next: Promise<Next>,
-  others: (signal: AbortSignal) => Promise<Others>,
-  signal: AbortSignal,
-): Promise<Next | Others> {
-  const controller = new AbortController();
-  const until = AbortSignal.any([signal, controller.signal]);
-  const other = async (): Promise<Next | Others> => {
-    try {
-      const found = await others(until);
-      return signal.aborted ? await next : found;
-    } catch (cause) {
-      if (signal.aborted) return await next;
-      throw cause;
-    }
-  };
-  try {
-    return await Promise.race([next, other()]);
-  } finally {
-    controller.abort();
   }
 }

@@ -38,15 +38,31 @@ class SlowEngine {
   }
 }
 
-test("a network gets the subnet of one that is being removed", async () => {
+const { signal } = new AbortController();
+const task = { taskId: "task" as TaskId, networkIds: ["new"] };
+
+function createNetworks() {
   const plane = {
     networkIds: () => new Set(["new"]),
     prepare: () => Promise.resolve({ attachments: [NEW], resolvConf: "" }),
   };
   const options = { client: new SlowEngine(), identity, plane, logger: silentLogger };
-  const networks = new OverlayNetworks(options as unknown as OverlayNetworksOptions);
-  const { signal } = new AbortController();
-  const task = { taskId: "task" as TaskId, networkIds: ["new"] };
+  return new OverlayNetworks(options as unknown as OverlayNetworksOptions);
+}
+
+test("an engine is known to have no networks from an empty list until a task needs one", async () => {
+  const networks = createNetworks();
+  expect(networks.isEmpty).toBe(false);
+  await networks.prune(signal);
+  expect(networks.isEmpty).toBe(false);
+  await networks.prune(signal);
+  expect(networks.isEmpty).toBe(true);
+  await networks.prepare(task, { resolvers: [], search: [], options: [] }, signal);
+  expect(networks.isEmpty).toBe(false);
+});
+
+test("a network gets the subnet of one that is being removed", async () => {
+  const networks = createNetworks();
   const [, prepared] = await Promise.all([
     networks.prune(signal),
     networks.prepare(task, { resolvers: [], search: [], options: [] }, signal),

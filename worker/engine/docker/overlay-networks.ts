@@ -70,6 +70,7 @@ export class OverlayNetworks {
   >();
   /** The networks that the engine may have, from the last `prune` and from tasks since. */
   readonly #present = new Set<string>();
+  #hasListed = false;
   readonly #prunes = new Set<Promise<void>>();
 
   constructor({ client, identity, plane, logger }: OverlayNetworksOptions) {
@@ -77,6 +78,11 @@ export class OverlayNetworks {
     this.#identity = identity;
     this.plane = plane;
     this.#logger = logger;
+  }
+
+  /** The engine is known to have no network of the cluster. */
+  get isEmpty(): boolean {
+    return this.#hasListed && this.#present.size === 0;
   }
 
   /**
@@ -154,6 +160,7 @@ export class OverlayNetworks {
     for (const id of this.#present)
       if (!wanted.has(id) && !this.plane.networkIds().has(id)) this.#present.delete(id);
     for (const id of found.flatMap(({ Labels }) => networkOf(Labels) ?? [])) this.#present.add(id);
+    this.#hasListed = true;
     for (const { Id, Labels } of found) {
       const networkId = networkOf(Labels);
       if (networkId === undefined || wanted.has(networkId)) continue;

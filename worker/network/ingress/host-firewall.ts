@@ -38,3 +38,12 @@ export async function repairFirewall(
   }
   return changes;
 }
+
+/** Whether `nft monitor` reports changes of the firewall: legacy iptables has no notifications. */
+export async function isFirewallMonitored(kernel: Kernel): Promise<boolean> {
+  for (const { program } of PROGRAMS) {
+    const { stdout } = await kernel.run([program, "--version"]);
+    if (!stdout.includes("(nf_tables)")) return false;
+  }
+  return true;
+}
