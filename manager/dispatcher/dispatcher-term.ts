@@ -152,8 +152,7 @@ export class DispatcherTerm {
           prober: this.#prober,
           statusWriter: this.#statusWriter,
           networkState: this.#networkState,
-          heartbeatPeriodMs: () => this.#monitor.heartbeatPeriodMs(nodeId),
-          clusterSize: () => this.#liveness.clusterSize,
+          monitor: this.#monitor,
         });
       } finally {
         connection.end(new UnavailableError("the session has ended"));

@@ -10,7 +10,11 @@ import type { NodeWriter } from "./node-writer.js";
 import { RestartingDaemons, type RestartingDaemonsOptions } from "./restarting-daemons.js";
 
 /** Heartbeats are most of an idle leader's work, and an agent in its process is not lost without it. */
-const OWN_AGENT_PERIOD_MS = 2_000;
+const OWN_AGENT_PERIOD_MS = 5_000;
+/** So long after a check, a heartbeat triggers the next one: the process is awake anyway. */
+const EARLY_CHECK_MS = 450;
+/** After a stall of this process, the heartbeats that wait in the kernel are read before a check. */
+const CATCH_UP_MS = 20;
 
 export interface NodeMonitorOptions extends RestartingDaemonsOptions {
   /** The node whose agent runs in this process, if any. */
@@ -30,6 +34,8 @@ export class NodeMonitor {
   readonly #options: NodeMonitorOptions;
   readonly #restartingDaemons: RestartingDaemons;
   #heartbeatPeriodMs: number;
+  #lastCheckMs = 0;
+  #wake: () => void = () => undefined;
 
   constructor(options: NodeMonitorOptions) {
     this.#options = options;
@@ -44,20 +50,27 @@ export class NodeMonitor {
   }
 
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const { clock, liveness, nodeWriter, onLost, prober, quorum } = this.#options;
+    const wake = (): void => this.#wake();
+    signal.addEventListener("abort", wake, { once: true });
     for (let periodMs = CHECK_PERIOD_MS; ;) {
-      await clock.sleep(periodMs, signal).catch(() => undefined);
+      await this.#untilNextCheck(periodMs, signal);
       if (signal.aborted) return;
-      this.#heartbeatPeriodMs = this.#currentPeriodMs();
-      this.#restartingDaemons.look();
-      const changed = liveness.check(clock.nowMs(), quorum());
-      nodeWriter.enqueue(changed);
-      for (const nodeId of changed) if (liveness.isLost(nodeId)) onLost(nodeId);
-      prober.sendProbes();
-      periodMs = liveness.scheduleCheck(clock.nowMs());
+      periodMs = this.#check();
       // Blocking is intended: while the store accepts no writes, no node's timeout advances.
-      await nodeWriter.write();
+      await this.#options.nodeWriter.write();
     }
+  }
+
+  heartbeatReceived(): void {
+    if (this.#options.clock.nowMs() - this.#lastCheckMs >= EARLY_CHECK_MS) this.#wake();
+  }
+
+  /**
+   * A single lost host is down at once. Several wait for the next check: each check starts more
+   * probes, whose rate must stay bounded.
+   */
+  foundUnreachable(): void {
+    if (this.#options.liveness.suspects.length === 1) this.#wake();
   }
 
   /** Starts the timeout of a node that has not connected in this term. */
@@ -73,6 +86,34 @@ export class NodeMonitor {
     const { liveness, store } = this.#options;
     const status = liveness.statusOf(nodeId) ?? store.committed.node(nodeId)?.status;
     return status?.state === "down" ? "down" : "up";
+  }
+
+  /** @returns the longest time until the next check, in milliseconds */
+  #check(): number {
+    const { clock, liveness, nodeWriter, onLost, prober, quorum } = this.#options;
+    const nowMs = clock.nowMs();
+    this.#lastCheckMs = nowMs;
+    this.#heartbeatPeriodMs = this.#currentPeriodMs();
+    this.#restartingDaemons.look();
+    const changed = liveness.check(nowMs, quorum());
+    nodeWriter.enqueue(changed);
+    for (const nodeId of changed) if (liveness.isLost(nodeId)) onLost(nodeId);
+    prober.sendProbes();
+    return liveness.scheduleCheck(nowMs);
+  }
+
+  async #untilNextCheck(limitMs: number, signal: AbortSignal): Promise<void> {
+    if (signal.aborted) return;
+    const { clock, liveness } = this.#options;
+    await new Promise<void>((resolve) => {
+      const timer = clock.after(limitMs, resolve);
+      this.#wake = () => {
+        timer.cancel();
+        resolve();
+      };
+    });
+    if (liveness.hasStalled(clock.nowMs()))
+      await clock.sleep(CATCH_UP_MS, signal).catch(() => undefined);
   }
 
   #currentPeriodMs(): number {

@@ -6,11 +6,13 @@ import { CLUSTER_PORT, formatHostPort } from "../../shared/rpc/host-port.js";
 import type { StoreReader } from "../store/store-access.js";
 import type { AgentConnection } from "./agent-connection.js";
 import type { Liveness } from "./core/liveness.js";
-import { type ProbedNode, Witnesses } from "./core/witnesses.js";
+import { type ProbedNode, type Verdict, Witnesses } from "./core/witnesses.js";
 import type { Hello } from "./handshake.js";
 
 /** With a single silent node, the fault is as likely that node's as the leader's. */
 const SILENT_IF_ISOLATED = 2;
+/** Interval of planning once every node has had its turn without a probe. */
+const IDLE_PERIOD_MS = 5_000;
 
 export interface NodeProberOptions {
   /** Of this manager. */
@@ -26,6 +28,9 @@ export class NodeProber {
   readonly #witnesses = new Witnesses();
   /** Of the nodes that accepted probes in their last session. */
   readonly #ports = new Map<NodeId, number>();
+  /** Plans in a row without a suspect, a probe or a new session. */
+  #idlePlans = 0;
+  #lastPlanMs = 0;
 
   constructor(options: NodeProberOptions) {
     this.#options = options;
@@ -33,6 +38,7 @@ export class NodeProber {
 
   sessionStarted(nodeId: NodeId, { probePort, silentManager }: Hello): void {
     const { liveness, store } = this.#options;
+    this.#idlePlans = 0;
     if (probePort === undefined) this.#ports.delete(nodeId);
     else this.#ports.set(nodeId, probePort);
     if (silentManager === undefined) return;
@@ -52,17 +58,24 @@ export class NodeProber {
     const { clock, liveness, sessions } = this.#options;
     const nowMs = clock.nowMs();
     const { suspects } = liveness;
+    if (suspects.length > 0) this.#idlePlans = 0;
+    if (this.#idlePlans > sessions.size && nowMs - this.#lastPlanMs < IDLE_PERIOD_MS) return;
+    this.#lastPlanMs = nowMs;
     const fresh = [...sessions.keys()].filter((id) => liveness.contactOf(id, nowMs) === "fresh");
     if (this.#isIsolated(suspects, fresh)) liveness.leaderIsolated(nowMs);
     const working = this.#describe(fresh.filter((id) => this.#ports.has(id)));
-    for (const { witness, probe } of this.#witnesses.plan(this.#describe(suspects), working, nowMs))
+    const orders = this.#witnesses.plan(this.#describe(suspects), working, nowMs);
+    this.#idlePlans = orders.length + suspects.length === 0 ? this.#idlePlans + 1 : 0;
+    for (const { witness, probe } of orders)
       sessions.get(witness)?.send({ kind: "probe", ...probe });
   }
 
-  answered(witness: NodeId, result: ProbeResult): void {
+  /** @returns undefined if the answers so far allow none */
+  answered(witness: NodeId, result: ProbeResult): Verdict | undefined {
     const { clock, liveness } = this.#options;
     const verdict = this.#witnesses.answered(witness, result);
     if (verdict !== undefined) liveness.probed(result.nodeId, verdict, clock.nowMs());
+    return verdict;
   }
 
   #isIsolated(suspects: readonly NodeId[], fresh: readonly NodeId[]): boolean {

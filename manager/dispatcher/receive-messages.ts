@@ -5,6 +5,7 @@ import type { AgentMessage } from "../../shared/rpc/dispatcher-messages.js";
 import type { NetworkStatePublisher } from "../network-state/network-state.js";
 import type { AgentConnection } from "./agent-connection.js";
 import type { Liveness } from "./core/liveness.js";
+import type { NodeMonitor } from "./node-monitor.js";
 import type { NodeProber } from "./node-prober.js";
 import type { NodeWriter } from "./node-writer.js";
 import type { StatusWriter } from "./status-writer.js";
@@ -20,20 +21,28 @@ export interface MessageHandlers {
   readonly prober: NodeProber;
   readonly statusWriter: StatusWriter;
   readonly networkState: Pick<NetworkStatePublisher, "applied">;
-  /** The period that agents must use from now on. */
-  readonly heartbeatPeriodMs: () => number;
-  readonly clusterSize: () => number;
+  readonly monitor: NodeMonitor;
 }
 
 /** Resolves when the agent ends the stream. @throws the reason if the manager ends the session */
-export async function receiveMessages(
+export function receiveMessages(
+  connection: AgentConnection,
+  messages: AsyncIterator<AgentMessage>,
+  handlers: MessageHandlers,
+): Promise<void> {
+  // Once per session: a listener per message would cost more than handling a heartbeat.
+  return untilAborted(handleMessages(connection, messages, handlers), connection.signal);
+}
+
+async function handleMessages(
   connection: AgentConnection,
   messages: AsyncIterator<AgentMessage>,
   handlers: MessageHandlers,
 ): Promise<void> {
   const unstored = new Set<Promise<void>>();
   for (;;) {
-    const next = await untilAborted(messages.next(), connection.signal);
+    const next = await messages.next();
+    connection.signal.throwIfAborted();
     if (next.done === true) return;
     handlers.liveness.messageReceived(connection.nodeId, handlers.clock.nowMs());
     const stored = handleMessage(connection, next.value, handlers);
@@ -42,9 +51,7 @@ export async function receiveMessages(
     const tracked = stored.catch((error: unknown) => connection.end(error as Error));
     unstored.add(tracked);
     void tracked.then(() => unstored.delete(tracked));
-    if (unstored.size >= MAX_UNSTORED_REPORTS) {
-      await untilAborted(Promise.race(unstored), connection.signal);
-    }
+    if (unstored.size >= MAX_UNSTORED_REPORTS) await Promise.race(unstored);
   }
 }
 
@@ -55,12 +62,13 @@ function handleMessage(
   handlers: MessageHandlers,
 ): Promise<void> | undefined {
   const { nodeId, address } = connection;
-  const { clock, liveness, networkState, nodeWriter, statusWriter } = handlers;
+  const { clock, liveness, monitor, networkState, nodeWriter, statusWriter } = handlers;
   switch (message.kind) {
     case "heartbeat": {
-      const periodMs = handlers.heartbeatPeriodMs();
-      if (connection.answerHeartbeat(periodMs, handlers.clusterSize()) === "answered")
+      const periodMs = monitor.heartbeatPeriodMs(nodeId);
+      if (connection.answerHeartbeat(periodMs, liveness.clusterSize) === "answered")
         liveness.periodSent(nodeId, periodMs);
+      monitor.heartbeatReceived();
       return undefined;
     }
     case "statuses": {
@@ -70,7 +78,7 @@ function handleMessage(
         .then(() => connection.sendAndDrain({ kind: "statuses-stored", batch }));
     }
     case "probe-result":
-      handlers.prober.answered(nodeId, message);
+      if (handlers.prober.answered(nodeId, message) === "unreachable") monitor.foundUnreachable();
       return undefined;
     case "description":
       return nodeWriter.register(nodeId, { address, description: message.description });

@@ -38,12 +38,13 @@ const CHANNEL_OPTIONS: ChannelOptions = {
   "grpc.ssl_target_name_override": "manager.skep",
   "grpc.initial_reconnect_backoff_ms": RECONNECT_FIRST_MS,
   "grpc.max_reconnect_backoff_ms": RECONNECT_LIMIT_MS,
-  "grpc.keepalive_time_ms": PING_PERIOD_MS,
   "grpc.keepalive_timeout_ms": PING_TIMEOUT_MS,
   "grpc.max_send_message_length": MESSAGE_LIMIT_BYTES,
   "grpc.max_receive_message_length": MESSAGE_LIMIT_BYTES,
   // One connection per client: two clients may use different certificates for the same address.
   "grpc.use_local_subchannel_pool": 1,
+  // Statistics of every message, which nothing reads.
+  "grpc.enable_channelz": 0,
   "grpc.enable_http_proxy": 0,
   "grpc.enable_retries": 0,
   "grpc.service_config_disable_resolution": 1,
@@ -80,12 +81,15 @@ export class RpcClient {
     readonly clock: Clock;
     /** See `flow-control.ts`. Default: that of HTTP/2. */
     readonly windowBytes?: number;
+    /** `heartbeats`: the caller finds a dead connection itself. Default: `pings`. */
+    readonly keepalive?: "pings" | "heartbeats";
   }) {
-    const { windowBytes } = options;
-    this.#channelOptions =
-      windowBytes === undefined
-        ? CHANNEL_OPTIONS
-        : { ...CHANNEL_OPTIONS, "grpc-node.flow_control_window": windowBytes };
+    const { keepalive = "pings", windowBytes } = options;
+    this.#channelOptions = {
+      ...CHANNEL_OPTIONS,
+      ...(keepalive === "pings" && { "grpc.keepalive_time_ms": PING_PERIOD_MS }),
+      ...(windowBytes !== undefined && { "grpc-node.flow_control_window": windowBytes }),
+    };
     this.address = options.address;
     this.#clock = options.clock;
     this.#trust = options.trust;

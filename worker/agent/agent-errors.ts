@@ -35,7 +35,7 @@ export class ManagerTimeoutError extends ClusterError {
   readonly code = "unavailable";
 }
 
-/** The address refuses connections or cannot be reached. */
+/** No host responds at the address, not even to refuse the connection. */
 export class UnreachableError extends ClusterError {
   readonly code = "unavailable";
 }

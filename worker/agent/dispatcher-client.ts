@@ -10,7 +10,10 @@ import type { ClientTrust } from "../../shared/rpc/credentials.js";
 import { SESSION } from "../../shared/rpc/dispatcher-rpc.js";
 import { parseHostPort } from "../../shared/rpc/host-port.js";
 import { RpcClient } from "../../shared/rpc/rpc-client.js";
+import { UnreachableError } from "./agent-errors.js";
 import type { ManagerStream } from "./session.js";
+
+const NO_ROUTE = ["EHOSTUNREACH", "ENETUNREACH"];
 
 /** @returns the function with which `Agent` opens its sessions. */
 export function dispatcherConnector(
@@ -19,7 +22,7 @@ export function dispatcherConnector(
 ): (address: string) => ManagerStream {
   return (address) => {
     // A reused client would apply its own back-off on top of the agent's.
-    const client = new RpcClient({ address, trust, clock });
+    const client = new RpcClient({ address, trust, clock, keepalive: "heartbeats" });
     const stream = client.open(SESSION);
     stream.ended.addEventListener("abort", () => {
       client.close();
@@ -31,7 +34,7 @@ export function dispatcherConnector(
 /**
  * Opens and closes a TCP connection to `address`.
  * @returns this host's local address on that connection.
- * @throws UnavailableError, or the signal's reason once it is aborted.
+ * @throws UnreachableError, UnavailableError, or the signal's reason once it is aborted.
  */
 export function reachHost(address: string, signal: AbortSignal): Promise<string> {
   return new Promise((resolve, reject) => {
@@ -47,9 +50,10 @@ export function reachHost(address: string, signal: AbortSignal): Promise<string>
       socket.destroy();
       resolve(local);
     });
-    socket.once("error", (cause) => {
+    socket.once("error", (cause: NodeJS.ErrnoException) => {
+      const Failure = NO_ROUTE.includes(cause.code ?? "") ? UnreachableError : UnavailableError;
       if (signal.aborted) reject(signal.reason as Error);
-      else reject(new UnavailableError(`${address}: ${cause.message}`, { cause }));
+      else reject(new Failure(`${address}: ${cause.message}`, { cause }));
     });
     socket.once("close", () => {
       signal.removeEventListener("abort", abandon);

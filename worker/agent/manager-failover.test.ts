@@ -3,18 +3,27 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { seededRandom } from "../../shared/ports/random.js";
-import { ManagerTimeoutError, NodeRemovedError } from "./agent-errors.js";
+import { ManagerTimeoutError, NodeRemovedError, UnreachableError } from "./agent-errors.js";
 import { ManagerFailover } from "./manager-failover.js";
 import { ManagerSelector } from "./manager-selector.js";
 import type { FailoverCallbacks } from "./session.js";
 
 /** How a manager responds to a session request. */
-type Behaviour = "welcomes" | "sends away" | "hangs" | "is out of reach" | "does not know us";
+type Behaviour =
+  | "welcomes"
+  | "sends away"
+  | "hangs"
+  | "is out of reach"
+  | "has no route"
+  | "refuses connections"
+  | "does not know us";
 
 let clock: ManualClock;
 let behaviours: Record<string, Behaviour>;
 /** The attempts and their results, with times. */
 let log: string[];
+/** When a connection to a host was tried. */
+let connectionsMs: number[];
 /** The timeout factor of each session. */
 let timeoutFactors: number[];
 /** Open sessions. */
@@ -28,12 +37,13 @@ let ended: Promise<unknown>;
 beforeEach(() => {
   clock = new ManualClock();
   log = [];
+  connectionsMs = [];
   timeoutFactors = [];
   sessions = new Map();
   stop = new AbortController();
 });
 
-function start(given: Record<string, Behaviour>): void {
+function start(given: Record<string, Behaviour>, nodes = 0): void {
   behaviours = given;
   const names = Object.keys(given);
   const selector = new ManagerSelector(
@@ -41,11 +51,15 @@ function start(given: Record<string, Behaviour>): void {
     () => names,
     () => names.length,
   );
+  selector.setClusterSize(nodes);
   const failover = new ManagerFailover({
     onSilent: () => undefined,
     selector: selector,
     clock,
     checkReachable: async (address, signal) => {
+      connectionsMs.push(clock.nowMs());
+      if (behaviours[address] === "has no route") throw new UnreachableError("no route");
+      if (behaviours[address] === "refuses connections") throw new UnavailableError("refused");
       if (behaviours[address] === "is out of reach") await clock.sleep(60_000, signal);
     },
     runSession: ({ address, timeoutFactor: timeoutFactor }, callbacks, signal) => {
@@ -90,7 +104,34 @@ function lose(address: string): void {
   sessions.get(address)?.end(new UnavailableError("lost"));
 }
 
+/** Between the connections of half a minute, without the first ones. */
+async function connectionIntervalsMs(): Promise<number[]> {
+  await clock.advance(30_000);
+  return connectionsMs.map((atMs, n) => atMs - connectionsMs[n - 1]!).slice(10);
+}
+
 describe("without a session", () => {
+  test.each([
+    ["is out of reach", 400],
+    ["has no route", 100],
+  ] as const)(
+    "a single manager's host that %s is tried every %i ms",
+    async (behaviour, intervalMs) => {
+      start({ a: behaviour });
+      expect(new Set(await connectionIntervalsMs())).toEqual(new Set([intervalMs]));
+    },
+  );
+
+  test("in a large cluster, whose manager may only be overloaded, agents back off", async () => {
+    start({ a: "is out of reach" }, 1_000);
+    expect(Math.min(...(await connectionIntervalsMs()))).toBeGreaterThanOrEqual(450);
+  });
+
+  test("a host that refuses connections is tried less often", async () => {
+    start({ a: "refuses connections" });
+    expect(Math.min(...(await connectionIntervalsMs()))).toBeGreaterThanOrEqual(450);
+  });
+
   test("an attempt ends if its host is cut off while it waits", async () => {
     start({ a: "hangs" });
     await clock.advance(4_000);

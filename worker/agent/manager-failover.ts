@@ -25,6 +25,12 @@ import type { FailoverCallbacks, Responsiveness } from "./session.js";
  * after the host has accepted a connection.
  */
 const CONNECT_TIMEOUT_MS = 400;
+/**
+ * From the start of an attempt that reached no host to the next one, if there is no other manager to
+ * try. Shorter than the back-off: after a partition the kernel alone needs up to a second to resolve
+ * the address again. In a large cluster the manager's queue may be full instead, so it grows.
+ */
+const UNREACHABLE_RETRY_MS = 100;
 /** A leader that is not overloaded has sent its welcome within this time. */
 const NEXT_ATTEMPT_DELAY_MS = 500;
 /**
@@ -77,6 +83,8 @@ export class ManagerFailover {
   #wake: () => void = () => undefined;
   /** Time spent on unreachable hosts; subtracted from the next delay. */
   #connectingMs = 0;
+  /** Set after an attempt that reached no host. */
+  #nextDelayLimitMs = Infinity;
   /** The last manager that had responded and then became silent. */
   #lastSilent: string | undefined;
   #failure: { readonly cause: unknown } | undefined;
@@ -107,10 +115,17 @@ export class ManagerFailover {
     return this.#responsiveness === "silent" && !this.#options.selector.isSingleManager;
   }
 
+  /** Added to the time between two checks of a host. */
+  get #queueDelayMs(): number {
+    return this.#options.selector.queueMs / RECHECKS_IN_QUEUE;
+  }
+
   async #tryNext(signal: AbortSignal): Promise<void> {
     const attempt = this.#options.selector.next();
     const delayMs = attempt?.delayMs ?? NO_MANAGER_DELAY_MS;
-    await this.#sleep(Math.max(0, delayMs - this.#connectingMs), signal);
+    const remainingMs = Math.min(delayMs - this.#connectingMs, this.#nextDelayLimitMs);
+    this.#nextDelayLimitMs = Infinity;
+    await this.#sleep(Math.max(0, remainingMs), signal);
     this.#connectingMs = Math.max(0, this.#connectingMs - delayMs);
     if (attempt === undefined || !this.#isSearching) return;
     // An attempt at this address is still in progress.
@@ -126,9 +141,9 @@ export class ManagerFailover {
     const controller = new AbortController();
     const end = (): void => controller.abort(signal.reason);
     signal.addEventListener("abort", end, { once: true });
-    const { clock, selector } = this.#options;
+    const { clock } = this.#options;
     const scheduleRecheck = (): Timer =>
-      clock.after(RECHECK_MS + selector.queueMs / RECHECKS_IN_QUEUE, () => {
+      clock.after(RECHECK_MS + this.#queueDelayMs, () => {
         if (this.#established === openAttempt) return;
         void this.#endIfPartitioned(openAttempt);
         recheck = scheduleRecheck();
@@ -226,6 +241,8 @@ export class ManagerFailover {
     if (cause instanceof FirstResponseTimeoutError) selector.timedOut(address);
     if (!(cause instanceof UnreachableError)) return;
     this.#connectingMs += lastedMs;
+    if (selector.isSingleManager)
+      this.#nextDelayLimitMs = UNREACHABLE_RETRY_MS + this.#queueDelayMs - lastedMs;
     // The network was partitioned; the manager was not overloaded.
     if (this.#lastSilent === address) this.#lastSilent = undefined;
   }

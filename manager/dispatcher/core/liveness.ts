@@ -32,6 +32,8 @@ import type { Verdict } from "./witnesses.js";
 const SESSION_START_MS = 10;
 /** From so many agents on, those that connect at once have to queue. */
 const LARGE_CLUSTER_NODES = 100;
+/** A timer may fire a millisecond early, and the check must find the limit passed. */
+const TIMER_MARGIN_MS = 5;
 
 export class Liveness {
   readonly #clock: StallCompensatedClock;
@@ -171,16 +173,19 @@ export class Liveness {
     return changed;
   }
 
-  /** Called after a check. @returns the time until the next one, in milliseconds */
+  /** Called after a check. @returns the longest time until the next one, in milliseconds */
   scheduleCheck(nowMs: number): number {
-    const laterMs = this.#clock.at(nowMs) + QUIET_PERIOD_MS;
-    const isQuiet = [...this.#nodes.values()].every(
-      (node) =>
-        node.isLost || (node.status?.state === "ready" && node.contact(laterMs) === "fresh"),
-    );
-    const periodMs = isQuiet ? QUIET_PERIOD_MS : CHECK_PERIOD_MS;
+    const atMs = this.#clock.at(nowMs);
+    let quietMs = QUIET_PERIOD_MS;
+    for (const node of this.#nodes.values()) quietMs = Math.min(quietMs, node.quietForMs(atMs));
+    const periodMs = Math.max(CHECK_PERIOD_MS, Math.floor(quietMs) + TIMER_MARGIN_MS);
     this.#clock.expectCheck(periodMs);
     return periodMs;
+  }
+
+  /** Whether this process has stalled since the last check. */
+  hasStalled(nowMs: number): boolean {
+    return this.#clock.hasStalled(nowMs);
   }
 
   /** Undefined: unchanged from the store. */

@@ -231,6 +231,14 @@ export class NodeLiveness {
     return silenceMs <= FRESH_PERIODS * periodMs ? "fresh" : "late";
   }
 
+  /** How long silence alone gives no reason for a check. */
+  quietForMs(atMs: number): number {
+    const phase = this.#phase;
+    if (phase.kind === "down") return Number.POSITIVE_INFINITY;
+    if (phase.kind !== "connected" || this.#status?.state !== "ready") return 0;
+    return phase.lastMessageMs + FRESH_PERIODS * phase.periodMs - atMs;
+  }
+
   /** @param down `suppress`: a silent node keeps its status for now. @returns whether it changed. */
   check(atMs: number, down: "allow" | "suppress"): "changed" | "same" {
     if (this.#isOverdue(atMs)) this.#evidence ??= new SilenceEvidence();

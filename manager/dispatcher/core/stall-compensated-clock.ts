@@ -8,8 +8,11 @@
 /** Interval of the dispatcher's liveness checks. */
 export const CHECK_PERIOD_MS = 100;
 
-/** The same while no limit can be reached before the next check: waking up costs more than checking. */
-export const QUIET_PERIOD_MS = 400;
+/**
+ * The longest one while no limit can be reached: waking up costs more than checking. Above the default
+ * heartbeat period, so that a heartbeat usually comes first.
+ */
+export const QUIET_PERIOD_MS = 600;
 /** How late a check may be, because timers are never exact. */
 const TOLERANCE_MS = 100;
 
@@ -35,6 +38,11 @@ export class StallCompensatedClock {
   /** The next check is due so long after the last one. */
   expectCheck(periodMs: number): void {
     this.#periodMs = periodMs;
+  }
+
+  /** Whether the next check is later than a timer's inaccuracy explains. */
+  hasStalled(nowMs: number): boolean {
+    return nowMs - this.#lastCheckMs > this.#periodMs + TOLERANCE_MS;
   }
 
   /** The compensated time between two checks. */

@@ -61,7 +61,7 @@ export class Witnesses {
   #turn = 0;
 
   /**
-   * Called at every liveness check.
+   * Called at every liveness check while there are suspects, otherwise at least every few seconds.
    * @param working nodes with recent heartbeats that accept probes, in a stable order
    */
   plan(
