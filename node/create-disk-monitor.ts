@@ -7,7 +7,7 @@ import { DEFAULT_DISK_LIMITS, type DiskLimits } from "../worker/disk/core/disk-s
 import { DiskMonitor } from "../worker/disk/disk-monitor.js";
 import { ImageCleaner } from "../worker/disk/image-cleaner.js";
 import { taskOf } from "../worker/engine/docker/container-labels.js";
-import type { HostEngine } from "./choose-engine.js";
+import type { HostEngine } from "./create-engine.js";
 import type { NodeIdentity } from "./identity.js";
 import type { ManagerClient } from "./manager-client.js";
 

@@ -5,7 +5,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { issueCertificate } from "../manager/ca/authority.js";
-import { Issuer, newJoinTokens } from "../manager/ca/issuer.js";
+import { Issuer } from "../manager/ca/issuer.js";
+import { newJoinTokens } from "../manager/ca/join-tokens.js";
 import { createMemoryStore } from "../manager/store/memory-store.js";
 import type { Store } from "../manager/store/store.js";
 import { completeSwarmSpec } from "../shared/docker-api/defaults.js";

@@ -10,9 +10,9 @@ import {
   createCertificateRequest,
   issueCertificate,
   NODE_CERTIFICATE_LIFETIME_MS,
-  rootDigest,
 } from "../manager/ca/authority.js";
 import { parseJoinToken } from "../manager/ca/core/join-token.js";
+import { rootDigest } from "../manager/ca/join-tokens.js";
 import { tlsInfo } from "../manager/ca/tls-info.js";
 import type { TLSInfo } from "../shared/docker-api/tls-info.js";
 import {

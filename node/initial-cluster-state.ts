@@ -3,7 +3,7 @@
  * first node.
  */
 import { makeNetwork } from "../manager/api/networks/core/network-changes.js";
-import { newJoinTokens } from "../manager/ca/issuer.js";
+import { newJoinTokens } from "../manager/ca/join-tokens.js";
 import type { ManagerOptions } from "../manager/manager.js";
 import { completeSwarmSpec } from "../shared/docker-api/defaults.js";
 import type { SwarmInitRequest } from "../shared/docker-api/swarm-spec.js";

@@ -1,9 +1,7 @@
 /** Runs the manager component of this host and its gRPC server. */
 import { rm } from "node:fs/promises";
-import { join } from "node:path";
 
 import { Manager, type ManagerOptions } from "../manager/manager.js";
-import { readMemberFile } from "../manager/raft-membership/member-file.js";
 import type {
   JoinRaftRequest,
   JoinRaftResponse,
@@ -12,6 +10,7 @@ import { ClusterError, FailedPreconditionError } from "../shared/errors/cluster-
 import { formatHostPort, type HostPort, parseHostPort } from "../shared/rpc/host-port.js";
 import { RpcServer } from "../shared/rpc/rpc-server.js";
 import { interfaceAddresses } from "./interface-addresses.js";
+import { hasJoinedRaftGroup, managerFolder } from "./manager-folder.js";
 import type { NodeAddresses } from "./node-settings.js";
 import { explainListenError } from "./port-conflicts.js";
 import { managerAdvertiseHost } from "./resolve-addresses.js";
@@ -22,14 +21,6 @@ export interface LocalManagerOptions extends Omit<ManagerOptions, "dataDir" | "a
   readonly addresses: NodeAddresses;
   /** Asks a manager to add this host to the Raft group. */
   readonly join: (request: JoinRaftRequest) => Promise<JoinRaftResponse>;
-}
-
-/**
- * Whether this host has joined the Raft group before. A manager certificate alone does not mean
- * that.
- */
-export async function hasJoinedRaftGroup(dataDir: string): Promise<boolean> {
-  return (await readMemberFile(managerFolder(dataDir))) !== undefined;
 }
 
 export class LocalManager {
@@ -118,10 +109,6 @@ async function listenOn(server: RpcServer, address: HostPort): Promise<number> {
   } catch (error) {
     throw await explainListenError(error, address);
   }
-}
-
-export function managerFolder(dataDir: string): string {
-  return join(dataDir, "manager");
 }
 
 /**

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 
 import { createHost, joinRequest, temporaryFolder } from "../test/test-host.js";
-import { managerFolder } from "./local-manager.js";
+import { managerFolder } from "./manager-folder.js";
 
 const LIMIT = { timeout: 10_000 };
 

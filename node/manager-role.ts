@@ -7,8 +7,9 @@ import { JOIN_RAFT, LEAVE_RAFT } from "../manager/raft-membership/membership-rpc
 import type { NodeRole } from "../shared/model/node.js";
 import { formatHostPort } from "../shared/rpc/host-port.js";
 import type { NodeIdentity } from "./identity.js";
-import { hasJoinedRaftGroup, LocalManager } from "./local-manager.js";
+import type { LocalManager } from "./local-manager.js";
 import type { ManagerClient } from "./manager-client.js";
+import { hasJoinedRaftGroup } from "./manager-folder.js";
 import type { NodeSettings } from "./node-settings.js";
 import { RoleReconciler } from "./role-reconciler.js";
 
@@ -72,6 +73,7 @@ export class ManagerRole {
     founding?: ManagerOptions["founding"],
   ): Promise<NodeSettings> {
     const { client } = this.#options;
+    const { LocalManager } = await import("./local-manager.js"); // workers do without its code
     const local = await LocalManager.start({
       ...this.#options,
       ...(founding && { founding }),

@@ -1,29 +1,25 @@
 /**
  * Implements `swarm init`, `join` and `leave` for this host. One operation at a time; a failed one
  * leaves the host as it was.
+ *
+ * The code of a node is loaded when the host enters a cluster or resumes: it is half of `skepd`.
  */
 import type { LocalNodeStatus, SwarmLifecycle } from "../manager/api/api-host.js";
 import { swarmLocked } from "../manager/api/core/not-a-manager.js";
-import { forceNewCluster } from "../manager/force-new-cluster.js";
 import type { SwarmInitRequest, SwarmJoinRequest } from "../shared/docker-api/swarm-spec.js";
-import { createUnlockKey } from "../shared/encryption/unlock-key.js";
 import { FailedPreconditionError } from "../shared/errors/cluster-error.js";
 import type { NodeId } from "../shared/model/ids.js";
 import { completeRemoteAddress } from "./addresses.js";
 import { certificateProblem } from "./certificate-problem.js";
 import type { EngineKind } from "./choose-engine.js";
-import { ClusterNode, type ClusterNodeOptions } from "./cluster-node.js";
+import type { ClusterNode, ClusterNodeOptions } from "./cluster-node.js";
 import { hasRunAsNode, removeClusterState } from "./cluster-state.js";
 import { localNodeStatus } from "./core/local-node-status.js";
-import { listHostRoutes } from "./create-network.js";
 import { type FormerNode, readFormerNode, removeFormerNode } from "./former-node.js";
-import { initIdentity } from "./identity.js";
 import { hasIdentity, missingIdentity } from "./identity-files.js";
-import { initialClusterState, isAutolocked } from "./initial-cluster-state.js";
 import { interfaceAddresses } from "./interface-addresses.js";
-import { joinThroughAny } from "./join-cluster.js";
 import { leaveWarning } from "./leave-warning.js";
-import { managerFolder } from "./local-manager.js";
+import { managerFolder } from "./manager-folder.js";
 import { NodeRemoval } from "./node-removal.js";
 import {
   changeEngine,
@@ -41,8 +37,6 @@ import {
   resolveHostName,
   resolveOwnAddresses,
 } from "./resolve-host-name.js";
-import { restoreFromBackup } from "./restore-from-backup.js";
-import { openIdentity, unlockIdentity } from "./unlock.js";
 
 export interface NodeLifecycleOptions
   extends
@@ -115,6 +109,7 @@ export class NodeLifecycle implements SwarmLifecycle {
       await this.#removeIncompleteState();
       return;
     }
+    const { openIdentity } = await import("./unlock.js");
     const identity = await openIdentity(dataDir);
     if (identity === undefined) throw missingIdentity(dataDir);
     const problem = certificateProblem(identity.node, clock.wallMs());
@@ -154,17 +149,12 @@ export class NodeLifecycle implements SwarmLifecycle {
     const node = this.#node;
     if (request.ForceNewCluster === true && node !== undefined) return this.#forceNewCluster(node);
     return this.#enter(async () => {
-      const { clock, dataDir, network, random } = this.#options;
-      await checkDataPathPort(request.DataPathPort ?? 0, network);
+      await checkDataPathPort(request.DataPathPort ?? 0, this.#options.network);
       const settings = await this.#settings(request);
-      const unlockKey = isAutolocked(request) ? createUnlockKey(random) : undefined;
-      const { identity, authority } = await initIdentity({ dataDir, clock, random, unlockKey });
-      const made = { node: identity.node, authority, unlockKey };
-      const { hostname } = this.#options;
-      const host = { hostname, routes: await listHostRoutes(this.#options) };
-      const founding = initialClusterState(request, made, this.#options, host);
-      await this.#begin({ identity, settings, founding, entry: "first" });
-      return identity.node.nodeId;
+      const { createCluster } = await import("./create-cluster.js");
+      const entry = await createCluster(request, this.#options);
+      await this.#begin({ ...entry, settings, entry: "first" });
+      return entry.identity.node.nodeId;
     });
   }
 
@@ -176,6 +166,7 @@ export class NodeLifecycle implements SwarmLifecycle {
     return this.#exclusively(ALREADY_LEAVING, async () => {
       const node = this.#node;
       if (node?.isLocked !== true) throw new FailedPreconditionError("swarm is not locked");
+      const { unlockIdentity } = await import("./unlock.js");
       const identity = await unlockIdentity(this.#options.dataDir, unlockKey);
       const { settings } = node;
       await node.close();
@@ -193,6 +184,7 @@ export class NodeLifecycle implements SwarmLifecycle {
     await this.#pending?.catch(() => undefined);
     return await this.#enter(async () => {
       const settings = await this.#settings(request);
+      const { restoreFromBackup } = await import("./restore-from-backup.js");
       const entry = await restoreFromBackup(backup, this.#options);
       await this.#begin({ ...entry, settings, entry: "first" });
       return entry.identity.node.nodeId;
@@ -204,6 +196,7 @@ export class NodeLifecycle implements SwarmLifecycle {
       const settings = await this.#settings(request);
       const managers = await this.#resolveManagers(request.RemoteAddrs ?? []);
       const { replaces } = this.#options;
+      const { joinThroughAny } = await import("./join-cluster.js");
       const identity = await joinThroughAny(managers, request, {
         ...this.#options,
         replaces: [...this.#failedJoins, ...(replaces ? [replaces] : [])],
@@ -250,6 +243,7 @@ export class NodeLifecycle implements SwarmLifecycle {
     return this.#exclusively(ALREADY_LEAVING, async () => {
       if (node.isLocked) throw swarmLocked();
       if (node.manager === undefined) throw new FailedPreconditionError(NOT_A_MANAGER);
+      const { forceNewCluster } = await import("../manager/force-new-cluster.js");
       const { identity, settings } = node;
       await node.close();
       try {
@@ -286,6 +280,7 @@ export class NodeLifecycle implements SwarmLifecycle {
   }
 
   async #start(entry: EntryOptions): Promise<ClusterNode> {
+    const { ClusterNode } = await import("./cluster-node.js");
     return await ClusterNode.start({
       ...this.#options,
       ...entry,

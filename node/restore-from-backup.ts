@@ -1,6 +1,6 @@
 /** Restores a cluster from a backup: this host becomes its only manager, under a new node id. */
 import { createAuthority } from "../manager/ca/authority.js";
-import { newJoinTokens } from "../manager/ca/issuer.js";
+import { newJoinTokens } from "../manager/ca/join-tokens.js";
 import { readBackup, resetToState } from "../manager/force-new-cluster.js";
 import type { NewRoot } from "../manager/raft-membership/start-epoch.js";
 import { assert } from "../shared/errors/assert.js";
@@ -9,7 +9,7 @@ import type { Clock } from "../shared/ports/clock.js";
 import type { Logger } from "../shared/ports/logger.js";
 import type { Random } from "../shared/ports/random.js";
 import { issueFirstCertificate, type NodeIdentity } from "./identity.js";
-import { managerFolder } from "./local-manager.js";
+import { managerFolder } from "./manager-folder.js";
 
 /** @throws DamagedBackupError, FailedPreconditionError where the backup contains no cluster. */
 export async function restoreFromBackup(

@@ -10,7 +10,7 @@ import { isLockedWith } from "../shared/encryption/locked-key-file.js";
 import { parseUnlockKey } from "../shared/encryption/unlock-key.js";
 import { UnauthenticatedError } from "../shared/errors/cluster-error.js";
 import { loadIdentity, type NodeIdentity } from "./identity.js";
-import { managerFolder } from "./local-manager.js";
+import { managerFolder } from "./manager-folder.js";
 
 /**
  * The identity of this host, locked if any of its files is; undefined where it is in no cluster.

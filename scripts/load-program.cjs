@@ -4,7 +4,7 @@
  *
  * `scripts/bundle.mjs` copies this file to `dist/bundle/`.
  */
-const { readFileSync, writeFileSync } = require("node:fs");
+const { existsSync, readFileSync, writeFileSync } = require("node:fs");
 const { createRequire } = require("node:module");
 const path = require("node:path");
 const { Script } = require("node:vm");
@@ -42,8 +42,24 @@ exports.storeBytecode = () => {
 function load(file) {
   const known = loaded.get(file);
   if (known !== undefined) return known.exports;
+  if (!existsSync(file))
+    throw new Error(`${file} is missing: after an upgrade, restart the program`);
   const module = { exports: {} };
   loaded.set(file, module); // first: files may require each other
+  try {
+    evaluate(file, module);
+  } catch (error) {
+    loaded.delete(file);
+    throw error;
+  }
+  return module.exports;
+}
+
+/**
+ * @param {string} file
+ * @param {Module} module receives its exports
+ */
+function evaluate(file, module) {
   const script = new Script(`(function (${PARAMETERS}) {${readFileSync(file, "utf8")}\n})`, {
     filename: file,
     cachedData: storedBytecode(file),
@@ -55,7 +71,6 @@ function load(file) {
     id.startsWith(".") ? load(path.resolve(folder, id)) : requireBuiltin(id);
   const run = /** @type {ModuleCode} */ (script.runInThisContext());
   run(module.exports, require, module, file, folder);
-  return module.exports;
 }
 
 /** @param {string} file */

@@ -35,3 +35,17 @@ test("a program does the same without bytecode, with it, and with that of anothe
   for (const name of stored) writeFileSync(join(folder, name), "damaged");
   expect(run([])).toBe(expected);
 });
+
+test("a program whose files were replaced while it runs asks for a restart, each time", () => {
+  const late = join(folder, "late.code.js");
+  writeFileSync(join(folder, "kept.js"), `require("./gone.js");`);
+  writeFileSync(
+    late,
+    `for (const time of [1, 2]) {
+  try { require("./kept.js"); } catch (error) { console.log(error.message); }
+}`,
+  );
+  const lines = run([], `loader.loadProgram(${JSON.stringify(late)});`).split("\n");
+  const message = `${join(folder, "gone.js")} is missing: after an upgrade, restart the program`;
+  expect(lines.slice(1)).toEqual([message, message, ""]);
+});

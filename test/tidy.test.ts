@@ -5,6 +5,7 @@ import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 
 import { deadFiles, entriesWithoutFile } from "./tidy/dead-files.js";
+import { earlyImports } from "./tidy/late-code.js";
 import { wrongImports } from "./tidy/layers.js";
 import { globalClockAndRandom } from "./tidy/purity.js";
 import { filesTooLong, filesWithoutHeader, vagueFileNames } from "./tidy/shape.js";
@@ -20,6 +21,7 @@ const RULES: readonly (readonly [name: string, rule: (tree: Tree) => readonly Fi
   ["files start with a comment on their purpose", filesWithoutHeader],
   ["file names are specific", vagueFileNames],
   ["imports respect the layers", wrongImports],
+  ["skepd loads the code of a node, and of a manager, when it needs it", earlyImports],
   ["core/ uses no clock and no randomness", globalClockAndRandom],
   ["no unfinished work, disabled tests or machine-specific paths", forbiddenWords],
   ["names are standard terms", inventedNames],

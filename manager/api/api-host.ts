@@ -142,7 +142,7 @@ export interface ApiManager {
   readonly isOnlyManager: boolean;
   /** @throws FailedPreconditionError the remaining managers would have no quorum. */
   checkDemotion(node: Node): void;
-  readonly issuer: Pick<Issuer, "planRootChange">;
+  readonly issuer: Pick<Issuer, "certifyClient" | "planRootChange" | "tlsInfo">;
   /** After a change of the unlock key: resolves when this manager has tried to lock its files. */
   followUnlockKey(): Promise<void>;
   /** The complete current state, unencrypted. */

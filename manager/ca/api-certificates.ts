@@ -25,6 +25,11 @@ interface Validity {
   readonly lifeMs: number;
 }
 
+export interface ClientSubject extends Validity {
+  readonly name: string;
+  readonly role: ClientRole;
+}
+
 export interface IssuedCertificate {
   /** SHA-256 in hexadecimal digits. */
   readonly id: string;
@@ -37,7 +42,7 @@ export interface IssuedCertificate {
 export async function issueClientCertificate(
   cluster: Cluster,
   csrPem: string,
-  { name, role, ...validity }: { readonly name: string; readonly role: ClientRole } & Validity,
+  { name, role, ...validity }: ClientSubject,
 ): Promise<IssuedCertificate> {
   const subject = [{ O: [cluster.id] }, { OU: [`client-${role}`] }, { CN: [name] }];
   const usage = new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.clientAuth]);

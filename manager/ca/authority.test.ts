@@ -8,12 +8,8 @@ import { beforeAll, describe, expect, test } from "vitest";
 import type { Authority } from "../../shared/model/cluster.js";
 import type { ClusterId, NodeId } from "../../shared/model/ids.js";
 import { readNodeCertificate } from "../../shared/rpc/tls-identity.js";
-import {
-  createAuthority,
-  createCertificateRequest,
-  issueCertificate,
-  rootDigest,
-} from "./authority.js";
+import { createAuthority, createCertificateRequest, issueCertificate } from "./authority.js";
+import { rootDigest } from "./join-tokens.js";
 
 const NOW_MS = Date.UTC(2026, 5, 1);
 const HOUR_MS = 3_600_000;

@@ -6,7 +6,6 @@
 import "reflect-metadata"; // @peculiar/x509 does not load without it
 
 import type { webcrypto } from "node:crypto";
-import { createHash, X509Certificate } from "node:crypto";
 
 import * as x509 from "@peculiar/x509";
 
@@ -20,7 +19,6 @@ import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import type { Authority } from "../../shared/model/cluster.js";
 import type { ClusterId } from "../../shared/model/ids.js";
 import type { CertifiedNode } from "../../shared/rpc/tls-identity.js";
-import { formatDigest } from "./core/join-token.js";
 import { authorityKeyIdentifier, openSigner, pemOf } from "./signer.js";
 
 export { createCertificateRequest } from "../../shared/certificate-request.js";
@@ -109,19 +107,6 @@ export async function issueCertificate(
 /** What a node sends after its own certificate. It begins with the issuer's. */
 export function issuerChain({ certificatePem, crossSignedPem }: Authority): string {
   return crossSignedPem ?? certificatePem;
-}
-
-/**
- * SHA-256 of the root's DER encoding, as used in join tokens.
- * @throws InvalidArgumentError it is not a certificate.
- */
-export function rootDigest(certificatePem: string): string {
-  try {
-    const { raw } = new X509Certificate(certificatePem);
-    return formatDigest(createHash("sha256").update(raw).digest());
-  } catch (cause) {
-    throw new InvalidArgumentError("not a valid root certificate", { cause });
-  }
 }
 
 /** @throws InvalidArgumentError see `issueCertificate`. */

@@ -3,22 +3,19 @@
  * tokens, and renews them. Hosts that join have no certificate yet, so its methods are open to all
  * callers; every request is authenticated here, and each rejection has its own message.
  */
-import { timingSafeEqual } from "node:crypto";
-
 import type { CAConfig } from "../../shared/docker-api/swarm-spec.js";
+import type { TLSInfo } from "../../shared/docker-api/tls-info.js";
 import {
   FailedPreconditionError,
   NotFoundError,
-  PermissionDeniedError,
   UnauthenticatedError,
   UnavailableError,
 } from "../../shared/errors/cluster-error.js";
-import type { Authority, Cluster, JoinTokens } from "../../shared/model/cluster.js";
+import type { Cluster } from "../../shared/model/cluster.js";
 import { newId, type NodeId } from "../../shared/model/ids.js";
 import {
   effectiveRole,
   type Node,
-  NODE_ROLES,
   type NodeRole,
   REPLACES_LABEL,
 } from "../../shared/model/node.js";
@@ -37,16 +34,21 @@ import type { RpcServer } from "../../shared/rpc/rpc-server.js";
 import type { CertifiedNode, TlsIdentity } from "../../shared/rpc/tls-identity.js";
 import type { StoreReader, StoreWriter } from "../store/store-access.js";
 import {
+  type ClientSubject,
+  issueClientCertificate,
+  type IssuedCertificate,
+} from "./api-certificates.js";
+import {
   type CertificateSubject,
   issueCertificate,
   MIN_CERTIFICATE_LIFETIME_MS,
   NODE_CERTIFICATE_LIFETIME_MS,
-  rootDigest,
 } from "./authority.js";
-import { formatJoinToken, newJoinSecret, parseJoinToken } from "./core/join-token.js";
 import { externalUrls, issuingRoot } from "./core/root-rotation.js";
 import { issueExternally } from "./external-ca.js";
+import { roleOfToken } from "./join-tokens.js";
 import { planRootChange, type RootChange } from "./plan-root-change.js";
+import { clusterTlsInfo } from "./tls-info.js";
 
 const NANOSECONDS_PER_MS = 1_000_000;
 
@@ -100,6 +102,20 @@ export class Issuer {
     const view = this.#store.committed;
     const nowWallMs = this.#clock.wallMs();
     return planRootChange(sent, { view, identity: this.#identity, nowWallMs });
+  }
+
+  /** @throws InvalidArgumentError the request is malformed; FailedPreconditionError */
+  certifyClient(
+    cluster: Cluster,
+    csrPem: string,
+    subject: ClientSubject,
+  ): Promise<IssuedCertificate> {
+    return issueClientCertificate(cluster, csrPem, subject);
+  }
+
+  /** The roots of this cluster, as Docker's API shows them. */
+  tlsInfo(cluster: Cluster): TLSInfo {
+    return clusterTlsInfo(cluster);
   }
 
   // oxlint-disable-next-line typescript/require-await -- errors must reject the promise
@@ -161,45 +177,9 @@ export class Issuer {
   }
 }
 
-/**
- * Creates new join tokens. Once they are committed, the old ones are invalid; nodes that joined
- * with them stay in the cluster.
- */
-export function newJoinTokens(
-  authority: Pick<Authority, "certificatePem">,
-  random: Random,
-): JoinTokens {
-  const digest = rootDigest(authority.certificatePem);
-  const token = (): string => formatJoinToken({ digest, secret: newJoinSecret(random) });
-  return { worker: token(), manager: token() };
-}
-
-/** @throws InvalidArgumentError malformed; PermissionDeniedError of another cluster, or rotated. */
-function roleOfToken(cluster: Cluster, text: string): NodeRole {
-  const token = parseJoinToken(text);
-  if (token.digest !== rootDigest(cluster.authority.certificatePem)) {
-    throw new PermissionDeniedError(
-      "the join token belongs to another cluster: its digest does not match this cluster's root certificate",
-    );
-  }
-  const role = NODE_ROLES.find((candidate) =>
-    equalSecrets(token.secret, parseJoinToken(cluster.joinTokens[candidate]).secret),
-  );
-  if (role !== undefined) return role;
-  throw new PermissionDeniedError(
-    "the join token is not valid any more: it was rotated, or copied incorrectly; run `skep swarm join-token worker` on a manager to show the current one",
-  );
-}
-
 /** Only managers lock their files. */
 function unlockKeyFor(role: NodeRole, { unlockKey }: Cluster): Pick<IssueResponse, "unlockKey"> {
   return role === "manager" && unlockKey !== undefined ? { unlockKey } : {};
-}
-
-/** Constant-time comparison, to prevent timing attacks. */
-function equalSecrets(a: string, b: string): boolean {
-  const [left, right] = [Buffer.from(a), Buffer.from(b)];
-  return left.length === right.length && timingSafeEqual(left, right);
 }
 
 export function certificateLifetimeMs(cluster: Cluster): number {

@@ -10,7 +10,7 @@ import { ControlLoop } from "../control-loop.js";
 import type { LeaderLoop } from "../leader-loops.js";
 import type { StoreAccess } from "../store/store-access.js";
 import { nodesToRotate, successor } from "./core/root-rotation.js";
-import { newJoinTokens } from "./issuer.js";
+import { newJoinTokens } from "./join-tokens.js";
 import { clusterTlsInfo } from "./tls-info.js";
 
 export interface RootRotatorOptions {

@@ -13,6 +13,7 @@ import type { Clock } from "../../shared/ports/clock.js";
 import { RpcClient } from "../../shared/rpc/rpc-client.js";
 import type { UnaryMethod } from "../../shared/rpc/rpc-method.js";
 import type { IdentitySource } from "../../shared/rpc/tls-identity.js";
+import { LEADER_TIMEOUT_MS } from "./leader-timeout.js";
 
 /** `host:port` of the leader; undefined while none is known. */
 export type LeaderLocation = "here" | { readonly address: string } | undefined;
@@ -36,8 +37,6 @@ export interface LeaderRequest<Request, Response> {
   readonly timeoutMs?: number;
 }
 
-/** Long enough for an election, short enough for users and API clients. */
-export const DEFAULT_TIMEOUT_MS = 5_000;
 /** Interval of checks for a new leader: an election takes some tenths of a second. */
 const POLL_MS = 25;
 
@@ -62,7 +61,7 @@ export class LeaderClient {
     const { clock, whyUnavailable } = this.#options;
     const retryable =
       request.idempotent === "yes" ? [...NOT_EXECUTED, ...MAYBE_EXECUTED] : NOT_EXECUTED;
-    const endMs = clock.nowMs() + (request.timeoutMs ?? DEFAULT_TIMEOUT_MS);
+    const endMs = clock.nowMs() + (request.timeoutMs ?? LEADER_TIMEOUT_MS);
     let outcome: "not-executed" | "unknown" = "not-executed";
     for (;;) {
       const location = this.#options.leader();

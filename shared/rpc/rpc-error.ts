@@ -39,7 +39,7 @@ export function toWireStatus(error: unknown): WireStatus {
   }
   metadata.set(CODE_KEY, error.code);
   const details = statusText(error.message);
-  return { code: STATUS_OF[error.code].grpc, details, metadata };
+  return { code: status[STATUS_OF[error.code].grpc], details, metadata };
 }
 
 /**

@@ -11,7 +11,8 @@ import type { ApiHost, ApiManager, LocalNodeStatus } from "../../manager/api/api
 import { notAManager, notInSwarm, swarmLocked } from "../../manager/api/core/not-a-manager.js";
 import { type ApiServer, createApiServer } from "../../manager/api/server.js";
 import { createAuthority } from "../../manager/ca/authority.js";
-import { Issuer, newJoinTokens } from "../../manager/ca/issuer.js";
+import { Issuer } from "../../manager/ca/issuer.js";
+import { newJoinTokens } from "../../manager/ca/join-tokens.js";
 import { EventLog } from "../../manager/events/event-log.js";
 import { NO_OBSERVATIONS } from "../../manager/explain/core/leader-observations.js";
 import { LogReader, type LogReaderOptions } from "../../manager/logs/log-reader.js";

@@ -8,8 +8,8 @@ export interface Import {
   readonly specifier: string;
   /** The imported file; undefined for packages and missing files. */
   readonly target: string | undefined;
-  /** `type` imports do not exist at run time. */
-  readonly kind: "type" | "value";
+  /** `type` imports do not exist at run time; `dynamic` ones are not loaded with the importing file. */
+  readonly kind: "type" | "value" | "dynamic";
   readonly line: number;
 }
 
@@ -36,11 +36,11 @@ function specifierOf(node: ts.Node): Pick<Import, "specifier" | "kind"> | undefi
   if (ts.isImportTypeNode(node) && ts.isLiteralTypeNode(node.argument))
     return importOf(node.argument.literal, "type");
   if (ts.isCallExpression(node) && node.expression.kind === ts.SyntaxKind.ImportKeyword)
-    return importOf(node.arguments[0], "value");
+    return importOf(node.arguments[0], "dynamic");
   // `new URL("./wrapper.js", import.meta.url)` refers to a file that is run as a process or thread.
   if (ts.isNewExpression(node) && node.expression.getText() === "URL")
     return node.arguments?.[1]?.getText() === "import.meta.url"
-      ? importOf(node.arguments[0], "value")
+      ? importOf(node.arguments[0], "dynamic")
       : undefined;
   return undefined;
 }

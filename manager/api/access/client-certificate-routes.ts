@@ -8,7 +8,6 @@ import {
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import type { ClientCertificate } from "../../../shared/model/client-certificate.js";
 import type { Cluster } from "../../../shared/model/cluster.js";
-import { issueClientCertificate } from "../../ca/api-certificates.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
@@ -58,9 +57,10 @@ async function issue(
   const lifeMs = expiry === 0 ? YEAR_MS : expiry / NANOSECONDS_PER_MS;
   if (lifeMs < HOUR_MS) throw new MalformedRequestError("Expiry must be an hour or more");
   const nowWallMs = context.clock.wallMs();
-  const cluster = requireCluster(context.host.manager().store.committed);
+  const { issuer, store } = context.host.manager();
+  const cluster = requireCluster(store.committed);
   const subject = { name, role, nowWallMs, lifeMs };
-  const { id, certificatePem, expiresAtMs } = await issueClientCertificate(cluster, csr, subject);
+  const { id, certificatePem, expiresAtMs } = await issuer.certifyClient(cluster, csr, subject);
   const added: ClientCertificate = { id, name, role, createdAtMs: nowWallMs, expiresAtMs };
   await writerFor(request, context).update((tx) => {
     const clientCertificates = addCertificate(listedIn(tx.view), added, tx.atMs);

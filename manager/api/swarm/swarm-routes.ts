@@ -17,8 +17,7 @@ import {
 } from "../../../shared/errors/cluster-error.js";
 import type { Cluster, JoinTokens } from "../../../shared/model/cluster.js";
 import type { Random } from "../../../shared/ports/random.js";
-import { newJoinTokens } from "../../ca/issuer.js";
-import { clusterTlsInfo } from "../../ca/tls-info.js";
+import { newJoinTokens } from "../../ca/join-tokens.js";
 import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
@@ -39,7 +38,7 @@ export function serveSwarm(app: FastifyInstance, context: ApiContext): void {
     async (request) =>
       await readCommitted(context, (view) => {
         const cluster = requireCluster(view.cluster());
-        const shown = showSwarm(cluster, clusterTlsInfo(cluster));
+        const shown = showSwarm(cluster, host.manager().issuer.tlsInfo(cluster));
         return clientOf(request).role === "admin" ? shown : { ...shown, JoinTokens: NO_TOKENS };
       }),
   );

@@ -3,7 +3,6 @@ import type { FastifyInstance, FastifyReply } from "fastify";
 
 import { UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { nodeHostname, nodeRole } from "../../../shared/model/node.js";
-import { clusterTlsInfo } from "../../ca/tls-info.js";
 import type { ApiContext } from "../api-context.js";
 import { getFromEngine, PING_TIMEOUT_MS } from "../engine/request-engine.js";
 import { showCluster } from "../swarm/core/show-cluster.js";
@@ -70,7 +69,7 @@ function swarmState({ host }: ApiContext): SwarmState {
       const obstacle = manager.replacementObstacle(node);
       return obstacle === undefined ? [] : [`${nodeHostname(node)} ${obstacle}`];
     }),
-    ...(cluster === undefined ? {} : { cluster: showCluster(cluster, clusterTlsInfo(cluster)) }),
+    ...(cluster && { cluster: showCluster(cluster, manager.issuer.tlsInfo(cluster)) }),
   };
 }
 

@@ -1,0 +1,33 @@
+/**
+ * Finds code that `skepd` would load before it needs it. One more import can bring in a whole library,
+ * which costs time at each start, and memory on each worker.
+ */
+import type { Finding, Tree } from "./source-tree.js";
+
+/** A file, and the files and packages that it may load with `import()` only. */
+const LOADED_LATER: Readonly<Record<string, readonly string[]>> = {
+  "node/main.ts": [
+    "node/cluster-node.ts",
+    "@grpc/grpc-js",
+    "@peculiar/x509",
+    "protobufjs/light.js",
+  ],
+  "node/cluster-node.ts": ["manager/manager.ts"],
+};
+
+export function earlyImports(tree: Tree, rules = LOADED_LATER): Finding[] {
+  return Object.entries(rules).flatMap(([root, later]) => {
+    const findings: Finding[] = [];
+    // Iteration over a Map includes entries added during the loop.
+    const ways = new Map([[root, root]]);
+    for (const [path, way] of ways) {
+      for (const { specifier, target, kind, line } of tree.get(path)?.imports ?? []) {
+        if (kind !== "value") continue;
+        if (later.includes(target ?? specifier))
+          findings.push({ path, line, message: `loads ${specifier} too early: ${way}` });
+        else if (target !== undefined && !ways.has(target)) ways.set(target, `${way} → ${target}`);
+      }
+    }
+    return findings;
+  });
+}
