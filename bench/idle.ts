@@ -7,7 +7,7 @@ import type { Progress } from "./main.js";
 import type { Figure, Report } from "./report.js";
 
 const SETTLE_MS = 30_000;
-/** A multiple of the periods of the daemon's checks. In one minute a single full garbage collection is 0.25 %. */
+/** A multiple of the periods of the daemon's checks. In a single minute, one burst would dominate. */
 const MEASURED_S = 180;
 const ROLES = [
   { role: "manager", host: "host1", cpuTarget: 1, memoryTarget: 100 },

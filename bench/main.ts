@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- NAME [--json] [--busy] [--encrypted]`: runs one benchmark and prints its figures with their targets,
- * and the machine.
+ * `npm run bench -- NAME [--json] [--busy] [--encrypted]`: runs one benchmark and prints its figures
+ * with their targets, and the machine.
  */
 import { benchAgents } from "./agents.js";
 import { benchApi } from "./api.js";
@@ -46,7 +46,8 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   recover: benchRecover,
   shells: benchShells,
   steady: benchSteady,
-  update: benchUpdate,
+  update: (progress) => benchUpdate(progress, "installed"),
+  "update-newest": (progress) => benchUpdate(progress, "newest"),
 };
 
 const [name = "", ...flags] = process.argv.slice(2);

@@ -21,6 +21,7 @@ import type { EngineCalls } from "./engine-calls.js";
 export class RawContainers {
   readonly #engine: EngineCalls;
   readonly #random = systemRandom();
+  readonly #serviceId = newId<ServiceId>(this.#random);
   /** Random ids, so that no agent manages these containers. */
   readonly #identity: EngineIdentity = {
     clusterId: newId<ClusterId>(this.#random),
@@ -34,38 +35,50 @@ export class RawContainers {
 
   /** Creates and starts each container, `concurrency` at a time. */
   async create(spec: ServiceSpec, replicas: number, concurrency: number): Promise<void> {
-    const bodies = this.#bodies(spec, replicas).values();
+    const slots = Array.from({ length: replicas }, (_, index) => index + 1).values();
     const worker = async (): Promise<void> => {
-      for (const { name, body } of bodies) {
-        const path = `/containers/create?name=${name}`;
-        const { Id } = await this.#engine.call<{ Id: string }>("POST", path, body);
-        await this.#engine.call("POST", `/containers/${Id}/start`);
-      }
+      for (const slot of slots) await this.run(spec, slot);
     };
     await Promise.all(Array.from({ length: concurrency }, worker));
   }
 
-  #bodies(spec: ServiceSpec, replicas: number): { readonly name: string; readonly body: object }[] {
+  /**
+   * @param replaced a container that is stopped while the new one is created
+   * @returns the id of the started container
+   */
+  async run(spec: ServiceSpec, slot: number, replaced?: string): Promise<string> {
+    const { name, body } = this.#request(spec, slot);
+    const [{ Id }] = await Promise.all([
+      this.#engine.call<{ Id: string }>("POST", `/containers/create?name=${name}`, body),
+      replaced && this.#engine.call("POST", `/containers/${replaced}/stop`),
+    ]);
+    await this.#engine.call("POST", `/containers/${Id}/start`);
+    return Id;
+  }
+
+  async remove(id: string): Promise<void> {
+    await this.#engine.call("DELETE", `/containers/${id}?force=true`);
+  }
+
+  #request(spec: ServiceSpec, slot: number): { readonly name: string; readonly body: object } {
     const { TaskTemplate: template } = completeServiceSpec(spec);
-    const serviceId = newId<ServiceId>(this.#random);
-    return Array.from({ length: replicas }, (_, index) => {
-      const run: TaskRun = {
-        taskId: newId<TaskId>(this.#random),
+    const serviceId = this.#serviceId;
+    const run: TaskRun = {
+      taskId: newId<TaskId>(this.#random),
+      serviceId,
+      slot,
+      hostPorts: [],
+      template: {
         serviceId,
-        slot: index + 1,
-        hostPorts: [],
-        template: {
-          serviceId,
-          revision: 1,
-          serviceName: spec.Name ?? "",
-          serviceLabels: {},
-          template,
-        },
-      };
-      const values = placeholderValues(run, this.#identity, {});
-      const { Name: name } = values.Task;
-      const labels = taskLabels(run, this.#identity, name);
-      return { name, body: containerConfig({ spec: template, hostPorts: [], values, labels }) };
-    });
+        revision: 1,
+        serviceName: spec.Name ?? "",
+        serviceLabels: {},
+        template,
+      },
+    };
+    const values = placeholderValues(run, this.#identity, {});
+    const { Name: name } = values.Task;
+    const labels = taskLabels(run, this.#identity, name);
+    return { name, body: containerConfig({ spec: template, hostPorts: [], values, labels }) };
   }
 }

@@ -1,32 +1,46 @@
 /**
  * Duration of a rolling update to another image: thirty replicas on three hosts, parallelism ten,
  * monitor period one second. Skep and Docker Swarm alternate on the same engines, timed by the
- * engines' events.
+ * engines' events, and with the raw limit.
  */
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import type { EngineRelease } from "../deploy/lab/host-settings.js";
 import { Laboratory } from "../deploy/lab/laboratory.js";
 import { EngineCalls } from "./engine-calls.js";
 import { HostContainers } from "./host-containers.js";
 import type { Progress } from "./main.js";
-import { median, type Report } from "./report.js";
-import { NEW_IMAGE, OLD_IMAGE, RollingUpdate, type UpdateRound } from "./update/rolling-update.js";
+import { type Figure, median, type Report } from "./report.js";
+import { measureRawUpdate } from "./update/raw-update.js";
+import { RollingUpdate, type UpdateRound } from "./update/rolling-update.js";
 import { SwarmMode } from "./update/swarm-mode.js";
+import { NEW_IMAGE, OLD_IMAGE } from "./update/updated-service.js";
 
 const HOSTS = 3;
-/** Each round measures both once. */
+/** Each round measures each once. */
 const ROUNDS = 5;
 
-export async function benchUpdate(progress: Progress): Promise<Report> {
+export async function benchUpdate(progress: Progress, engine: EngineRelease): Promise<Report> {
   const folder = join(tmpdir(), `skep-update-${process.pid}`);
-  const lab = await Laboratory.up({ dir: folder, hosts: HOSTS, managers: 1, log: progress });
+  const lab = await Laboratory.up({
+    dir: folder,
+    hosts: HOSTS,
+    managers: 1,
+    engine,
+    log: progress,
+  });
   try {
     await tagNewImage(lab);
     await using swarm = await SwarmMode.form(lab.hosts);
     const skep = new EngineCalls(lab.host("host1").skepSocket);
     try {
-      return await compare({ lab, skep, swarm: swarm.api, progress });
+      const { Version } = await swarm.api.call<{ Version: string }>("GET", "/version");
+      const figures = await compare({ lab, skep, swarm: swarm.api, progress });
+      return {
+        bench: engine === "installed" ? "update" : `update with Docker ${Version}`,
+        figures,
+      };
     } finally {
       skep.close();
     }
@@ -42,24 +56,26 @@ interface Setup {
   readonly progress: Progress;
 }
 
-async function compare({ lab, skep, swarm, progress }: Setup): Promise<Report> {
+async function compare({ lab, skep, swarm, progress }: Setup): Promise<readonly Figure[]> {
   for (const [name, api] of Object.entries({ skep, swarm })) {
     progress(`to warm up: ${name} ${formatRound(await updateOnce(lab, api, `${name}-0`))}`);
   }
   const ours: UpdateRound[] = [];
   const swarms: UpdateRound[] = [];
+  const raws: number[] = [];
   for (let round = 1; round <= ROUNDS; round++) {
     const turns = [
       async () => ours.push(await updateOnce(lab, skep, `skep-${round}`)),
+      async () => raws.push(await measureRawUpdate(lab.hosts, `raw-${round}`)),
       async () => swarms.push(await updateOnce(lab, swarm, `swarm-${round}`)),
     ];
     // Alternates the order, because each run leaves load for the next one.
     for (const turn of round % 2 === 1 ? turns : turns.reverse()) await turn();
     progress(
-      `round ${round}: Skep ${formatRound(ours.at(-1))}; Docker Swarm ${formatRound(swarms.at(-1))}`,
+      `round ${round}: Skep ${formatRound(ours.at(-1))}; Docker Swarm ${formatRound(swarms.at(-1))}; raw ${String(raws.at(-1)?.toFixed(2))} s`,
     );
   }
-  return reportOf(ours, swarms);
+  return figuresOf(ours, swarms, median(raws));
 }
 
 /** Nothing else runs on the engines meanwhile. */
@@ -85,28 +101,36 @@ async function tagNewImage(lab: Laboratory): Promise<void> {
   }
 }
 
-function reportOf(ours: readonly UpdateRound[], swarms: readonly UpdateRound[]): Report {
+function figuresOf(
+  ours: readonly UpdateRound[],
+  swarms: readonly UpdateRound[],
+  raw: number,
+): readonly Figure[] {
   const skep = median(ours.map(({ replacedS }) => replacedS));
   const swarm = median(swarms.map(({ replacedS }) => replacedS));
   const skepCompleted = median(ours.map(({ completedS }) => completedS));
   const swarmCompleted = median(swarms.map(({ completedS }) => completedS));
   const peer = "Docker Swarm on the same engines";
-  return {
-    bench: "update",
-    figures: [
-      { name: "skep_s", value: skep, unit: "s" },
-      { name: "swarm_s", value: swarm, unit: "s", note: peer },
-      { name: "ratio", value: skep / swarm, unit: "x", target: 0.7 },
-      {
-        name: "skep_completed_s",
-        value: skepCompleted,
-        unit: "s",
-        note: "monitor period included",
-      },
-      { name: "swarm_completed_s", value: swarmCompleted, unit: "s", note: peer },
-      { name: "completed_ratio", value: skepCompleted / swarmCompleted, unit: "x", target: 0.7 },
-    ],
-  };
+  return [
+    { name: "skep_s", value: skep, unit: "s" },
+    { name: "swarm_s", value: swarm, unit: "s", note: peer },
+    { name: "ratio", value: skep / swarm, unit: "x", target: 0.7 },
+    { name: "raw_s", value: raw, unit: "s", note: "requests straight to the engines" },
+    {
+      name: "raw_ratio",
+      value: raw / swarm,
+      unit: "x",
+      note: "the ratio of a scheduler that costs nothing",
+    },
+    {
+      name: "skep_completed_s",
+      value: skepCompleted,
+      unit: "s",
+      note: "monitor period included",
+    },
+    { name: "swarm_completed_s", value: swarmCompleted, unit: "s", note: peer },
+    { name: "completed_ratio", value: skepCompleted / swarmCompleted, unit: "x", target: 0.7 },
+  ];
 }
 
 function formatRound({ replacedS, completedS }: Partial<UpdateRound> = {}): string {

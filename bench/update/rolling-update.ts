@@ -7,17 +7,11 @@ import { assert } from "../../shared/errors/assert.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import type { EngineCalls } from "../engine-calls.js";
 import type { HostContainers } from "../host-containers.js";
-import { RUN_LABEL } from "../start-events.js";
+import { NEW_IMAGE, OLD_IMAGE, REPLICAS, serviceSpec, withImage } from "./updated-service.js";
 
-const REPLICAS = 30;
-const PARALLELISM = 10;
-const MONITOR_NS = 1e9;
 /** Slower steps fail the benchmark. */
 const LIMIT_MS = 120_000;
 const POLL_EVERY_MS = 20;
-
-export const OLD_IMAGE = "skep/busybox:1";
-export const NEW_IMAGE = "skep/busybox:2";
 
 export interface UpdateRound {
   /** From the request to the end of the last old container and the start of the last new one. */
@@ -115,27 +109,4 @@ export class RollingUpdate {
   #until(holds: () => boolean): Promise<void> {
     return this.#containers.waitUntil(holds, AbortSignal.timeout(LIMIT_MS));
   }
-}
-
-function serviceSpec(run: string): ServiceSpec {
-  return {
-    Name: run,
-    TaskTemplate: {
-      ContainerSpec: {
-        Image: OLD_IMAGE,
-        Command: ["sleep", "10000"],
-        Labels: { [RUN_LABEL]: run },
-        // `sleep` as PID 1 ignores SIGTERM; the grace period is not measured.
-        StopSignal: "SIGKILL",
-      },
-    },
-    Mode: { Replicated: { Replicas: REPLICAS } },
-    UpdateConfig: { Parallelism: PARALLELISM, Monitor: MONITOR_NS },
-  };
-}
-
-function withImage(spec: ServiceSpec, image: string): ServiceSpec {
-  const { TaskTemplate: template = {} } = spec;
-  const ContainerSpec = { ...template.ContainerSpec, Image: image };
-  return { ...spec, TaskTemplate: { ...template, ContainerSpec } };
 }
