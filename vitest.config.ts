@@ -7,6 +7,7 @@ import { fileURLToPath } from "node:url";
 
 import { defineConfig } from "vitest/config";
 
+import { BACKGROUND_TIMEOUT_MS } from "./scripts/background-timeout.mjs";
 import { SlowestFirst } from "./test/setup/slowest-first.js";
 import { SummaryReporter } from "./test/setup/summary-reporter.js";
 
@@ -44,6 +45,8 @@ const SEQUENTIAL = [
   "stalls",
 ].map((name) => `test/e2e/${name}.test.ts`);
 const E2E_WORKERS = 3;
+
+const background = { testTimeout: BACKGROUND_TIMEOUT_MS, hookTimeout: BACKGROUND_TIMEOUT_MS };
 
 const provideEngine = fileURLToPath(new URL("./test/setup/provide-engine.ts", import.meta.url));
 const e2e = {
@@ -84,11 +87,12 @@ export default defineConfig({
           sequence: { groupOrder: 0 },
         },
       },
-      { test: { name: "aws-cdk", include: [CDK_TESTS], testTimeout: MINUTE_MS } },
+      { test: { name: "aws-cdk", include: [CDK_TESTS], ...background } },
       {
         test: {
           name: "seeds",
           include: [MORE_SEEDS],
+          ...background,
           maxWorkers: availableParallelism(),
           sequence: { groupOrder: 0 },
         },

@@ -52,8 +52,11 @@ export function ensureInstalled(folder = ".") {
   log("setting up: installing packages…");
   // `npm ci` deletes node_modules first: only use it if there is none.
   const args = installed === "missing" ? ["ci"] : ["install", "--no-save"];
-  const all = ["--prefix", folder, ...args, "--no-audit", "--no-fund", "--loglevel=error"];
-  run("npm", all, "npm could not install");
+  // No package needs its script: they compile optional C++ for SSH, for example. `prepare` would
+  // bundle what `ensureBuilt` bundles again.
+  const flags = ["--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
+  run("npm", ["--prefix", folder, ...args, ...flags], "npm could not install");
+  run(process.execPath, [join("scripts", "install-hooks.mjs")], "git's hooks cannot be installed");
 }
 
 /**

@@ -7,6 +7,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 
+import { BACKGROUND_TIMEOUT_MS } from "./background-timeout.mjs";
 import { CDK_FOLDER, ensureInstalled, ROOT, SetupError, SUMMARY_FOLDER } from "./bootstrap.mjs";
 
 /**
@@ -15,6 +16,8 @@ import { CDK_FOLDER, ensureInstalled, ROOT, SetupError, SUMMARY_FOLDER } from ".
  * @property {readonly string[]} command a program of node_modules and its arguments
  * @property {(output: string) => string | undefined} [validate] returns an error for the output of a successful run
  */
+
+const VITEST = ["vitest/vitest.mjs", "run", `--testTimeout=${BACKGROUND_TIMEOUT_MS}`];
 
 /** @type {readonly Step[]} slowest first */
 const STEPS = [
@@ -27,9 +30,9 @@ const STEPS = [
   },
   { name: "dashboard-types", command: ["typescript-native/bin/tsc", "-p", "dashboard"] },
   { name: "aws-types", command: ["typescript-native/bin/tsc", "-p", CDK_FOLDER] },
-  { name: "aws-template", command: ["vitest/vitest.mjs", "run", "--project", "aws-cdk"] },
+  { name: "aws-template", command: [...VITEST, "--project", "aws-cdk"] },
   { name: "dead-code", command: ["knip/bin/knip.js"] },
-  { name: "tidy", command: ["vitest/vitest.mjs", "run", "--project", "unit", "test/tidy"] },
+  { name: "tidy", command: [...VITEST, "--project", "unit", "test/tidy"] },
   { name: "format", command: ["oxfmt/bin/oxfmt", "--check", "."] },
 ];
 

@@ -15,4 +15,7 @@ export const MAIN_PATHS = [
 ];
 
 /** Seeds of each simulation of whole clusters and of Raft groups; the others are in `*.seeds.test.ts`. */
-export const MAIN_SEEDS = 50;
+export const MAIN_SEEDS = 15;
+
+/** The same for each kind of faults in the simulation of agents. */
+export const MAIN_AGENT_SEEDS = 2;

@@ -3,6 +3,7 @@
  * the cluster's tasks. They are read from each host's DNS server and kernel. A task that changed a
  * moment ago may be included or not.
  */
+import { RESOLVER_CODE } from "../network/resolver-code.js";
 import { macOf } from "../network/two-hosts.js";
 import { ADDRESS_OF, type Host, HOSTS, type LabServices } from "./lab-services.js";
 
@@ -47,22 +48,20 @@ interface HostState {
 }
 
 /** Runs in a task's network namespace and prints the state of the task and its host as JSON. */
-const READ_STATE = `
+const READ_STATE = `${RESOLVER_CODE}
 const [gateway, service, vip, port] = process.argv.slice(1);
 const said = (...words) => new Promise((resolve) =>
   require("child_process").execFile(words[0], words.slice(1), (_error, stdout) => resolve(stdout)));
 const onHost = ["nsenter", "--target", "1", "--net", "--"];
-const resolver = new (require("dns").promises.Resolver)({ timeout: 500, tries: 1 });
-resolver.setServers([gateway]);
 const all = (text, pattern) => [...text.matchAll(pattern)].map((found) => found.slice(1).join(" ")).sort();
 const ADDRESS = "((?:\\\\d+\\\\.){3}\\\\d+)";
 Promise.all([
-  resolver.resolve4("tasks." + service).catch(({ code }) => (code === "ENOTFOUND" ? [] : [code])),
+  resolverOf(gateway)("tasks." + service).catch(({ code }) => (code === "ENOTFOUND" ? [] : [code])),
   said("nft", "list", "table", "ip", "skep_vip"),
   said(...onHost, "nft", "list", "chain", "ip", "skep", "tcp_" + port),
   said(...onHost, "bridge", "fdb", "show"),
 ]).then(([names, rules, chain, entries]) => console.log(JSON.stringify({
-  names: names.sort(),
+  names,
   virtual: all(rules, new RegExp(vip.replaceAll(".", "[.]") + " [.] \\\\S+ : " + ADDRESS, "g")),
   published: all(chain, new RegExp(ADDRESS, "g")),
   forwarding: all(entries, /^(\\S+) dev skvx.* dst (\\S+)/gm),

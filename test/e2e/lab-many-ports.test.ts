@@ -1,5 +1,4 @@
-// Many services published at once on real hosts: each answers on its port on every host. The tasks
-// also fill a network of 256 addresses.
+// Many services published at once on real hosts: each answers on its port on every host.
 import { request } from "node:http";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -22,17 +21,10 @@ const FIRST_PORT = 20_000;
 const START_LIMIT_MS = 400_000;
 /** A list of all services takes time from the hosts that start them. */
 const ASK_EACH_MS = 1_000;
-const MINUTE_MS = 60_000;
 const PORTS = Array.from({ length: SERVICES }, (_, at) => FIRST_PORT + at);
 
-const FULL = { name: "full", subnet: "10.72.0.0/24", addresses: 253 };
-const HOSTS = 3;
-/** Services with a virtual address and a task on that network. */
+/** Services that also have a virtual address and a task on a network of 256 addresses. */
 const SERVICES_ON_NETWORK = 115;
-const SERVICE_ADDRESSES = 2;
-/** Tasks with only one address on it; more than the network has room for. */
-const EXTRA_TASKS = 30;
-const FREE_ADDRESSES = FULL.addresses - HOSTS - SERVICES_ON_NETWORK * SERVICE_ADDRESSES;
 
 function specOf(port: number, networks: readonly string[]): object {
   const serve = `echo s${port} > /index.html; exec httpd -f -p 80 -h /`;
@@ -58,7 +50,7 @@ describeWithLab("many published ports", () => {
     lab = await upTestLab({ dir, hosts: 3, managers: 1, liveRestore: "mixed" });
     on = new LabServices(lab);
     await on.expectDefaultFirewalls();
-    await on.docker(["network", "create", "-d", "overlay", "--subnet", FULL.subnet, FULL.name]);
+    await on.docker(["network", "create", "-d", "overlay", "--subnet", "10.72.0.0/24", "large"]);
   });
 
   afterAll(async () => {
@@ -77,17 +69,15 @@ describeWithLab("many published ports", () => {
     });
   }
 
-  async function runningOf(isCounted: (name: string) => boolean): Promise<number> {
+  async function runningTasks(): Promise<number> {
     const services = JSON.parse(await call("GET", "/services?status=true")) as Service[];
-    const counted = services.filter(({ Spec }) => isCounted(Spec.Name ?? ""));
-    return counted.reduce((sum, { ServiceStatus }) => sum + (ServiceStatus?.RunningTasks ?? 0), 0);
+    return services.reduce((sum, { ServiceStatus }) => sum + (ServiceStatus?.RunningTasks ?? 0), 0);
   }
 
   async function allRun(ports: readonly number[]): Promise<void> {
-    const running = (): Promise<number> => runningOf((name) => name !== "rest");
     const all = async (): Promise<true | undefined> => {
       await sleep(ASK_EACH_MS);
-      return (await running()) === ports.length ? true : undefined;
+      return (await runningTasks()) === ports.length ? true : undefined;
     };
     await eventually("all tasks are running", all, START_LIMIT_MS);
   }
@@ -106,7 +96,7 @@ describeWithLab("many published ports", () => {
     { timeout: 2 * START_LIMIT_MS },
     async () => {
       const made = PORTS.map((port, at) => {
-        const spec = specOf(port, at < SERVICES_ON_NETWORK ? [FULL.name] : []);
+        const spec = specOf(port, at < SERVICES_ON_NETWORK ? ["large"] : []);
         return call("POST", "/services/create", JSON.stringify(spec));
       });
       for (const answer of await Promise.all(made)) expect(answer).toContain('"ID"');
@@ -116,35 +106,10 @@ describeWithLab("many published ports", () => {
     },
   );
 
-  test(
-    "a network can be filled completely; further tasks report it, and run once an address is released",
-    { timeout: 2 * START_LIMIT_MS },
-    async () => {
-      const flags = ["--network", FULL.name, "--endpoint-mode", "dnsrr"];
-      await on.serve("rest", [...flags, "--replicas", String(EXTRA_TASKS)], ["sleep", "10000"]);
-      const errors = ["service", "ps", "--no-trunc", "--format", "{{.Error}}", "rest"];
-      const says = `network ${FULL.name} is full: the ${FULL.addresses} addresses of ${FULL.subnet} are in use; add a subnet to it (skep network update --subnet-add CIDR ${FULL.name}) or run fewer tasks on it`;
-      const run = (count: number): Promise<void> =>
-        eventuallyPasses(async () => {
-          expect(await runningOf((name) => name === "rest")).toBe(count);
-          const output = (await on.docker(errors)).split("\n").filter(Boolean);
-          expect(output.filter((error) => error.includes(says))).toHaveLength(EXTRA_TASKS - count);
-        });
-      await run(FREE_ADDRESSES);
-      const [first, ...others] = PORTS;
-      await on.docker(["service", "rm", `s${first}`]);
-      await allRun(others);
-      await expectAnswers(others);
-      // Released addresses are reused after a cooldown of one minute.
-      await eventually(
-        "the released addresses are used",
-        async () => {
-          const running = await runningOf((name) => name === "rest");
-          return running === FREE_ADDRESSES + SERVICE_ADDRESSES ? true : undefined;
-        },
-        2 * MINUTE_MS,
-      );
-      await run(FREE_ADDRESSES + SERVICE_ADDRESSES);
-    },
-  );
+  test("the others are still answered after one is removed", async () => {
+    const [first, ...others] = PORTS;
+    await on.docker(["service", "rm", `s${first}`]);
+    await allRun(others);
+    await expectAnswers(others);
+  });
 });

@@ -5,6 +5,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { RESOLVER_CODE } from "../network/resolver-code.js";
 import { eventually } from "./eventually.js";
 import type { Container, LabServices } from "./lab-services.js";
 
@@ -16,15 +17,14 @@ interface Answer {
   readonly addresses: readonly string[];
 }
 
-const ASK = `
+const ASK = `${RESOLVER_CODE}
 const { existsSync, renameSync, writeFileSync } = require("fs");
 const [server, file, until, ...names] = process.argv.slice(1);
-const resolver = new (require("dns").promises.Resolver)({ timeout: 500, tries: 1 });
-resolver.setServers([server]);
+const resolve = resolverOf(server);
 const answers = Object.fromEntries(names.map((name) => [name, []]));
 const look = async (name) => {
   const atMs = Date.now();
-  const addresses = (await resolver.resolve4(name).catch(() => [])).sort();
+  const addresses = await resolve(name).catch(() => []);
   const last = answers[name].at(-1);
   if (last && String(last.addresses) === String(addresses)) return;
   answers[name].push({ atMs, addresses });
@@ -34,7 +34,7 @@ const look = async (name) => {
 (async () => {
   while (!existsSync(until)) {
     for (const name of names) await look(name);
-    await new Promise((resolve) => setTimeout(resolve, 25));
+    await new Promise((wake) => setTimeout(wake, 25));
   }
 })();
 `;

@@ -13,14 +13,15 @@ import { LabConnectivity } from "./lab-connectivity.js";
 import { NameWatch } from "./lab-name-watch.js";
 import { type Container, type Host, HOSTS, LabServices } from "./lab-services.js";
 import { labFolder } from "./lab-traces.js";
+import { skepOn } from "./skep-on.js";
 import { upTestLab } from "./test-lab.js";
 
 const REPLICAS = 3;
 /** The documented limit: names are correct within a second of a change. */
 const UPDATE_LIMIT_MS = 1_000;
-/** Healthy as long as its page exists. */
+/** Healthy as long as its page exists. More frequent checks of six tasks would occupy two cores. */
 const HEALTH = [
-  ...["--health-cmd", "test -e /index.html", "--health-interval", "200ms"],
+  ...["--health-cmd", "test -e /index.html", "--health-interval", "1s"],
   ...["--health-retries", "1", "--health-timeout", "5s"],
 ];
 const QUIET = ["--detach", "--no-resolve-image"];
@@ -114,8 +115,9 @@ describeWithLab("the names of services on three hosts", () => {
       const { Status, Log } = JSON.parse(output) as { Status: string; Log: { End: string }[] };
       return Status === "unhealthy" ? Date.parse(Log.at(-1)!.End) : undefined;
     });
+    // Empty without an answer, which excludes the healthy tasks too.
     const isExcluded = (addresses: readonly string[]): boolean =>
-      !addresses.includes(unhealthy!.address);
+      addresses.length > 0 && !addresses.includes(unhealthy!.address);
     const goneMs = await names.resolvedByAllMs("tasks.app", failedMs, isExcluded);
     expect(goneMs - failedMs).toBeLessThanOrEqual(UPDATE_LIMIT_MS);
     await expectCorrectDuring(async () => {
@@ -163,6 +165,7 @@ describeWithLab("the names of services on three hosts", () => {
 
   test("are correct under a new leader, and on the old one after its restart", async () => {
     const left = ["host2", "host3"] as const;
+    await skepOn(lab.host("host2")).output(["swarm", "update", "--session-limit", "5s"]);
     await lab.kill("host1", "skepd");
     await expectCorrectDuring(async () => {
       await on.docker(["service", "scale", "--detach", "app=6"]);

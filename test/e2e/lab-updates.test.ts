@@ -19,7 +19,7 @@ const SLEEP = [IMAGE, "sleep", "10000"];
 const SERVER = [IMAGE, "sh", "-c", "sleep 1; exec httpd -f -p 80"];
 const WITH_HEALTH = [
   ...["--health-cmd", "nc -w 1 127.0.0.1 80 < /dev/null"],
-  ...["--health-interval", "300ms", "--health-retries", "3", "--health-start-period", "20s"],
+  ...["--health-interval", "1s", "--health-retries", "3", "--health-start-period", "20s"],
 ];
 /** PID 1 of these images ignores SIGTERM. */
 const CREATE = ["service", "create", "--no-resolve-image", "--stop-signal", "SIGKILL"];

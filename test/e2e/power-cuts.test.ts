@@ -18,7 +18,9 @@ import { SkepdProcess } from "./skepd-process.js";
 
 const CUTS = Number(process.env["SKEP_E2E_CUTS"] ?? 3);
 const WRITERS = 4;
-/** The writers run for a random time up to this before a cut. */
+/** Of each writer, before a cut is planned: on a busy machine the first ones take a second. */
+const FIRST_ANSWERS = 2;
+/** The writers then run for a random time up to this. */
 const LIFE_MAX_MS = 1_000;
 /** A round takes two seconds; the rest is for busy machines. */
 const CUT_LIMIT_MS = 30_000;
@@ -86,6 +88,10 @@ async function cutWhileWriting(
     return new RecordedWriter({ name, socketPath, random: random.fork(name) });
   });
   const writing = writers.map((writer) => writer.writeUntilDisconnected());
+  await eventually("every writer has its first answers", () => {
+    const haveAnswers = writers.every(({ answers }) => answers >= FIRST_ANSWERS);
+    return Promise.resolve(haveAnswers ? "answered" : undefined);
+  });
   await sleep(random.below(LIFE_MAX_MS));
   const answered = writers.map((writer) => writer.answers);
   // Blocks this process, so that each writer has at most one more request in progress.

@@ -22,6 +22,7 @@ const SLOWEST = [
   "lab-cleanup",
   "lab-attached",
   "lab-full-disk",
+  "lab-full-network",
   "docker-lifecycle",
   "automatic-join",
   "managers-crash",

@@ -41,13 +41,18 @@ const FAILURES = [
     name: "fixture outcomes.fixture.ts > fails",
     reason: "expected 1 to be 2 // Object.is equality",
   },
+  {
+    name: "fixture outcomes.fixture.ts > fails with a long value",
+    reason:
+      'expected [ …(2) ] to deeply equal []; received [ "host1 names without 10.241.0.19", "host2 names without 10.241.0.19", ]',
+  },
   { name: "fixture broken.fixture.ts", reason: expect.stringMatching(/./) },
   { name: "fixture outcomes.fixture.ts > a suite whose set-up fails", reason: "no set-up" },
 ];
 
 test("failed tests, suites and files are counted, and skips are listed with their reasons", () => {
   const { status, summary } = runFixtures("", "outcomes", "broken");
-  expect(summary).toEqual({ passed: 1, failed: 3, skipped: SKIPPED, failures: FAILURES });
+  expect(summary).toEqual({ passed: 1, failed: 4, skipped: SKIPPED, failures: FAILURES });
   expect(status).toBe(1);
 });
 
@@ -60,7 +65,7 @@ test("without a summary file, the skips are printed", () => {
 test("in CI each skip is a failure", () => {
   expect(runFixtures("true", "outcomes", "broken").summary).toMatchObject({
     passed: 1,
-    failed: 3 + SKIPPED.length,
+    failed: 4 + SKIPPED.length,
   });
 });
 

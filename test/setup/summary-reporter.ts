@@ -24,12 +24,14 @@ export interface TestSummary {
   readonly passed: number;
   readonly failed: number;
   readonly skipped: readonly Named[];
-  /** What has failed, with the first line of its error. */
+  /** What has failed, with the first line of its error and the value that it abbreviates. */
   readonly failures: readonly Named[];
 }
 
 /** The file for the `TestSummary`, as JSON; set by `npm test`, which prints the totals. */
 const SUMMARY_FILE = process.env["SKEP_TEST_SUMMARY"];
+
+const VALUE_LENGTH_MAX = 600;
 
 export class SummaryReporter implements Reporter {
   #vitest: Vitest | undefined;
@@ -87,7 +89,12 @@ function moduleOf(suite: TestModule | TestSuite): string {
 }
 
 function failure(name: string, [error]: readonly SerializedError[]): Named {
-  return { name, reason: (error?.message ?? "no message").split("\n", 1).join() };
+  const message = (error?.message ?? "no message").split("\n", 1).join();
+  const actual: unknown = error?.["actual"];
+  // Only the end of a long log may be kept, and the message abbreviates values.
+  if (!message.includes("…") || typeof actual !== "string") return { name, reason: message };
+  const value = actual.replaceAll(/\s+/g, " ").replaceAll(/\b(Array|Object) (?=[[{])/g, "");
+  return { name, reason: `${message}; received ${value.slice(0, VALUE_LENGTH_MAX)}` };
 }
 
 function reasonOf(test: TestCase): string {

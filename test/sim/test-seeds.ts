@@ -1,12 +1,9 @@
 /** Tests that simulations with these seeds keep all invariants. */
 import { expect, test } from "vitest";
 
+import { BACKGROUND_TIMEOUT_MS } from "../../scripts/background-timeout.mjs";
+
 const SEEDS_PER_TEST = 5;
-/**
- * Only for a simulation that hangs. A seed takes a second, but in CI it runs when no end-to-end test
- * needs the processor, which can be minutes later.
- */
-const TIMEOUT_MS = 1_800_000;
 
 export interface SeededSimulation {
   run(seed: number): Promise<{ readonly violation?: unknown }>;
@@ -25,6 +22,6 @@ export function testSeeds(seeds: readonly number[], simulation: SeededSimulation
         expect(violation, simulation.replay(seed)).toBeUndefined();
       }
     },
-    TIMEOUT_MS,
+    BACKGROUND_TIMEOUT_MS,
   );
 }

@@ -12,7 +12,6 @@ import { stringify } from "yaml";
 import { SkepStack } from "./skep-stack.js";
 import { specificationProblems, type TemplateResource } from "./specification.js";
 
-const SYNTHESIS = 5 * 60_000;
 const USER_DATA_BYTES_MAX = 16_384;
 /** A larger one has to be uploaded to S3 first. */
 const TEMPLATE_BYTES_MAX = 51_200;
@@ -31,7 +30,7 @@ function resources(type: string): Readonly<Record<string, TemplateResource>> {
 
 beforeAll(() => {
   template = synthesize("public");
-}, SYNTHESIS);
+});
 afterAll(() => {
   rmSync(folder, { recursive: true });
 });
@@ -158,7 +157,7 @@ test("the user-data has a value for every name, and is short enough", () => {
   }
 });
 
-test("in private subnets hosts have no public address", { timeout: SYNTHESIS }, () => {
+test("in private subnets hosts have no public address", () => {
   const other = synthesize("private");
   other.resourceCountIs("AWS::EC2::NatGateway", 3);
   const idsOf = (properties: object): string[] =>

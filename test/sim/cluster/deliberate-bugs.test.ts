@@ -43,6 +43,7 @@ const BUGS: Readonly<Record<string, DeliberateBug>> = {
       const now = (nowMs: number): number => nowMs;
       vi.spyOn(StallCompensatedClock.prototype, "at").mockImplementation(now);
       vi.spyOn(StallCompensatedClock.prototype, "tick").mockImplementation(now);
+      vi.spyOn(StallCompensatedClock.prototype, "hasStalled").mockReturnValue(false);
     },
   },
   "a closed session waits for the heartbeat timeout": {

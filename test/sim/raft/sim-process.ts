@@ -6,6 +6,7 @@
  */
 import type { Clock, Timer } from "../../../shared/ports/clock.js";
 import type { Random } from "../../../shared/ports/random.js";
+import { sleepOn } from "../../../shared/ports/sleep-on.js";
 import type { Timeline } from "./timeline.js";
 
 /**
@@ -100,18 +101,7 @@ export class SimProcess implements Clock, HostProcess {
   }
 
   sleep(delayMs: number, signal: AbortSignal): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const abandon = (): void => {
-        timer.cancel();
-        reject(signal.reason as Error);
-      };
-      const timer = this.after(delayMs, () => {
-        signal.removeEventListener("abort", abandon);
-        resolve();
-      });
-      if (signal.aborted) abandon();
-      else signal.addEventListener("abort", abandon, { once: true });
-    });
+    return sleepOn(this, delayMs, signal);
   }
 
   /** Like `setImmediate`: events that arrive before `turn` runs are included. */

@@ -1,0 +1,28 @@
+/** Code for the Node programs that tests run in a task's namespace to query its DNS server. */
+
+/** A DNS server that needs longer counts as unavailable. */
+export const ANSWER_LIMIT_MS = 500;
+
+/**
+ * Defines `resolverOf(server)`. It returns a function that resolves one name at a time to its
+ * addresses in ascending order, or rejects with Node's error, `ECANCELLED` after the limit.
+ *
+ * Node runs timers before it reads sockets. The resolver's own timeout would blame the server for an
+ * answer that arrived in time while the program was blocked or had no processor.
+ */
+export const RESOLVER_CODE = `
+const resolverOf = (server) => {
+  const resolver = new (require("dns").promises.Resolver)({ timeout: 5000, tries: 1 });
+  resolver.setServers([server]);
+  return async (name) => {
+    let cancel;
+    const limit = setTimeout(() => (cancel = setImmediate(() => resolver.cancel())), ${ANSWER_LIMIT_MS});
+    try {
+      return (await resolver.resolve4(name)).sort();
+    } finally {
+      clearTimeout(limit);
+      clearImmediate(cancel);
+    }
+  };
+};
+`;
