@@ -36,7 +36,7 @@ const BUNDLE = `bundle${sep}`;
 /** Stores the fingerprint of the sources of the last successful build. */
 const STAMP = join(ROOT, "dist", ".built");
 
-/** Summaries of test and check runs, which `.ci/run` adds up. */
+/** Results of test runs. */
 export const SUMMARY_FOLDER = join(ROOT, "node_modules", ".cache", "skep");
 
 export class SetupError extends Error {}

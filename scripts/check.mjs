@@ -3,12 +3,11 @@
  * A failure does not stop the others; the end lists the failed steps.
  */
 import { spawn } from "node:child_process";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 
-import { BACKGROUND_TIMEOUT_MS } from "./background-timeout.mjs";
-import { CDK_FOLDER, ensureInstalled, ROOT, SetupError, SUMMARY_FOLDER } from "./bootstrap.mjs";
+import { CDK_FOLDER, ensureInstalled, ROOT, SetupError } from "./bootstrap.mjs";
 
 /**
  * @typedef {object} Step
@@ -17,7 +16,7 @@ import { CDK_FOLDER, ensureInstalled, ROOT, SetupError, SUMMARY_FOLDER } from ".
  * @property {(output: string) => string | undefined} [validate] returns an error for the output of a successful run
  */
 
-const VITEST = ["vitest/vitest.mjs", "run", `--testTimeout=${BACKGROUND_TIMEOUT_MS}`];
+const VITEST = ["vitest/vitest.mjs", "run"];
 
 /** @type {readonly Step[]} slowest first */
 const STEPS = [
@@ -32,7 +31,7 @@ const STEPS = [
   { name: "aws-types", command: ["typescript-native/bin/tsc", "-p", CDK_FOLDER] },
   { name: "aws-template", command: [...VITEST, "--project", "aws-cdk"] },
   { name: "dead-code", command: ["knip/bin/knip.js"] },
-  { name: "tidy", command: [...VITEST, "--project", "unit", "test/tidy"] },
+  { name: "tidy", command: [...VITEST, "--project", "tidy"] },
   { name: "format", command: ["oxfmt/bin/oxfmt", "--check", "."] },
 ];
 
@@ -90,6 +89,7 @@ function runStep({ command, validate }) {
   return new Promise((resolve, reject) => {
     const child = spawn(process.execPath, [join(ROOT, "node_modules", program), ...args], {
       cwd: ROOT,
+      env: { ...process.env, SKEP_TEST_SUMMARY: undefined },
       stdio: ["ignore", "pipe", "pipe"],
     });
     let output = "";
@@ -120,10 +120,10 @@ function withoutFileList(output) {
 }
 
 function report() {
-  mkdirSync(SUMMARY_FOLDER, { recursive: true });
   const failures = failed.map((name) => ({ name: `check ${name}`, reason: "see its output" }));
-  const summary = { passed: steps.length - failed.length, failed: failed.length, failures };
-  writeFileSync(join(SUMMARY_FOLDER, "check.json"), JSON.stringify(summary));
+  const summary = { passed: steps.length - failed.length, failures, skipped: [], files: [] };
+  const file = process.env["SKEP_TEST_SUMMARY"];
+  if (file !== undefined) writeFileSync(file, JSON.stringify(summary));
   console.log(failed.length === 0 ? "\ncheck: passed" : `\ncheck: failed: ${failed.join(", ")}`);
   if (failed.length > 0) process.exitCode = 1;
 }

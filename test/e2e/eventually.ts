@@ -1,16 +1,17 @@
 /** Polls for conditions that depend on other processes, instead of sleeping for a fixed time. */
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { patienceMs } from "../setup/patience.js";
+
 /** Short compared to the awaited conditions, and cheap. */
 const POLL_INTERVAL_MS = 25;
 /**
- * After a check that started programs, tests without time limits wait for twice as long as it took:
- * polling would take the processor from what they wait for.
+ * After a check that started programs, the gate waits for twice as long as it took: polling would take
+ * the processor from what it waits for. The release tier measures how long changes take.
  */
-const PAUSE_FACTOR = process.env["SKEP_TEST_POLLING"] === "fast" ? 0 : 2;
+const PAUSE_FACTOR = process.env["SKEP_TEST_TIER"] === "release" ? 0 : 2;
 const PAUSE_MAX_MS = 500;
-/** Only reached by a failing test; long enough for a very busy machine. */
-export const WAIT_TIMEOUT_MS = 60_000;
+export const WAIT_TIMEOUT_MS = patienceMs(60_000);
 
 /**
  * @param what describes the condition in the error message

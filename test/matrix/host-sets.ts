@@ -2,7 +2,8 @@
 import type { HostSettings } from "../../deploy/lab/host-settings.js";
 
 /**
- * For `npm test -- --matrix`: the network, restart and DNS tests run on each of them. Engine and system programs of a release go together; the others use this machine's.
+ * For `npm run test:release -- engines`: the network, restart and DNS tests run on each of them. Engine
+ * and system programs of a release go together; the others use this machine's.
  */
 export const HOST_SETS = {
   "debian-11": { engine: "20.10.5" },
@@ -13,7 +14,7 @@ export const HOST_SETS = {
   drop: { firewall: "drop" },
 } as const satisfies Readonly<Record<string, Partial<HostSettings>>>;
 
-/** For all tests with `SKEP_TEST_HOSTS=mixed`, which CI sets: two engines in one cluster. */
+/** For all tests with `SKEP_TEST_HOSTS=mixed`, which the gate and the release tier set: two engines in one cluster. */
 export const MIXED_HOSTS: Partial<HostSettings> = { engine: "mixed" };
 
 export type HostSet = keyof typeof HOST_SETS;

@@ -4,19 +4,19 @@
 export const ANSWER_LIMIT_MS = 500;
 
 /**
- * Defines `resolverOf(server)`. It returns a function that resolves one name at a time to its
+ * Defines `resolverOf(server, limitMs)`. It returns a function that resolves one name at a time to its
  * addresses in ascending order, or rejects with Node's error, `ECANCELLED` after the limit.
  *
  * Node runs timers before it reads sockets. The resolver's own timeout would blame the server for an
  * answer that arrived in time while the program was blocked or had no processor.
  */
 export const RESOLVER_CODE = `
-const resolverOf = (server) => {
-  const resolver = new (require("dns").promises.Resolver)({ timeout: 5000, tries: 1 });
+const resolverOf = (server, limitMs = ${ANSWER_LIMIT_MS}) => {
+  const resolver = new (require("dns").promises.Resolver)({ timeout: 10 * limitMs, tries: 1 });
   resolver.setServers([server]);
   return async (name) => {
     let cancel;
-    const limit = setTimeout(() => (cancel = setImmediate(() => resolver.cancel())), ${ANSWER_LIMIT_MS});
+    const limit = setTimeout(() => (cancel = setImmediate(() => resolver.cancel())), limitMs);
     try {
       return (await resolver.resolve4(name)).sort();
     } finally {

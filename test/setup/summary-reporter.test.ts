@@ -50,9 +50,14 @@ const FAILURES = [
   { name: "fixture outcomes.fixture.ts > a suite whose set-up fails", reason: "no set-up" },
 ];
 
+const FILES = expect.arrayContaining([
+  { name: "outcomes.fixture.ts", seconds: expect.any(Number) },
+  { name: "broken.fixture.ts", seconds: expect.any(Number) },
+]);
+
 test("failed tests, suites and files are counted, and skips are listed with their reasons", () => {
   const { status, summary } = runFixtures("", "outcomes", "broken");
-  expect(summary).toEqual({ passed: 1, failed: 4, skipped: SKIPPED, failures: FAILURES });
+  expect(summary).toEqual({ passed: 1, skipped: SKIPPED, failures: FAILURES, files: FILES });
   expect(status).toBe(1);
 });
 
@@ -65,7 +70,7 @@ test("without a summary file, the skips are printed", () => {
 test("in CI each skip is a failure", () => {
   expect(runFixtures("true", "outcomes", "broken").summary).toMatchObject({
     passed: 1,
-    failed: 4 + SKIPPED.length,
+    failures: [...FAILURES, ...SKIPPED],
   });
 });
 
@@ -73,7 +78,6 @@ test("a missing requirement is the reason, and the hooks of the file do not run"
   const { summary } = runFixtures("", "skips");
   expect(summary).toEqual({
     passed: 0,
-    failed: 0,
     skipped: [
       {
         name: "fixture skips.fixture.ts > reads what is not there > all tests",
@@ -81,6 +85,7 @@ test("a missing requirement is the reason, and the hooks of the file do not run"
       },
     ],
     failures: [],
+    files: [{ name: "skips.fixture.ts", seconds: expect.any(Number) }],
   });
 });
 

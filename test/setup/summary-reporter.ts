@@ -22,13 +22,14 @@ interface Named {
 
 export interface TestSummary {
   readonly passed: number;
-  readonly failed: number;
   readonly skipped: readonly Named[];
   /** What has failed, with the first line of its error and the value that it abbreviates. */
   readonly failures: readonly Named[];
+  /** With the time of their tests and hooks. */
+  readonly files: readonly { readonly name: string; readonly seconds: number }[];
 }
 
-/** The file for the `TestSummary`, as JSON; set by `npm test`, which prints the totals. */
+/** The file for the `TestSummary`, as JSON; set by `scripts/test-runs.mjs`, which prints the totals. */
 const SUMMARY_FILE = process.env["SKEP_TEST_SUMMARY"];
 
 const VALUE_LENGTH_MAX = 600;
@@ -75,7 +76,11 @@ function summarize(
     ...unhandled.map((error) => failure("outside of tests", [error])),
     ...(isSkipFailure() ? skipped : []),
   ];
-  return { passed: inState("passed").length, failed: failures.length, skipped, failures };
+  const files = modules.map((module) => ({
+    name: module.relativeModuleId,
+    seconds: module.diagnostic().duration / 1_000,
+  }));
+  return { passed: inState("passed").length, skipped, failures, files };
 }
 
 function nameOf(test: TestCase): string {

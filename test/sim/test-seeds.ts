@@ -1,8 +1,6 @@
 /** Tests that simulations with these seeds keep all invariants. */
 import { expect, test } from "vitest";
 
-import { BACKGROUND_TIMEOUT_MS } from "../../scripts/background-timeout.mjs";
-
 const SEEDS_PER_TEST = 5;
 
 export interface SeededSimulation {
@@ -22,6 +20,5 @@ export function testSeeds(seeds: readonly number[], simulation: SeededSimulation
         expect(violation, simulation.replay(seed)).toBeUndefined();
       }
     },
-    BACKGROUND_TIMEOUT_MS,
   );
 }

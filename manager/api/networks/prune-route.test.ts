@@ -1,4 +1,4 @@
-/** `docker network prune` of cluster networks; `test/e2e/docker-cli.test.ts` has the engine's. */
+/** `docker network prune` of cluster networks; `e2e/one-host/docker-cli.test.ts` has the engine's. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { callApi, filtered } from "../../../test/setup/api-client.js";

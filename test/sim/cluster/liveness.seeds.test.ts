@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { MAIN_AGENT_SEEDS } from "../../../scripts/main-tests.mjs";
+import { MAIN_AGENT_SEEDS } from "../seed-counts.js";
 import { simulationOf } from "./fault-scenarios.js";
 import { runSimulation } from "./run-simulation.js";
 import { testScenarios } from "./test-scenarios.js";

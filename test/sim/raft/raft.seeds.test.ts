@@ -1,6 +1,6 @@
 import { describe } from "vitest";
 
-import { MAIN_SEEDS } from "../../../scripts/main-tests.mjs";
+import { MAIN_SEEDS } from "../seed-counts.js";
 import { testSeeds } from "../test-seeds.js";
 import { planOf } from "./plan.js";
 import { runPlan } from "./run-seed.js";

@@ -1,0 +1,99 @@
+/** Which tests each tier runs: `npm test`, the gate (`.ci/run`) and `npm run test:release`. */
+import { readdirSync, readFileSync } from "node:fs";
+import { join, sep } from "node:path";
+
+import { ROOT } from "./bootstrap.mjs";
+
+/** @typedef {import("./test-runs.mjs").TestRun} TestRun */
+/** @typedef {TestRun & { readonly subject: string }} ReleaseRun */
+
+/** The end-to-end tests of `npm test`. */
+export const MAIN_PATHS = [
+  "test/e2e/one-host/processes.test.ts", // services without Docker and root
+  "test/e2e/one-host/docker-cli.test.ts", // the official command line on the socket of skepd
+  "test/e2e/one-host/docker-lifecycle.test.ts", // a service from its creation to its removal
+];
+
+/** Subjects of the release tier that assert no latency: two of their runs share the machine. */
+export const PARALLEL_SUBJECTS = ["alerts", "aws", "disks", "engines", "mutants", "seeds", "stacks"];
+
+/** The projects of `vitest.matrix.config.ts`. */
+export const HOST_SET_NAMES = ["debian-11", "debian-12", "debian-13", "newest", "ufw", "drop"];
+
+/** Two engines in each laboratory: this machine's and the newest. */
+const MIXED = { SKEP_TEST_HOSTS: "mixed" };
+const RELEASE = { ...MIXED, SKEP_TEST_TIER: "release" };
+
+const SOURCE_FOLDERS = ["cli", "deploy", "manager", "node", "scripts", "shared", "test", "worker"];
+
+/** @returns {TestRun[]} to run at the same time */
+export function mainRuns() {
+  return [vitest("unit", ["--project=unit"]), vitest("main-paths", ["--project=e2e", ...MAIN_PATHS])];
+}
+
+/** @returns {TestRun[]} what the gate adds to `npm test`, to run at the same time */
+export function gateRuns() {
+  const others = testsBelow("test/e2e").filter((path) => !MAIN_PATHS.includes(path));
+  return [
+    vitest("lab-calm", ["--project=lab-calm"], MIXED),
+    vitest("lab-faults", ["--project=lab-faults"], MIXED),
+    vitest("e2e", ["--project=e2e", ...others]),
+    vitest("seeds", ["--project=seeds", "--maxWorkers=1"]),
+  ];
+}
+
+/** @returns {ReleaseRun[]} small enough that little is lost when one is interrupted */
+export function releaseRuns() {
+  /** @type {(subject: string, path: string) => ReleaseRun} */
+  const ofFile = (subject, path) => ({ subject, ...vitest(path, [path], RELEASE) });
+  const gate = SOURCE_FOLDERS.flatMap(testsBelow).filter((path) => !isReleaseOnly(path));
+  const seeds = gate.filter((path) => path.endsWith(".seeds.test.ts"));
+  const limits = gate.filter((path) => !seeds.includes(path) && dependsOnTier(path));
+  const matrix = ["--config=vitest.matrix.config.ts"];
+  return [
+    ...testsBelow("test/release").map((path) => ofFile(path.split("/")[2] ?? "", path)),
+    ...limits.map((path) => ofFile("limits", path)),
+    ...HOST_SET_NAMES.map((set) => ({
+      subject: "engines",
+      ...vitest(`hosts ${set}`, [...matrix, `--project=${set}`]),
+    })),
+    ...seeds.map((path) => ofFile("seeds", path)),
+    { subject: "mutants", name: "mutants", command: ["npm", "run", "mutate", "--", "--write"] },
+  ];
+}
+
+/**
+ * @param {string} name
+ * @param {readonly string[]} args
+ * @param {NodeJS.ProcessEnv} [env]
+ * @returns {TestRun}
+ */
+export function vitest(name, args, env = {}) {
+  const program = join(ROOT, "node_modules", "vitest", "vitest.mjs");
+  return { name, command: [process.execPath, program, "run", ...args], env };
+}
+
+/** @param {string} path */
+function isReleaseOnly(path) {
+  return path.startsWith("test/release/");
+}
+
+/** @param {string} path of a test file */
+function dependsOnTier(path) {
+  return /^import .*\/tier\.js";$/m.test(readFileSync(join(ROOT, path), "utf8"));
+}
+
+/**
+ * @param {string} folder
+ * @returns {string[]}
+ */
+function testsBelow(folder) {
+  return readdirSync(join(ROOT, folder), { withFileTypes: true })
+    .filter(({ name }) => name !== "node_modules")
+    .flatMap((entry) => {
+      const path = join(folder, entry.name).replaceAll(sep, "/");
+      if (entry.isDirectory()) return testsBelow(path);
+      return path.endsWith(".test.ts") ? [path] : [];
+    })
+    .sort();
+}

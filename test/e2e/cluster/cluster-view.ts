@@ -1,0 +1,62 @@
+/** The nodes, services and tasks of a cluster, as one manager reports them. */
+import type { Node } from "../../../shared/docker-api/node-spec.js";
+import type { Service } from "../../../shared/docker-api/service-spec.js";
+import type { Task } from "../../../shared/docker-api/task.js";
+import { callApi } from "../../setup/api-client.js";
+
+export interface ClusterView {
+  readonly nodes: readonly Node[];
+  readonly services: readonly Service[];
+  readonly tasks: readonly TaskView[];
+}
+
+export interface TaskView extends Task {
+  /** Empty before the task is assigned. */
+  readonly host: string;
+  /** Whether the task must get connections. */
+  readonly isServing: boolean;
+  /** When it or its node last changed, Unix time. */
+  readonly changedMs: number;
+  /** Its IPv4 addresses by the name of the network. */
+  readonly addresses: ReadonlyMap<string, string>;
+}
+
+export async function readView(socket: string): Promise<ClusterView> {
+  const [nodes, services, tasks] = await Promise.all([
+    getJson<Node[]>(socket, "/nodes"),
+    getJson<Service[]>(socket, "/services"),
+    getJson<Task[]>(socket, "/tasks"),
+  ]);
+  return { nodes, services, tasks: tasks.map((task) => viewOf(task, nodes)) };
+}
+
+/** @throws Error with the message of a response that is no success */
+export async function getJson<T>(socket: string, path: string): Promise<T> {
+  const { json, status, text } = await callApi(socket, { path });
+  if (status !== 200) throw new Error(`GET ${path} on ${socket}: ${status} ${text}`);
+  return json as T;
+}
+
+/** @param addresses each with the length of its prefix */
+export function ipv4Among(addresses: readonly (string | undefined)[]): string | undefined {
+  return addresses.find((address) => address?.includes("."))?.split("/")[0];
+}
+
+function viewOf(task: Task, nodes: readonly Node[]): TaskView {
+  const node = nodes.find(({ ID }) => ID === task.NodeID);
+  const addresses = (task.NetworksAttachments ?? []).flatMap(({ Network, Addresses = [] }) => {
+    const address = ipv4Among(Addresses);
+    return address === undefined ? [] : [[Network?.Spec?.Name ?? "", address] as const];
+  });
+  return {
+    ...task,
+    host: node?.Description?.Hostname ?? "",
+    isServing:
+      task.DesiredState === "running" &&
+      task.Status.State === "running" &&
+      task.Status.Message !== "unhealthy" &&
+      node?.Status.State !== "down",
+    changedMs: Math.max(...[task, node ?? task].map(({ UpdatedAt }) => Date.parse(UpdatedAt))),
+    addresses: new Map(addresses),
+  };
+}

@@ -1,0 +1,179 @@
+/** The cluster of a laboratory as tests use it: command lines, services, and requests to them. */
+import { readFileSync } from "node:fs";
+
+import { expect } from "vitest";
+
+import { Laboratory } from "../../../deploy/lab/laboratory.js";
+import { type Answers, requestCommand, type Requests } from "../../network/requests.js";
+import type { CommandLine } from "../../setup/command-line.js";
+import { dockerCommand } from "../../setup/docker-command.js";
+import { byTier } from "../../setup/tier.js";
+import { eventuallyPasses } from "../eventually.js";
+import { RELAXED_ELECTION_TICKS, RELAXED_NODE_FLAGS } from "../failure-detection.js";
+import { skepOn } from "../skep-on.js";
+import { getJson } from "./cluster-view.js";
+import { disagreements, type Exceptions } from "./convergence.js";
+
+export const HOSTS = ["host1", "host2", "host3"] as const;
+export type Host = (typeof HOSTS)[number];
+export const ADDRESS_OF = {
+  host1: "192.168.77.1",
+  host2: "192.168.77.2",
+  host3: "192.168.77.3",
+} as const;
+
+const IMAGE = "skep/busybox:1";
+/** Serves its hostname. */
+const SERVE = ["sh", "-c", "hostname > /index.html; exec httpd -f -p 80 -h /"];
+/** Flags that mount the host's Node into a service's containers. */
+export const WITH_NODE = [process.execPath, "/lib", "/lib64"].flatMap((path) => [
+  "--mount",
+  `type=bind,source=${path},target=${path},readonly`,
+]);
+const QUICK_STOP = ["--stop-grace-period", "3s", "--restart-delay", "100ms"];
+
+export interface Container {
+  readonly host: Host;
+  readonly id: string;
+  readonly name: string;
+  readonly address: string;
+}
+
+export class TestCluster {
+  /** The folder of the laboratory. */
+  readonly dir: string;
+  /** The host whose manager is asked. */
+  manager: Host = "host1";
+  #lab: Laboratory | undefined;
+
+  constructor(dir: string) {
+    this.dir = dir;
+  }
+
+  /** Available once the tests run. */
+  get lab(): Laboratory {
+    return (this.#lab ??= Laboratory.open(this.dir));
+  }
+
+  /** The official CLI on a host's `skepd`. */
+  dockerOn(host: string): CommandLine {
+    return dockerCommand(this.lab.host(host).skepSocket)!;
+  }
+
+  /** The official CLI on a host's own engine. */
+  engineOn(host: string): CommandLine {
+    return dockerCommand(this.lab.host(host).dockerSocket)!;
+  }
+
+  skepOn(host: string): CommandLine {
+    return skepOn(this.lab.host(host));
+  }
+
+  /** The output of the official CLI on the manager. */
+  docker(command: readonly string[]): Promise<string> {
+    return this.dockerOn(this.manager).output(command);
+  }
+
+  /** Response of the manager's API. */
+  get<T>(path: string): Promise<T> {
+    return getJson<T>(this.lab.host(this.manager).skepSocket, path);
+  }
+
+  logOf(host: string): string {
+    return readFileSync(this.lab.host(host).skepLog, "utf8");
+  }
+
+  async serve(name: string, flags: readonly string[], command: readonly string[] = SERVE) {
+    const create = ["service", "create", "--detach", "--no-resolve-image", "--name", name];
+    await this.docker([...create, ...QUICK_STOP, ...flags, IMAGE, ...command]);
+  }
+
+  /**
+   * Resolves once the managers have nothing left to do and the same state, each engine runs exactly
+   * its tasks, and each host's names, virtual IPs, published ports and FDB entries lead to them.
+   * @returns when the successful look began, on the scale of `performance.now()`
+   */
+  async converged(exceptions: Exceptions = {}): Promise<number> {
+    let lookedMs = 0;
+    await eventuallyPasses(async () => {
+      lookedMs = performance.now();
+      expect(await disagreements(this.lab, this.manager, exceptions)).toEqual([]);
+    });
+    return lookedMs;
+  }
+
+  /** In the gate no node is down only because the machine is busy. The release tier has defaults. */
+  async relaxFailureDetection(): Promise<void> {
+    const relaxed = [...RELAXED_NODE_FLAGS, `--election-tick=${RELAXED_ELECTION_TICKS}`];
+    await this.#updateSettings(byTier({ gate: relaxed, release: [] }));
+  }
+
+  /** Until the result is disposed of, a host that is cut off is down after the default time. */
+  async detectLostHosts(): Promise<AsyncDisposable> {
+    await this.#updateSettings(byTier({ gate: ["--silence-limit=3s"], release: [] }));
+    return { [Symbol.asyncDispose]: () => this.relaxFailureDetection() };
+  }
+
+  /** Expects Docker's default firewall: forward policy DROP, applied to bridged traffic too. */
+  async expectDefaultFirewalls(): Promise<void> {
+    const ask = "iptables -S FORWARD | head -n 1; cat /proc/sys/net/bridge/bridge-nf-call-iptables";
+    for (const host of HOSTS) {
+      expect(await this.run(host, ["sh", "-c", ask]), host).toBe("-P FORWARD DROP\n1");
+    }
+  }
+
+  async run(host: Host, command: readonly [string, ...string[]]): Promise<string> {
+    const { status, stdout, stderr } = await this.lab.exec(host, command);
+    if (status !== 0) throw new Error(`${command[0]} on ${host} ended with ${status}: ${stderr}`);
+    return stdout.trim();
+  }
+
+  async containersOf(service: string, network: string): Promise<Container[]> {
+    const networkId = await this.#networkId(network);
+    const format = `{{.Id}} {{.Name}} {{(index .NetworkSettings.Networks "skep-${networkId}").IPAddress}}`;
+    const found = this.lab.hosts.map(async ({ name: on }) => {
+      const host = on as Host;
+      const list = `docker ps --quiet --filter label=com.docker.swarm.service.name=${service} | xargs -r docker inspect --format '${format}'`;
+      const lines = (await this.run(host, ["sh", "-c", list])).split("\n").filter(Boolean);
+      return lines.map((line) => {
+        const [id = "", name = "", address = ""] = line.split(" ");
+        return { host, id, name: name.slice(1), address };
+      });
+    });
+    return (await Promise.all(found)).flat();
+  }
+
+  within({ host, id }: Container, script: string): Promise<string> {
+    return this.run(host, ["docker", "exec", id, "sh", "-c", script]);
+  }
+
+  async answersTo(host: Host, requests: Requests): Promise<Answers> {
+    return JSON.parse(await this.run(host, requestCommand(requests))) as Answers;
+  }
+
+  async answersIn(container: Container, requests: Requests): Promise<Answers> {
+    return JSON.parse(await this.runInNetworkOf(container, requestCommand(requests))) as Answers;
+  }
+
+  /** In the container's network namespace, with its rules instead of the host's. */
+  async runInNetworkOf({ host, id }: Container, command: readonly string[]): Promise<string> {
+    const pid = await this.run(host, ["docker", "inspect", "--format", "{{.State.Pid}}", id]);
+    return this.run(host, ["nsenter", "--target", pid, "--net", "--", ...command]);
+  }
+
+  async vipOf(service: string, network: string): Promise<string> {
+    const networkId = await this.#networkId(network);
+    const format = "{{range .Endpoint.VirtualIPs}}{{.NetworkID}} {{.Addr}}\n{{end}}";
+    const listed = await this.docker(["service", "inspect", "--format", format, service]);
+    const [, vip = ""] = new RegExp(`^${networkId} ([0-9.]+)/`, "m").exec(listed) ?? [];
+    return vip;
+  }
+
+  async #updateSettings(flags: readonly string[]): Promise<void> {
+    if (flags.length > 0) await this.skepOn(this.manager).output(["swarm", "update", ...flags]);
+  }
+
+  #networkId(network: string): Promise<string> {
+    return this.docker(["network", "inspect", "--format", "{{.ID}}", network]);
+  }
+}

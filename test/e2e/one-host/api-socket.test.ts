@@ -1,0 +1,64 @@
+// Tasks that mount the engine's socket, as Traefik, Portainer and cron jobs do, get Skep's API.
+import { expect, test } from "vitest";
+
+import { type ApiAnswer, callApi } from "../../setup/api-client.js";
+import { describeWithEngine } from "../../setup/requirements.js";
+import { eventually } from "../eventually.js";
+import { join } from "../nodes.js";
+import { SkepdProcess } from "../skepd-process.js";
+
+const SOCKET = "/var/run/docker.sock";
+const IMAGE = "skep/busybox:1";
+
+describeWithEngine("the mounted engine socket", (engineSocket) => {
+  const start = (hostname: string): Promise<SkepdProcess> =>
+    SkepdProcess.start({ engine: "docker", engineSocket, hostname });
+
+  /** Creates a service on the host, and returns the pid of its task. */
+  async function serveOn(manager: SkepdProcess, hostname: string): Promise<number> {
+    const mount = `type=bind,source=${SOCKET},target=${SOCKET},readonly`;
+    const create = ["service", "create", "-d", "--no-resolve-image", "--stop-grace-period", "1s"];
+    const where = ["--name", hostname, "--constraint", `node.hostname==${hostname}`];
+    await manager.docker.output([...create, ...where, "--mount", mount, IMAGE, "sleep", "10000"]);
+    return eventually(`the task on ${hostname} runs`, async () => {
+      const label = `label=com.docker.swarm.service.name=${hostname}`;
+      const id = await manager.docker.output(["ps", "-q", "--filter", label]);
+      if (id === "") return undefined;
+      return Number(await manager.docker.output(["inspect", "-f", "{{.State.Pid}}", id]));
+    });
+  }
+
+  /** Through the socket that the task has. */
+  const askAs = (pid: number, path: string): Promise<ApiAnswer> =>
+    callApi(`/proc/${pid}/root${SOCKET}`, { path });
+
+  test("shows the cluster on managers, also while and after skepd is replaced", async () => {
+    await using skepd = await start("host-a");
+    await skepd.skep.output(["swarm", "init"]);
+    const pid = await serveOn(skepd, "host-a");
+    const services = async (): Promise<string[]> => {
+      const { json } = await askAs(pid, "/services");
+      return (json as { readonly Spec: { readonly Name: string } }[]).map(({ Spec }) => Spec.Name);
+    };
+    expect(await services()).toEqual(["host-a"]);
+    await skepd.kill("SIGTERM");
+    const meanwhile = services();
+    await skepd.start();
+    expect(await meanwhile).toEqual(["host-a"]);
+    expect(await services()).toEqual(["host-a"]);
+  });
+
+  test("shows the host's containers on workers, and refuses requests about the cluster", async () => {
+    await using manager = await start("host-a");
+    await manager.skep.output(["swarm", "init"]);
+    await using worker = await start("host-b");
+    await join(worker, manager);
+    const pid = await serveOn(manager, "host-b");
+    const { json } = await askAs(pid, "/containers/json");
+    expect((json as { readonly Image: string }[]).map(({ Image }) => Image)).toContain(IMAGE);
+    expect(await askAs(pid, "/services")).toMatchObject({
+      status: 503,
+      json: { message: expect.stringContaining("This node is not a swarm manager") },
+    });
+  });
+});

@@ -1,0 +1,33 @@
+/** `--engine` is obeyed by a host that is already in a cluster. */
+import { expect, test } from "vitest";
+
+import { describeWithEngine } from "../../setup/requirements.js";
+import { containersOf } from "../cluster-containers.js";
+import { eventuallyPasses } from "../eventually.js";
+import { SkepdProcess } from "../skepd-process.js";
+import { taskCommands } from "../task-processes.js";
+
+describeWithEngine("a node that restarts with another engine", (engineSocket) => {
+  test("runs its tasks there, and leaves none in the former one", async () => {
+    await using skepd = await SkepdProcess.init({ engine: "process", engineSocket });
+    const create = ["service", "create", "--detach", "--no-resolve-image", "--replicas", "2"];
+    await skepd.skep.output([...create, "skep/busybox:1", "sleep", "10000"]);
+    const runIn = async (processes: number, containers: number): Promise<void> => {
+      await eventuallyPasses(async () => {
+        expect(await taskCommands(skepd.dataDir)).toHaveLength(processes);
+        const present = await containersOf(engineSocket, await skepd.clusterId());
+        expect(present.filter(({ running }) => running)).toHaveLength(containers);
+      });
+    };
+    await runIn(2, 0);
+    await skepd.restartWith(["--engine", "docker"]);
+    await runIn(0, 2);
+    // Other requests reach the same engine.
+    expect((await skepd.call({ path: "/containers/json" })).status).toBe(200);
+    // Without the option the engine stays.
+    await skepd.restartWith(["--engine", "auto"]);
+    await runIn(0, 2);
+    await skepd.restartWith(["--engine", "process"]);
+    await runIn(2, 0);
+  });
+});

@@ -1,0 +1,73 @@
+/** `docker events` with the official command line: events of the cluster and of the host's engine. */
+import { expect, test } from "vitest";
+
+import type { RunningCommand } from "../../setup/command-line.js";
+import { describeWithEngine } from "../../setup/requirements.js";
+import { eventually } from "../eventually.js";
+import { join, nodesOf } from "../nodes.js";
+import { SkepdProcess } from "../skepd-process.js";
+
+const CREATE = ["service", "create", "--detach", "--no-resolve-image"];
+
+describeWithEngine("docker events", (engineSocket) => {
+  test("has the events of a service, its task and its container", async () => {
+    await using skepd = await SkepdProcess.init({ engine: "docker", engineSocket });
+    const events = skepd.docker.start(["events", "--since", "1h", "--filter", "service=web"]);
+    await skepd.docker.output([...CREATE, "--name", "web", "skep/busybox:1", "sleep", "1000"]);
+    await events.waitForOutput(/ service create \w{25} \(name=web\)\n/);
+    await events.waitForOutput(/ container start \w{64} \(.*com\.docker\.swarm\.service\.name=web/);
+    await events.waitForOutput(
+      / task started \w{25} \(name=web\.1\.\w{25}, node=.*, service=web\)\n/,
+    );
+    await skepd.docker.output(["service", "rm", "web"]);
+    await events.waitForOutput(/ task stopped \w{25} \(.*, name=web\.1\./);
+    events.kill("SIGKILL");
+    const past = await skepd.docker.output([
+      // The command line truncates durations to seconds.
+      ...["events", "--until", new Date().toISOString(), "--filter", "service=web"],
+      ...["--filter", "scope=swarm", "--format", "{{.Type}} {{.Action}}"],
+    ]);
+    expect(past.split("\n")).toEqual([
+      "service create",
+      "task started",
+      "service remove",
+      "task stopped",
+    ]);
+  });
+});
+
+test("every manager reports why tasks move, and who leads", async () => {
+  const start = (hostname: string): Promise<SkepdProcess> =>
+    SkepdProcess.start({ engine: "process", hostname });
+  await using one = await SkepdProcess.init({ engine: "process", hostname: "one" });
+  await using two = await start("two");
+  await using three = await start("three");
+  for (const other of [two, three]) await join(other, one);
+  await one.skep.output(["node", "promote", "two", "three"]);
+  await eventually("all are managers", async () => {
+    const nodes = await nodesOf(two).catch(() => []);
+    return nodes.filter((line) => /^(Leader|Reachable) /.test(line)).length === 3 || undefined;
+  });
+  const followed: RunningCommand = two.skep.start(["events", "--since", "1h"]);
+  const onOne = ["--constraint", "node.hostname!=three", "--name", "web"];
+  await three.skep.output([...CREATE, ...onOne, "--replicas", "2", "none", "sleep", "10000"]);
+  for (const node of ["one", "two"])
+    await followed.waitForOutput(new RegExp(` task started .*, node=${node}, service=web`));
+  await three.skep.output(["node", "update", "--availability", "drain", "two"]);
+  await followed.waitForOutput(
+    / node update .*availability\.new=drain, availability\.old=active, name=two/,
+  );
+  await followed.waitForOutput(
+    / task moved .*node=one, node\.new=one, node\.old=two, reason=.*two, which is drained, /,
+  );
+  const fails = ["--restart-condition", "none", "--name", "job", "none", "sh", "-c", "exit 3"];
+  await one.skep.output([...CREATE, ...fails]);
+  await followed.waitForOutput(
+    / task failed .*error=task: non-zero exit \(3\), exitCode=3, name=job/,
+  );
+  await one.kill("SIGTERM");
+  await followed.waitForOutput(/ node update .*leader\.new=false, leader\.old=true, name=one/);
+  await followed.waitForOutput(/ node update .*leader\.new=true, leader\.old=false, name=t/);
+  followed.kill("SIGINT");
+  expect((await followed.finished).code).toBe(130);
+});

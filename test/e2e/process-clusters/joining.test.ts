@@ -1,0 +1,198 @@
+/** `swarm join` with wrong addresses and tokens, and the commands that a worker accepts. */
+import { once } from "node:events";
+import { createServer as createHttpServer } from "node:http";
+import { type AddressInfo, createServer, type Server } from "node:net";
+
+import { describe, expect, test } from "vitest";
+
+import { closedAddress } from "../../setup/closed-address.js";
+import { eventuallyPasses } from "../eventually.js";
+import { join, managerAddress, nodesOf, swarmOf, workerToken } from "../nodes.js";
+import { SkepdProcess } from "../skepd-process.js";
+import { taskCommands } from "../task-processes.js";
+
+/** A refused join should fail while the user is watching. */
+const REFUSED_WITHIN_MS = 5_000;
+
+const manager = (): Promise<SkepdProcess> =>
+  SkepdProcess.init({ engine: "process", hostname: "host-a" });
+const host = (): Promise<SkepdProcess> =>
+  SkepdProcess.start({ engine: "process", hostname: "host-b" });
+
+/** Starts `server` on loopback. */
+async function listening(server: Server): Promise<AsyncDisposable & { address: string }> {
+  server.listen(0, "127.0.0.1");
+  await once(server, "listening");
+  return {
+    address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
+    [Symbol.asyncDispose]: async () => {
+      server.close();
+      if ("closeAllConnections" in server) (server.closeAllConnections as () => void)();
+      await Promise.resolve();
+    },
+  };
+}
+
+describe("at a wrong address", () => {
+  test("the error names the address and the cause within seconds, and the host stays outside the cluster", async () => {
+    await using manager1 = await manager();
+    await using joiner = await host();
+    await using web = await listening(createHttpServer((_, response) => response.end("hello")));
+    await using silent = await listening(createServer(() => undefined));
+    const token = await workerToken(manager1);
+    for (const [address, message] of [
+      [await closedAddress(), "connection refused: nothing is listening on this port"],
+      [web.address, "not a manager: it does not support TLS 1.3"],
+      [silent.address, "no answer within 3000 ms"],
+    ] as const) {
+      const beganMs = performance.now();
+      const { code, stderr } = await joiner.docker.run([
+        ...["swarm", "join", "--token", token, address],
+      ]);
+      expect({ code, stderr }).toEqual({
+        code: 1,
+        stderr: `Error response from daemon: cannot join through ${address}: ${message}\n`,
+      });
+      expect(performance.now() - beganMs).toBeLessThan(REFUSED_WITHIN_MS);
+    }
+    expect((await swarmOf(joiner)).LocalNodeState).toBe("inactive");
+    expect(await nodesOf(manager1)).toEqual(["Leader host-a Ready"]);
+    await join(joiner, manager1);
+    expect(await nodesOf(manager1)).toEqual(["Leader host-a Ready", "host-b Ready"]);
+  });
+
+  test("one reachable manager is enough; otherwise the error names every address", async () => {
+    await using manager1 = await manager();
+    await using joiner = await host();
+    const body = { ListenAddr: "0.0.0.0:2377", JoinToken: await workerToken(manager1) };
+    const joinThrough = (...RemoteAddrs: string[]): ReturnType<typeof joiner.call> =>
+      joiner.call({ method: "POST", path: "/swarm/join", body: { ...body, RemoteAddrs } });
+    const [one, two] = [await closedAddress(), await closedAddress()];
+    const nowhere = await joinThrough(one, two);
+    const refused = "connection refused: nothing is listening on this port";
+    expect([nowhere.status, nowhere.json]).toEqual([
+      503,
+      {
+        message: `cannot join through ${one}: ${refused}; cannot join through ${two}: ${refused}`,
+      },
+    ]);
+    const joined = await joinThrough(one, await managerAddress(manager1));
+    expect([joined.status, joined.text]).toEqual([200, ""]);
+    expect(await nodesOf(manager1)).toEqual(["Leader host-a Ready", "host-b Ready"]);
+  });
+});
+
+describe("with a wrong token", () => {
+  test("the error describes what is wrong with the token", async () => {
+    await using manager1 = await manager();
+    await using other = await SkepdProcess.init({ engine: "process" });
+    await using joiner = await host();
+    const token = await workerToken(manager1);
+    const foreign = await workerToken(other);
+    const address = await managerAddress(manager1);
+    for (const [wrong, message] of [
+      ["nonsense", "invalid join token: it must start with SWMTKN-1-"],
+      [token.slice(0, 40), /^invalid join token: it must have the form/],
+      [token.slice(0, -3), /^invalid join token: its secret has 22 characters instead of 25/],
+      [foreign, `the manager at ${address} belongs to another cluster than the join token`],
+      [
+        `${token.slice(0, -25)}${"0".repeat(25)}`,
+        "the join token is not valid any more: it was rotated, or copied incorrectly",
+      ],
+    ] as const) {
+      const { stderr } = await joiner.docker.run(["swarm", "join", "--token", wrong, address]);
+      const shown = stderr.trim().replace(/^Error response from daemon: /, "");
+      if (typeof message === "string") expect(shown).toContain(message);
+      else expect(shown).toMatch(message);
+      expect(shown).not.toContain(wrong);
+    }
+    expect(await nodesOf(manager1)).toEqual(["Leader host-a Ready"]);
+  });
+});
+
+test("of several concurrent joins one succeeds, and the cluster gets one new node", async () => {
+  await using manager1 = await manager();
+  await using joiner = await host();
+  const command = ["swarm", "join", "--token", await workerToken(manager1)];
+  command.push(await managerAddress(manager1));
+  const results = await Promise.all(Array.from({ length: 4 }, () => joiner.skep.run(command)));
+  expect(results.filter(({ code }) => code === 0)).toHaveLength(1);
+  for (const { code, stderr } of results) {
+    if (code !== 0) expect(stderr).toContain("This node is already part of a swarm");
+  }
+  expect(await nodesOf(manager1)).toEqual(["Leader host-a Ready", "host-b Ready"]);
+});
+
+describe("availability", () => {
+  test.each(["drain", "pause"])("a host that joins with %s gets no tasks", async (availability) => {
+    await using manager1 = await manager();
+    await using joiner = await host();
+    await join(joiner, manager1, "--availability", availability);
+    const shown = ["node", "inspect", "--format", "{{.Spec.Availability}}", "host-b"];
+    expect(await manager1.docker.output(shown)).toBe(availability);
+    const create = ["service", "create", "--detach", "--name", "web", "--replicas", "3"];
+    await manager1.skep.output([...create, "none", "sleep", "10000"]);
+    await eventuallyPasses(async () => {
+      expect(await taskCommands(manager1.dataDir)).toHaveLength(3);
+    });
+    expect(await taskCommands(joiner.dataDir)).toEqual([]);
+    // It gets tasks once it is active.
+    await manager1.docker.output(["node", "update", "--availability", "active", "host-b"]);
+    await manager1.skep.output(["service", "scale", "--detach", "web=6"]);
+    await eventuallyPasses(async () => {
+      expect(await taskCommands(joiner.dataDir)).toHaveLength(3);
+    });
+  });
+});
+
+describe("a worker", () => {
+  test("refuses manager commands with Docker's message and the addresses of the managers", async () => {
+    await using manager1 = await manager();
+    await using joiner = await host();
+    await join(joiner, manager1);
+    const refusal =
+      "Error response from daemon: This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state. " +
+      "Please run this command on a manager node or promote the current node to a manager. " +
+      `The managers are at ${await managerAddress(manager1)}.`;
+    for (const command of [
+      ["node", "ls"],
+      ["node", "rm", "host-a"],
+      ["node", "update", "--availability", "drain", "host-b"],
+      ["node", "promote", "host-b"],
+      ["service", "ls"],
+      ["service", "create", "--detach", "--no-resolve-image", "none"],
+      ["service", "rm", "web"],
+      ["swarm", "join-token", "worker"],
+      ["swarm", "update", "--task-history-limit", "3"],
+      ["swarm", "ca"],
+    ]) {
+      for (const program of [joiner.docker, joiner.skep]) {
+        const { code, stdout, stderr } = await program.run(command);
+        expect({ command, code, stdout }).toEqual({ command, code: 1, stdout: "" });
+        expect(stderr.trim()).toBe(refusal);
+      }
+    }
+  });
+
+  test("reports its node id, role and managers in docker info", async () => {
+    await using manager1 = await manager();
+    await using joiner = await host();
+    await join(joiner, manager1);
+    const { NodeID: id } = await swarmOf(joiner);
+    const page = await joiner.docker.output(["info"]);
+    expect(page).toContain(
+      [
+        " Swarm: active",
+        `  NodeID: ${id}`,
+        "  Is Manager: false",
+        "  Node Address: 127.0.0.1",
+        "  Manager Addresses:",
+        `   ${await managerAddress(manager1)}`,
+        "",
+      ].join("\n"),
+    );
+    const own = await manager1.docker.output(["info"]);
+    expect(own).toContain("  Is Manager: true\n");
+    expect(own).toContain("  Managers: 1\n  Nodes: 2\n");
+  });
+});

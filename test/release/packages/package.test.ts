@@ -1,0 +1,50 @@
+// The npm package: installed in the documented ways, and used by an ordinary user.
+import { spawnSync } from "node:child_process";
+import { statSync } from "node:fs";
+
+import { afterAll, beforeAll, expect, test } from "vitest";
+
+import { checked, NpmPackage, startSkepd } from "../../e2e/npm-package.js";
+
+const PACKAGE_BYTES_MAX = 900_000;
+
+let npmPackage: NpmPackage;
+
+beforeAll(() => {
+  npmPackage = new NpmPackage();
+});
+
+afterAll(() => {
+  npmPackage[Symbol.dispose]();
+});
+
+test("the package holds the programs and nothing else", () => {
+  const { archive } = npmPackage;
+  const listed = spawnSync("tar", ["-tzf", archive], { encoding: "utf8" });
+  const others = checked(listed, "tar")
+    .trim()
+    .split("\n")
+    .filter((name) => !name.startsWith("package/dist/bundle/"));
+  expect(others.sort()).toEqual(["package/LICENSE", "package/README.md", "package/package.json"]);
+  expect(statSync(archive).size).toBeLessThan(PACKAGE_BYTES_MAX);
+});
+
+const INSTALLATIONS: readonly (readonly [name: string, install: () => string])[] = [
+  ["npm install ./skep.tgz", () => npmPackage.installLocally("from-archive")],
+  ["npm install --global ./skep.tgz", () => npmPackage.installGlobally()],
+  [
+    "npm install git+file:///skep",
+    () => npmPackage.installLocally("from-git", `git+file://${npmPackage.repository()}`),
+  ],
+];
+
+/** From a git URL, npm first installs all tools that build the package. */
+const INSTALLED_WITHIN = { timeout: 600_000 };
+
+test.each(INSTALLATIONS)("a user runs a service after %s", INSTALLED_WITHIN, async (_, install) => {
+  await using skepd = await startSkepd(install());
+  skepd.skep("swarm", "init");
+  skepd.skep("service", "create", "--name", "sleeper", "--replicas", "3", "busybox", "sleep", "99");
+  expect(skepd.skep("service", "ls", "--format", "{{.Replicas}}")).toBe("3/3\n");
+  skepd.skep("service", "rm", "sleeper");
+});

@@ -1,0 +1,23 @@
+/**
+ * The parts of a test that differ between the gate and the release tier. The gate must pass on a busy
+ * machine, so it repeats less and asserts no latency. The release tier runs each end-to-end file that
+ * imports this module once more, alone.
+ */
+import { expect, test } from "vitest";
+
+const IS_RELEASE = process.env["SKEP_TEST_TIER"] === "release";
+
+/** A count, a duration or a list of cases. */
+export function byTier<T>(values: { readonly gate: T; readonly release: T }): T {
+  return IS_RELEASE ? values.release : values.gate;
+}
+
+/** Asserts a documented limit of latency, in the release tier only. */
+export function expectLatency(tookMs: number, limitMs: number, what?: string): void {
+  if (IS_RELEASE) expect(tookMs, what).toBeLessThanOrEqual(limitMs);
+}
+
+/** A test that only the release tier has, because it depends on real time or takes long. */
+export function releaseTest(name: string, body: () => Promise<void>): void {
+  if (IS_RELEASE) test(name, body);
+}
