@@ -15,8 +15,10 @@ import { loadIdentity } from "../../node/identity.js";
 import { type ApiAnswer, type ApiCall, callApi } from "../setup/api-client.js";
 import { type CommandLine, commandLine, type CommandResult } from "../setup/command-line.js";
 import { dockerCommand } from "../setup/docker-command.js";
+import { byTier } from "../setup/tier.js";
 import { removeContainers } from "./cluster-containers.js";
 import { eventually, WAIT_TIMEOUT_MS } from "./eventually.js";
+import { RELAXED_ELECTION_TICKS, RELAXED_NODE_FLAGS } from "./failure-detection.js";
 import { killTaskProcesses } from "./task-processes.js";
 
 export interface SkepdSettings {
@@ -30,7 +32,14 @@ export interface SkepdSettings {
   readonly flags?: readonly string[];
   /** Folder of the programs; default: those of this checkout. */
   readonly dist?: string;
+  /**
+   * The limits of a cluster that this daemon creates. They are relaxed in the gate and the product's
+   * defaults in the release tier. A test that waits for a node to be down asks for the defaults.
+   */
+  readonly failureDetection?: "relaxed" | "default";
 }
+
+const RELAXED_FLAGS = [...RELAXED_NODE_FLAGS, `--election-tick=${RELAXED_ELECTION_TICKS}`];
 
 const LOG_TAIL_LINES = 60;
 
@@ -62,7 +71,7 @@ export class SkepdProcess implements AsyncDisposable {
   /** Starts a daemon and creates a cluster. */
   static async init(settings: SkepdSettings): Promise<SkepdProcess> {
     const skepd = await SkepdProcess.start(settings);
-    await skepd.skep.output(["swarm", "init"]);
+    await skepd.init();
     return skepd;
   }
 
@@ -92,6 +101,18 @@ export class SkepdProcess implements AsyncDisposable {
 
   call(call: ApiCall): Promise<ApiAnswer> {
     return callApi(this.socketPath, call);
+  }
+
+  /**
+   * Creates a cluster.
+   * @param flags of `swarm init`, which take precedence over the relaxed limits
+   */
+  async init(...flags: string[]): Promise<void> {
+    const { dist = BUNDLE, failureDetection = byTier({ gate: "relaxed", release: "default" }) } =
+      this.#settings;
+    // The programs of an earlier release lack these flags.
+    const limits = failureDetection === "relaxed" && dist === BUNDLE ? RELAXED_FLAGS : [];
+    await this.skep.output(["swarm", "init", ...limits, ...flags]);
   }
 
   /** Only on a manager. */
