@@ -14,7 +14,9 @@ import { PARALLEL_SUBJECTS, releaseRuns } from "./tiers.mjs";
 const all = releaseRuns();
 const subjects = [...new Set(all.map(({ subject }) => subject))].sort();
 const { values, positionals } = readArguments();
-const chosen = all.filter(({ subject }) => positionals.length === 0 || positionals.includes(subject));
+const chosen = all.filter(
+  ({ subject }) => positionals.length === 0 || positionals.includes(subject),
+);
 
 if (values.list === true) {
   for (const { subject, name } of chosen) console.log(`${subject.padEnd(12)}${name}`);

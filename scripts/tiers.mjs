@@ -15,7 +15,15 @@ export const MAIN_PATHS = [
 ];
 
 /** Subjects of the release tier that assert no latency: two of their runs share the machine. */
-export const PARALLEL_SUBJECTS = ["alerts", "aws", "disks", "engines", "mutants", "seeds", "stacks"];
+export const PARALLEL_SUBJECTS = [
+  "alerts",
+  "aws",
+  "disks",
+  "engines",
+  "mutants",
+  "seeds",
+  "stacks",
+];
 
 /** The projects of `vitest.matrix.config.ts`. */
 export const HOST_SET_NAMES = ["debian-11", "debian-12", "debian-13", "newest", "ufw", "drop"];
@@ -28,7 +36,10 @@ const SOURCE_FOLDERS = ["cli", "deploy", "manager", "node", "scripts", "shared",
 
 /** @returns {TestRun[]} to run at the same time */
 export function mainRuns() {
-  return [vitest("unit", ["--project=unit"]), vitest("main-paths", ["--project=e2e", ...MAIN_PATHS])];
+  return [
+    vitest("unit", ["--project=unit"]),
+    vitest("main-paths", ["--project=e2e", ...MAIN_PATHS]),
+  ];
 }
 
 /** @returns {TestRun[]} what the gate adds to `npm test`, to run at the same time */

@@ -1,5 +1,5 @@
 /** A stack of servers, with Prometheus and a proxy that have to find them. */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { NGINX_IMAGE } from "./nginx-image.js";
@@ -8,11 +8,11 @@ import { prometheusConfig } from "./prometheus.js";
 const IMAGE = "skep/busybox:1";
 const SOCKET = "/var/run/docker.sock";
 /** Completes the requests in progress before it ends. */
-const SERVE = `
+const serve = (lingerS: number): string => `
   hostname > /index.html
   echo 'shop_up 1' > /metrics
   httpd -f -p 80 -h / &
-  trap 'sleep 1' TERM
+  trap 'sleep ${lingerS}' TERM
   wait
 `;
 export const PROXY_PORT = 8080;
@@ -27,7 +27,7 @@ events {}
 http {
   access_log off;
   resolver 127.0.0.11;
-  resolver_timeout 2s;
+  resolver_timeout 10s;
   server {
     listen 80;
     location = /service { set $service web; proxy_pass http://$service/; }
@@ -39,22 +39,21 @@ http {
 
 /**
  * Writes the stack file and its configs.
- * @param folder created
  * @param prometheus path of the program
+ * @param lingerS how long servers still answer after their stop signal
  * @returns the path of the stack file
  */
-export function writeDiscoveryStack(folder: string, prometheus: string): string {
-  mkdirSync(folder);
+export function writeDiscoveryStack(folder: string, prometheus: string, lingerS: number): string {
   const path = join(folder, "stack.yml");
   writeFileSync(join(folder, "prometheus.yml"), prometheusConfig(SOCKET));
   writeFileSync(join(folder, "nginx.conf"), NGINX_CONFIG);
-  writeFileSync(path, JSON.stringify(stackWith(prometheus))); // JSON is YAML.
+  writeFileSync(path, JSON.stringify(stackWith(prometheus, lingerS))); // JSON is YAML.
   return path;
 }
 
-function stackWith(prometheus: string): object {
-  const common = { networks: ["front"] };
-  const server = { ...common, image: IMAGE, command: ["sh", "-c", SERVE] };
+function stackWith(prometheus: string, lingerS: number): object {
+  const common = { networks: ["front"], stop_grace_period: "1m" };
+  const server = { ...common, image: IMAGE, command: ["sh", "-c", serve(lingerS)] };
   const onManager = { constraints: ["node.role==manager"] };
   return {
     version: "3.8",
@@ -92,7 +91,7 @@ function stackWith(prometheus: string): object {
         stop_signal: "SIGQUIT", // as in nginx's own image: completes the requests in progress
         ports: [`${PROXY_PORT}:80`],
         configs: [{ source: "nginx", target: "/etc/nginx/nginx.conf" }],
-        deploy: { placement: onManager, update_config: { order: "start-first" } },
+        deploy: { placement: onManager, update_config: { order: "start-first", monitor: "1s" } },
       },
     },
     networks: { front: {} },

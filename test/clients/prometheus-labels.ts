@@ -9,7 +9,7 @@ import type { TaskContainer } from "./task-containers.js";
 
 const ID: unknown = expect.stringMatching(/^[a-z0-9]{25}$/);
 const IMAGE = "skep/busybox:1";
-const NAMESPACE = { com_docker_stack_namespace: "shop" };
+const NAMESPACE = { com_docker_stack_namespace: "site" };
 const SWARM = "com.docker.swarm.";
 
 interface ServiceLabels {
@@ -22,11 +22,11 @@ interface ServiceLabels {
 }
 
 const SERVICES: Readonly<Record<string, ServiceLabels>> = {
-  shop_web: { labels: { team: "shop" }, containerLabels: { tier: "front" } },
-  shop_api: { port: 8081, publishMode: "ingress", labels: { traefik_swarm_lbswarm: "true" } },
-  shop_agent: { mode: "global", port: 9100, publishMode: "host" },
-  shop_proxy: { port: 8080, publishMode: "ingress", image: "skep/nginx:1" },
-  shop_prometheus: {},
+  site_web: { labels: { team: "shop" }, containerLabels: { tier: "front" } },
+  site_api: { port: 8081, publishMode: "ingress", labels: { traefik_swarm_lbswarm: "true" } },
+  site_agent: { mode: "global", port: 9100, publishMode: "host" },
+  site_proxy: { port: 8080, publishMode: "ingress", image: "skep/nginx:1" },
+  site_prometheus: {},
 };
 
 const NODES = {
@@ -35,6 +35,7 @@ const NODES = {
     manager: { leader: "true", reachability: "reachable", address: "192.168.77.1:2377" },
   },
   host2: { role: "worker", address: "192.168.77.2", label: { zone: "east" } },
+  host3: { role: "worker", address: "192.168.77.3" },
 } as const;
 type Host = keyof typeof NODES;
 
@@ -109,7 +110,7 @@ function serviceLabels(name: string): Expected {
 function networksOf(service: string): Expected[] {
   const common = { network_id: ID, network_scope: "swarm", network_internal: "false" };
   const front = {
-    ...{ ...common, network_name: "shop_front", network_ingress: "false" },
+    ...{ ...common, network_name: "site_front", network_ingress: "false" },
     ...prefixed("network_label", NAMESPACE),
   };
   const ingress = { ...common, network_name: "ingress", network_ingress: "true" };

@@ -2,13 +2,17 @@
  * Debian's `docker-registry` on a host of a laboratory, twice on the same images: with passwords,
  * and with a token server.
  */
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+
+import { expect } from "vitest";
 
 import type { Laboratory } from "../../deploy/lab/laboratory.js";
 import { provideDebianPackages } from "../../deploy/provision/debian-packages.mjs";
 import { createAuthority } from "../../manager/ca/authority.js";
 import type { ClusterId } from "../../shared/model/ids.js";
+import { callApi } from "../setup/api-client.js";
+import { eventuallyPasses } from "./eventually.js";
 import { TOKEN_SERVER } from "./token-server.js";
 
 const PACKAGE = "docker-registry";
@@ -27,22 +31,22 @@ export class PrivateRegistry {
   readonly basic: string;
   /** The registry with a token server. */
   readonly tokens: string;
-  /** Removed by `clear`. */
+  /** Removed by `stop`. */
   readonly folder: string;
+  readonly #lab: Laboratory;
 
   private constructor(lab: Laboratory) {
     const { address } = lab.host(HOST);
+    this.#lab = lab;
     this.basic = `${address}:5000`;
     this.tokens = `${address}:5001`;
-    this.folder = join(lab.dir, "registry");
+    this.folder = mkdtempSync(join(lab.dir, "registry-"));
   }
 
-  /** The engines of the laboratory are restarted, because the registries have no certificates. */
   static async start(lab: Laboratory): Promise<PrivateRegistry> {
     const root = await provideDebianPackages({ name: PACKAGE, packages: [PACKAGE] });
     const registry = new PrivateRegistry(lab);
     const folder = registry.folder;
-    mkdirSync(folder);
     registry.setPassword("first");
     const { certificatePem, keyPem } = await createAuthority("tokens" as ClusterId, Date.now());
     writeFileSync(join(folder, "root.pem"), certificatePem);
@@ -70,15 +74,13 @@ export class PrivateRegistry {
     }
     const server = join(folder, "token-server.cjs");
     await startInBackground(lab, `${process.execPath} ${server} ${folder} 5002`, `${server}.log`);
-    const flags = [registry.basic, registry.tokens].flatMap((one) => ["--insecure-registry", one]);
-    for (const { name } of lab.hosts) {
-      await lab.stop(name, "dockerd");
-      await lab.start(name, "dockerd", { flags });
-    }
+    await registry.#allowWithoutTls([registry.basic, registry.tokens]);
     return registry;
   }
 
-  clear(): void {
+  async stop(): Promise<void> {
+    await this.#lab.exec(HOST, ["sh", "-c", `kill $(cat ${this.folder}/*.pid)`]);
+    await this.#allowWithoutTls([]);
     rmSync(this.folder, { recursive: true, force: true });
   }
 
@@ -87,11 +89,22 @@ export class PrivateRegistry {
     writeFileSync(join(this.folder, "htpasswd"), `${USER}:${HASHES[password]}\n`);
     writeFileSync(join(this.folder, "password"), password);
   }
+
+  /** Engines read this setting again without a restart. */
+  async #allowWithoutTls(servers: readonly string[]): Promise<void> {
+    for (const { dockerConfig, dockerSocket, name } of this.#lab.hosts) {
+      writeFileSync(dockerConfig, JSON.stringify({ "insecure-registries": servers }));
+      process.kill(this.#lab.daemonsOf(name).pidOf("dockerd")!, "SIGHUP");
+      await eventuallyPasses(async () => {
+        const { text } = await callApi(dockerSocket, { path: "/info" });
+        expect(text.includes(this.basic)).toBe(servers.includes(this.basic));
+      });
+    }
+  }
 }
 
-/** The program ends with its host. */
 async function startInBackground(lab: Laboratory, command: string, log: string): Promise<void> {
-  const script = `setsid ${command} > ${log} 2>&1 < /dev/null &`;
+  const script = `setsid ${command} > ${log} 2>&1 < /dev/null & echo $! > ${log}.pid`;
   const { status, stderr } = await lab.exec(HOST, ["sh", "-c", script]);
   if (status !== 0) throw new Error(`cannot start ${command}: ${stderr}`);
 }

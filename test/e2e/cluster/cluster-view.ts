@@ -13,6 +13,8 @@ export interface ClusterView {
 export interface TaskView extends Task {
   /** Empty before the task is assigned. */
   readonly host: string;
+  /** The address of its host for traffic between tasks. */
+  readonly underlay: string;
   /** Whether the task must get connections. */
   readonly isServing: boolean;
   /** When it or its node last changed, Unix time. */
@@ -51,6 +53,7 @@ function viewOf(task: Task, nodes: readonly Node[]): TaskView {
   return {
     ...task,
     host: node?.Description?.Hostname ?? "",
+    underlay: node?.Description?.Network?.DataPathAddr ?? node?.Status.Addr ?? "",
     isServing:
       task.DesiredState === "running" &&
       task.Status.State === "running" &&

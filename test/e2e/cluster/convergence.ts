@@ -41,7 +41,7 @@ export async function disagreements(
       onEach(hosts, async (host) => {
         const clients = view.tasks.filter((task) => task.host === host && task.isServing);
         const probe = { host, clients, answerLimitMs: ANSWER_LIMIT_MS };
-        return networkDifferences(lab, view, await readHostNetwork(lab, view, probe));
+        return networkDifferences(view, await readHostNetwork(lab, view, probe));
       }),
   ];
   for (const stage of stages) {

@@ -67,7 +67,6 @@ export async function readHostNetwork(
  * @returns empty if everything is correct
  */
 export function networkDifferences(
-  lab: Laboratory,
   view: ClusterView,
   has: HostNetwork,
   knownMs = Infinity,
@@ -83,16 +82,19 @@ export function networkDifferences(
     ];
   };
   const differences = view.services.flatMap((service) =>
-    [...namesOf(service, view, has), ...vipsOf(service, view, has), ...portsOf(service, view, has)] //
-      .flatMap(({ what, seen, ...backends }) => compare(what, seen, backends)),
+    [
+      ...namesOf(service, view, has),
+      ...vipsOf(service, view, has),
+      ...portsOf(service, view, has),
+    ].flatMap(({ what, seen, ...backends }) => compare(what, seen, backends)),
   );
   const networks = new Set([...has.tables.keys()].flatMap((task) => [...task.addresses.keys()]));
   const entries = view.tasks
     .filter((task) => task.isServing && task.changedMs <= knownMs && task.host !== has.host)
-    .flatMap(({ addresses, host }) =>
+    .flatMap(({ addresses, underlay }) =>
       [...addresses]
         .filter(([network]) => network === "ingress" || networks.has(network))
-        .map(([, address]) => `${macOf(address)} dev \\S+ dst ${lab.host(host).address} `),
+        .map(([, address]) => `${macOf(address)} dev \\S+ dst ${underlay} `),
     );
   return [
     ...differences,

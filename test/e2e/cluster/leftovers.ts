@@ -68,7 +68,10 @@ async function clusterObjects(socket: string): Promise<{ path: string; name: str
   const lists = KINDS.map(async (kind) =>
     (await getJson<Listed[]>(socket, `/${kind}`))
       .filter(({ Name, Scope }) => Scope !== "local" && Name !== "ingress")
-      .map(({ ID, Id, Name, Spec }) => ({ path: `/${kind}/${ID ?? Id}`, name: Spec?.Name ?? Name! })),
+      .map(({ ID, Id, Name, Spec }) => ({
+        path: `/${kind}/${ID ?? Id}`,
+        name: Spec?.Name ?? Name!,
+      })),
   );
   return (await Promise.all(lists)).flat();
 }

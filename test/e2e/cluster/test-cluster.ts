@@ -8,10 +8,14 @@ import { type Answers, requestCommand, type Requests } from "../../network/reque
 import type { CommandLine } from "../../setup/command-line.js";
 import { dockerCommand } from "../../setup/docker-command.js";
 import { byTier } from "../../setup/tier.js";
-import { eventuallyPasses } from "../eventually.js";
+import { eventually, eventuallyPasses } from "../eventually.js";
 import { RELAXED_ELECTION_TICKS, RELAXED_NODE_FLAGS } from "../failure-detection.js";
 import { skepOn } from "../skep-on.js";
-import { getJson } from "./cluster-view.js";
+import { getJson, readView } from "./cluster-view.js";
+import { networkDifferences, readHostNetwork } from "./host-networks.js";
+import { patienceMs } from "../../setup/patience.js";
+import { ANSWER_LIMIT_MS } from "../../network/resolver-code.js";
+import type { Node } from "../../../shared/docker-api/node-spec.js";
 import { disagreements, type Exceptions } from "./convergence.js";
 
 export const HOSTS = ["host1", "host2", "host3"] as const;
@@ -31,6 +35,14 @@ export const WITH_NODE = [process.execPath, "/lib", "/lib64"].flatMap((path) => 
   `type=bind,source=${path},target=${path},readonly`,
 ]);
 const QUICK_STOP = ["--stop-grace-period", "3s", "--restart-delay", "100ms"];
+
+const DEFAULT_SILENCE_LIMIT_MS = 3_000;
+
+/** A shell command that prints the page of a task with the default command: its hostname. */
+export function getPage(to: string): string {
+  const limitS = Math.ceil(patienceMs(10_000) / 1_000);
+  return `printf 'GET /index.html HTTP/1.0\\r\\n\\r\\n' | nc -w ${limitS} ${to} 80 | tail -n 1`;
+}
 
 export interface Container {
   readonly host: Host;
@@ -108,10 +120,64 @@ export class TestCluster {
     await this.#updateSettings(byTier({ gate: relaxed, release: [] }));
   }
 
-  /** Until the result is disposed of, a host that is cut off is down after the default time. */
-  async detectLostHosts(): Promise<AsyncDisposable> {
-    await this.#updateSettings(byTier({ gate: ["--silence-limit=3s"], release: [] }));
-    return { [Symbol.asyncDispose]: () => this.relaxFailureDetection() };
+  /** Undoes `relaxFailureDetection` for hosts that are silent. */
+  async detectLostHosts(): Promise<void> {
+    const limit = `--silence-limit=${patienceMs(DEFAULT_SILENCE_LIMIT_MS)}ms`;
+    await this.#updateSettings(byTier({ gate: [limit], release: [] }));
+  }
+
+  /** Cuts the host off, and resolves once its node is down. */
+  async lose(host: Host): Promise<void> {
+    await this.detectLostHosts();
+    await this.lab.cut(host);
+    await eventuallyPasses(async () => {
+      expect((await this.get<Node>(`/nodes/${host}`)).Status.State).toBe("down");
+    });
+    await this.relaxFailureDetection();
+  }
+
+  /** Resolves with the leader, once it is one of these hosts and each of them knows it. */
+  leaderAmong(hosts: readonly Host[]): Promise<Host> {
+    return eventually(`a leader among ${String(hosts)}`, async () => {
+      const seen = hosts.map(async (host) => {
+        const nodes = await getJson<Node[]>(this.lab.host(host).skepSocket, "/nodes");
+        return nodes.find(({ ManagerStatus }) => ManagerStatus?.Leader)?.Description?.Hostname;
+      });
+      const leaders = await Promise.all(seen);
+      return hosts.find((host) => leaders.every((leader) => leader === host));
+    });
+  }
+
+  /**
+   * The part of `converged` that must also hold while tasks change.
+   * @param look.from a global service with tasks that stay, in whose namespaces the hosts are read
+   * @param look.withinMs how long a host may take to follow a change
+   */
+  async networkErrors(look: {
+    readonly from: string;
+    readonly withinMs: number;
+    readonly hosts?: readonly Host[];
+  }): Promise<string[]> {
+    const socket = this.lab.host(this.manager).skepSocket;
+    const knownMs = Date.now() - look.withinMs;
+    const view = await readView(socket);
+    const reads = (look.hosts ?? HOSTS).map((host) => {
+      const clients = view.tasks.filter(
+        (task) =>
+          task.host === host &&
+          task.Status.State === "running" &&
+          task.Name?.startsWith(`${look.from}.`),
+      );
+      const answerLimitMs = byTier({ gate: look.withinMs, release: ANSWER_LIMIT_MS });
+      return readHostNetwork(this.lab, view, { host, clients, answerLimitMs });
+    });
+    const networks = await Promise.all(reads);
+    // Read again, because a host may already have a change that the first view lacks.
+    const later = await readView(socket);
+    return networks.flatMap((network) => [
+      ...(network.tables.size === 0 ? [`${network.host} has no task of ${look.from}`] : []),
+      ...networkDifferences(later, network, knownMs),
+    ]);
   }
 
   /** Expects Docker's default firewall: forward policy DROP, applied to bridged traffic too. */
@@ -145,6 +211,14 @@ export class TestCluster {
 
   within({ host, id }: Container, script: string): Promise<string> {
     return this.run(host, ["docker", "exec", id, "sh", "-c", script]);
+  }
+
+  /** A task without a health check counts as running before it listens. */
+  async allListen(service: string, network: string): Promise<void> {
+    for (const task of await this.containersOf(service, network))
+      await eventuallyPasses(async () => {
+        await this.within(task, "nc -w 1 127.0.0.1 80 </dev/null");
+      });
   }
 
   async answersTo(host: Host, requests: Requests): Promise<Answers> {

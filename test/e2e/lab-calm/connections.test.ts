@@ -1,17 +1,15 @@
 // Long-lived connections and UDP flows through virtual addresses and published ports on real hosts.
 // A connection stays with its task while others start and stop, and has its task's grace period to
 // end; a UDP flow moves to another task when its own is gone.
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, expect, test } from "vitest";
-
-import { Laboratory } from "../../../deploy/lab/laboratory.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../eventually.js";
-import { ADDRESS_OF, type Container, TestCluster, WITH_NODE } from "../cluster/test-cluster.js";
-import { labFolder } from "../lab-traces.js";
-import { upTestLab } from "../cluster/labs.js";
+import { beforeAll, expect, test } from "vitest";
+import { byTier } from "../../setup/tier.js";
+import { useCalmLab } from "../cluster/labs.js";
+import { ADDRESS_OF, type Container, WITH_NODE } from "../cluster/test-cluster.js";
 
 /**
  * Answers everything with its hostname; after SIGTERM it waits until its connections are closed.
@@ -47,9 +45,10 @@ const ECHO_CLIENT = `
 `;
 const MESSAGES_PER_SECOND = 10;
 const REPLICAS = 2;
-const GRACE_S = 10;
+/** Longer than the test: the tasks end when their connections are closed. */
+const GRACE_S = 600;
 /** How long a connection is observed during the grace period. */
-const OBSERVED_S = 3;
+const OBSERVED_S = byTier({ gate: 1, release: 3 });
 
 class EchoClient implements AsyncDisposable {
   readonly #file: string;
@@ -62,6 +61,7 @@ class EchoClient implements AsyncDisposable {
   ) {
     this.#file = file;
     writeFileSync(file, "");
+    rmSync(`${file}.end`, { force: true });
     this.#ended = run([process.execPath, "-e", ECHO_CLIENT, ...to.map(String), file]);
   }
 
@@ -85,35 +85,38 @@ class EchoClient implements AsyncDisposable {
 }
 
 describeWithLab("long-lived connections and UDP flows", () => {
-  let on: TestCluster;
+  const cluster = useCalmLab("conn-");
   let client: Container;
   let vip: string;
-  const dir = labFolder();
 
   beforeAll(async () => {
-    on = new TestCluster(await upTestLab({ dir, hosts: 3, managers: 1 }));
-    await on.docker(["network", "create", "-d", "overlay", "front"]);
+    await cluster.docker(["network", "create", "-d", "overlay", "conn-front"]);
     const app = [
-      ...["--network", "front", "--replicas", String(REPLICAS)],
+      ...["--network", "conn-front", "--replicas", String(REPLICAS)],
       ...["--publish", "8081:80", "--publish", "8053:53/udp"],
       ...["--constraint", "node.hostname!=host3", "--stop-grace-period", `${GRACE_S}s`],
-      ...["--update-order", "start-first", "--update-parallelism", "0"],
+      ...[
+        "--update-order",
+        "start-first",
+        "--update-parallelism",
+        "0",
+        "--update-monitor",
+        "500ms",
+      ],
     ];
-    await on.serve("app", [...app, ...WITH_NODE], [process.execPath, "-e", SERVER]);
-    await on.serve("client", ["--network", "front", "--constraint", "node.hostname==host3"]);
-    await on.allRun({ app: REPLICAS, client: 1 });
-    vip = await on.vipOf("app", "front");
-    [client] = (await on.containersOf("client", "front")) as [Container];
-    // A client connects only once: its host must route to the tasks, and they must listen.
-    await eventuallyPasses(async () => {
-      expect(await on.within(client, "nslookup tasks.app | grep -c ^Name:")).toBe(String(REPLICAS));
-      for (const { address } of await on.containersOf("app", "front"))
-        await on.within(client, `nc -w 1 ${address} 80 </dev/null`);
-    });
-  });
-
-  afterAll(async () => {
-    await Laboratory.clear(dir);
+    await cluster.serve("conn-app", [...app, ...WITH_NODE], [process.execPath, "-e", SERVER]);
+    await cluster.serve("conn-client", [
+      "--network",
+      "conn-front",
+      "--stop-signal",
+      "SIGKILL",
+      "--constraint",
+      "node.hostname==host3",
+    ]);
+    await cluster.converged();
+    vip = await cluster.vipOf("conn-app", "conn-front");
+    [client] = (await cluster.containersOf("conn-client", "conn-front")) as [Container];
+    await cluster.allListen("conn-app", "conn-front");
   });
 
   /**
@@ -122,17 +125,21 @@ describeWithLab("long-lived connections and UDP flows", () => {
    */
   const inside = (kind: "tcp" | "udp"): EchoClient => {
     const port = kind === "tcp" ? 80 : 53;
-    const run = (command: readonly string[]) => on.runInNetworkOf(client, command);
-    return new EchoClient(join(dir, `${kind} inside`), run, [kind, vip, port]);
+    const run = (command: readonly string[]) => cluster.runInNetworkOf(client, command);
+    return new EchoClient(join(cluster.dir, `${kind} inside`), run, [kind, vip, port]);
   };
   const outside = (kind: "tcp" | "udp"): EchoClient => {
     const port = kind === "tcp" ? 8081 : 8053;
-    const run = (command: readonly [string, ...string[]]) => on.run("host1", command);
-    return new EchoClient(join(dir, `${kind} outside`), run, [kind, ADDRESS_OF.host3, port]);
+    const run = (command: readonly [string, ...string[]]) => cluster.run("host1", command);
+    return new EchoClient(join(cluster.dir, `${kind} outside`), run, [
+      kind,
+      ADDRESS_OF.host3,
+      port,
+    ]);
   };
   const nameOf = ({ id }: Container): string => id.slice(0, 12);
 
-  const tasks = (): Promise<Container[]> => on.containersOf("app", "front");
+  const tasks = (): Promise<Container[]> => cluster.containersOf("conn-app", "conn-front");
 
   test("a connection stays with its task, and has the grace period", async () => {
     await using inner = inside("tcp");
@@ -140,15 +147,25 @@ describeWithLab("long-lived connections and UDP flows", () => {
     const both = [inner, outer];
     for (const echo of both) await echo.continuesFor(1);
     const names = both.map((echo) => echo.replies()[0]!);
-    await on.docker(["service", "scale", "--detach", "app=4"]);
-    await on.allRun({ app: 4, client: 1 });
+    await cluster.docker(["service", "scale", "--detach", "conn-app=4"]);
+    await cluster.converged();
     const old = await tasks();
     const idle = old.find((one) => !names.includes(nameOf(one)))!;
-    await on.run(idle.host, ["docker", "kill", idle.id]);
+    await cluster.run(idle.host, ["docker", "kill", idle.id]);
     for (const echo of both) await echo.continuesFor(1);
-    await on.docker(["service", "update", "--detach", "--force", "--no-resolve-image", "app"]);
+    await cluster.docker([
+      "service",
+      "update",
+      "--detach",
+      "--force",
+      "--no-resolve-image",
+      "conn-app",
+    ]);
     await eventuallyPasses(async () => {
-      const named = await on.within(client, "nslookup tasks.app | sed -n 's/^Address: *//p'");
+      const named = await cluster.within(
+        client,
+        "nslookup tasks.conn-app | sed -n 's/^Address: *//p'",
+      );
       for (const { address } of old) expect(named.split("\n")).not.toContain(address);
     });
     for (const echo of both) await echo.continuesFor(OBSERVED_S);
@@ -156,13 +173,15 @@ describeWithLab("long-lived connections and UDP flows", () => {
   });
 
   test("a UDP flow moves to another task when its own is gone", async () => {
+    await cluster.converged();
+    await cluster.allListen("conn-app", "conn-front");
     await using inner = inside("udp");
     await using outer = outside("udp");
     for (const echo of [inner, outer]) {
       await echo.continuesFor(1);
       const name = echo.replies().at(-1)!;
       const own = (await tasks()).find((one) => nameOf(one) === name)!;
-      await on.run(own.host, ["docker", "kill", own.id]);
+      await cluster.run(own.host, ["docker", "kill", own.id]);
       await eventuallyPasses(async () => expect(echo.replies().at(-1)).not.toBe(name));
       await echo.continuesFor(1);
       expect(echo.replies().at(-1)).not.toBe(name);

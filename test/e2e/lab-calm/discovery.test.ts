@@ -2,8 +2,6 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { beforeAll, describe, expect, test } from "vitest";
-
 import { PROXY_PORT, writeDiscoveryStack } from "../../clients/discovery-stack.js";
 import { GoDockerClient } from "../../clients/go-docker-client.js";
 import { importNginx } from "../../clients/nginx-image.js";
@@ -20,13 +18,19 @@ import { followContainers, TRAEFIK_CLIENTS, traefikServers } from "../../clients
 import { type Answers, requestCommand, type Requests } from "../../network/requests.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../eventually.js";
-import { useOwnLab } from "../cluster/labs.js";
+import { beforeAll, describe, expect, test } from "vitest";
+import { patienceMs } from "../../setup/patience.js";
+import { byTier } from "../../setup/tier.js";
+import { useCalmLab } from "../cluster/labs.js";
 
-const NETWORK = "shop_front";
+const NETWORK = "site_front";
+/** How long a server still answers after its stop signal, while hosts and nginx forget its address. */
+const LINGER_S = byTier({ gate: Math.ceil(patienceMs(4_000) / 1_000), release: 1 });
 
 describeWithLab("programs that find services", () => {
-  const cluster = useOwnLab({ hosts: 2, managers: 1 });
-  const docker = (...command: string[]): Promise<string> => cluster.dockerOn("host1").output(command);
+  const cluster = useCalmLab("site");
+  const docker = (...command: string[]): Promise<string> =>
+    cluster.dockerOn("host1").output(command);
   let connect: (options: (typeof TRAEFIK_CLIENTS)[number]) => Promise<GoDockerClient>;
 
   beforeAll(async () => {
@@ -36,26 +40,11 @@ describeWithLab("programs that find services", () => {
       providePrometheus(),
       importNginx(cluster.engineOn("host1")),
     ]);
-    const file = writeDiscoveryStack(join(dir, "stack"), prometheus);
+    const file = writeDiscoveryStack(mkdtempSync(join(dir, "stack-")), prometheus, LINGER_S);
     await docker("node", "update", "--label-add", "zone=east", "host2");
-    await docker("stack", "deploy", "--resolve-image", "never", "--compose-file", file, "shop");
-    await runs({ web: 2, api: 1, agent: 2, prometheus: 1, proxy: 1 });
+    await docker("stack", "deploy", "--resolve-image", "never", "--compose-file", file, "site");
+    await cluster.converged();
   });
-
-  /** Resolves once exactly these containers run. */
-  async function runs(replicas: Readonly<Record<string, number>>): Promise<TaskContainer[]> {
-    const wanted = Object.entries(replicas).flatMap(([name, count]) =>
-      Array.from({ length: count }, () => `shop_${name}`),
-    );
-    let containers: TaskContainer[] = [];
-    await eventuallyPasses(async () => {
-      containers = await containersOfStack();
-      expect(containers.map(({ service }) => service).sort()).toEqual(wanted.sort());
-      const states = await docker("stack", "services", "--format", "{{.Replicas}}", "shop");
-      for (const state of states.split("\n")) expect(state).toMatch(/^(\d+)\/\1$/);
-    });
-    return containers;
-  }
 
   function containersOfStack(): Promise<TaskContainer[]> {
     const engines = cluster.lab.hosts.map(({ name }) => [name, cluster.engineOn(name)] as const);
@@ -65,7 +54,7 @@ describeWithLab("programs that find services", () => {
   /** Requested by a task, on the stack's network. */
   async function pagesOf(urls: readonly string[]): Promise<string[]> {
     const containers = await containersOfStack();
-    const client = containers.find(({ service }) => service === "shop_prometheus")!;
+    const client = containers.find(({ service }) => service === "site_prometheus")!;
     const script = 'for url in "$@"; do wget -q -O - "$url" || exit; done';
     const output = await cluster
       .engineOn("host1")
@@ -83,7 +72,7 @@ describeWithLab("programs that find services", () => {
       expect(labels).toHaveLength(expected.length);
       expect(labels).toEqual(expect.arrayContaining(expected));
       // The service without a published port is scraped on the port that it listens on.
-      const web = targets.filter((target) => swarmLabels(target)["service_name"] === "shop_web");
+      const web = targets.filter((target) => swarmLabels(target)["service_name"] === "site_web");
       for (const { health } of web) expect(health).toBe("up");
     });
   });
@@ -94,11 +83,11 @@ describeWithLab("programs that find services", () => {
       const servers = await traefikServers(await connect(options));
       const names = servers.map(({ name }) => name.replace(/\.[a-z0-9]{25}$/, "")).sort();
       // That of `api` is the virtual address.
-      const expected = containers.map(({ name }) => name.replace("shop_api.1", "shop_api")).sort();
+      const expected = containers.map(({ name }) => name.replace("site_api.1", "site_api")).sort();
       expect(names).toEqual(expected);
-      const web = servers.filter(({ name }) => name.startsWith("shop_web."));
+      const web = servers.filter(({ name }) => name.startsWith("site_web."));
       for (const { labels } of web) {
-        expect(labels).toMatchObject({ "com.docker.stack.namespace": "shop", team: "shop" });
+        expect(labels).toMatchObject({ "com.docker.stack.namespace": "site", team: "shop" });
       }
       const answering = servers.filter(({ name }) => /web|api|agent/.test(name));
       const urls = answering.map(({ addresses }) => `http://${addresses[NETWORK]}/`);
@@ -114,19 +103,19 @@ describeWithLab("programs that find services", () => {
     test("follow the containers of a host", async () => {
       const ended = new AbortController();
       const { initial, changes } = await followContainers(await connect(options), ended.signal);
-      expect(initial.filter(({ name }) => name.startsWith("late."))).toEqual([]);
-      const create = ["service", "create", "--detach", "--no-resolve-image", "--name", "late"];
+      expect(initial.filter(({ name }) => name.startsWith("site-late."))).toEqual([]);
+      const create = ["service", "create", "--detach", "--no-resolve-image", "--name", "site-late"];
       const where = ["--network", NETWORK, "--constraint", "node.hostname==host1"];
       const command = ["--stop-signal", "SIGKILL", "skep/busybox:1", "sleep", "10000"];
       await docker(...create, ...where, ...command);
       let address: string | undefined;
       for await (const servers of changes) {
-        const late = servers.find(({ name }) => name.startsWith("late.1."));
+        const late = servers.find(({ name }) => name.startsWith("site-late.1."));
         if (late !== undefined && address === undefined) {
           // Complete after the first event: there is no other one for this container.
           address = late.addresses[NETWORK];
           expect(address).toMatch(/^10\./);
-          await docker("service", "rm", "late");
+          await docker("service", "rm", "site-late");
         }
         if (late === undefined && address !== undefined) break;
       }
@@ -162,9 +151,11 @@ describeWithLab("programs that find services", () => {
      * until the second ends, whatever its TTL.
      */
     async function expectFollowed(web: number): Promise<void> {
-      await docker("service", "scale", "--detach", `shop_web=${web}`);
-      const containers = await runs({ api: 1, agent: 2, prometheus: 1, proxy: 1, web });
-      const tasks = containers.filter(({ service }) => service === "shop_web");
+      await docker("service", "scale", "--detach", `site_web=${web}`);
+      await cluster.converged();
+      const containers = await containersOfStack();
+      const tasks = containers.filter(({ service }) => service === "site_web");
+      expect(tasks).toHaveLength(web);
       const expected = tasks.map(({ hostname }) => `200 ${hostname}`).sort();
       await eventuallyPasses(async () => {
         const { answers } = await request("tasks", { count: 100, perSecond: 0 });
@@ -175,7 +166,7 @@ describeWithLab("programs that find services", () => {
     test("follows a service that is scaled, and answers as soon as it has started", async () => {
       await expectServedDuring(async () => {
         await expectFollowed(4);
-        await docker("service", "update", "--force", "--no-resolve-image", "shop_proxy");
+        await docker("service", "update", "--force", "--no-resolve-image", "site_proxy");
         await expectFollowed(1);
       });
     });

@@ -2,17 +2,17 @@
  * Secrets and configs on real hosts: a task reads them as files, and no disk of its host keeps
  * them.
  */
-import { expect, test } from "vitest";
 
 import { describeWithLab } from "../../setup/requirements.js";
 import { eventually, eventuallyPasses } from "../eventually.js";
-import { useOwnLab } from "../cluster/labs.js";
+import { expect, test } from "vitest";
+import { useCalmLab } from "../cluster/labs.js";
 
 const SECRETS = ["correct horse battery", "staple of the second secret"] as const;
 const CREATE = ["service", "create", "--detach", "--no-resolve-image", "--stop-signal", "SIGKILL"];
 
 describeWithLab("secrets and configs", () => {
-  const cluster = useOwnLab({ hosts: 2, managers: 1 });
+  const cluster = useCalmLab("sec-");
   const docker = (host: string) => cluster.dockerOn(host);
   const engine = (host: string) => cluster.engineOn(host);
 
@@ -58,14 +58,14 @@ describeWithLab("secrets and configs", () => {
   }
 
   test("are files of their tasks only, in memory, until the task is gone", async () => {
-    await create("secret", "first", SECRETS[0]);
-    await create("secret", "second", SECRETS[1]);
+    await create("secret", "sec-first", SECRETS[0]);
+    await create("secret", "sec-second", SECRETS[1]);
     const template = '{{.Node.Hostname}} {{secret "pw"}}';
-    await create("config", "conf", template, "--template-driver", "golang");
+    await create("config", "sec-conf", template, "--template-driver", "golang");
     await docker("host1").output([
-      ...[...CREATE, "--name", "web", "--constraint", "node.hostname==host2", "--read-only"],
-      ...["--secret", "source=first,target=pw,uid=33,gid=7,mode=0440"],
-      ...["--config", "source=conf,target=/etc/app/conf"],
+      ...[...CREATE, "--name", "sec-web", "--constraint", "node.hostname==host2", "--read-only"],
+      ...["--secret", "source=sec-first,target=pw,uid=33,gid=7,mode=0440"],
+      ...["--config", "source=sec-conf,target=/etc/app/conf"],
       ...["skep/busybox:1", "sleep", "10000"],
     ]);
     const first = await containerWith(SECRETS[0]);
@@ -77,17 +77,18 @@ describeWithLab("secrets and configs", () => {
 
     await cluster.lab.kill("host2", "skepd");
     await cluster.lab.start("host2", "skepd");
+    await cluster.converged();
     expect(await containerWith(SECRETS[0])).toBe(first);
 
     await docker("host1").output([
       ...["service", "update", "--detach", "--no-resolve-image"],
-      ...["--secret-rm", "first", "--secret-add", "source=second,target=pw", "web"],
+      ...["--secret-rm", "sec-first", "--secret-add", "source=sec-second,target=pw", "sec-web"],
     ]);
     expect(await containerWith(SECRETS[1])).not.toBe(first);
     await eventuallyPasses(async () => expect(await inMemory()).toHaveLength(1));
     await expectNotStored();
 
-    await docker("host1").output(["service", "rm", "web"]);
+    await docker("host1").output(["service", "rm", "sec-web"]);
     await eventuallyPasses(async () => expect(await inMemory()).toEqual([]));
     await eventuallyPasses(async () => {
       expect(await engine("host2").output(["ps", "--all", "--quiet"])).toBe("");

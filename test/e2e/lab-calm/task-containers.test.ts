@@ -7,15 +7,15 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-
 import { SKEP } from "../../../deploy/lab/built-programs.js";
 import type { CommandLine } from "../../setup/command-line.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../eventually.js";
-import { WITH_NODE } from "../cluster/test-cluster.js";
 import { Terminal } from "../terminal.js";
-import { useOwnLab } from "../cluster/labs.js";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { byTier, expectLatency } from "../../setup/tier.js";
+import { useCalmLab } from "../cluster/labs.js";
+import { WITH_NODE } from "../cluster/test-cluster.js";
 
 const CREATE = ["service", "create", "--detach", "--no-resolve-image", "--restart-delay", "100ms"];
 const ON_HOST2 = ["--constraint", "node.hostname==host2"];
@@ -25,10 +25,10 @@ httpd -p 80 -h /www; echo started; while :; do sleep 1 & wait; done`;
 const UDP_ECHO = `const socket = require("dgram").createSocket("udp4").bind(7, () => console.log("up"));
 socket.on("message", (data, { port, address }) => socket.send(data, port, address));`;
 const PROMPT = /\/ #$/;
-const ARCHIVE_BYTES = 30_000_000;
+const ARCHIVE_BYTES = byTier({ gate: 3_000_000, release: 30_000_000 });
 
 describeWithLab("containers of tasks on other hosts", () => {
-  const cluster = useOwnLab({ hosts: 2, managers: 1 });
+  const cluster = useCalmLab("box-");
   const folder = mkdtempSync(join(tmpdir(), "skep-task-containers-"));
   let docker: CommandLine;
   let engine: CommandLine;
@@ -40,11 +40,11 @@ describeWithLab("containers of tasks on other hosts", () => {
     docker = cluster.dockerOn("host1");
     engine = cluster.engineOn("host2");
     skep = cluster.skepOn("host1");
-    await docker.output([...CREATE, ...ON_HOST2, "--name", "web", IMAGE, "sh", "-c", PROGRAM]);
+    await docker.output([...CREATE, ...ON_HOST2, "--name", "box-web", IMAGE, "sh", "-c", PROGRAM]);
     await eventuallyPasses(async () => {
-      expect(await docker.output(["logs", "web.1"])).toBe("started");
+      expect(await docker.output(["logs", "box-web.1"])).toBe("started");
     });
-    container = await docker.output(["inspect", "--format", "{{.Id}}", "web.1"]);
+    container = await docker.output(["inspect", "--format", "{{.Id}}", "box-web.1"]);
   });
 
   afterAll(() => rmSync(folder, { recursive: true }));
@@ -69,17 +69,17 @@ describeWithLab("containers of tasks on other hosts", () => {
   });
 
   test("input, signals, attached output and whole file systems arrive", async () => {
-    const sorted = await docker.run(["exec", "-i", "web.1", "sort"], "b\na\n");
+    const sorted = await docker.run(["exec", "-i", "box-web.1", "sort"], "b\na\n");
     expect(sorted).toEqual({ code: 0, stdout: "a\nb\n", stderr: "" });
-    const attached = docker.start(["attach", "--no-stdin", "--sig-proxy=false", "web.1"]);
+    const attached = docker.start(["attach", "--no-stdin", "--sig-proxy=false", "box-web.1"]);
     const received = new AbortController();
     const receiving = attached.waitForOutput(/usr1/).then(() => received.abort());
     // Only what is written after the command has attached arrives.
-    while (!received.signal.aborted) await docker.output(["kill", "--signal", "USR1", "web.1"]);
+    while (!received.signal.aborted) await docker.output(["kill", "--signal", "USR1", "box-web.1"]);
     await receiving;
     attached.kill("SIGKILL");
     const file = join(folder, "exported.tar");
-    await docker.output(["export", "--output", file, "web.1"]);
+    await docker.output(["export", "--output", file, "box-web.1"]);
     expect(readFileSync(file).includes("www/index.html")).toBe(true);
   });
 
@@ -89,8 +89,8 @@ describeWithLab("containers of tasks on other hosts", () => {
     writeFileSync(sent, content);
     for (const [name, cli] of Object.entries({ docker, skep })) {
       const received = join(folder, name);
-      await cli.output(["cp", sent, `web.1:/${name}`]);
-      await cli.output(["cp", `web.1:/${name}`, received]);
+      await cli.output(["cp", sent, `box-web.1:/${name}`]);
+      await cli.output(["cp", `box-web.1:/${name}`, received]);
       expect(readFileSync(received).equals(content), name).toBe(true);
     }
   });
@@ -101,8 +101,8 @@ describeWithLab("containers of tasks on other hosts", () => {
   ];
 
   test.each([
-    ["docker", ["exec", "-it", "web.1", "sh"]],
-    ["skep", ["exec", "web.1", "--", "sh"]],
+    ["docker", ["exec", "-it", "box-web.1", "sh"]],
+    ["skep", ["exec", "box-web.1", "--", "sh"]],
   ])("%s gives a shell in a terminal", async (name, words) => {
     await using terminal = await Terminal.open([...programOf(name), ...words]);
     await terminal.waitFor(PROMPT);
@@ -125,8 +125,8 @@ describeWithLab("containers of tasks on other hosts", () => {
   });
 
   test("skep shows what tasks use", async () => {
-    const stats = ["service", "stats", "--no-stream", "--format", "{{.Name}} {{.Node}}", "web"];
-    expect(await skep.output(stats)).toBe("web.1 host2");
+    const stats = ["service", "stats", "--no-stream", "--format", "{{.Name}} {{.Node}}", "box-web"];
+    expect(await skep.output(stats)).toBe("box-web.1 host2");
     await using terminal = await Terminal.open([...programOf("skep"), "top"]);
     await terminal.waitFor(/web.*\d(\.\d+)? ?[KM]i?B/);
     await terminal.press("q");
@@ -135,10 +135,12 @@ describeWithLab("containers of tasks on other hosts", () => {
 
   test("skep forwards TCP and UDP ports", async () => {
     const servers = ["sh", "-c", 'echo page >/index.html; httpd -h /; exec "$0" -e "$1"'];
-    const flags = [...ON_HOST2, "--name", "echo", ...WITH_NODE];
+    const flags = [...ON_HOST2, "--name", "box-echo", "--stop-signal=KILL", ...WITH_NODE];
     await docker.output([...CREATE, ...flags, IMAGE, ...servers, process.execPath, UDP_ECHO]);
-    await eventuallyPasses(async () => expect(await docker.output(["logs", "echo.1"])).toBe("up"));
-    const forwarding = skep.start(["port-forward", "echo.1", ":80", ":7/udp"]);
+    await eventuallyPasses(async () =>
+      expect(await docker.output(["logs", "box-echo.1"])).toBe("up"),
+    );
+    const forwarding = skep.start(["port-forward", "box-echo.1", ":80", ":7/udp"]);
     onTestFinished(() => forwarding.kill("SIGINT"));
     const [, tcp, udp] = await forwarding.waitForOutput(/:(\d+) to port 80.*:(\d+)\/udp/s);
     expect(await (await fetch(`http://127.0.0.1:${tcp}/`)).text()).toBe("page\n");
@@ -148,23 +150,24 @@ describeWithLab("containers of tasks on other hosts", () => {
   });
 
   test("after a restart, the slot has one container, which has started again", async () => {
-    const started = ["inspect", "--format", "{{.State.StartedAt}}", "echo.1"];
+    const started = ["inspect", "--format", "{{.State.StartedAt}}", "box-echo.1"];
     const before = await docker.output(started);
-    expect(await docker.output(["restart", "-t", "0", "echo.1"])).toBe("echo.1");
+    expect(await docker.output(["restart", "-t", "0", "box-echo.1"])).toBe("box-echo.1");
     await eventuallyPasses(async () => {
       expect(Date.parse(await docker.output(started))).toBeGreaterThan(Date.parse(before));
-      expect(await engine.output(["ps", "-qf", "name=echo"])).toMatch(/^\w+$/);
+      expect(await engine.output(["ps", "-qf", "name=box-echo"])).toMatch(/^\w+$/);
     });
   });
 
   test("a command ends with a status of its own when the manager is killed", async () => {
-    const command = ["exec", "web.1", "sh", "-c", "echo begun; sleep 60"];
+    const command = ["exec", "box-web.1", "sh", "-c", "echo begun; sleep 10000"];
     const running = [skep.start(command), docker.start(command)];
     await Promise.all(running.map((one) => one.waitForOutput(/begun/)));
     const killedMs = performance.now();
     await cluster.lab.kill("host1", "skepd");
     const [ofSkep, ofDocker] = await Promise.all(running.map(({ finished }) => finished));
-    expect(performance.now() - killedMs).toBeLessThan(3_000);
+    expectLatency(performance.now() - killedMs, 3_000);
+    await cluster.lab.start("host1", "skepd");
     expect(ofSkep).toMatchObject({ code: 125, stderr: expect.stringContaining("was lost") });
     expect(ofDocker?.code).toBe(255);
   });

@@ -1,28 +1,26 @@
 /** Volumes on real hosts: tasks stay with them, and their content moves between engines. */
-import { createReadStream, statSync, truncateSync } from "node:fs";
+import { createReadStream, mkdtempSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
-
-import { expect, test } from "vitest";
 
 import { digestOf } from "../../../cli/commands/volume/archive-digest.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { eventually, eventuallyPasses } from "../eventually.js";
-import { useOwnLab } from "../cluster/labs.js";
+import { expect, test } from "vitest";
+import { useCalmLab } from "../cluster/labs.js";
 
 /** Fills an empty volume, as an image does that runs as its own user. */
 const FILL =
   "test -e /data/at || { hostname > /data/at; ln /data/at /data/same; chown -R 33:7 /data; chmod 2770 /data; }; sleep 10000";
 
 describeWithLab("volumes", () => {
-  const cluster = useOwnLab({ hosts: 2, managers: 1 });
+  const cluster = useCalmLab("vol-");
   const engine = (host: string) => cluster.engineOn(host);
-  const skep = (...args: string[]): Promise<string> =>
-    cluster.skepOn("host1").output(args);
+  const skep = (...args: string[]): Promise<string> => cluster.skepOn("host1").output(args);
 
   /** What the running task finds in its volume, and the host that it is on. */
   async function found(): Promise<string | undefined> {
     for (const host of ["host1", "host2"]) {
-      const id = await engine(host).output(["ps", "--quiet", "--filter", "name=db.1"]);
+      const id = await engine(host).output(["ps", "--quiet", "--filter", "name=vol-db.1"]);
       if (id === "") continue;
       const script = "cat /data/same; stat -c '%u:%g %a' /data /data/at";
       const { stdout } = await engine(host).run(["exec", id, "sh", "-c", script]);
@@ -36,46 +34,57 @@ describeWithLab("volumes", () => {
 
   test("move to another host with their content, and with them the task", async () => {
     await skep(
-      ...["service", "create", "--detach", "--no-resolve-image", "--name", "db"],
+      ...["service", "create", "--detach", "--no-resolve-image", "--name", "vol-db"],
       ...["--constraint", "node.hostname==host1", "--stop-signal", "SIGKILL"],
-      ...["--hostname", "first", "--mount", "source=data,target=/data"],
+      ...["--hostname", "first", "--mount", "source=vol-data,target=/data"],
       ...["skep/busybox:1", "sh", "-c", FILL],
     );
     const content = "first\n33:7 2770\n33:7 644\n";
     expect(await eventually("a task with its data", found)).toBe(`host1\n${content}`);
     await eventuallyPasses(async () => {
-      expect(await skep("volume", "ls")).toMatch(/^data +host1 +db\.1 +db\.1$/m);
+      expect(await skep("volume", "ls")).toMatch(/^vol-data +host1 +vol-db\.1 +vol-db\.1$/m);
     });
-    await skep("service", "update", "--detach", "--constraint-rm", "node.hostname==host1", "db");
+    await skep(
+      "service",
+      "update",
+      "--detach",
+      "--constraint-rm",
+      "node.hostname==host1",
+      "vol-db",
+    );
 
     await skep("node", "update", "--availability", "drain", "host1");
     await eventually("a reason", async () => {
-      const tasks = await skep("service", "ps", "--no-trunc", "db");
-      return tasks.includes('volume "data" is on node host1, which is drained') || undefined;
+      const tasks = await skep("service", "ps", "--no-trunc", "vol-db");
+      return tasks.includes('volume "vol-data" is on node host1, which is drained') || undefined;
     });
-    expect(await skep("volume", "move", "--to", "host2", "data")).toContain("from host1 to host2");
+    expect(await skep("volume", "move", "--to", "host2", "vol-data")).toContain(
+      "from host1 to host2",
+    );
     expect(await eventually("the moved task", found)).toBe(`host2\n${content}`);
     expect(await engineHas("host1")).toBe("");
 
     await skep("node", "update", "--availability", "active", "host1");
-    const move = ["volume", "move", "--to", "host1", "data"];
+    await cluster.converged();
+    const move = ["volume", "move", "--to", "host1", "vol-data"];
     const refused = await cluster.skepOn("host1").run(move);
-    expect(refused.stderr).toContain("volume data on host2 is in use by db.1");
+    expect(refused.stderr).toContain("volume vol-data on host2 is in use by vol-db.1");
     await skep(...move, "--stop");
     expect(await eventually("the task that was stopped", found)).toBe(`host1\n${content}`);
   });
 
   test("are saved and restored, and an incomplete file leaves nothing", async () => {
-    const file = join(cluster.dir, "data.tar");
-    await skep("volume", "backup", "data", file);
-    await skep("service", "rm", "db");
+    const folder = mkdtempSync(join(cluster.dir, "volumes-"));
+    const file = join(folder, "data.tar");
+    await skep("volume", "backup", "vol-data", file);
+    await skep("service", "rm", "vol-db");
     await eventually("an unused volume", async () => {
-      const { code } = await cluster.skepOn("host1").run(["volume", "rm", "data"]);
+      const { code } = await cluster.skepOn("host1").run(["volume", "rm", "vol-data"]);
       return code === 0 || undefined;
     });
-    await skep("volume", "restore", "--node", "host2", "copy", file);
-    const again = join(cluster.dir, "again.tar");
-    await skep("volume", "backup", "copy", again);
+    await skep("volume", "restore", "--node", "host2", "vol-copy", file);
+    const again = join(folder, "again.tar");
+    await skep("volume", "backup", "vol-copy", again);
     // The engines of the two hosts write archives differently.
     const [saved, restored] = await Promise.all(
       [file, again].map((path) => digestOf(createReadStream(path))),
@@ -83,10 +92,10 @@ describeWithLab("volumes", () => {
     expect(restored).toEqual(saved);
 
     truncateSync(file, statSync(file).size - 1_024);
-    const restore = ["volume", "restore", "--node", "host2", "half", file];
+    const restore = ["volume", "restore", "--node", "host2", "vol-half", file];
     const { stderr } = await cluster.skepOn("host1").run(restore);
     expect(stderr).toContain("the tar archive is incomplete");
-    expect(await engineHas("host2")).toBe("copy");
+    expect(await engineHas("host2")).toBe("vol-copy");
     expect(await engine("host2").output(["ps", "--all", "--quiet"])).toBe("");
   });
 });

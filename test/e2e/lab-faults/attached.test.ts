@@ -1,20 +1,17 @@
 // Containers that users start themselves on attachable networks, on any host, with the official
 // docker CLI.
-import { beforeAll, expect, test } from "vitest";
 
-import type { RaftReport } from "../../../shared/docker-api/raft-report.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../eventually.js";
-import { TestCluster } from "../cluster/test-cluster.js";
-import { useOwnLab } from "../cluster/labs.js";
+import { beforeAll, expect, test } from "vitest";
+import { useFaultsLab } from "../cluster/labs.js";
+import { getPage } from "../cluster/test-cluster.js";
 
 const IMAGE = "skep/busybox:1";
 const SERVE = ["sh", "-c", "hostname > /index.html; exec httpd -f -p 80 -h /"];
-const ask = (to: string): string =>
-  `printf 'GET /index.html HTTP/1.0\\r\\n\\r\\n' | nc -w 3 ${to} 80 | tail -n 1`;
 
 describeWithLab("containers attached to networks of the cluster", () => {
-  const cluster = useOwnLab({ hosts: 3, managers: 1 });
+  const cluster = useFaultsLab({ managers: 1 });
   const docker = (host: string, ...command: string[]) => cluster.dockerOn(host).output(command);
   const refusal = async (host: string, ...command: string[]): Promise<string> => {
     const { code, stderr } = await cluster.dockerOn(host).run(command);
@@ -36,10 +33,10 @@ describeWithLab("containers attached to networks of the cluster", () => {
   beforeAll(async () => {
     await docker("host1", "network", "create", "-d", "overlay", "--attachable", "app");
     await docker("host1", "network", "create", "-d", "overlay", "closed");
-    const on = new TestCluster(cluster.lab);
-    await on.serve("web", ["--network", "app", "--replicas", "3"]);
-    await on.serve("other", ["--network", "closed"]);
-    await on.allRun({ web: 3, other: 1 });
+    await cluster.serve("web", ["--network", "app", "--replicas", "3", "--stop-signal", "KILL"]);
+    await cluster.serve("other", ["--network", "closed", "--stop-signal", "KILL"]);
+    await cluster.converged();
+    await cluster.allListen("other", "closed");
     await Promise.all([
       run("host1", "one"),
       run("host2", "two", "--network-alias", "db"),
@@ -48,8 +45,7 @@ describeWithLab("containers attached to networks of the cluster", () => {
   });
 
   test("reach services and each other, from a manager and from workers", async () => {
-    const on = new TestCluster(cluster.lab);
-    const tasks = await on.containersOf("web", "app");
+    const tasks = await cluster.containersOf("web", "app");
     const ids = tasks.map(({ id }) => id.slice(0, 12));
     const [one, two, three] = [
       await idOf("host1", "one"),
@@ -64,20 +60,23 @@ describeWithLab("containers attached to networks of the cluster", () => {
       ["host3", "three"],
     ] as const) {
       await eventuallyPasses(async () => {
-        expect(ids).toContain(await within(host, name, ask("web")));
+        expect(ids).toContain(await within(host, name, getPage("web")));
         for (const task of tasks)
-          expect(ids).toContain(await within(host, name, ask(task.address)));
+          expect(ids).toContain(await within(host, name, getPage(task.address)));
         expect(await within(host, name, "nslookup tasks.web | grep -c ^Name:")).toBe("3");
         expect(await within(host, name, "nslookup db | grep -c ^Name:")).toBe("2");
-        expect(await within(host, name, ask("one"))).toBe(one);
-        expect(await within(host, name, ask("three"))).toBe(three);
-        expect(await within(host, name, ask(at))).toBe(two);
+        expect(await within(host, name, getPage("one"))).toBe(one);
+        expect(await within(host, name, getPage("three"))).toBe(three);
+        expect(await within(host, name, getPage(at))).toBe(two);
       });
     }
+    expect(tasks).toHaveLength(3);
     for (const task of tasks) {
-      expect(await on.within(task, ask("two"))).toBe(two);
-      expect(await on.within(task, ask(at))).toBe(two);
-      expect([two, three]).toContain(await on.within(task, ask("db")));
+      await eventuallyPasses(async () => {
+        expect(await cluster.within(task, getPage("two"))).toBe(two);
+        expect(await cluster.within(task, getPage(at))).toBe(two);
+        expect([two, three]).toContain(await cluster.within(task, getPage("db")));
+      });
     }
   });
 
@@ -122,22 +121,28 @@ describeWithLab("containers attached to networks of the cluster", () => {
   });
 
   test("cannot reach other networks", async () => {
-    const on = new TestCluster(cluster.lab);
-    const [stranger] = await on.containersOf("other", "closed");
-    expect(await within("host2", "two", "nslookup other >/dev/null && echo found; true")).toBe("");
-    const dial = `nc -w 1 ${stranger!.address} 80 </dev/null && echo reached; true`;
-    expect(await within("host2", "two", dial)).toBe("");
-    const back = `nc -w 1 ${await addressOf("host2", "two")} 80 </dev/null && echo reached; true`;
-    expect(await on.within(stranger!, back)).toBe("");
+    const [stranger] = await cluster.containersOf("other", "closed");
+    const two = await addressOf("host2", "two");
+    const find = (name: string, address: string): string =>
+      `nslookup ${name} >/dev/null && echo found; nc -w 1 ${address} 80 </dev/null && echo reached; true`;
+    // Each finds itself in the way in which the other must not.
+    await eventuallyPasses(async () => {
+      expect(await within("host2", "two", find("two", two))).toBe("found\nreached");
+      expect(await cluster.within(stranger!, find("other", stranger!.address))).toBe(
+        "found\nreached",
+      );
+    });
+    expect(await within("host2", "two", find("other", stranger!.address))).toBe("");
+    expect(await cluster.within(stranger!, find("two", two))).toBe("");
   });
 
   test("are reachable again after a restart of the container or the daemons", async () => {
     const expectReachable = async (): Promise<void> => {
       await eventuallyPasses(async () => {
         const two = await idOf("host2", "two");
-        expect(await within("host1", "one", ask("two"))).toBe(two);
+        expect(await within("host1", "one", getPage("two"))).toBe(two);
         expect(await within("host2", "two", "nslookup web | grep -c ^Name:")).toBe("1");
-        expect(await within("host2", "two", ask("one"))).toBe(await idOf("host1", "one"));
+        expect(await within("host2", "two", getPage("one"))).toBe(await idOf("host1", "one"));
       });
     };
     const address = await addressOf("host2", "two");
@@ -147,7 +152,7 @@ describeWithLab("containers attached to networks of the cluster", () => {
     await cluster.lab.start("host2", "skepd");
     await expectReachable();
     await cluster.lab.kill("host1", "skepd");
-    expect(await within("host2", "two", ask(await addressOf("host3", "three")))).toBe(
+    expect(await within("host2", "two", getPage(await addressOf("host3", "three")))).toBe(
       await idOf("host3", "three"),
     );
     await cluster.lab.start("host1", "skepd");
@@ -166,7 +171,7 @@ describeWithLab("containers attached to networks of the cluster", () => {
     await run("host3", "four");
     expect(await addressOf("host3", "four")).not.toBe(address);
     await eventuallyPasses(async () => {
-      expect(await within("host1", "one", ask(await addressOf("host3", "four")))).toBe(
+      expect(await within("host1", "one", getPage(await addressOf("host3", "four")))).toBe(
         await idOf("host3", "four"),
       );
     });
@@ -176,15 +181,14 @@ describeWithLab("containers attached to networks of the cluster", () => {
     await docker("host2", "run", "--detach", "--name", "plain", IMAGE, ...SERVE);
     await docker("host2", "network", "connect", "--alias", "late", "app", "plain");
     const plain = await idOf("host2", "plain");
-    const on = new TestCluster(cluster.lab);
-    const vip = await on.vipOf("web", "app");
+    const vip = await cluster.vipOf("web", "app");
     await eventuallyPasses(async () => {
-      expect(await within("host1", "one", ask("late"))).toBe(plain);
-      expect(await within("host1", "one", ask("plain"))).toBe(plain);
-      expect(await within("host2", "plain", ask(await addressOf("host1", "one")))).toBe(
+      expect(await within("host1", "one", getPage("late"))).toBe(plain);
+      expect(await within("host1", "one", getPage("plain"))).toBe(plain);
+      expect(await within("host2", "plain", getPage(await addressOf("host1", "one")))).toBe(
         await idOf("host1", "one"),
       );
-      expect(await within("host2", "plain", ask(vip))).toMatch(/^[0-9a-f]{12}$/);
+      expect(await within("host2", "plain", getPage(vip))).toMatch(/^[0-9a-f]{12}$/);
     });
     await docker("host2", "network", "disconnect", "app", "plain");
     await eventuallyPasses(async () => {
@@ -198,9 +202,9 @@ describeWithLab("containers attached to networks of the cluster", () => {
     await docker("host2", "network", "connect", "--alias", "again", "app", "two");
     const two = await idOf("host2", "two");
     await eventuallyPasses(async () => {
-      expect(await within("host1", "one", ask("two"))).toBe(two);
-      expect(await within("host1", "one", ask("again"))).toBe(two);
-      expect(await within("host2", "two", ask("one"))).toBe(await idOf("host1", "one"));
+      expect(await within("host1", "one", getPage("two"))).toBe(two);
+      expect(await within("host1", "one", getPage("again"))).toBe(two);
+      expect(await within("host2", "two", getPage("one"))).toBe(await idOf("host1", "one"));
     });
   });
 
@@ -211,9 +215,9 @@ describeWithLab("containers attached to networks of the cluster", () => {
       await docker("host2", "run", "--detach", "--name", name, "--network", name, IMAGE, ...SERVE);
       // The name exists once the manager has the report that the container runs.
       await eventuallyPasses(async () => {
-        expect(await within("host2", name, ask(name))).toBe(await idOf("host2", name));
+        expect(await within("host2", name, getPage(name))).toBe(await idOf("host2", name));
       });
-      const once = ["run", "--rm", "--network", name, IMAGE, "sh", "-c", ask(name)];
+      const once = ["run", "--rm", "--network", name, IMAGE, "sh", "-c", getPage(name)];
       expect(await docker("host1", ...once)).toBe(await idOf("host2", name));
       await docker("host2", "rm", "--force", name);
       await docker("host1", "network", "rm", name);
@@ -222,26 +226,22 @@ describeWithLab("containers attached to networks of the cluster", () => {
 
   test("are attached and detached under a new leader, and existing ones keep working", async () => {
     await docker("host1", "node", "promote", "host2", "host3");
-    const on = new TestCluster(cluster.lab);
-    await eventuallyPasses(async () => {
-      const { members } = await on.get<RaftReport>("/skep/v1/swarm/raft");
-      const roles = members.map(({ role }) => role).sort();
-      expect(roles).toEqual(["follower", "follower", "leader"]);
-    });
+    await cluster.converged();
     await cluster.lab.kill("host1", "skepd");
+    await cluster.leaderAmong(["host2", "host3"]);
     await docker("host2", "rm", "--force", "two");
     await run("host2", "five");
     await eventuallyPasses(async () => {
       const five = await idOf("host2", "five");
-      expect(await within("host3", "four", ask("five"))).toBe(five);
+      expect(await within("host3", "four", getPage("five"))).toBe(five);
       expect(await within("host3", "four", "nslookup two >/dev/null || echo gone")).toBe("gone");
     });
     // Without its daemon the container has no name, but its address still works.
     const one = await addressOf("host1", "one");
-    expect(await within("host3", "four", ask(one))).toMatch(/^[0-9a-f]{12}$/);
+    expect(await within("host3", "four", getPage(one))).toMatch(/^[0-9a-f]{12}$/);
     await cluster.lab.start("host1", "skepd");
     await eventuallyPasses(async () => {
-      expect(await within("host1", "one", ask("five"))).toBe(await idOf("host2", "five"));
+      expect(await within("host1", "one", getPage("five"))).toBe(await idOf("host2", "five"));
     });
     await docker("host2", "node", "demote", "host3");
   });
@@ -256,7 +256,9 @@ describeWithLab("containers attached to networks of the cluster", () => {
       expect(await within("host1", "one", "nslookup four >/dev/null || echo gone")).toBe("gone");
     });
     expect(
-      await cluster.engineOn("host3").output(["network", "ls", "--quiet", "--filter", "name=skep-"]),
+      await cluster
+        .engineOn("host3")
+        .output(["network", "ls", "--quiet", "--filter", "name=skep-"]),
     ).toBe("");
   });
 });

@@ -1,6 +1,5 @@
 // Every view and action of the dashboard in Chromium, through `skep dashboard`, on three hosts.
 import type { Browser, Page } from "playwright-core";
-import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 
 import { IMAGE } from "../../../deploy/provision/image.mjs";
 import { chromiumObstacle, launchChromium } from "../../browser/chromium.js";
@@ -8,7 +7,8 @@ import { DESKTOP, reviewPage, storePicture } from "../../browser/review-page.js"
 import type { CommandLine, RunningCommand } from "../../setup/command-line.js";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
 import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../eventually.js";
-import { useOwnLab } from "../cluster/labs.js";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { useFaultsLab } from "../cluster/labs.js";
 
 const MARKUP = "<img src=x onerror=alert(1)>";
 const PROGRAM = ["sh", "-c", `echo '${MARKUP}'; while echo "tick $((++n))"; do sleep 1; done`];
@@ -17,7 +17,7 @@ const QUICK = ["--update-monitor=100ms", "--rollback-monitor=100ms"];
 
 describeIf("in Chromium", chromiumObstacle(), () =>
   describeWithLab("the dashboard", () => {
-    const cluster = useOwnLab({ hosts: 3, managers: 1 });
+    const cluster = useFaultsLab({ managers: 1 });
     const problems: string[] = [];
     let docker: CommandLine;
     let dashboard: RunningCommand;
@@ -40,6 +40,7 @@ describeIf("in Chromium", chromiumObstacle(), () =>
       ]);
       await docker.output([...CREATE, "--name=monitor", "--mode=global", IMAGE, "sleep", "9999"]);
       await docker.output([...CREATE, "--name=cache", "--reserve-memory=9000G", IMAGE]);
+      await cluster.converged({ waiting: ["cache"] });
       dashboard = cluster.skepOn("host1").start(["dashboard", "--no-open"]);
       [url] = await dashboard.waitForOutput(/http:\S+dashboard/);
       browser = await launchChromium();
@@ -190,7 +191,7 @@ describeIf("in Chromium", chromiumObstacle(), () =>
 
     test("follows the loss of a host", async () => {
       await open("");
-      await cluster.lab.cut("host3");
+      await cluster.lose("host3");
       await see(/Nodes ready 2\/3.*Tasks running 5\/6.*host3 worker down/);
       await reviewPage(page, "map");
       await click("Dark");

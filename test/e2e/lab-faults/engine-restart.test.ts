@@ -2,23 +2,29 @@
 // ports and FDB entries are correct on all hosts soon after. Containers that survive keep their
 // rules; replacements of others are programmed like any task. A killed daemon leaves no child
 // process behind.
-import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { hasLiveRestore } from "../../../deploy/lab/daemons.js";
-import { Laboratory } from "../../../deploy/lab/laboratory.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../eventually.js";
-import { LabConnectivity } from "../lab-connectivity.js";
-import { ADDRESS_OF, type Host, HOSTS, TestCluster, WITH_NODE } from "../cluster/test-cluster.js";
-import { labFolder } from "../lab-traces.js";
-import { upTestLab } from "../cluster/labs.js";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { byTier, expectLatency } from "../../setup/tier.js";
+import { LIVE_RESTORE, useFaultsLab } from "../cluster/labs.js";
+import { ADDRESS_OF, type Host, HOSTS, WITH_NODE } from "../cluster/test-cluster.js";
 
 const PORT = 8081;
-const TARGET = { service: "app", port: PORT, network: "front", clientService: "client" };
-const RUNNING = { app: 6, client: 3 };
 const RECOVERY_LIMIT_MS = 5_000;
-/** host2's engine stops its containers when it ends; on the other hosts live-restore is on. */
-const LIVE_RESTORE = "mixed";
+const RESTARTS = byTier<readonly (readonly [Host, "kill" | "stop"])[]>({
+  gate: [
+    ["host3", "kill"],
+    ["host2", "stop"],
+  ],
+  release: [
+    ["host3", "kill"],
+    ["host3", "stop"],
+    ["host2", "kill"],
+    ["host2", "stop"],
+  ],
+});
 /**
  * Monitors of rules, of links and routes, and of FDB entries; each task's namespace has one more.
  */
@@ -37,76 +43,74 @@ const RESOLVER = `
   });`;
 
 describeWithLab("a host whose engine restarts", () => {
-  let lab: Laboratory;
-  let on: TestCluster;
-  const dir = labFolder();
+  const cluster = useFaultsLab({ managers: 1 });
 
   beforeAll(async () => {
-    lab = await upTestLab({ dir, hosts: 3, managers: 1, liveRestore: LIVE_RESTORE });
-    on = new TestCluster(lab.dir);
-    await on.expectDefaultFirewalls();
-    await on.docker(["network", "create", "-d", "overlay", "front"]);
-    await on.serve("app", ["--network", "front", "--publish", `${PORT}:80`, "--replicas", "6"]);
-    await on.serve("client", ["--network", "front", "--mode", "global"]);
-    await on.allRun(RUNNING);
-  });
-
-  afterAll(async () => {
-    await Laboratory.clear(dir);
+    await cluster.expectDefaultFirewalls();
+    await cluster.docker(["network", "create", "-d", "overlay", "front"]);
+    await cluster.serve("app", [
+      "--stop-signal=KILL",
+      "--network",
+      "front",
+      "--publish",
+      `${PORT}:80`,
+      "--replicas",
+      "6",
+    ]);
+    await cluster.serve("client", ["--stop-signal=KILL", "--network", "front", "--mode", "global"]);
+    await cluster.converged();
   });
 
   async function idsOn(host: Host): Promise<string[]> {
-    return (await on.run(host, ["docker", "ps", "--quiet", "--no-trunc"])).split("\n").sort();
+    return (await cluster.run(host, ["docker", "ps", "--quiet", "--no-trunc"])).split("\n").sort();
   }
 
   /** Failed requests on `host`, to the published port of every host and to the service's name. */
   async function failedRequests(host: Host): Promise<string[]> {
     const urls = [...HOSTS.map((name) => ADDRESS_OF[name]), "127.0.0.1"];
-    const [client] = (await on.containersOf("client", "front")).filter((one) => one.host === host);
+    const [client] = (await cluster.containersOf("client", "front")).filter(
+      (one) => one.host === host,
+    );
     const fetched = urls.map(async (name) => {
       const url = `http://${name}:${PORT}/`;
-      const { failures } = await on.answersTo(host, { url, count: 12, perSecond: 0 });
+      const { failures } = await cluster.answersTo(host, { url, count: 12, perSecond: 0 });
       return Object.keys(failures).map((failure) => `${url}: ${failure}`);
     });
-    const named = on
+    const named = cluster
       .within(client!, "echo | nc -w 2 app 80 >/dev/null || echo app")
       .then((output) => [output]);
     return (await Promise.all([...fetched, named])).flat().filter(Boolean);
   }
 
-  test.each([
-    ["host3", "kill"],
-    ["host3", "stop"],
-    ["host2", "kill"],
-    ["host2", "stop"],
-  ] as const)("%s, after a %s: everything is correct within 5 s", async (host, how) => {
+  test.each(RESTARTS)("%s, after a %s: everything is correct again", async (host, how) => {
+    const { lab } = cluster;
     const before = await idsOn(host);
+    const logged = cluster.logOf(host).length;
     await lab[how](host, "dockerd");
     await lab.start(host, "dockerd");
     const backMs = performance.now();
-    let askedMs = backMs;
+    let correctMs = backMs;
+    // A new task counts as running before it listens.
     await eventuallyPasses(async () => {
-      askedMs = performance.now();
-      await on.allRun(RUNNING);
-      const reach = await LabConnectivity.create(on, TARGET);
-      expect([...(await reach.differences()), ...(await failedRequests(host))]).toEqual([]);
+      correctMs = await cluster.converged();
+      expect(await failedRequests(host)).toEqual([]);
     });
-    expect(askedMs - backMs).toBeLessThanOrEqual(RECOVERY_LIMIT_MS);
+    expectLatency(correctMs - backMs, RECOVERY_LIMIT_MS);
     const after = await idsOn(host);
     if (hasLiveRestore(lab.host(host), LIVE_RESTORE)) expect(after).toEqual(before);
     else expect(after.filter((id) => before.includes(id))).toEqual([]);
     // With live-restore everything is correct even before skepd has reconnected to the engine.
     await eventuallyPasses(async () => {
-      const log = await on.run(host, ["cat", lab.host(host).skepLog]);
+      const log = cluster.logOf(host).slice(logged);
       expect(log).toContain("engine unavailable, its tasks are left as they are");
       expect(log).toContain("engine available");
     });
-    await on.expectDefaultFirewalls();
+    await cluster.expectDefaultFirewalls();
   });
 
   test("the monitors of a killed skepd end with it, in every namespace", async () => {
     const programs = async (): Promise<string[]> => {
-      const listed = await on.run("host3", ["ps", "-eo", "args="]);
+      const listed = await cluster.run("host3", ["ps", "-eo", "args="]);
       return listed.split("\n").filter((line) => KERNEL_PROGRAMS.test(line));
     };
     const tasks = await idsOn("host3");
@@ -115,28 +119,24 @@ describeWithLab("a host whose engine restarts", () => {
       expect(watching).toHaveLength(HOST_MONITORS + tasks.length);
     };
     await eventuallyPasses(allMonitored);
-    await lab.kill("host3", "skepd");
+    await cluster.lab.kill("host3", "skepd");
     await eventuallyPasses(async () => expect(await programs()).toEqual([]));
     expect(await idsOn("host3")).toEqual(tasks);
-    await lab.start("host3", "skepd");
+    await cluster.lab.start("host3", "skepd");
     await eventuallyPasses(allMonitored);
   });
 
   test("a task with only a published port resolves names with its engine and without", async () => {
     const resolver = ["--constraint", "node.hostname==host1", "--network", "host"];
-    await on.run("host1", [
-      "iptables",
-      "-I",
-      "INPUT",
-      "-p",
-      "udp",
-      "--dport",
-      "53",
-      "-j",
-      "ACCEPT",
-    ]);
-    await on.serve("resolver", [...resolver, ...WITH_NODE], [process.execPath, "-e", RESOLVER]);
-    await on.serve("edge", [
+    const rule = "INPUT -p udp --dport 53 -j ACCEPT".split(" ");
+    await cluster.run("host1", ["iptables", "-I", ...rule]);
+    onTestFinished(async () => void (await cluster.run("host1", ["iptables", "-D", ...rule])));
+    await cluster.serve(
+      "resolver",
+      [...resolver, ...WITH_NODE],
+      [process.execPath, "-e", RESOLVER],
+    );
+    await cluster.serve("edge", [
       "--constraint",
       "node.hostname==host3",
       "--publish",
@@ -144,9 +144,9 @@ describeWithLab("a host whose engine restarts", () => {
       "--dns",
       ADDRESS_OF.host1,
     ]);
-    await on.allRun({ ...RUNNING, resolver: 1, edge: 1 });
-    const [edge] = await on.containersOf("edge", "ingress");
-    const pid = await on.run("host3", [
+    await cluster.converged();
+    const [edge] = await cluster.containersOf("edge", "ingress");
+    const pid = await cluster.run("host3", [
       "docker",
       "inspect",
       "--format",
@@ -154,7 +154,7 @@ describeWithLab("a host whose engine restarts", () => {
       edge!.id,
     ]);
     const lookUp = (...server: string[]): Promise<string> =>
-      on.run("host3", [
+      cluster.run("host3", [
         "nsenter",
         "--target",
         pid,
@@ -166,7 +166,7 @@ describeWithLab("a host whose engine restarts", () => {
         ...server,
       ]);
     await eventuallyPasses(async () => expect(await lookUp("127.0.0.11")).toContain("192.0.2.7"));
-    await lab.kill("host3", "dockerd");
+    await cluster.lab.kill("host3", "dockerd");
     expect(await lookUp()).toContain("192.0.2.7");
   });
 });

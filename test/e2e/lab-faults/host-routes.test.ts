@@ -1,13 +1,12 @@
 // The hosts' own routes, which no network may overlap, and a data path that differs from the
 // managers' network.
-import { afterAll, beforeAll, expect, test } from "vitest";
 
-import { Laboratory } from "../../../deploy/lab/laboratory.js";
-import { type DockerCommand, dockerCommand } from "../../setup/docker-command.js";
+import { type DockerCommand } from "../../setup/docker-command.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../eventually.js";
-import { labFolder } from "../lab-traces.js";
-import { upTestLab } from "../cluster/labs.js";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { useFaultsLab } from "../cluster/labs.js";
+import { getPage, type Host } from "../cluster/test-cluster.js";
 
 const HOSTS = ["host1", "host2"] as const;
 const DATA = { host1: "10.77.0.1", host2: "10.77.0.2" } as const;
@@ -24,35 +23,32 @@ const SERVE = [
 ].join("; ");
 
 describeWithLab("hosts with their own routes", () => {
-  let lab: Laboratory;
+  const cluster = useFaultsLab({ managers: 0 });
   let docker: DockerCommand;
-  const dir = labFolder();
 
   beforeAll(async () => {
-    lab = await upTestLab({ dir, hosts: 2 });
     for (const host of HOSTS)
       await on(
         host,
         `ip address add ${DATA[host]}/24 dev eth0 && ip route add 10.240.0.0/14 via 10.77.0.9`,
       );
-    docker = dockerCommand(lab.host("host1").skepSocket)!;
-    const address = lab.host("host1").address;
+    docker = cluster.dockerOn("host1");
+    const address = cluster.lab.host("host1").address;
     const init = ["swarm", "init", "--advertise-addr", address, "--data-path-addr", DATA.host1];
     await docker.output(init);
+    await cluster.relaxFailureDetection();
     const token = await docker.output(["swarm", "join-token", "--quiet", "worker"]);
     const join = ["swarm", "join", "--data-path-addr", DATA.host2, "--token", token, address];
-    await dockerCommand(lab.host("host2").skepSocket)!.output(join);
+    await cluster.dockerOn("host2").output(join);
   });
 
   afterAll(async () => {
-    await Laboratory.clear(dir);
+    for (const host of HOSTS)
+      await on(host, `ip route delete 10.240.0.0/14; ip address delete ${DATA[host]}/24 dev eth0`);
   });
 
-  async function on(host: string, script: string): Promise<string> {
-    const { status, stdout, stderr } = await lab.exec(host, ["sh", "-c", script]);
-    if (status !== 0) throw new Error(`${script} on ${host}: ${stderr}`);
-    return stdout.trim();
-  }
+  const on = (host: Host, script: string): Promise<string> =>
+    cluster.run(host, ["sh", "-c", script]);
 
   test("no network's subnet overlaps a host's route", async () => {
     const subnet = ["network", "inspect", "--format", "{{(index .IPAM.Config 0).Subnet}}"];
@@ -96,30 +92,23 @@ describeWithLab("hosts with their own routes", () => {
     const on2 = ["--network", "front", "--network", "six", "--mode", "global"];
     const six = ["network", "create", "-d", "overlay", "--ipv6", "--subnet", "fd00:77::/64", "six"];
     await docker.output(six);
-    const published = ["--publish", "8080:80"];
+    const published = ["--publish", "8080:80", "--stop-signal", "KILL"];
     await docker.output([...create, ...on2, ...published, "skep/busybox:1", "sh", "-c", SERVE]);
-    await eventuallyPasses(async () => {
-      const listed = await docker.output(["service", "ls", "--format", "{{.Replicas}}"]);
-      expect(listed).toBe("2/2");
-    });
+    await cluster.converged();
+    await cluster.allListen("web", "front");
     for (const host of HOSTS) {
       const container = await on(host, "docker ps --quiet --filter name=web");
-      // A host updates its names after its kernel.
-      const lookup = `docker exec ${container} nslookup tasks.web.front | grep -c ^Name:`;
-      await eventuallyPasses(async () => expect(await on(host, lookup)).toBe("2"));
       const other = host === "host1" ? DATA.host2 : DATA.host1;
       expect(await on(host, "ip -details link show type vxlan")).toContain(`local ${DATA[host]}`);
       expect(await on(host, "bridge fdb show")).toContain(`dst ${other}`);
-      const ask = "printf 'GET / HTTP/1.0\\r\\n\\r\\n' | nc -w 3 web 80 | tail -n 1;".repeat(
-        REQUESTS,
-      );
+      const ask = `${getPage("web")};`.repeat(REQUESTS);
       const names = (await on(host, `docker exec ${container} sh -c "${ask}"`)).split("\n");
       expect(new Set(names).size).toBe(2);
     }
   });
 
   test("a port with the option local keeps the client's address on hosts with tasks", async () => {
-    const [first, second] = lab.hosts;
+    const [first, second] = cluster.lab.hosts;
     const ask = `curl -s http://${first!.address}:8080/cgi-bin/who`;
     expect(await on("host2", ask)).not.toContain(second!.address);
     const update = ["service", "update", "--detach", "--label-add"];

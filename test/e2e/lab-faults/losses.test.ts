@@ -3,55 +3,37 @@
 // socket.
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { afterAll, beforeAll, expect, test } from "vitest";
-
 import { hasLiveRestore } from "../../../deploy/lab/daemons.js";
-import { Laboratory } from "../../../deploy/lab/laboratory.js";
 import { dropPackets } from "../../../deploy/lab/packet-loss.js";
-import type { CommandLine } from "../../setup/command-line.js";
-import { dockerCommand } from "../../setup/docker-command.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../eventually.js";
-import { labFolder } from "../lab-traces.js";
-import { upTestLab } from "../cluster/labs.js";
+import { beforeAll, expect, test } from "vitest";
+import { byTier } from "../../setup/tier.js";
+import { LIVE_RESTORE, useFaultsLab } from "../cluster/labs.js";
+import { type Host, HOSTS } from "../cluster/test-cluster.js";
 
 const IMAGE = "skep/busybox:1";
-const HOSTS = ["host1", "host2", "host3"] as const;
-type Host = (typeof HOSTS)[number];
 /** Ids of the running containers, by host. */
 type Containers = Record<Host, readonly string[]>;
 /** Time until someone restarts a killed daemon by hand. */
-const RESTART_DELAY_MS = 20_000;
-/** Longer than any timeout of an agent. */
-const MANAGER_AWAY_MS = 15_000;
-
-/** host2's engine stops its containers when it is killed; on the other hosts live-restore is on. */
-const LIVE_RESTORE = "mixed";
+const RESTART_DELAY_MS = byTier({ gate: 2_000, release: 20_000 });
+/** In the release tier, longer than any timeout of an agent. */
+const MANAGER_AWAY_MS = byTier({ gate: 2_000, release: 15_000 });
 
 describeWithLab("three hosts and a service of six", () => {
-  let lab: Laboratory;
-  const dir = labFolder();
+  const cluster = useFaultsLab({ managers: 1 });
 
   beforeAll(async () => {
-    lab = await upTestLab({ dir, hosts: 3, managers: 1, liveRestore: LIVE_RESTORE });
     const create = "service create --detach --no-resolve-image --name web --replicas 6".split(" ");
     const timing = ["--stop-signal", "SIGKILL", "--restart-delay", "100ms"];
-    await docker("host1").output([...create, ...timing, IMAGE, "sleep", "10000"]);
-    await eventuallyPasses(async () => expect(counts(await containers())).toEqual([2, 2, 2]));
+    await cluster.docker([...create, ...timing, IMAGE, "sleep", "10000"]);
+    await expectCounts([2, 2, 2]);
   });
-
-  afterAll(async () => {
-    await Laboratory.clear(dir);
-  });
-
-  function docker(host: Host): CommandLine {
-    return dockerCommand(lab.host(host).skepSocket)!;
-  }
 
   async function containers(): Promise<Containers> {
     const [host1, host2, host3] = await Promise.all(
       HOSTS.map(async (host) => {
-        const engine = dockerCommand(lab.host(host).dockerSocket)!;
+        const engine = cluster.engineOn(host);
         const ids = await engine.output(["ps", "--no-trunc", "--quiet"]);
         return ids.split("\n").filter(Boolean).sort();
       }),
@@ -59,63 +41,59 @@ describeWithLab("three hosts and a service of six", () => {
     return { host1: host1!, host2: host2!, host3: host3! };
   }
 
-  async function nodesAreReady(): Promise<void> {
-    await eventuallyPasses(async () => {
-      const states = await docker("host1").output(["node", "ls", "--format", "{{.Status}}"]);
-      expect(states.split("\n")).toEqual(["Ready", "Ready", "Ready"]);
-    });
+  async function expectCounts(due: readonly number[], without: Host[] = []): Promise<Containers> {
+    await cluster.converged({ without });
+    const found = await containers();
+    expect(counts(found)).toEqual(due);
+    return found;
+  }
+
+  async function scale(replicas: number): Promise<void> {
+    await cluster.docker(["service", "scale", "--detach", `web=${replicas}`]);
   }
 
   /** Scales to six tasks, two on each host. */
   async function balance(): Promise<Containers> {
-    await nodesAreReady();
-    await docker("host1").output(["service", "scale", "--detach", "web=0"]);
-    await eventuallyPasses(async () => expect(counts(await containers())).toEqual([0, 0, 0]));
-    await docker("host1").output(["service", "scale", "--detach", "web=6"]);
-    await eventuallyPasses(async () => expect(counts(await containers())).toEqual([2, 2, 2]));
-    await tasksAndContainersAgree();
-    return containers();
+    await cluster.converged();
+    const found = await containers();
+    if (counts(found).every((count) => count === 2)) return found;
+    await scale(0);
+    await expectCounts([0, 0, 0]);
+    await scale(6);
+    return expectCounts([2, 2, 2]);
   }
 
   test("scaling is even, and remaining tasks are not touched", async () => {
     const before = await containers();
-    await docker("host1").output(["service", "scale", "--detach", "web=12"]);
-    await eventuallyPasses(async () => expect(counts(await containers())).toEqual([4, 4, 4]));
+    await scale(12);
+    await expectCounts([4, 4, 4]);
     const more = await containers();
     for (const host of HOSTS) expect(more[host]).toEqual(expect.arrayContaining([...before[host]]));
-    // Tasks that are not yet reported as running would be removed first, on whichever host.
-    await eventuallyPasses(async () => {
-      const replicas = ["service", "ls", "--format", "{{.Replicas}}"];
-      expect(await docker("host1").output(replicas)).toBe("12/12");
-    });
-    await docker("host1").output(["service", "scale", "--detach", "web=6"]);
-    await eventuallyPasses(async () => expect(counts(await containers())).toEqual([2, 2, 2]));
+    await scale(6);
+    await expectCounts([2, 2, 2]);
   });
 
   test("a drained host loses its tasks, and gets new ones once it is active again", async () => {
     const before = await balance();
-    await docker("host1").output(["node", "update", "--availability", "drain", "host3"]);
-    await eventuallyPasses(async () => expect(counts(await containers())).toEqual([3, 3, 0]));
+    await cluster.docker(["node", "update", "--availability", "drain", "host3"]);
+    await expectCounts([3, 3, 0]);
     const drained = await containers();
     for (const host of ["host1", "host2"] as const) {
       expect(drained[host]).toEqual(expect.arrayContaining([...before[host]]));
     }
-    await docker("host1").output(["node", "update", "--availability", "active", "host3"]);
-    await docker("host1").output(["service", "scale", "--detach", "web=9"]);
-    await eventuallyPasses(async () => expect(counts(await containers())).toEqual([3, 3, 3]));
-    await docker("host1").output(["service", "scale", "--detach", "web=6"]);
-    await eventuallyPasses(async () => expect((await running()).length).toBe(6));
+    await cluster.docker(["node", "update", "--availability", "active", "host3"]);
+    await scale(9);
+    await expectCounts([3, 3, 3]);
+    await scale(6);
   });
 
   test("tasks of a disconnected host are replaced; after reconnecting, only its surplus stops", async () => {
     const before = await balance();
-    await lab.cut("host3");
-    await eventuallyPasses(async () => expect(counts(await containers())).toEqual([3, 3, 2]));
-    const cut = await containers();
+    await cluster.lose("host3");
+    const cut = await expectCounts([3, 3, 2], ["host3"]);
     expect(cut.host3).toEqual(before.host3);
-    await lab.mend("host3");
-    await eventuallyPasses(async () => expect((await containers()).host3).toEqual([]));
-    await nodesAreReady();
+    await cluster.lab.mend("host3");
+    await cluster.converged();
     expect(await containers()).toEqual({ ...cut, host3: [] });
   });
 
@@ -129,7 +107,7 @@ describeWithLab("three hosts and a service of six", () => {
   ] as const)("no task is replaced if %s", async (_what, loss, reason) => {
     const before = await balance();
     {
-      await using _loss = await dropPackets(lab, loss);
+      await using _loss = await dropPackets(cluster.lab, loss);
       const status = [
         "node",
         "inspect",
@@ -138,25 +116,23 @@ describeWithLab("three hosts and a service of six", () => {
         "host3",
       ];
       await eventuallyPasses(async () => {
-        expect(await docker("host1").output(status)).toMatch(
-          new RegExp(`^disconnected .*${reason}`),
-        );
+        expect(await cluster.docker(status)).toMatch(new RegExp(`^disconnected .*${reason}`));
       });
     }
-    await nodesAreReady();
+    await cluster.converged();
     expect(await containers()).toEqual(before);
   });
 
   test.each([
     ["at once", 0, "host2"],
     ["at once", 0, "host3"],
-    ["after 20 s", RESTART_DELAY_MS, "host2"],
+    ["later", RESTART_DELAY_MS, "host2"],
   ])("a skepd that is killed and started %s keeps its containers", async (_when, afterMs, host) => {
     const before = await balance();
-    await lab.kill(host, "skepd");
+    await cluster.lab.kill(host, "skepd");
     await sleep(afterMs);
-    await lab.start(host, "skepd");
-    await nodesAreReady();
+    await cluster.lab.start(host, "skepd");
+    await cluster.converged();
     expect(await containers()).toEqual(before);
   });
 
@@ -167,50 +143,36 @@ describeWithLab("three hosts and a service of six", () => {
     "the engine of %s restarts: its containers survive with live-restore, and no task runs twice",
     async (host, other) => {
       const before = await balance();
-      await lab.kill(host, "dockerd");
-      await lab.start(host, "dockerd");
-      await nodesAreReady();
-      await eventuallyPasses(async () => expect((await running()).length).toBe(6));
+      await cluster.lab.kill(host, "dockerd");
+      await cluster.lab.start(host, "dockerd");
+      await cluster.converged();
+      expect(await running()).toHaveLength(6);
       const after = await containers();
-      if (hasLiveRestore(lab.host(host), LIVE_RESTORE)) expect(after).toEqual(before);
+      if (hasLiveRestore(cluster.lab.host(host), LIVE_RESTORE)) expect(after).toEqual(before);
       else expect(after[host].filter((id) => before[host].includes(id))).toEqual([]);
       for (const untouched of ["host1", other] as const) {
         expect(after[untouched]).toEqual(expect.arrayContaining([...before[untouched]]));
       }
-      await tasksAndContainersAgree();
     },
   );
 
   test("without its only manager the cluster keeps running; tasks that ended meanwhile are replaced afterwards", async () => {
     const before = await balance();
-    await lab.kill("host1", "skepd");
+    await cluster.lab.kill("host1", "skepd");
     const victim = before.host3[0]!;
-    await dockerCommand(lab.host("host3").dockerSocket)!.output(["kill", victim]);
+    await cluster.engineOn("host3").output(["kill", victim]);
     await sleep(MANAGER_AWAY_MS);
     const alone = { ...before, host3: before.host3.filter((id) => id !== victim) };
     expect(await containers()).toEqual(alone);
-    await lab.start("host1", "skepd");
-    await eventuallyPasses(async () => expect((await running()).length).toBe(6));
+    await cluster.lab.start("host1", "skepd");
+    await cluster.converged();
     const survivors = await running();
+    expect(survivors).toHaveLength(6);
     for (const host of HOSTS) for (const id of alone[host]) expect(survivors).toContain(id);
-    await tasksAndContainersAgree();
   });
 
   async function running(): Promise<string[]> {
     return Object.values(await containers()).flat();
-  }
-
-  /** Each slot runs once, according to the manager and the engines. */
-  async function tasksAndContainersAgree(): Promise<void> {
-    const filter = ["--filter", "desired-state=running"];
-    const format = ["--format", "{{.Name}} {{.CurrentState}}"];
-    await eventuallyPasses(async () => {
-      const listed = await docker("host1").output(["service", "ps", ...filter, ...format, "web"]);
-      const slots = listed.split("\n").filter((line) => / Running /.test(line));
-      expect(new Set(slots.map((line) => line.split(" ")[0])).size).toBe(6);
-      expect(slots).toHaveLength(6);
-    });
-    expect(await running()).toHaveLength(6);
   }
 });
 

@@ -2,21 +2,20 @@
 // runtime. Tested with the official docker CLI on the managers' sockets.
 import { rm } from "node:fs/promises";
 
-import { expect, test } from "vitest";
-
 import { describeWithLab } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../eventually.js";
-import { useOwnLab } from "../cluster/labs.js";
+import { expect, test } from "vitest";
+import { byTier, expectLatency } from "../../setup/tier.js";
+import { useFaultsLab } from "../cluster/labs.js";
+import { type Host, HOSTS } from "../cluster/test-cluster.js";
 
-const HOSTS = ["host1", "host2", "host3"] as const;
-type Host = (typeof HOSTS)[number];
 const SERVICE = ["service", "create", "--detach", "--no-resolve-image", "--stop-signal", "SIGKILL"];
 const SLEEP = ["skep/busybox:1", "sleep", "100000"];
 /** Time limit for the error of a read or write without a quorum. */
 const REFUSED_WITHIN_MS = 6_000;
 
 describeWithLab("three managers", () => {
-  const cluster = useOwnLab({ hosts: 3, managers: 3 });
+  const cluster = useFaultsLab({ managers: 3 });
   const docker = (host: string) => cluster.dockerOn(host);
 
   /** Manager status by host: leader, reachable or unreachable; empty for a worker. */
@@ -26,23 +25,20 @@ describeWithLab("three managers", () => {
     return Object.fromEntries(lines.split("\n").map((line) => line.split("=") as [string, string]));
   }
 
-  async function leaderSeenBy(host: Host): Promise<Host> {
-    const managers = await managersSeenBy(host);
-    return HOSTS.find((name) => managers[name] === "Leader")!;
-  }
-
   async function termSeenBy(host: Host): Promise<number> {
     const raft = await cluster.skepOn(host).output(["swarm", "raft"]);
     return Number(/^Term: +(\d+)$/m.exec(raft)?.[1]);
   }
 
   async function allManage(): Promise<void> {
-    await eventuallyPasses(async () => {
-      for (const host of HOSTS) {
-        const roles = Object.values(await managersSeenBy(host)).sort();
-        expect(roles).toEqual(["Leader", "Reachable", "Reachable"]);
-      }
-    });
+    await cluster.converged();
+    const roles = Object.values(await managersSeenBy("host1")).sort();
+    expect(roles).toEqual(["Leader", "Reachable", "Reachable"]);
+  }
+
+  /** The release tier does not wait: a request must outlast an election with default settings. */
+  async function afterElection(hosts: readonly Host[]): Promise<void> {
+    if (byTier({ gate: true, release: false })) await cluster.leaderAmong(hosts);
   }
 
   async function servicesSeenBy(host: Host): Promise<string[]> {
@@ -62,18 +58,19 @@ describeWithLab("three managers", () => {
   test("a disconnected leader is replaced, refuses requests meanwhile, and rejoins as a follower", async () => {
     await allManage();
     await docker("host1").output([...SERVICE, "--name", "kept", ...SLEEP]);
-    const lost = await leaderSeenBy("host1");
+    const lost = await cluster.leaderAmong(HOSTS);
     const [first, second] = HOSTS.filter((host) => host !== lost) as [Host, Host];
     await cluster.lab.cut(lost);
+    await afterElection([first, second]);
     await docker(first).output([...SERVICE, "--name", "meanwhile", ...SLEEP]);
     const startedMs = performance.now();
     const refused = await docker(lost).run([...SERVICE, "--name", "never", ...SLEEP]);
-    expect(performance.now() - startedMs).toBeLessThan(REFUSED_WITHIN_MS);
+    expectLatency(performance.now() - startedMs, REFUSED_WITHIN_MS);
     expect(refused.stderr).toContain("The swarm does not have a leader.");
     for (const host of [first, second]) expect(refused.stderr).toContain(`${host} (`);
     const read = await docker(lost).run(["service", "ls"]);
     expect(read.stderr).toContain("The swarm does not have a leader.");
-    expect(await leaderSeenBy(second)).not.toBe(lost);
+    await cluster.leaderAmong([first, second]);
     await cluster.lab.mend(lost);
     await allManage();
     const names = await docker(lost).output(["service", "ls", "--format", "{{.Name}}"]);
@@ -83,11 +80,11 @@ describeWithLab("three managers", () => {
 
   test("a leader transfers leadership before it stops", async () => {
     await allManage();
-    const leader = await leaderSeenBy("host1");
+    const leader = await cluster.leaderAmong(HOSTS);
     const other = HOSTS.find((host) => host !== leader)!;
     const before = await termSeenBy(other);
     const stopped = cluster.lab.stop(leader, "skepd");
-    await eventuallyPasses(async () => expect(await leaderSeenBy(other)).not.toBe(leader));
+    await cluster.leaderAmong(HOSTS.filter((host) => host !== leader));
     await stopped;
     // Exactly one election: leadership was transferred without an election timeout.
     expect(await termSeenBy(other)).toBe(before + 1);
@@ -142,17 +139,15 @@ describeWithLab("three managers", () => {
     expect(left.stderr).toContain("Use `--force` to suppress this message.");
     await docker("host2").output(["swarm", "leave", "--force"]);
     await eventuallyPasses(async () => {
-      const raft = await cluster.skepOn("host1").output([
-        "swarm",
-        "raft",
-        "--format",
-        "{{.Hostname}}",
-      ]);
+      const raft = await cluster
+        .skepOn("host1")
+        .output(["swarm", "raft", "--format", "{{.Hostname}}"]);
       expect(raft.split("\n").sort()).toEqual(["host1", "host3"]);
     });
     const format = "{{.Hostname}} {{.Status}} {{.ManagerStatus}}";
-    const nodes = await docker("host1").output(["node", "ls", "--format", format]);
-    expect(nodes).toContain("host2 Down ");
+    await eventuallyPasses(async () => {
+      expect(await cluster.docker(["node", "ls", "--format", format])).toContain("host2 Down ");
+    });
     await docker("host1").output(["node", "rm", "host2"]);
     const address = `${cluster.lab.host("host3").address}:2377`;
     await docker("host2").output(["swarm", "join", "--token", token, address]);
@@ -163,6 +158,7 @@ describeWithLab("three managers", () => {
     await allManage();
     await docker("host1").output([...SERVICE, "--name", "lasting", ...SLEEP]);
     await cluster.lab.off("host3");
+    await afterElection(["host1", "host2"]);
     await docker("host1").output([
       "service",
       "update",
@@ -183,11 +179,12 @@ describeWithLab("three managers", () => {
     await docker("host2").output(["service", "rm", "lasting"]);
   });
 
-  test("a backup can be restored on another host; agents that see both clusters obey the restored one", async () => {
+  test("a backup can be restored on another host, which replaces the tasks of the lost ones", async () => {
     await allManage();
     const file = `${cluster.dir}.backup`;
     try {
       await docker("host1").output([...SERVICE, "--name", "saved", "--replicas", "3", ...SLEEP]);
+      await cluster.detectLostHosts();
       await cluster.skepOn("host2").output(["swarm", "backup", file]);
       await docker("host1").output([...SERVICE, "--name", "later", ...SLEEP]);
       for (const host of ["host1", "host2"] as const) {
@@ -199,8 +196,6 @@ describeWithLab("three managers", () => {
       await eventuallyPasses(async () =>
         expect(await docker("host3").output(names)).toBe("saved 3/3"),
       );
-      await cluster.lab.mend("host1");
-      await cluster.lab.mend("host2");
     } finally {
       await rm(file, { force: true });
     }

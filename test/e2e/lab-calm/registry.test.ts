@@ -1,42 +1,50 @@
 /** Services with images of a private registry: logins that are missing, wrong, expired and renewed. */
 import { join } from "node:path";
 
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-
 import type { CommandLine } from "../../setup/command-line.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../eventually.js";
 import { type Password, PrivateRegistry, USER } from "../private-registry.js";
-import { useOwnLab } from "../cluster/labs.js";
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { useCalmLab } from "../cluster/labs.js";
 
 const HOSTS = ["host1", "host2"] as const;
-const ON_EACH = ["--detach", "--mode", "global", "--restart-delay", "100ms"];
+const ON_EACH = [
+  "--detach",
+  "--mode",
+  "global",
+  "--restart-delay",
+  "100ms",
+  "--stop-signal",
+  "SIGKILL",
+];
 const SLEEP = ["sleep", "10000"];
 
 /** Removes the images of both registries, with all containers, which would keep their content. */
 const FORGET = `
   set -e
-  docker container ls --all --quiet | xargs --no-run-if-empty docker container rm --force
+  docker container ls --all --quiet --filter name=reg- | xargs --no-run-if-empty docker container rm --force
   docker image ls --quiet --filter 'reference=*/team/app' | sort -u | xargs --no-run-if-empty docker image rm --force`;
 
 describeWithLab("a private registry", () => {
-  const cluster = useOwnLab({ hosts: 2, managers: 1 });
+  const cluster = useCalmLab("reg-");
   let registry: PrivateRegistry;
   let skep: CommandLine;
 
   beforeAll(async () => {
     registry = await PrivateRegistry.start(cluster.lab);
     skep = cluster.skepOn("host1");
+    await skep.output(["node", "update", "--availability", "drain", "host3"]);
     const engine = cluster.engineOn("host1");
     await eventuallyPasses(() => dockerLogin("first"));
     const image = `${registry.basic}/team/app:1`;
-    await engine.output(["create", "--name", "base", "skep/busybox:1"]);
-    await engine.output(["commit", "base", image]);
+    await engine.output(["create", "--name", "reg-base", "skep/busybox:1"]);
+    await engine.output(["commit", "reg-base", image]);
     await engine.output([...config(), "push", image]);
   });
 
-  afterAll(() => {
-    registry.clear();
+  afterAll(async () => {
+    await registry.stop();
   });
 
   afterEach(async () => {
@@ -83,14 +91,9 @@ describeWithLab("a private registry", () => {
   }
 
   async function runsOnEach(service: string): Promise<void> {
-    await eventuallyPasses(async () => {
-      const format = ["--format", "{{.Node}} {{.CurrentState}}"];
-      const list = ["service", "ps", "--filter", "desired-state=running", ...format, service];
-      const tasks = (await skep.output(list)).split("\n").sort();
-      expect(tasks).toEqual(
-        HOSTS.map((host): unknown => expect.stringMatching(`^${host} Running`)),
-      );
-    });
+    await cluster.converged();
+    const list = ["service", "ps", "--filter", "desired-state=running", "--format", "{{.Node}}"];
+    expect((await skep.output([...list, service])).split("\n").sort()).toEqual(HOSTS);
   }
 
   async function failsWith(service: string, reason: RegExp): Promise<void> {
@@ -102,10 +105,10 @@ describeWithLab("a private registry", () => {
 
   test("needs a login, which waiting services use at once", async () => {
     const image = await missingImage(registry.basic);
-    const create = ["service", "create", ...ON_EACH, "--no-resolve-image", "--name", "web"];
+    const create = ["service", "create", ...ON_EACH, "--no-resolve-image", "--name", "reg-web"];
     await skep.output([...create, image, ...SLEEP]);
     await failsWith(
-      "web",
+      "reg-web",
       new RegExp(
         `No such image: ${image} \\(registry ${registry.basic}: .*no basic auth credentials; ` +
           `if it needs a login: skep registry login ${registry.basic}\\)`,
@@ -121,10 +124,10 @@ describeWithLab("a private registry", () => {
     terminal.send("first\n");
     const { code, stdout } = await terminal.finished;
     expect([code, stdout]).toEqual([0, expect.stringMatching(/Password: \s*Login Succeeded\s*$/)]);
-    await runsOnEach("web");
+    await runsOnEach("reg-web");
     const format = "{{.Server}} {{.Username}} {{.Services}}";
     const listed = await skep.output(["registry", "ls", "--format", format]);
-    expect(listed).toBe(`${registry.basic} ${USER} web`);
+    expect(listed).toBe(`${registry.basic} ${USER} reg-web`);
   });
 
   describe.each(["basic", "tokens"] as const)("with the kind of login %s", (kind) => {
@@ -132,37 +135,50 @@ describeWithLab("a private registry", () => {
       const server = registry[kind];
       const image = await missingImage(server);
       expect(await login(server, "first")).toBe("Login Succeeded\n");
-      await skep.output(["service", "create", ...ON_EACH, "--name", "web", image, ...SLEEP]);
+      await skep.output(["service", "create", ...ON_EACH, "--name", "reg-web", image, ...SLEEP]);
       const format = ["--format", "{{.Spec.TaskTemplate.ContainerSpec.Image}}"];
-      const pinned = await skep.output(["service", "inspect", ...format, "web"]);
+      const pinned = await skep.output(["service", "inspect", ...format, "reg-web"]);
       expect(pinned).toMatch(/team\/app:1@sha256:[0-9a-f]{64}$/);
-      await runsOnEach("web");
+      await runsOnEach("reg-web");
 
       registry.setPassword("second");
       await setAvailability("drain");
       await eventuallyPasses(async () => {
-        for (const host of HOSTS) expect(await cluster.engineOn(host).output(["ps", "-q"])).toBe("");
+        for (const host of HOSTS)
+          expect(await cluster.engineOn(host).output(["ps", "-q"])).toBe("");
       });
       await missingImage(server);
       await setAvailability("active");
-      await failsWith("web", new RegExp(`registry ${server}: .*unauthorized.*skep registry login`));
+      await failsWith(
+        "reg-web",
+        new RegExp(`registry ${server}: .*unauthorized.*skep registry login`),
+      );
       expect(await login(server, "second")).toBe("Login Succeeded\n");
-      await runsOnEach("web");
+      await runsOnEach("reg-web");
     });
   });
 
   test("the next host of an update pulls the image while its old task runs", async () => {
     const [old, next] = [`${registry.basic}/team/app:1`, `${registry.basic}/team/app:2`];
     const engine = cluster.engineOn("host1");
-    await engine.output(["create", "--name", "next", "skep/busybox:1"]);
-    await engine.output(["commit", "next", next]);
+    await engine.output(["create", "--name", "reg-next", "skep/busybox:1"]);
+    await engine.output(["commit", "reg-next", next]);
     await engine.output([...config(), "push", next]);
     await missingImage(registry.basic);
     await login(registry.basic, "first");
-    const slowly = ["--update-delay", "1h", "--stop-signal", "SIGKILL"];
-    await skep.output(["service", "create", ...ON_EACH, ...slowly, "--name", "web", old, ...SLEEP]);
-    await runsOnEach("web");
-    await skep.output(["service", "update", "--detach", "--image", next, "web"]);
+    const slowly = ["--update-delay", "1h"];
+    await skep.output([
+      "service",
+      "create",
+      ...ON_EACH,
+      ...slowly,
+      "--name",
+      "reg-web",
+      old,
+      ...SLEEP,
+    ]);
+    await runsOnEach("reg-web");
+    await skep.output(["service", "update", "--detach", "--image", next, "reg-web"]);
     const list = ["image", "ls", "--quiet", `${registry.basic}/team/app`];
     await eventuallyPasses(async () => {
       for (const host of HOSTS)
@@ -175,7 +191,7 @@ describeWithLab("a private registry", () => {
       "desired-state=running",
       "--format",
       "{{.Image}}",
-      "web",
+      "reg-web",
     ];
     // The desired state of the first new task is "ready" until its predecessor has stopped.
     await eventuallyPasses(async () => {
@@ -186,8 +202,8 @@ describeWithLab("a private registry", () => {
   test("accepts the login that the docker CLI sends with a service", async () => {
     const image = await missingImage(registry.basic);
     await dockerLogin("first");
-    const create = ["service", "create", "--with-registry-auth", ...ON_EACH, "--name", "web"];
+    const create = ["service", "create", "--with-registry-auth", ...ON_EACH, "--name", "reg-web"];
     await cluster.dockerOn("host1").output([...config(), ...create, image, ...SLEEP]);
-    await runsOnEach("web");
+    await runsOnEach("reg-web");
   });
 });

@@ -1,6 +1,6 @@
 # Ten services that need each other: each is healthy only if its secrets, configs, volumes and
 # networks are there.
-name: shop
+name: ten
 
 x-server: &server
   image: skep/busybox:1
