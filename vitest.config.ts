@@ -29,6 +29,7 @@ const common = {
   hookTimeout: patienceMs(5 * MINUTE_MS),
   // The files share their worker's modules, which halves the time: a test undoes what it changes.
   isolate: false,
+  setupFiles: setupFile("fail-on-bugs.ts"),
 };
 
 /** @param groupOrder projects of one run take turns in this order */

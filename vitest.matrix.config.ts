@@ -37,6 +37,7 @@ export default defineConfig({
         name,
         include: TESTS,
         globalSetup: SETUP,
+        setupFiles: "test/setup/fail-on-bugs.ts",
         testTimeout: patienceMs(3 * MINUTE_MS),
         hookTimeout: patienceMs(5 * MINUTE_MS),
         env: { NODE_EXTRA_CA_CERTS: "" },

@@ -5,7 +5,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 
-import { AssertionError } from "../shared/errors/assert.js";
 import type { AgentStorage } from "../worker/agent/agent-storage.js";
 import { TaskDb } from "../worker/agent/task-db.js";
 import { unavailable } from "../worker/network/core/network-capability.js";
@@ -45,7 +44,6 @@ export class FormerEngine {
       await worker.leave("requested", signal);
     } catch (error) {
       // Also a refusal: it must not stop the node, whose new engine works.
-      if (error instanceof AssertionError) throw error;
       const level = this.#hasFailed ? "debug" : "warn";
       this.#hasFailed = true;
       logger[level]({ engine, error }, "cannot remove the tasks of the former engine; retrying");

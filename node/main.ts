@@ -1,6 +1,9 @@
 #!/usr/bin/env node
 /** Entry point of `skepd`. */
+import { AssertionError } from "../shared/errors/assert.js";
+import { reportingBugs } from "../shared/errors/bugs.js";
 import { ClusterError } from "../shared/errors/cluster-error.js";
+import { Measurements } from "../shared/metrics/measurements.js";
 import { pinoLogger } from "../shared/ports/pino-logger.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { systemRandom } from "../shared/ports/system-random.js";
@@ -18,12 +21,16 @@ void readFlags(process.argv.slice(2)).then(run, (error: unknown) => {
 });
 
 async function run(flags: Flags): Promise<void> {
-  const logger = pinoLogger(flags.logLevel);
+  const measurements = new Measurements();
+  const logger = reportingBugs(pinoLogger(flags.logLevel), () => measurements.bugs.increase());
   const fail = (error: unknown): void => {
     logger.error({ error }, "skepd exits after a fatal error");
     console.error(`skepd: ${error instanceof Error ? error.message : String(error)}`);
     process.exit(1);
   };
+  process.on("uncaughtException", (cause) => {
+    fail(new AssertionError(`uncaught ${String(cause)}`, { cause }));
+  });
   const notifier = new ServiceNotifier({ env: process.env, clock: systemClock, logger });
   try {
     const skepd = await Skepd.start({
@@ -45,6 +52,7 @@ async function run(flags: Flags): Promise<void> {
       clock: systemClock,
       random: systemRandom(),
       logger,
+      measurements,
       onFatal: fail,
       activatedSocket: await takeActivatedSocket(process.env, process.pid),
     });

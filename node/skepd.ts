@@ -12,7 +12,7 @@ import { type ApiServer, createApiServer } from "../manager/api/server.js";
 import type { Manager } from "../manager/manager.js";
 import { EngineClient } from "../shared/engine-client.js";
 import { ClusterError, NoLeaderError } from "../shared/errors/cluster-error.js";
-import { Measurements } from "../shared/metrics/measurements.js";
+import type { Measurements } from "../shared/metrics/measurements.js";
 import type { HostPort } from "../shared/rpc/host-port.js";
 import { apiNames } from "./api-names.js";
 import { type DataLock, lockDataDir } from "./data-lock.js";
@@ -34,6 +34,7 @@ export interface SkepdOptions
       "answerRequest" | "engine" | "measurements" | "network" | "selectEngine"
     >,
     EngineSelectionOptions {
+  readonly measurements: Measurements;
   /** Where metrics are also served over TCP; default: nowhere. */
   readonly metricsAddress?: HostPort | undefined;
   /** Where managers also serve the API over TCP, and further names of this host for its clients. */
@@ -65,9 +66,9 @@ export class Skepd {
     const selection = new EngineSelection(options);
     const selected = await selection.selectAtStart();
     const parts: { api?: ApiServer } = {};
-    const measurements = new Measurements();
+    const { measurements } = options;
     const membership = new NodeLifecycle({
-      ...{ ...options, ...selected, measurements },
+      ...{ ...options, ...selected },
       selectEngine: () => selection.selectAtEntry(),
       answerRequest: (request) => {
         if (parts.api === undefined) throw new NoLeaderError("this manager is starting");

@@ -197,7 +197,12 @@ export class Worker {
     const engineAnswers = this.engineHealth?.kind === "answers";
     const [usages, dns] = await Promise.all([
       // An engine that hangs must not delay the metrics that say so.
-      engineAnswers ? this.#usageSource.readUsage(signal).catch(() => undefined) : undefined,
+      engineAnswers
+        ? this.#usageSource.readUsage(signal).catch((error: unknown) => {
+            this.#logger.debug({ error }, "cannot read the usage of tasks");
+            return undefined;
+          })
+        : undefined,
       this.#network?.dnsServer.readStatistics(),
     ]);
     const services =

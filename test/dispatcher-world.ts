@@ -8,7 +8,6 @@ import type { StoreView } from "../manager/store/core/view.js";
 import { createMemoryStore, type MemoryStore } from "../manager/store/memory-store.js";
 import type { NodeId } from "../shared/model/ids.js";
 import type { NodeState } from "../shared/model/node.js";
-import { silentLogger } from "../shared/ports/logger.js";
 import { ManualClock } from "../shared/ports/manual-clock.js";
 import { seededRandom } from "../shared/ports/random.js";
 import { systemClock } from "../shared/ports/system-clock.js";
@@ -16,6 +15,7 @@ import { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { IdentitySource } from "../shared/rpc/tls-identity.js";
 import { type TestCluster, testCluster } from "./identities.js";
 import { sampleCluster, sampleNode, sampleService, sampleTask } from "./samples/objects.js";
+import { testLogger } from "./setup/bug-watch.js";
 import { TestAgent } from "./test-agent.js";
 
 /** A manager with a dispatcher on its own port. Time advances only while a test waits. */
@@ -34,7 +34,7 @@ export class DispatcherWorld {
   static async start(): Promise<DispatcherWorld> {
     const cluster = await testCluster();
     const { identity } = await cluster.certify("manager");
-    const server = new RpcServer({ identity, clock: systemClock, logger: silentLogger });
+    const server = new RpcServer({ identity, clock: systemClock, logger: testLogger });
     const port = await server.listen({ host: "127.0.0.1", port: 0 });
     const world = new DispatcherWorld(cluster, server, port);
     await world.apply({ kind: "create-cluster", cluster: { ...sampleCluster(), epoch: 3 } });
@@ -56,7 +56,7 @@ export class DispatcherWorld {
       store: this.memory.store,
       clock: this.clock,
       random: seededRandom("dispatcher"),
-      logger: silentLogger,
+      logger: testLogger,
       leadership: () => this.memory.log.leadership,
       managers: () => ["10.0.0.1:2377"],
       quorum: () => "fresh",

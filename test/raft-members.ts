@@ -12,12 +12,12 @@ import { RaftMember } from "../manager/raft/raft-member.js";
 import type { RaftMemberOptions } from "../manager/raft/raft-options.js";
 import { RaftTransport } from "../manager/raft/transport/raft-transport.js";
 import type { NodeId } from "../shared/model/ids.js";
-import { silentLogger } from "../shared/ports/logger.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { systemRandom } from "../shared/ports/system-random.js";
 import { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { IdentitySource } from "../shared/rpc/tls-identity.js";
 import { type TestCluster, testCluster } from "./identities.js";
+import { testLogger } from "./setup/bug-watch.js";
 import { LineStore } from "./sim/line-store.js";
 
 /** A running member and its parts. */
@@ -78,13 +78,13 @@ export class RaftMembers {
     options: MemberOverrides & { readonly beginning: "bootstrap" | "join" },
   ): Promise<RunningMember> {
     const identity = await this.identityOf(id);
-    const server = new RpcServer({ identity, clock: systemClock, logger: silentLogger });
+    const server = new RpcServer({ identity, clock: systemClock, logger: testLogger });
     const transport = new RaftTransport({
       id,
       identity,
       clock: systemClock,
       random: systemRandom(),
-      logger: silentLogger,
+      logger: testLogger,
       addressOf: (member) => this.addresses.get(member),
       ownAddress: () => this.addresses.get(id),
       mayActFor: ({ nodeId }, member) => (nodeId as string) === member,
@@ -101,7 +101,7 @@ export class RaftMembers {
       dir: join(this.dir, id),
       clock: systemClock,
       random: systemRandom(),
-      logger: silentLogger,
+      logger: testLogger,
       stateMachine: journal,
       peers: transport,
       onFatal: (error) => this.fatal.push(error),

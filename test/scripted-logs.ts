@@ -4,13 +4,13 @@ import { MessageStreams } from "../manager/message-streams.js";
 import { UnavailableError } from "../shared/errors/cluster-error.js";
 import type { NodeId, TaskId } from "../shared/model/ids.js";
 import type { LogLine, LogLines, LogOptions, LogStream } from "../shared/model/task-log.js";
-import { silentLogger } from "../shared/ports/logger.js";
 import { seededRandom } from "../shared/ports/random.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { LogSource } from "../worker/engine/engine.js";
 import { LogPublisher } from "../worker/logs/log-publisher.js";
 import { type TestCluster, testCluster } from "./identities.js";
+import { testLogger } from "./setup/bug-watch.js";
 
 interface ScriptedLog {
   readonly lines: LogLine[];
@@ -89,7 +89,7 @@ export class LogNodes implements AsyncDisposable {
   static async start(): Promise<LogNodes> {
     const cluster = await testCluster();
     const { identity } = await cluster.certify("manager");
-    const server = new RpcServer({ identity, clock: systemClock, logger: silentLogger });
+    const server = new RpcServer({ identity, clock: systemClock, logger: testLogger });
     const nodes = new LogNodes(cluster, server);
     nodes.streams.serveOn(server, server);
     nodes.#address = `127.0.0.1:${await server.listen({ host: "127.0.0.1", port: 0 })}`;
@@ -118,7 +118,7 @@ export class LogNodes implements AsyncDisposable {
   async startAgent(nodeId: NodeId, source: LogSource): Promise<void> {
     const { identity } = await this.#cluster.certify("worker", { nodeId });
     const trust = { kind: "member", identity } as const;
-    const logger = silentLogger;
+    const logger = testLogger;
     const publisher = new LogPublisher({ source, trust, clock: systemClock, logger });
     const stopping = new AbortController();
     void publisher.run(stopping.signal);

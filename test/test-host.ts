@@ -9,9 +9,9 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 
 import { NodeLifecycle, type NodeLifecycleOptions } from "../node/node-lifecycle.js";
-import { silentLogger } from "../shared/ports/logger.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { systemRandom } from "../shared/ports/system-random.js";
+import { testLogger } from "./setup/bug-watch.js";
 
 /** A new folder, removed after the test. */
 export async function temporaryFolder(): Promise<string> {
@@ -38,7 +38,7 @@ export function createHost(
     clock: systemClock,
     random: systemRandom(),
     answerRequest: () => Promise.reject(new Error("no API here")),
-    logger: silentLogger,
+    logger: testLogger,
     onFatal: (error) => {
       throw error;
     },

@@ -7,11 +7,11 @@ import type { Message, SnapshotMessage } from "../manager/raft/core/message.js";
 import type { PeerListener } from "../manager/raft/peers.js";
 import { RaftTransport } from "../manager/raft/transport/raft-transport.js";
 import type { NodeId } from "../shared/model/ids.js";
-import { silentLogger } from "../shared/ports/logger.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { systemRandom } from "../shared/ports/system-random.js";
 import { RpcServer } from "../shared/rpc/rpc-server.js";
 import { type TestCluster, testCluster } from "./identities.js";
+import { testLogger } from "./setup/bug-watch.js";
 import { TcpProxy } from "./tcp-proxy.js";
 
 export class RecordingListener implements PeerListener {
@@ -64,13 +64,13 @@ export class Stations {
   async start(name: string): Promise<Station> {
     const id = name as MemberId;
     const { identity } = await this.cluster.certify("manager", { nodeId: name as NodeId });
-    const server = new RpcServer({ identity, clock: systemClock, logger: silentLogger });
+    const server = new RpcServer({ identity, clock: systemClock, logger: testLogger });
     const transport = new RaftTransport({
       id,
       identity,
       clock: systemClock,
       random: systemRandom(),
-      logger: silentLogger,
+      logger: testLogger,
       addressOf: (member) => this.addresses.get(member),
       ownAddress: () => this.addresses.get(id),
       mayActFor: ({ nodeId }, member) => (nodeId as string) === member,

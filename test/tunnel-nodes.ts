@@ -7,7 +7,6 @@ import type { NodeReport } from "../shared/docker-api/cluster-usage.js";
 import { EngineClient } from "../shared/engine-client.js";
 import { UnavailableError } from "../shared/errors/cluster-error.js";
 import type { NodeId } from "../shared/model/ids.js";
-import { silentLogger } from "../shared/ports/logger.js";
 import { seededRandom } from "../shared/ports/random.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { RpcClient } from "../shared/rpc/rpc-client.js";
@@ -20,6 +19,7 @@ import { ContainerApi, type ContainerRequests } from "../worker/container-api/co
 import { DockerRequests } from "../worker/container-api/docker-requests.js";
 import { TunnelConnector } from "../worker/container-api/tunnel-connector.js";
 import { type TestCluster, testCluster } from "./identities.js";
+import { testLogger } from "./setup/bug-watch.js";
 
 interface Agent {
   readonly connector: Pick<TunnelConnector, "connect">;
@@ -41,7 +41,7 @@ export class TunnelNodes implements AsyncDisposable {
   static async start(limits?: TunnelLimits): Promise<TunnelNodes> {
     const cluster = await testCluster();
     const { identity } = await cluster.certify("manager");
-    const server = new RpcServer({ identity, clock: systemClock, logger: silentLogger });
+    const server = new RpcServer({ identity, clock: systemClock, logger: testLogger });
     const nodes = new TunnelNodes(cluster, server, limits);
     nodes.tunnels.serveOn(server, server);
     nodes.#address = `127.0.0.1:${await server.listen({ host: "127.0.0.1", port: 0 })}`;
@@ -79,7 +79,7 @@ export class TunnelNodes implements AsyncDisposable {
   async startDockerAgent(nodeId: NodeId, engineSocket: string): Promise<void> {
     const identity = { clusterId: this.#cluster.clusterId, nodeId, hostname: "host1" };
     const client = new EngineClient(() => engineSocket, systemClock);
-    await this.startAgent(nodeId, new DockerRequests({ client, identity, logger: silentLogger }));
+    await this.startAgent(nodeId, new DockerRequests({ client, identity, logger: testLogger }));
   }
 
   async startAgent(nodeId: NodeId, requests: ContainerRequests): Promise<void> {

@@ -14,6 +14,7 @@ tests:
       - { series: "skep_dns_up", values: "1x60" }
       - { series: 'skep_nodes{state="down"}', values: "0x60" }
       - { series: "skep_network_programming_failures_total", values: "3x60" }
+      - { series: "skep_bugs_total", values: "0x60" }
     promql_expr_test:
       - { eval_time: 30m, expr: ALERTS, exp_samples: [] }
 
@@ -196,4 +197,15 @@ tests:
         expr: ALERTS{alertname="SkepdStalled", alertstate="firing"}
         exp_samples:
           - labels: ALERTS{alertname="SkepdStalled", alertstate="firing", instance="a", severity="warning"}
+            value: 1
+
+  - name: SkepdBug
+    interval: 1m
+    input_series:
+      - { series: 'skep_bugs_total{instance="a"}', values: "0x5 1x55" }
+    promql_expr_test:
+      - eval_time: 30m
+        expr: ALERTS{alertname="SkepdBug", alertstate="firing"}
+        exp_samples:
+          - labels: ALERTS{alertname="SkepdBug", alertstate="firing", instance="a", severity="warning"}
             value: 1

@@ -102,3 +102,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "skepd on {{ $labels.instance }} gets too little CPU time"
+
+      - alert: SkepdBug
+        expr: increase(skep_bugs_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "An operation of skepd on {{ $labels.instance }} failed because of a bug"

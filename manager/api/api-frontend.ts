@@ -209,7 +209,10 @@ export class ApiFrontend {
     if (execId !== undefined) {
       const identify = this.#remoteClients.get(socket) ?? (() => this.#options.localClient);
       const serve = (connection: Duplex): void => this.accept(connection, identify);
-      startExec(execId, request, client, serve).catch(() => socket.destroy());
+      startExec(execId, request, client, serve).catch((error: unknown) => {
+        this.#options.logger.debug({ error }, "an exec over a WebSocket failed");
+        socket.destroy();
+      });
       return;
     }
     audit?.upgraded(request, { path: target.path, isForTask: taskRequest !== undefined });

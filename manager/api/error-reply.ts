@@ -27,7 +27,7 @@ export function toErrorReply(error: unknown, logger: Logger): ErrorReply {
   }
   const frameworkError = frameworkErrorOf(error);
   if (frameworkError !== undefined) return frameworkError;
-  logger.error({ err: error }, "request failed");
+  logger.error({ error }, "request failed");
   return { status: 500, message: error instanceof Error ? error.message : String(error) };
 }
 

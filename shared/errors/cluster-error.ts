@@ -1,7 +1,7 @@
 /**
  * Operational errors, caused by users, networks or disks. Each has a code, which determines its
  * gRPC and HTTP status (`status-codes.ts`), and a message that names the object and the numbers
- * involved. Programming errors are not `ClusterError`s: they fail an `assert` and end the process.
+ * involved. Programming errors are not `ClusterError`s: see `assert.ts`.
  */
 export const ERROR_CODES = [
   "invalid-argument",

@@ -76,6 +76,11 @@ export class Measurements {
     help: "Repairs of network settings that something else had changed, by part.",
     labels: ["part"],
   });
+  readonly bugs = new Counter({
+    name: "skep_bugs_total",
+    help: "Operations that failed because of a bug in skepd; each is in the log.",
+    labels: [],
+  });
   readonly eventLoopDelays = new Histogram({
     name: "skep_event_loop_delay_seconds",
     help: "How late skepd handles events; recorded ten times per second from the first scrape on.",

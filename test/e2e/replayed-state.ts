@@ -10,8 +10,8 @@ import { restoreState } from "../../manager/raft/restore-state.js";
 import { SnapshotStore } from "../../manager/raft/snapshots/snapshot-store.js";
 import { ENCRYPTION_POLICY } from "../../manager/store/encryption-policy.js";
 import { Store } from "../../manager/store/store.js";
-import { silentLogger } from "../../shared/ports/logger.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
+import { testLogger } from "../setup/bug-watch.js";
 import { encryptionOf } from "../sim/disk-encryption.js";
 
 /** Response of `GET /skep/v1/state`. */
@@ -39,7 +39,7 @@ export async function replayState(dataDir: string): Promise<ReplayedState> {
 
 async function replay(folder: string): Promise<ReplayedState> {
   const encryption = encryptionOf(nodeDisk, { dir: folder, policy: ENCRYPTION_POLICY });
-  const options = { disk: nodeDisk, encryption, logger: silentLogger };
+  const options = { disk: nodeDisk, encryption, logger: testLogger };
   const snapshots = await SnapshotStore.open({ ...options, folder: `${folder}/snapshots` });
   const onFatal = (error: Error): never => {
     throw error;
@@ -53,7 +53,7 @@ async function replay(folder: string): Promise<ReplayedState> {
       log,
       snapshots,
       stateMachine,
-      logger: silentLogger,
+      logger: testLogger,
     });
     return { hashes, last: last() };
   } finally {
@@ -67,7 +67,7 @@ function recordingStore(): {
   readonly hashes: ReadonlyMap<number, string>;
   readonly last: () => StateMark;
 } {
-  const store = new Store({ clock: systemClock, logger: silentLogger });
+  const store = new Store({ clock: systemClock, logger: testLogger });
   const hashes = new Map<number, string>();
   const last = (): StateMark => ({
     sequence: store.committed.sequence,

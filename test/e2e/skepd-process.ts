@@ -13,6 +13,7 @@ import { onTestFailed, TestRunner } from "vitest";
 import { BUNDLE, SKEPD } from "../../deploy/lab/built-programs.js";
 import { loadIdentity } from "../../node/identity.js";
 import { type ApiAnswer, type ApiCall, callApi } from "../setup/api-client.js";
+import { watchLog } from "../setup/bug-watch.js";
 import { type CommandLine, commandLine, type CommandResult } from "../setup/command-line.js";
 import { dockerCommand } from "../setup/docker-command.js";
 import { byTier } from "../setup/tier.js";
@@ -79,6 +80,7 @@ export class SkepdProcess implements AsyncDisposable {
     this.#settings = settings;
     this.dataDir = join(this.#folder, "data");
     this.socketPath = join(this.#folder, "skep.sock");
+    watchLog(this.#logPath);
     const env = { ...process.env, SKEP_HOST: `unix://${this.socketPath}` };
     this.skep = commandLine(
       [process.execPath, join(settings.dist ?? BUNDLE, "cli", "main.js")],

@@ -28,10 +28,10 @@ import { revisionHash } from "../../shared/model/revision.js";
 import { type Service, serviceName } from "../../shared/model/service.js";
 import type { Task } from "../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
-import { silentLogger } from "../../shared/ports/logger.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { type Random, seededRandom } from "../../shared/ports/random.js";
 import { sampleCluster } from "../samples/objects.js";
+import { testLogger } from "../setup/bug-watch.js";
 import { SimulatedHosts } from "./hosts.js";
 
 /**
@@ -239,7 +239,7 @@ export class World {
   #lead(term: string): void {
     const { store, clock } = this;
     const stop = new AbortController();
-    const options = { store, clock, logger: silentLogger };
+    const options = { store, clock, logger: testLogger };
     const random = this.random.fork(`orchestrator ${term}`);
     this.#orchestrator = new Orchestrator({ ...options, random });
     const loops = [

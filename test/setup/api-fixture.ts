@@ -33,10 +33,10 @@ import { type ClusterId, newId, type NodeId, type TaskId } from "../../shared/mo
 import type { Node } from "../../shared/model/node.js";
 import type { Task } from "../../shared/model/task.js";
 import type { Clock } from "../../shared/ports/clock.js";
-import { silentLogger } from "../../shared/ports/logger.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { type ApiAnswer, callApi } from "./api-client.js";
+import { testLogger } from "./bug-watch.js";
 
 const random = seededRandom("api-fixture");
 
@@ -104,7 +104,7 @@ export class ApiFixture {
       host: this.#host(),
       clock: this.#clock,
       random: random.fork("server"),
-      logger: silentLogger,
+      logger: testLogger,
       measurements: this.measurements,
     });
   }
@@ -256,7 +256,7 @@ export class ApiFixture {
         store: this.store,
         identity: { current: { certificatePem: "", keyPem: "", rootPem: "" } },
         clock: this.#clock,
-        ...{ random, logger: silentLogger },
+        ...{ random, logger: testLogger },
       }),
       followUnlockKey: () => Promise.resolve(),
       backup: () => ({ content: Readable.from([]), hasSecrets: false }),

@@ -10,13 +10,13 @@ import type { Fence } from "../../shared/model/fence.js";
 import type { NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";
 import type { Task } from "../../shared/model/task.js";
 import type { DesiredState } from "../../shared/model/task-state.js";
-import { silentLogger } from "../../shared/ports/logger.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import type { IdentitySource } from "../../shared/rpc/tls-identity.js";
 import { DispatcherStub } from "../../test/dispatcher-stub.js";
 import { filesContaining } from "../../test/files-containing.js";
 import { type TestCluster, testCluster } from "../../test/identities.js";
+import { testLogger } from "../../test/setup/bug-watch.js";
 import { sampleSecret } from "../../test/store/samples.js";
 import { ProcessEngine } from "../engine/process/process-engine.js";
 import { Agent } from "./agent.js";
@@ -93,11 +93,11 @@ function newAgent(managers: string[]): Agent {
     storage: new TaskDb({
       folder: join(folder, "agent"),
       clock: systemClock,
-      logger: silentLogger,
+      logger: testLogger,
     }),
     clock: systemClock,
     random: seededRandom("agent"),
-    logger: silentLogger,
+    logger: testLogger,
   });
 }
 

@@ -4,9 +4,9 @@ import { NotFoundError, PermissionDeniedError } from "../../shared/errors/cluste
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
 import type { NetworkId, NodeId, TaskId } from "../../shared/model/ids.js";
 import type { Endpoint, NodeNetworks } from "../../shared/model/node-networks.js";
-import { silentLogger } from "../../shared/ports/logger.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { seededRandom } from "../../shared/ports/random.js";
+import { testLogger } from "../../test/setup/bug-watch.js";
 import type {
   AttachedContainer,
   AttachedContainers,
@@ -156,7 +156,7 @@ beforeEach(() => {
     },
     clock,
     random: seededRandom("attachments"),
-    logger: silentLogger,
+    logger: testLogger,
   });
   running = reconciler.run(stop.signal);
 });

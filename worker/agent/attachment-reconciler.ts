@@ -8,7 +8,6 @@
  * managers reject is disconnected from the network, because its address may already belong to
  * another.
  */
-import { AssertionError } from "../../shared/errors/assert.js";
 import {
   ClusterError,
   type ErrorCode,
@@ -229,10 +228,8 @@ export class AttachmentReconciler {
     };
     const onFailure = (cause: unknown, { count }: Failure): void => {
       // An unavailable manager or engine, or a full disk: retry.
-      if (cause instanceof AssertionError || !(cause instanceof Error)) throw cause;
-      const { message: reason } = cause;
       this.#logger[count === 1 ? "warn" : "debug"](
-        { reason },
+        { error: cause },
         "cannot reconcile attachments, retrying",
       );
     };

@@ -4,7 +4,6 @@
  * never stops a task.
  */
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
-import { AssertionError } from "../../shared/errors/assert.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import type { Fence } from "../../shared/model/fence.js";
 import type { ImageRequest } from "../../shared/model/image-request.js";
@@ -241,11 +240,11 @@ export class ManagerSessions {
   }
 
   #sessionEnded(address: string, cause: unknown, outcome: AttemptOutcome): void {
-    if (cause instanceof AssertionError || !(cause instanceof Error)) throw cause;
+    if (!(cause instanceof Error)) throw cause;
     const { logger } = this.#options;
     const fields = { manager: address, reason: cause.message };
     if (!(cause instanceof ClusterError)) {
-      // A full disk or an unexpected message: tasks must not be affected.
+      // A full disk, an unexpected message or a bug: tasks must not be affected.
       logger.error({ ...fields, error: cause }, "session failed; tasks keep running");
     } else if (outcome === "established") {
       logger.warn(fields, "session with manager ended, trying the next one; tasks keep running");

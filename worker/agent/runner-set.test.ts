@@ -10,9 +10,9 @@ import {
   type ObservedState,
   shouldRun,
 } from "../../shared/model/task-state.js";
-import { silentLogger } from "../../shared/ports/logger.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { type Random, seededRandom } from "../../shared/ports/random.js";
+import { testLogger } from "../../test/setup/bug-watch.js";
 import { SimulatedEngine } from "../../test/sim/simulated-engine.js";
 import { RunnerSet } from "./runner-set.js";
 import { StatusReporter } from "./status-reporter.js";
@@ -55,7 +55,7 @@ class Simulation {
     this.reporter = new StatusReporter(() => {
       this.#recordStates();
     });
-    const ports = { engine: this.engine, clock: this.clock, logger: silentLogger };
+    const ports = { engine: this.engine, clock: this.clock, logger: testLogger };
     this.runners = new RunnerSet({ ...ports, random: this.random.fork("runners") }, this.reporter);
     const { signal } = this.#stop;
     this.#running = [this.runners.run(signal), this.#follow(signal)];

@@ -4,6 +4,7 @@
  * trigger the next round. While the engine is unavailable the task's state is unknown and the
  * runner retries; only a refusal by the engine fails the task.
  */
+import { isBug } from "../../shared/errors/bugs.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError, TaskRefusedError } from "../../shared/errors/engine-errors.js";
 import type { TaskId } from "../../shared/model/ids.js";
@@ -221,9 +222,12 @@ export class TaskRunner {
   }
 
   #stepFailed(cause: unknown, delayMs: number): void {
-    // Any other error is a bug and must not be retried silently.
-    if (!(cause instanceof ClusterError)) throw cause;
     const { logger } = this.#ports;
+    if (!(cause instanceof ClusterError)) {
+      if (!isBug(cause)) throw cause;
+      logger.error({ taskId: this.taskId, error: cause, delayMs }, "task step failed, retrying");
+      return;
+    }
     const fields = { taskId: this.taskId, reason: cause.message, delayMs };
     // The agent logs an unavailable engine once; its tasks only log it at debug level.
     if (cause instanceof EngineUnavailableError)

@@ -12,7 +12,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 
 import type { NetworkDescription } from "../../shared/docker-api/node-spec.js";
-import { AssertionError } from "../../shared/errors/assert.js";
+import { isBug } from "../../shared/errors/bugs.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
@@ -276,11 +276,10 @@ export class HostNetwork implements NetworkPlane {
       this.#failures = 0;
     } catch (cause) {
       // A full disk or a refused change may be temporary, and must not stop the tasks.
-      if (cause instanceof AssertionError || !(cause instanceof Error)) throw cause;
-      const { message: reason } = cause;
+      if (!(cause instanceof Error)) throw cause;
       this.#options.measurements?.networkFailures.increase();
       this.#logger[this.#failures === 0 ? "warn" : "debug"](
-        { reason },
+        { reason: cause.message, ...(isBug(cause) && { error: cause }) },
         "failed to apply the network state",
       );
       const delayMs = Math.min(RETRY_LIMIT_MS, RETRY_FIRST_MS * 2 ** this.#failures++);

@@ -106,7 +106,7 @@ export class EngineEvents {
   #logFailure(error: unknown): void {
     if (!(error instanceof UnavailableError || error instanceof EngineResponseError)) throw error;
     if (!this.#isUnavailable)
-      this.#options.logger.info({ err: error }, "the events of the engine are missing");
+      this.#options.logger.info({ error }, "the events of the engine are missing");
     this.#isUnavailable = true;
   }
 }

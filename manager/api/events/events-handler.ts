@@ -45,7 +45,7 @@ export class EventsHandler {
       logger,
     });
     stream.run().catch((error: unknown) => {
-      logger.error({ err: error }, "event stream failed");
+      logger.error({ error }, "event stream failed");
       response.destroy();
     });
   }

@@ -83,7 +83,10 @@ async function explainOnLeader(
 ): Promise<unknown> {
   const isLeader = context.host.manager().raftStatus().role === "leader";
   if (!isLeader && !isForwarded(request)) {
-    const answer = await forward(request, context).catch(() => undefined);
+    const answer = await forward(request, context).catch((error: unknown) => {
+      context.logger.debug({ error }, "the leader cannot be asked");
+      return undefined;
+    });
     if (answer !== undefined) {
       return await reply.code(answer.status).type(answer.contentType).send(answer.body);
     }

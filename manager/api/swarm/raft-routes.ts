@@ -26,7 +26,10 @@ export function serveRaft(app: FastifyInstance, context: ApiContext): void {
     const manager = host.manager();
     const report = manager.raftStatus();
     if (report.role === "leader" || isForwarded(request) || !hasLeader(report)) return report;
-    const answer = await forward(request, context).catch(() => undefined);
+    const answer = await forward(request, context).catch((error: unknown) => {
+      context.logger.debug({ error }, "the leader cannot be asked");
+      return undefined;
+    });
     if (answer === undefined) return report;
     return await reply.code(answer.status).type(answer.contentType).send(answer.body);
   });

@@ -12,6 +12,7 @@ import { LabError } from "../../../deploy/lab/lab-error.js";
 import { type LabOptions, Laboratory } from "../../../deploy/lab/laboratory.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import type {} from "../../matrix/host-sets.js";
+import { watchLog } from "../../setup/bug-watch.js";
 import type { SharedLab } from "../../setup/provide-labs.js";
 import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../eventually.js";
 import { labFolder } from "../lab-traces.js";
@@ -92,8 +93,10 @@ export function useOwnLab(options: Omit<LabOptions, "dir">): TestCluster {
   return cluster;
 }
 
-export function upTestLab(options: LabOptions): Promise<Laboratory> {
-  return Laboratory.up({ ...testHostSettings(), ...options });
+export async function upTestLab(options: LabOptions): Promise<Laboratory> {
+  const lab = await Laboratory.up({ ...testHostSettings(), ...options });
+  for (const { skepLog } of lab.hosts) watchLog(skepLog);
+  return lab;
 }
 
 /** The kind of hosts for which a project of the matrix runs the test. */
@@ -120,6 +123,7 @@ function useSharedLab(kind: SharedLab, { prepare, start, clear, inventory }: Sha
   beforeAll(async () => {
     if (!isRunning(dir))
       await upTestLab({ dir, hosts: HOSTS.length, liveRestore: LIVE_RESTORE, lifetime: "kept" });
+    else for (const { skepLog } of cluster.lab.hosts) watchLog(skepLog, "now");
     await prepare?.(cluster);
     // A laboratory that a developer keeps may have the remains of an interrupted run.
     await eventuallyPasses(() => clear(cluster));

@@ -8,7 +8,6 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { DNS_SERVER } from "../../../deploy/lab/built-programs.js";
 import type { ClusterId, NetworkId, ServiceId, TaskId } from "../../../shared/model/ids.js";
-import { silentLogger } from "../../../shared/ports/logger.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { DockerEngine } from "../../../worker/engine/docker/docker-engine.js";
 import { DnsServerSupervisor } from "../../../worker/network/dns/dns-server-supervisor.js";
@@ -25,6 +24,7 @@ import {
   serviceOf,
   type TestNetwork,
 } from "../../network/two-hosts.js";
+import { testLogger } from "../../setup/bug-watch.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../eventually.js";
 
@@ -130,7 +130,7 @@ describeWithLab("containers of two engines", () => {
       process.execPath,
       DNS_SERVER,
     ] as const;
-    const common = { clock: systemClock, logger: silentLogger };
+    const common = { clock: systemClock, logger: testLogger };
     const dnsServer = new DnsServerSupervisor({ folder: join(own, "names"), command });
     const network = new HostNetwork({ nodeId, folder: own, kernel, dnsServer, ...common });
     const engine = new DockerEngine({

@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { DNS_SERVER } from "../../../deploy/lab/built-programs.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { IngressPort } from "../../../shared/model/node-networks.js";
-import { type Logger, silentLogger } from "../../../shared/ports/logger.js";
+import type { Logger } from "../../../shared/ports/logger.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { DnsServerSupervisor } from "../../../worker/network/dns/dns-server-supervisor.js";
 import { HostNetwork } from "../../../worker/network/host-network.js";
@@ -22,6 +22,7 @@ import {
   serviceOf,
   type TestNetwork,
 } from "../../network/two-hosts.js";
+import { testLogger } from "../../setup/bug-watch.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../eventually.js";
 
@@ -57,9 +58,10 @@ class RepairLog {
 
   logger(): Logger {
     const warn: Logger["warn"] = (fields, message) => {
+      testLogger.warn(fields, message);
       if (message === "drift repaired") this.changes.push(String(fields["what"]));
     };
-    return { ...silentLogger, warn, child: () => this.logger() };
+    return { ...testLogger, warn, child: () => this.logger() };
   }
 }
 
@@ -105,7 +107,7 @@ function optionsFor(
     dnsServer: new DnsServerSupervisor({ folder: join(own, "names"), command }),
     hostResolvConf,
     clock: systemClock,
-    logger: silentLogger,
+    logger: testLogger,
   };
 }
 

@@ -13,7 +13,6 @@ import type { Fence } from "../../../shared/model/fence.js";
 import { newId, type NodeId, type ServiceId, type TaskId } from "../../../shared/model/ids.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { DesiredState } from "../../../shared/model/task-state.js";
-import { silentLogger } from "../../../shared/ports/logger.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { systemRandom } from "../../../shared/ports/system-random.js";
 import type { IdentitySource } from "../../../shared/rpc/tls-identity.js";
@@ -24,6 +23,7 @@ import { DockerEngine } from "../../../worker/engine/docker/docker-engine.js";
 import { DispatcherStub } from "../../dispatcher-stub.js";
 import { EngineProxy } from "../../engine-proxy.js";
 import { type TestCluster, testCluster } from "../../identities.js";
+import { testLogger } from "../../setup/bug-watch.js";
 import { dockerCommand } from "../../setup/docker-command.js";
 import { describeWithEngine } from "../../setup/requirements.js";
 
@@ -86,7 +86,7 @@ async function removeContainers(): Promise<void> {
 function startAgent(): () => Promise<void> {
   const { clusterId } = cluster;
   const clock = systemClock;
-  const logger = silentLogger;
+  const logger = testLogger;
   const identity = { clusterId, nodeId: worker.nodeId, hostname: "host-a" };
   const agent = new Agent({
     engine: new DockerEngine({

@@ -16,11 +16,11 @@ import {
   type ServiceId,
   type TaskId,
 } from "../../../shared/model/ids.js";
-import { silentLogger } from "../../../shared/ports/logger.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { systemRandom } from "../../../shared/ports/system-random.js";
 import { DockerEngine } from "../../../worker/engine/docker/docker-engine.js";
 import type { EngineEvent, EngineIdentity, TaskRun } from "../../../worker/engine/engine.js";
+import { testLogger } from "../../setup/bug-watch.js";
 import { dockerCommand } from "../../setup/docker-command.js";
 import { describeWithEngine } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../eventually.js";
@@ -60,7 +60,7 @@ function engineOf(of: EngineIdentity): DockerEngine {
     socketPath,
     network: { kind: "available" },
     clock: systemClock,
-    logger: silentLogger,
+    logger: testLogger,
   });
 }
 
@@ -387,7 +387,7 @@ describeWithEngine("an unreachable engine", () => {
       socketPath: "/no/such/engine.sock",
       network: { kind: "available" },
       clock: systemClock,
-      logger: silentLogger,
+      logger: testLogger,
     });
     await expect(unreachable.list(NEVER)).rejects.toMatchObject({ code: "unavailable" });
     await expect(unreachable.list(NEVER)).rejects.toThrow(/Cannot connect to the Docker daemon/);

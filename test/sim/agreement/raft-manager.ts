@@ -8,6 +8,7 @@ import { RaftMember } from "../../../manager/raft/raft-member.js";
 import type { ReplicatedLog, StateMachine } from "../../../manager/raft/replicated-log.js";
 import type { CompactionSettings } from "../../../manager/raft/snapshots/compactor.js";
 import { Store } from "../../../manager/store/store.js";
+import { reportingBugs } from "../../../shared/errors/bugs.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
 import type { ConsensusMember, ManagerProcess } from "../cluster/consensus.js";
@@ -67,7 +68,8 @@ export class RaftManager implements ConsensusMember {
   }
 
   start(life: ManagerProcess): void {
-    const store = new Store({ clock: life.process, logger: silentLogger });
+    const logger = reportingBugs(silentLogger, this.#options.onFailed);
+    const store = new Store({ clock: life.process, logger });
     const running: RaftProcess = { life, store, member: undefined };
     this.#present = running;
     this.#open(running, life.random.fork("raft")).then(
@@ -109,7 +111,7 @@ export class RaftManager implements ConsensusMember {
       dir: DIR,
       clock: process,
       random: random.fork("member"),
-      logger: silentLogger,
+      logger: reportingBugs(silentLogger, onFailed),
       stateMachine: this.#checkedStore(life, store),
       peers: {
         send: (messages) => {

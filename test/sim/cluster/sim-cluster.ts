@@ -5,6 +5,7 @@
 import type { Change } from "../../../manager/store/core/change.js";
 import type { StoreView } from "../../../manager/store/core/view.js";
 import type { Transaction } from "../../../manager/store/store-access.js";
+import { reportingBugs } from "../../../shared/errors/bugs.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
@@ -73,8 +74,9 @@ export class SimCluster {
     this.random = seededRandom(options.seed);
     this.network = new Network(clock, this.random.fork("network"));
     const names = Array.from({ length: options.managers }, (_, i) => `m${i + 1}`);
-    const base = { network: this.network, managers: names, clock, logger: silentLogger };
     const onFailed = (error: unknown): void => void this.failures.push(error);
+    const logger = reportingBugs(silentLogger, onFailed);
+    const base = { network: this.network, managers: names, clock, logger };
     const own = this.random.fork("consensus");
     const { network } = this;
     const context: ConsensusOptions = { names, clock, network, random: own, onFailed };

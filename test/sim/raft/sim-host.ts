@@ -11,6 +11,7 @@ import {
   StorageFullError,
 } from "../../../manager/raft/log/log-errors.js";
 import { RaftMember } from "../../../manager/raft/raft-member.js";
+import { reportingBugs } from "../../../shared/errors/bugs.js";
 import { TryAgainError } from "../../../shared/errors/cluster-error.js";
 import type { LogFields, Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
@@ -290,7 +291,9 @@ export class SimHost {
       error: say,
       child: () => logger,
     };
-    return logger;
+    return reportingBugs(logger, (bug) => {
+      facts.violated("no bug is reported", `${this.id}: ${bug.stack}`);
+    });
   }
 }
 

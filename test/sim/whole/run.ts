@@ -115,6 +115,7 @@ class Run {
     const endMs = this.#cluster.nowMs + ms;
     while (this.#cluster.nowMs < endMs && this.#context.violations.length === 0) {
       await this.#cluster.clock.advance(Math.min(1_000, endMs - this.#cluster.nowMs));
+      this.#checkFailures();
     }
   }
 
@@ -138,12 +139,15 @@ class Run {
     return undefined;
   }
 
-  #report(convergedMs: number | undefined): RunReport {
+  #checkFailures(): void {
     const [failure] = this.#cluster.failures;
-    if (failure !== undefined) {
-      const stack = failure instanceof Error ? failure.stack : JSON.stringify(failure);
-      this.#context.reportViolation("no unexpected errors", stack ?? "");
-    }
+    if (failure === undefined) return;
+    const stack = failure instanceof Error ? failure.stack : JSON.stringify(failure);
+    this.#context.reportViolation("no unexpected errors", stack ?? "");
+  }
+
+  #report(convergedMs: number | undefined): RunReport {
+    this.#checkFailures();
     const [violation] = this.#context.violations;
     const { view, tasks } = this.#context;
     return {
