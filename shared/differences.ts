@@ -1,9 +1,12 @@
 /** Compares two JSON values; one line per changed path: `ContainerSpec.Image: a → b`. */
+import { canonicalText } from "./model/stable-hash.js";
+
 type Leaves = ReadonlyMap<string, string>;
 
 export function differences(before: unknown, after: unknown): string[] {
-  const old = leavesOf(before);
-  const now = leavesOf(after);
+  const entryText = entryTexts();
+  const old = leavesOf(before, entryText);
+  const now = leavesOf(after, entryText);
   const paths = [...new Set([...old.keys(), ...now.keys()])].sort();
   return paths.flatMap((path) => lineOf(path, old.get(path), now.get(path)));
 }
@@ -20,24 +23,34 @@ function shown(path: string, value = ""): string {
   return value === "" ? path : `${path}: ${value}`;
 }
 
-/** Lists are compared as sets, so an inserted entry does not mark the following ones as changed. */
-function leavesOf(value: unknown): Leaves {
-  const leaves = new Map<string, string>();
-  collect(value, "", leaves);
-  return leaves;
+/** Entries that differ only in the order of their keys get the text of the first. */
+function entryTexts(): (entry: unknown) => string {
+  const texts = new Map<string, string>();
+  return (entry) => {
+    const key = canonicalText(entry);
+    const text = texts.get(key) ?? textOf(entry);
+    texts.set(key, text);
+    return text;
+  };
 }
 
-function collect(value: unknown, path: string, leaves: Map<string, string>): void {
-  if (Array.isArray(value)) {
-    if (isCommandLine(path)) leaves.set(path, JSON.stringify(value));
-    else for (const entry of value) leaves.set(`${path}[${textOf(entry)}]`, "");
-  } else if (typeof value === "object" && value !== null) {
-    for (const [name, part] of Object.entries(value)) {
-      collect(part, path === "" ? name : `${path}.${name}`, leaves);
+/** Lists are compared as sets, so an inserted entry does not mark the following ones as changed. */
+function leavesOf(root: unknown, entryText: (entry: unknown) => string): Leaves {
+  const leaves = new Map<string, string>();
+  const collect = (value: unknown, path: string): void => {
+    if (Array.isArray(value)) {
+      if (isCommandLine(path)) leaves.set(path, JSON.stringify(value));
+      else for (const entry of value) leaves.set(`${path}[${entryText(entry)}]`, "");
+    } else if (typeof value === "object" && value !== null) {
+      for (const [name, part] of Object.entries(value)) {
+        collect(part, path === "" ? name : `${path}.${name}`);
+      }
+    } else {
+      leaves.set(path, textOf(value));
     }
-  } else {
-    leaves.set(path, textOf(value));
-  }
+  };
+  collect(root, "");
+  return leaves;
 }
 
 /** Lists whose order matters. */
