@@ -1,17 +1,15 @@
-// Reads stack files of public projects, and compares with the output of `docker stack config`.
+// Reads the stack cases, and compares with the output of `docker stack config`.
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 
-import { describeWithShared } from "../../test/setup/requirements.js";
-import { NEWER_FORMAT, type StackCase, stackCases } from "../../test/setup/stack-cases.js";
+import { describeStackCases, NEWER_FORMAT, type StackCase } from "../../test/stacks/stack-cases.js";
 import { ComposeFileError } from "./core/problems.js";
 import { printYaml } from "./print-yaml.js";
 
 /** Has every key; the values of those that a stack ignores stay as they are. */
 const ALL_KEYS = "01-cli-full-example";
 
-describeWithShared("the stack file", "stacks/files", (folder) => {
-  const cases = stackCases(folder);
+describeStackCases("the stack file", (cases) => {
   const sameFormat = cases.filter(({ name }) => ![...NEWER_FORMAT, ALL_KEYS].includes(name));
   const isRefused = (one: StackCase): boolean => one.text("config.out").trim() === "";
 

@@ -44,6 +44,13 @@ export function callApi(socketPath: string, call: ApiCall): Promise<ApiAnswer> {
   });
 }
 
+/** As `callApi`, but resolves to the body, and rejects if the request is refused. */
+export async function requestApi<T>(socketPath: string, call: ApiCall): Promise<T> {
+  const answer = await callApi(socketPath, call);
+  if (answer.status >= 400) throw new Error(`${call.path}: ${answer.status} ${answer.text}`);
+  return answer.json as T;
+}
+
 function parsed(content: string): unknown {
   try {
     return JSON.parse(content);

@@ -1,11 +1,12 @@
 /**
  * Test suites with requirements that not every machine meets. Otherwise they are skipped with a
- * reason, which the summary of the run lists; in CI that is a failure.
+ * reason, which the summary of the run lists. In CI that is a failure, unless only data from outside
+ * the repository is missing.
  */
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 
-import { describe, inject, type ProvidedContext, test } from "vitest";
+import { describe, inject, type ProvidedContext, type TaskMeta, test } from "vitest";
 
 import { labUnsupportedReason } from "../../deploy/lab/machine.js";
 import type {} from "../matrix/host-sets.js";
@@ -14,10 +15,12 @@ declare module "vitest" {
   export interface TaskMeta {
     /** Why the test is skipped, for the summary. */
     skipReason?: string;
+    /** The skip is no failure in CI. */
+    isOptional?: boolean;
   }
 }
 
-/** The folder of reference material: `SKEP_SHARED_DIR`, or `../shared` relative to the checkout. */
+/** Data that is not in the repository. CONTRIBUTING.md names the origin of each part. */
 const SHARED_FOLDER =
   process.env["SKEP_SHARED_DIR"] ?? fileURLToPath(new URL("../../../shared", import.meta.url));
 
@@ -29,7 +32,7 @@ export function describeWithEngine(name: string, body: (socket: string) => void)
       body(engine.socket);
     });
   } else {
-    skipAll(name, engine.reason);
+    skipAll(name, { skipReason: engine.reason });
   }
 }
 
@@ -45,7 +48,7 @@ function unavailableHosts(): string | undefined {
   return hosts?.kind === "unavailable" ? hosts.reason : undefined;
 }
 
-/** A `describe` for tests that read `path` in the folder of reference material. */
+/** A `describe` for tests that read `path` in `SKEP_SHARED_DIR`, which a clone does not have. */
 export function describeWithShared(
   name: string,
   path: string,
@@ -57,19 +60,20 @@ export function describeWithShared(
       body(absolutePath);
     });
   } else {
-    skipAll(name, `${absolutePath} does not exist (set SKEP_SHARED_DIR)`);
+    const skipReason = `${absolutePath} does not exist (see SKEP_SHARED_DIR in CONTRIBUTING.md)`;
+    skipAll(name, { skipReason, isOptional: true });
   }
 }
 
 /** A `describe` with a requirement of its own: `obstacle` says why it is not met. */
 export function describeIf(name: string, obstacle: string | undefined, body: () => void): void {
   if (obstacle === undefined) describe(name, body);
-  else skipAll(name, obstacle);
+  else skipAll(name, { skipReason: obstacle });
 }
 
-function skipAll(name: string, reason: string): void {
+function skipAll(name: string, meta: TaskMeta): void {
   describe(name, () => {
     // Skipped statically, so that the hooks of the file do not run either.
-    test("all tests", { skip: true, meta: { skipReason: reason } }, () => undefined);
+    test("all tests", { skip: true, meta }, () => undefined);
   });
 }

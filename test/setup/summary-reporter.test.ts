@@ -67,31 +67,41 @@ test("without a summary file, the skips are printed", () => {
   expect(stdout).toContain("is skipped with a reason\n    no engine here");
 });
 
-test("in CI each skip is a failure", () => {
+test("in CI skips are failures", () => {
   expect(runFixtures("true", "outcomes", "broken").summary).toMatchObject({
     passed: 1,
     failures: [...FAILURES, ...SKIPPED],
   });
 });
 
+const NO_ENGINE = {
+  name: "fixture skips.fixture.ts > needs an engine > all tests",
+  reason: "no engine here",
+};
+
+const NO_DATA = {
+  name: "fixture no-data.fixture.ts > reads what is not there > all tests",
+  reason: expect.stringMatching(/\/no\/such\/file does not exist/),
+};
+
 test("a missing requirement is the reason, and the hooks of the file do not run", () => {
-  const { summary } = runFixtures("", "skips");
-  expect(summary).toEqual({
-    passed: 0,
-    skipped: [
-      {
-        name: "fixture skips.fixture.ts > reads what is not there > all tests",
-        reason: expect.stringMatching(/\/no\/such\/file does not exist/),
-      },
-    ],
-    failures: [],
-    files: [{ name: "skips.fixture.ts", seconds: expect.any(Number) }],
+  const files = [{ name: "skips.fixture.ts", seconds: expect.any(Number) }];
+  expect(runFixtures("", "skips")).toEqual({
+    status: 0,
+    summary: { passed: 0, skipped: [NO_ENGINE], failures: [], files },
   });
 });
 
-test.each([
-  ["", 0],
-  ["true", 1],
-])("with CI=%j, a run with skips only has exit code %i", (ci, status) => {
-  expect(runFixtures(ci, "skips").status).toBe(status);
+test("in CI missing data from outside the repository is listed, and is no failure", () => {
+  expect(runFixtures("true", "no-data")).toMatchObject({
+    status: 0,
+    summary: { skipped: [NO_DATA], failures: [] },
+  });
+});
+
+test("in CI a missing requirement fails the run, also together with missing data", () => {
+  expect(runFixtures("true", "no-data", "skips")).toMatchObject({
+    status: 1,
+    summary: { failures: [NO_ENGINE] },
+  });
 });

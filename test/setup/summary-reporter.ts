@@ -2,7 +2,8 @@
  * Lists skipped tests with their reasons at the end of a run, and writes the counts for `npm test`.
  *
  * With `CI=true` a skipped test counts as failed: the CI machine meets all requirements, and a
- * shrinking suite must not pass unnoticed.
+ * shrinking suite must not pass unnoticed. Tests of data from outside the repository are exempt,
+ * because a clone must be enough.
  */
 import { writeFileSync } from "node:fs";
 
@@ -47,7 +48,7 @@ export class SummaryReporter implements Reporter {
     // With `-t`, skipped tests are expected.
     if (summary.skipped.length === 0 || this.#vitest?.config.testNamePattern !== undefined) return;
     if (SUMMARY_FILE === undefined) printSkipped(summary.skipped);
-    if (isSkipFailure()) process.exitCode = 1;
+    if (summary.failures.length > 0) process.exitCode = 1;
   }
 }
 
@@ -62,10 +63,7 @@ function summarize(
 ): TestSummary {
   const tests = modules.flatMap((module) => [...module.children.allTests()]);
   const inState = (state: string) => tests.filter((test) => test.result().state === state);
-  const skipped = inState("skipped").map((test) => ({
-    name: nameOf(test),
-    reason: reasonOf(test),
-  }));
+  const skipped = inState("skipped");
   // A file that fails to load and a failing hook are not reported as failed tests.
   const brokenSuites = modules
     .flatMap((module) => [module, ...module.children.allSuites()])
@@ -74,13 +72,13 @@ function summarize(
     ...inState("failed").map((test) => failure(nameOf(test), test.result().errors ?? [])),
     ...brokenSuites.map((suite) => failure(moduleOf(suite), suite.errors())),
     ...unhandled.map((error) => failure("outside of tests", [error])),
-    ...(isSkipFailure() ? skipped : []),
+    ...skipped.filter(isSkipFailure).map(skipOf),
   ];
   const files = modules.map((module) => ({
     name: module.relativeModuleId,
     seconds: module.diagnostic().duration / 1_000,
   }));
-  return { passed: inState("passed").length, skipped, failures, files };
+  return { passed: inState("passed").length, skipped: skipped.map(skipOf), failures, files };
 }
 
 function nameOf(test: TestCase): string {
@@ -102,6 +100,10 @@ function failure(name: string, [error]: readonly SerializedError[]): Named {
   return { name, reason: `${message}; received ${value.slice(0, VALUE_LENGTH_MAX)}` };
 }
 
+function skipOf(test: TestCase): Named {
+  return { name: nameOf(test), reason: reasonOf(test) };
+}
+
 function reasonOf(test: TestCase): string {
   const result = test.result();
   const note = result.state === "skipped" ? result.note : undefined;
@@ -110,6 +112,6 @@ function reasonOf(test: TestCase): string {
   return test.parent.errors().length > 0 ? "its set-up failed" : "no reason given";
 }
 
-function isSkipFailure(): boolean {
-  return process.env["CI"] === "true";
+function isSkipFailure(test: TestCase): boolean {
+  return process.env["CI"] === "true" && test.meta().isOptional !== true;
 }

@@ -1,4 +1,4 @@
-// Writes the services that a Docker Swarm made of public stack files as stack files again, and
+// Writes the services that a Docker Swarm made of the stack cases as stack files again, and
 // deploys these with the official docker CLI: it has to request the same services.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -13,8 +13,7 @@ import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { findDockerCli } from "../../../test/setup/cli.mjs";
 import { dockerCommand } from "../../../test/setup/docker-command.js";
 import { FakeDaemon } from "../../../test/setup/fake-daemon.js";
-import { describeWithShared } from "../../../test/setup/requirements.js";
-import { stackCases } from "../../../test/setup/stack-cases.js";
+import { describeStackCases } from "../../../test/stacks/stack-cases.js";
 import { parseResponse } from "../../client.js";
 import { withNamedReferences } from "../named-references.js";
 import { networkSettings } from "../network-settings.js";
@@ -34,8 +33,8 @@ const NAMES = { networks: new Map(), secrets: new Map(), configs: new Map() };
 
 const cli = findDockerCli();
 
-describeWithShared("the stack file that is written for", "stacks/files", (folder) => {
-  const deployed = stackCases(folder).flatMap((one) => {
+describeStackCases("the stack file that is written for", (cases) => {
+  const deployed = cases.flatMap((one) => {
     const { state } = parseResponse(one.text("golden.json")) as Golden;
     if (state === undefined) return [];
     const specs = Object.values(state.services).map(({ Spec }) => withNamedReferences(Spec, NAMES));

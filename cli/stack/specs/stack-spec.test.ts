@@ -4,8 +4,7 @@ import { expect, test } from "vitest";
 import type { ContainerSpec } from "../../../shared/docker-api/container-spec.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import { describeWithShared } from "../../../test/setup/requirements.js";
-import { NEWER_FORMAT, readFile, stackCases } from "../../../test/setup/stack-cases.js";
+import { describeStackCases, NEWER_FORMAT, readFile } from "../../../test/stacks/stack-cases.js";
 import type { FileReference } from "../../flags/attachments.js";
 import { requestedImage } from "./image-name.js";
 import { type StackService, type StackSpec, stackSpec } from "./stack-spec.js";
@@ -19,8 +18,8 @@ interface Golden {
   };
 }
 
-describeWithShared("the objects of", "stacks/files", (folder) => {
-  const deployed = stackCases(folder)
+describeStackCases("the objects of", (cases) => {
+  const deployed = cases
     .filter(({ name }) => !NEWER_FORMAT.includes(name))
     .map((one) => ({ one, name: one.name, ...(JSON.parse(one.text("golden.json")) as Golden) }))
     .flatMap(({ state, ...rest }) => (state === undefined ? [] : [{ ...rest, state }]));

@@ -1,41 +1,54 @@
-// Deploys stack files of public projects with both command lines, and compares the objects in the
-// cluster with those that a Docker Swarm made of the same files.
-import { expect, test } from "vitest";
+// Deploys the stack cases with both command lines, and compares the objects in the cluster with those
+// that a Docker Swarm made of the same files.
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
 import { SKEP } from "../../../deploy/lab/built-programs.js";
-import { commandLine } from "../../setup/command-line.js";
-import { describeWithEngine, describeWithShared } from "../../setup/requirements.js";
-import { NEWER_FORMAT } from "../../setup/stack-cases.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
+import { describeWithEngine } from "../../setup/requirements.js";
+import {
+  comparable,
+  deployCase,
+  dockerPath,
+  expectedResult,
+  prepareCluster,
+  saveResult,
+} from "../../stacks/deploy-case.js";
+import { describeStackCases, NEWER_FORMAT, ownStackCases } from "../../stacks/stack-cases.js";
 
-/** Deploys 54 files, each of them up to two times. */
-const TIMEOUT_MS = 600_000;
+/** The socket of an empty Docker Swarm, from which the results of new cases are recorded. */
+const SWARM_SOCKET = process.env["SKEP_RECORD_STACKS"];
 
-const CLIENTS = [
-  { client: "docker stack", flags: [], different: [] },
-  {
-    client: "skep stack",
-    flags: ["--cli", `${process.execPath} ${SKEP} stack`, "--no-text"],
-    different: NEWER_FORMAT,
-  },
-];
+if (SWARM_SOCKET !== undefined) {
+  describe("recording", () => {
+    beforeAll(() => prepareCluster(SWARM_SOCKET));
+
+    test.each(ownStackCases())("$name", async (one) => {
+      saveResult(one, await deployCase({ socket: SWARM_SOCKET, program: [dockerPath()] }, one));
+    });
+  });
+}
 
 describeWithEngine("stack files", (engineSocket) => {
-  describeWithShared("are deployed", "stacks/run.mjs", (program) => {
-    test.each(CLIENTS)(
-      "by $client with the same result as on a Docker Swarm",
-      async ({ flags, different }) => {
-        await using skepd = await SkepdProcess.init({ engine: "docker", engineSocket });
-        const host = ["--host", `unix://${skepd.socketPath}`];
-        const run = commandLine([process.execPath, program], process.env).run([...host, ...flags]);
-        const { stdout, stderr } = await run;
-        const lines = stdout.trim().split("\n");
-        expect(lines.at(-1), stderr).toMatch(/^\d+ of \d+ cases equal$/);
-        const isExpected = (line: string): boolean =>
-          different.some((name) => line.startsWith(`${name}: `));
-        expect(lines.slice(0, -1).filter((line) => !isExpected(line))).toEqual([]);
-      },
-      TIMEOUT_MS,
-    );
+  let skepd: SkepdProcess;
+
+  beforeAll(async () => {
+    skepd = await SkepdProcess.init({ engine: "docker", engineSocket });
+    await prepareCluster(skepd.socketPath);
+  });
+
+  afterAll(() => skepd[Symbol.asyncDispose]());
+
+  describeStackCases("have the same result as on a Docker Swarm", (cases) => {
+    test.each(cases)("docker stack: $name", async (one) => {
+      const result = await deployCase({ socket: skepd.socketPath, program: [dockerPath()] }, one);
+      expect(comparable(result, "compared")).toEqual(comparable(expectedResult(one), "compared"));
+    });
+
+    const sameFormat = cases.filter(({ name }) => !NEWER_FORMAT.includes(name));
+    test.each(sameFormat)("skep stack: $name", async (one) => {
+      const program = [process.execPath, SKEP];
+      const result = await deployCase({ socket: skepd.socketPath, program }, one);
+      expect(comparable(result, "ignored")).toEqual(comparable(expectedResult(one), "ignored"));
+    });
   });
 });
