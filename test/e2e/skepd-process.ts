@@ -2,7 +2,7 @@
  * Runs the compiled `skepd` as a child process with its own data folder, and provides command lines
  * connected to it. Disposal also removes all containers and processes of its cluster.
  */
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -12,7 +12,7 @@ import { onTestFailed, TestRunner } from "vitest";
 
 import { BUNDLE, SKEPD } from "../../deploy/lab/built-programs.js";
 import { loadIdentity } from "../../node/identity.js";
-import { type ApiAnswer, type ApiCall, callApi } from "../setup/api-client.js";
+import { type ApiAnswer, type ApiCall, callApi, requestApi } from "../setup/api-client.js";
 import { watchLog } from "../setup/bug-watch.js";
 import { type CommandLine, commandLine, type CommandResult } from "../setup/command-line.js";
 import { dockerCommand } from "../setup/docker-command.js";
@@ -33,6 +33,8 @@ export interface SkepdSettings {
   readonly flags?: readonly string[];
   /** Folder of the programs; default: those of this checkout. */
   readonly dist?: string;
+  /** A data folder to start from, which is copied. */
+  readonly initialData?: string;
   /**
    * The limits of a cluster that this daemon creates. They are relaxed in the gate and the product's
    * defaults in the release tier. A test that waits for a node to be down asks for the defaults.
@@ -81,6 +83,9 @@ export class SkepdProcess implements AsyncDisposable {
     this.dataDir = join(this.#folder, "data");
     this.socketPath = join(this.#folder, "skep.sock");
     watchLog(this.#logPath);
+    // Unlike `cpSync`, it keeps the modes of folders.
+    if (settings.initialData !== undefined)
+      execFileSync("cp", ["-a", settings.initialData, this.dataDir]);
     const env = { ...process.env, SKEP_HOST: `unix://${this.socketPath}` };
     this.skep = commandLine(
       [process.execPath, join(settings.dist ?? BUNDLE, "cli", "main.js")],
@@ -115,6 +120,11 @@ export class SkepdProcess implements AsyncDisposable {
     // The programs of an earlier release lack these flags.
     const limits = failureDetection === "relaxed" && dist === BUNDLE ? RELAXED_FLAGS : [];
     await this.skep.output(["swarm", "init", ...limits, ...flags]);
+  }
+
+  /** The body of the response; rejects if the request is refused. With `body` it is a POST. */
+  request<T>(path: string, body?: unknown): Promise<T> {
+    return requestApi<T>(this.socketPath, { path, body });
   }
 
   /** Only on a manager. */

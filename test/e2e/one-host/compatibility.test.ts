@@ -1,35 +1,36 @@
-// Interface and stored data of earlier releases, checked by the programs in the reference folder.
-import { readdirSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
+// This checkout offers all that earlier releases offered, and reads all that they wrote.
+import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
-import { commandLine, type CommandResult } from "../../setup/command-line.js";
-import { describeWithShared } from "../../setup/requirements.js";
+import { breakingChanges } from "../../compat/interface/breaking-changes.js";
+import { currentInterface } from "../../compat/interface/current-interface.js";
+import { expectSampleOpens } from "../../compat/open-sample.js";
+import {
+  readInterface,
+  releaseNames,
+  RELEASES_FOLDER,
+  sampleNames,
+} from "../../compat/releases.js";
+import { byTier } from "../../setup/tier.js";
 
-const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
+/** A plain and an encrypted log that end in a crash, and a plain and an encrypted backup. */
+const GATE_SAMPLES = ["killed", "locked", "backup", "backup-key"];
 
-describeWithShared("the interface", "compat/interface.mjs", (program) => {
-  const releases = readdirSync(dirname(program)).filter((name) =>
-    /^interface-.+\.json$/.test(name),
-  );
+const SAMPLES = releaseNames().flatMap((release) =>
+  sampleNames(join(RELEASES_FOLDER, release)).map((name) => ({ release, name })),
+);
 
-  test.each(releases)("has everything of %s", async (release) => {
-    const baseline = join(dirname(program), release);
-    const result = await node([program, "--checkout", ROOT, "--compare", baseline]);
-    expect(result.code, result.stdout + result.stderr).toBe(0);
-  });
+test("the interface has all that earlier releases had", async () => {
+  const current = await currentInterface();
+  for (const release of releaseNames()) {
+    const released = readInterface(join(RELEASES_FOLDER, release));
+    expect.soft(breakingChanges(released, current), release).toEqual([]);
+  }
 });
 
-describeWithShared("the data of earlier releases", "compat/open-data.mjs", (program) => {
-  test("are read", async () => {
-    const result = await node([program, "--checkout", ROOT]);
-    expect(result.stdout.trim().split("\n").at(-1), result.stdout + result.stderr).toBe("ok");
-    expect(result.code).toBe(0);
-  });
-});
-
-function node(args: readonly string[]): Promise<CommandResult> {
-  return commandLine([process.execPath], process.env).run(args);
-}
+test.each(
+  byTier({ gate: SAMPLES.filter(({ name }) => GATE_SAMPLES.includes(name)), release: SAMPLES }),
+)("the sample $name of release $release is read", ({ release, name }) =>
+  expectSampleOpens(join(RELEASES_FOLDER, release, name)),
+);

@@ -57,9 +57,9 @@ describeWithLab("a Docker Swarm with ten services", () => {
     await Promise.all(
       HOSTS.slice(1).flatMap((host) => [
         cluster.engineOn(host).output(["swarm", "join", "--token", token ?? "", `${MANAGER}:2377`]),
-        cluster.skepOn(host).output([
-          ...["swarm", "join", ...listen, "--token", skepToken ?? "", `${MANAGER}:2378`],
-        ]),
+        cluster
+          .skepOn(host)
+          .output([...["swarm", "join", ...listen, "--token", skepToken ?? "", `${MANAGER}:2378`]]),
       ]),
     );
   }

@@ -1,0 +1,180 @@
+/** The fields of responses and of `--format`, the values of defaults, and the names of metrics. */
+import { join } from "node:path";
+
+import { expect } from "vitest";
+
+import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { eventually } from "../../e2e/eventually.js";
+import type { SkepdProcess } from "../../e2e/skepd-process.js";
+import { filtered } from "../../setup/api-client.js";
+import { isObject, type StoredObject } from "../cluster-state.js";
+import { temporaryFolder } from "../open-sample.js";
+import { skep } from "../skep-line.js";
+
+const RUNNING_SERVICE = `--name fields --replicas 1 --label a=b --container-label c=d
+  --env E=1 --workdir / --hostname h-{{.Task.Slot}} --host db:192.0.2.1
+  --constraint node.role==manager --placement-pref spread=node.labels.zone
+  --replicas-max-per-node 3 --reserve-cpu 0.01 --reserve-memory 4m
+  --limit-cpu 1 --limit-memory 64m --limit-pids 100 --init
+  --restart-condition any --restart-delay 1s --restart-max-attempts 9
+  --restart-window 10s --stop-grace-period 2s --stop-signal SIGTERM
+  --update-parallelism 2 --update-delay 10ms --update-monitor 100ms
+  --update-failure-action rollback --update-max-failure-ratio 0.5
+  --update-order stop-first --rollback-parallelism 3 --rollback-delay 20ms
+  --rollback-monitor 200ms --rollback-failure-action continue
+  --rollback-max-failure-ratio 0.25 --rollback-order start-first
+  --health-cmd true --health-interval 5s --health-retries 2
+  --health-timeout 3s --health-start-period 1s --health-start-interval 1s
+  --dns 192.0.2.2 --dns-option debug --dns-search example.org
+  --cap-add NET_ADMIN --cap-drop CHOWN --log-driver none --log-opt x=y
+  --publish published=18080,target=80,mode=host --endpoint-mode dnsrr --tty
+  --read-only --sysctl net.core.somaxconn=99 --ulimit nofile=64:128
+  --oom-score-adj 7 --group users`;
+
+/** It has no tasks, because plain processes refuse these settings. */
+const MOUNTED_SERVICE = `--name mounted --replicas 0 --user 1:1 --update-order start-first
+  --mount type=volume,source=v,target=/v,readonly,volume-label=k=l,volume-driver=local
+  --mount type=bind,source=/srv,target=/b,bind-propagation=rslave
+  --mount type=tmpfs,target=/t,tmpfs-size=1m,tmpfs-mode=1700
+  --publish published=18081,target=81,protocol=udp --generic-resource gpu=2
+  --entrypoint "sh -c" --no-healthcheck --network name=net,alias=m`;
+
+const STACK = `
+services:
+  web: { image: registry.example.com/web, secrets: [file], configs: [file], deploy: { replicas: 0 } }
+secrets: { file: { external: true } }
+configs: { file: { external: true } }
+`;
+
+/** @param skepd the manager of a new cluster */
+export async function responses(skepd: SkepdProcess): Promise<object> {
+  await createServices(skepd);
+  const spec = async (name: string): Promise<ServiceSpec> =>
+    (await skepd.request<{ Spec: ServiceSpec }>(`/services/${name}`)).Spec;
+  const [plain, full] = [await spec("plain"), await spec("fields")];
+  const samples = {
+    ...(await serviceResponses(skepd)),
+    "POST /skep/v1/services/plan": await skepd.request("/skep/v1/services/plan", {
+      ...full,
+      Name: "planned",
+    }),
+    "POST /services/create": await skepd.request("/services/create", { ...plain, Name: "another" }),
+    ...(await secretResponses(skepd)),
+  };
+  const { text } = await skepd.call({ path: "/metrics" });
+  const metrics = [...text.matchAll(/^# TYPE (skep_\w+) (\w+)$/gm)].map((match) => match.slice(1));
+  const earlierSecret = await skepd.request<StoredObject>("/secrets/file.v1");
+  const types = Object.entries(samples).map(([name, one]) => [name, typesIn(one)] as const);
+  return {
+    fields: Object.fromEntries(types),
+    values: {
+      "the spec of a service of which nothing was said": plain,
+      "the spec that flags make": full,
+      "the spec that more flags make": withoutNetworkIds(await spec("mounted")),
+      "the settings of a new swarm": (await skepd.request<StoredObject>("/swarm")).Spec,
+      "the labels of an earlier version of a secret": earlierSecret.Spec?.Labels,
+    },
+    metrics: Object.fromEntries(metrics) as unknown,
+  };
+}
+
+/** One of them is updated, because only then does it have all fields. */
+async function createServices(skepd: SkepdProcess): Promise<void> {
+  const addresses = "--subnet 198.18.77.0/24 --gateway 198.18.77.1";
+  await skep(
+    skepd,
+    `network create -d overlay --attachable --label n=o --opt o=p ${addresses} net`,
+  );
+  for (const flags of [RUNNING_SERVICE, MOUNTED_SERVICE, "--name plain --replicas 0"])
+    await skep(skepd, `service create --detach ${flags} busybox sleep 1000`);
+  await runningTask(skepd);
+  await skep(skepd, "service update --detach --env-add E=2 fields");
+  await eventually("the update is complete", async () => {
+    const { UpdateStatus: status } = await skepd.request<StoredObject>("/services/fields");
+    return status?.State === "completed" ? true : undefined;
+  });
+}
+
+function runningTask(skepd: SkepdProcess): Promise<string> {
+  const path = filtered("/tasks", { service: ["fields"], "desired-state": ["running"] });
+  return eventually("a task runs", async () => {
+    const [task] = await skepd.request<StoredObject[]>(path);
+    return task?.Status?.State === "running" ? task.ID : undefined;
+  });
+}
+
+async function serviceResponses(skepd: SkepdProcess): Promise<object> {
+  const taskId = await runningTask(skepd);
+  const [node] = await skepd.request<StoredObject[]>("/nodes");
+  const services = await skepd.request<StoredObject[]>("/services?status=true");
+  return {
+    ...(await get(skepd, "fields", "/services/:id", "/skep/v1/services/:id/history")),
+    ...(await get(skepd, "fields", "/skep/v1/services/:id/explain")),
+    ...(await get(skepd, taskId, "/tasks/:id", "/skep/v1/tasks/:id/explain")),
+    ...(await get(skepd, node?.ID ?? "", "/nodes/:id")),
+    ...(await get(skepd, "net", "/networks/:id")),
+    ...(await get(skepd, "", "/swarm", "/version", "/skep/v1/swarm/raft", "/skep/v1/state")),
+    "GET /services?status=true": services.find(({ Spec }) => Spec?.Name === "plain"),
+    "GET /info, Swarm": (await skepd.request<{ Swarm: unknown }>("/info")).Swarm,
+    "an error": (await skepd.call({ path: "/services/none" })).json,
+    ...(await rows(skepd, "service ls", "service ps fields", "node ls", "node ps", "network ls")),
+  };
+}
+
+/** Also logins, stacks, client certificates and the audit log. */
+async function secretResponses(skepd: SkepdProcess): Promise<object> {
+  for (const kind of ["secret", "config"]) await skep(skepd, `${kind} create -l a=b file -`, "1");
+  await skep(
+    skepd,
+    "registry login --no-check -u ci --password-stdin registry.example.com",
+    "word",
+  );
+  const output = join(temporaryFolder(), "client");
+  await skep(skepd, `client-cert create --role viewer --output "${output}" alice`);
+  await skep(skepd, "stack deploy --detach --resolve-image never -c - shop", STACK);
+  const rotated = await skepd.request("/skep/v1/secrets/file/rotate", { Data: btoa("2") });
+  return {
+    "POST /skep/v1/secrets/:id/rotate": rotated,
+    ...(await get(skepd, "file", "/secrets/:id", "/configs/:id")),
+    "GET /services/:id, of a stack": await skepd.request("/services/shop_web"),
+    ...(await get(skepd, "", "/swarm/unlockkey", "/skep/v1/registries", "/skep/v1/client-certs")),
+    ...(await get(skepd, "", "/skep/v1/audit")),
+    ...(await rows(skepd, "secret ls", "config ls", "stack ls", "stack services shop")),
+    ...(await rows(skepd, "registry ls", "client-cert ls", "audit")),
+  };
+}
+
+/** The response of each route for the object `id`. */
+async function get(skepd: SkepdProcess, id: string, ...routes: string[]): Promise<object> {
+  const found: Record<string, unknown> = {};
+  for (const route of routes) found[`GET ${route}`] = await skepd.request(route.replace(":id", id));
+  return found;
+}
+
+/** The first row of each list, with all that `--format` can name. */
+async function rows(skepd: SkepdProcess, ...lists: string[]): Promise<object> {
+  const found: Record<string, unknown> = {};
+  for (const list of lists) {
+    const [row = ""] = (await skep(skepd, `${list} --format "{{json .}}"`)).split("\n");
+    expect(row, list).not.toBe("");
+    found[`skep ${list} --format`] = JSON.parse(row);
+  }
+  return found;
+}
+
+function withoutNetworkIds(spec: ServiceSpec): object {
+  const Networks = spec.TaskTemplate?.Networks?.map((one) => ({ ...one, Target: "<its id>" }));
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Networks } };
+}
+
+/** Such as `Spec.Mode.Replicated.Replicas: number`. A list has the fields of all its entries. */
+function typesIn(value: unknown, path = "", types: Record<string, string> = {}): object {
+  const plainType = value === null ? "null" : typeof value;
+  if (path !== "") types[path] = Array.isArray(value) ? "list" : plainType;
+  if (Array.isArray(value)) for (const one of value) typesIn(one, `${path}[]`, types);
+  else if (isObject(value)) {
+    for (const [key, one] of Object.entries(value))
+      typesIn(one, path === "" ? key : `${path}.${key}`, types);
+  }
+  return types;
+}

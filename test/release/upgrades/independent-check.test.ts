@@ -1,0 +1,31 @@
+// A second check of interfaces and stored data, by programs that are kept outside this repository, so
+// that no change here can weaken it.
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+import { expect, test } from "vitest";
+
+import { commandLine } from "../../setup/command-line.js";
+import { describeWithShared } from "../../setup/requirements.js";
+
+const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
+
+describeWithShared("the independent check of compatibility", "compat", (folder) => {
+  const files = readdirSync(folder);
+  const run = (program: string, ...args: string[]) =>
+    commandLine([process.execPath, join(folder, program), "--checkout", ROOT], process.env).run(
+      args,
+    );
+
+  test.each(files.filter((name) => /^interface-.+\.json$/.test(name)))("%s", async (name) => {
+    const { code, stdout, stderr } = await run("interface.mjs", "--compare", join(folder, name));
+    expect(code, stdout + stderr).toBe(0);
+  });
+
+  test.each(files.filter((name) => /\.(tar\.gz|skep)$/.test(name)))("%s", async (name) => {
+    const { code, stdout, stderr } = await run("open-data.mjs", name);
+    expect(stdout.trim().split("\n").at(-1), stdout + stderr).toBe("ok");
+    expect(code).toBe(0);
+  });
+});

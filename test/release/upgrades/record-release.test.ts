@@ -1,0 +1,53 @@
+// Records the interface and the data of this checkout, and opens them as a later release will. The
+// recording is kept if SKEP_RECORD_RELEASE names the release (docs/data-format.md).
+import { cpSync } from "node:fs";
+import { join } from "node:path";
+
+import { describe, expect, test } from "vitest";
+
+import { breakingChanges } from "../../compat/interface/breaking-changes.js";
+import { currentInterface } from "../../compat/interface/current-interface.js";
+import { expectSampleOpens, temporaryFolder } from "../../compat/open-sample.js";
+import { recordAutolock, recordSecrets } from "../../compat/record/encrypted-manager.js";
+import { recordSingleManager } from "../../compat/record/single-manager.js";
+import { recordThreeManagers } from "../../compat/record/three-managers.js";
+import {
+  readInterface,
+  RELEASES_FOLDER,
+  sampleNames,
+  writeInterface,
+} from "../../compat/releases.js";
+import { patienceMs } from "../../setup/patience.js";
+
+const RELEASE = process.env["SKEP_RECORD_RELEASE"];
+
+describe("recording", { timeout: patienceMs(600_000) }, () => {
+  test("interface", async () => {
+    const folder = temporaryFolder();
+    writeInterface(folder, await currentInterface());
+    // It must not contain ids, times or other values of one run.
+    expect(breakingChanges(readInterface(folder), await currentInterface())).toEqual([]);
+    keep(folder);
+  });
+
+  test.each([
+    ["single", recordSingleManager],
+    ["three", recordThreeManagers],
+    ["secrets", recordSecrets],
+    ["locked", recordAutolock],
+  ])("%s", async (_part, record) => {
+    const folder = temporaryFolder();
+    await record(folder);
+    const names = sampleNames(folder);
+    expect(names).not.toEqual([]);
+    for (const name of names) await expectSampleOpens(join(folder, name));
+    keep(folder);
+  });
+});
+
+/** The files of a release are never replaced. */
+function keep(folder: string): void {
+  if (RELEASE === undefined) return;
+  const options = { recursive: true, force: false, errorOnExist: true };
+  cpSync(folder, join(RELEASES_FOLDER, RELEASE), options);
+}
