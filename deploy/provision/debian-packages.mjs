@@ -5,12 +5,11 @@
  * Lists and downloads have folders of their own, so that neither apt's locks nor its state matter.
  * Mirrors, proxies and credentials are the machine's.
  */
-import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { homedir } from "node:os";
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { hasApt, run, runApt } from "./apt.mjs";
-import { withLock } from "./lock.mjs";
+import { cachedFolder, provideCached } from "./cache.mjs";
 
 /**
  * @typedef {{
@@ -51,7 +50,7 @@ const UNPACK = `
  * @returns {string}
  */
 export function unpackedRoot({ name }) {
-  return join(cacheFolder(), name);
+  return cachedFolder(name);
 }
 
 /**
@@ -62,31 +61,13 @@ export function unpackedRoot({ name }) {
  * @throws Error they are not cached and cannot be downloaded; with apt's message
  */
 export async function provideDebianPackages(request, { log = () => {}, signal } = {}) {
-  const root = unpackedRoot(request);
-  if (existsSync(root)) return root;
   const { name, suite = "this machine's release" } = request;
-  if (!hasApt()) throw new Error(`${name} is not cached, and there is no apt to download it`);
-  mkdirSync(cacheFolder(), { recursive: true });
-  // One download for all who need it at the same time.
-  await withLock(`${root}.lock`, async () => {
-    if (existsSync(root)) return;
+  return provideCached(name, async (scratch) => {
+    if (!hasApt()) throw new Error(`${name} is not cached, and there is no apt to download it`);
     log(`downloading ${name} (Debian packages of ${suite})`);
-    const scratch = `${root}.part`; // Removed first: an interrupted download may have left it.
-    rmSync(scratch, { recursive: true, force: true });
-    try {
-      await fetchInto(scratch, request, signal);
-      renameSync(join(scratch, "root"), root);
-    } finally {
-      rmSync(scratch, { recursive: true, force: true });
-    }
+    await fetchInto(scratch, request, signal);
+    return join(scratch, "root");
   });
-  return root;
-}
-
-/** @returns {string} */
-function cacheFolder() {
-  if (process.getuid?.() === 0) return "/var/cache/skep";
-  return join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "skep");
 }
 
 /**

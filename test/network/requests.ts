@@ -5,6 +5,7 @@
 export interface Requests {
   /** Several, separated by spaces, take turns. */
   readonly url: string;
+  readonly method?: "GET" | "POST";
   readonly count: number;
   /** 0: as fast as possible, eight at a time. */
   readonly perSecond: number;
@@ -24,13 +25,13 @@ export interface Answers {
 const LIMIT_MS = 10_000;
 
 const PROGRAM = `
-const [url, count, perSecond, until] = process.argv.slice(1);
+const [url, count, perSecond, until, method] = process.argv.slice(1);
 const answers = {}, failures = {}, urls = url.split(" ");
 let sent = 0;
 const note = (on, what) => { on[what] = (on[what] || 0) + 1; };
 const one = () => new Promise((resolve) => {
   sent += 1;
-  const request = require("http").get(urls[sent % urls.length], { agent: false, timeout: ${LIMIT_MS} }, (response) => {
+  const request = require("http").get(urls[sent % urls.length], { method, agent: false, timeout: ${LIMIT_MS} }, (response) => {
     let text = "";
     response.on("data", (data) => { text += data; });
     response.on("end", () => { note(answers, response.statusCode + " " + text.trim()); resolve(); });
@@ -67,6 +68,7 @@ export function requestCommand({
   count,
   perSecond,
   until = "",
+  method = "GET",
 }: Requests): [string, ...string[]] {
-  return [process.execPath, "-e", PROGRAM, url, String(count), String(perSecond), until];
+  return [process.execPath, "-e", PROGRAM, url, String(count), String(perSecond), until, method];
 }

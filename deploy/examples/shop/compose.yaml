@@ -1,0 +1,117 @@
+name: shop
+
+x-app: &app
+  image: ${APP_IMAGE:?set it to the image that you built from ./app}
+  secrets: [db_password]
+  environment:
+    PGHOST: db
+    PGUSER: postgres
+    PGPASSWORD_FILE: /run/secrets/db_password
+    CACHE_HOST: cache
+
+services:
+  proxy:
+    image: traefik:v3.7
+    command:
+      - --global.checknewversion=false
+      - --global.sendanonymoususage=false
+      - --providers.swarm=true
+      - --providers.swarm.exposedbydefault=false
+      - --providers.swarm.network=shop_front
+      - --entrypoints.web.address=:80
+      # A virtual IP balances connections. One that is kept open would stay with a task that stops.
+      - --serverstransport.maxidleconnsperhost=-1
+    ports: ["8080:80"]
+    volumes: ["/var/run/docker.sock:/var/run/docker.sock:ro"]
+    networks: [front]
+    depends_on:
+      web: { condition: service_healthy }
+    healthcheck:
+      # The path is routed to web, because a new Traefik answers 404 until it has read the services.
+      test: [CMD, wget, -qO-, "http://127.0.0.1/health"]
+      interval: 3s
+      start_period: 2m
+    deploy:
+      replicas: 2
+      labels: [skep.publish.local=all]
+      update_config: { order: start-first }
+      placement: { constraints: [node.role == manager] }
+
+  web:
+    <<: *app
+    ports: ["3000:3000"]
+    networks: [front, back]
+    depends_on:
+      db: { condition: service_healthy }
+      cache: { condition: service_started }
+      migrate: { condition: service_completed_successfully }
+    deploy:
+      replicas: 3
+      update_config: { order: start-first, failure_action: rollback }
+      rollback_config: { order: start-first }
+      resources: { limits: { memory: 256M } }
+      labels:
+        - traefik.enable=true
+        # Traefik reads the tasks only every 15 s. The virtual IP follows an update at once.
+        - traefik.swarm.lbswarm=true
+        - traefik.http.routers.web.rule=PathPrefix(`/`)
+        - traefik.http.routers.web.entrypoints=web
+        - traefik.http.services.web.loadbalancer.server.port=3000
+
+  migrate:
+    <<: *app
+    command: [node, migrate.js]
+    restart: "no"
+    healthcheck: { disable: true } # The image's check is for the server.
+    networks: [back]
+    depends_on:
+      db: { condition: service_healthy }
+
+  db:
+    image: postgres:18
+    environment:
+      POSTGRES_PASSWORD_FILE: /run/secrets/db_password
+    secrets: [db_password]
+    volumes: ["pgdata:/var/lib/postgresql"]
+    networks: [back]
+    healthcheck:
+      # Over TCP, because the server that initializes a new database only listens on a socket.
+      test: [CMD, pg_isready, --host=127.0.0.1, --username=postgres, --timeout=20]
+      interval: 5s
+      retries: 5
+      start_period: 2m
+
+  cache:
+    image: valkey/valkey:9
+    networks: [back]
+
+  # It has no health check: a check needs a quorum, and only healthy tasks are found by their names.
+  etcd:
+    image: gcr.io/etcd-development/etcd:v3.6.5
+    hostname: "etcd-{{.Task.Slot}}"
+    environment:
+      ETCD_NAME: "etcd-{{.Task.Slot}}"
+      ETCD_DATA_DIR: /data
+      ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
+      ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: "http://etcd-{{.Task.Slot}}:2380"
+      ETCD_ADVERTISE_CLIENT_URLS: "http://etcd-{{.Task.Slot}}:2379"
+      ETCD_INITIAL_CLUSTER: etcd-1=http://etcd-1:2380,etcd-2=http://etcd-2:2380,etcd-3=http://etcd-3:2380
+      ETCD_HEARTBEAT_INTERVAL: 500
+      ETCD_ELECTION_TIMEOUT: 4000
+    volumes: ["etcd:/data"]
+    networks: [back]
+    deploy:
+      replicas: 3
+      placement: { max_replicas_per_node: 1 }
+
+networks:
+  front:
+  back: { attachable: true }
+
+volumes:
+  pgdata:
+  etcd: { name: "shop_etcd-{{.Task.Slot}}" }
+
+secrets:
+  db_password: { external: true, name: shop_db_password }

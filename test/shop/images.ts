@@ -1,0 +1,44 @@
+/** Gives an engine the images of the shop, under the names that the example's files use. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { parse } from "yaml";
+
+import type { CommandLine } from "../setup/command-line.js";
+import { provideArchives, RECIPE_ID, SHOP_FOLDER } from "./archives.js";
+import { type ImageKind, RECIPES } from "./recipes.js";
+
+export const COMPOSE_FILE = join(SHOP_FOLDER, "compose.yaml");
+
+const APP_FOLDER = join(SHOP_FOLDER, "app");
+const LABEL = `skep.recipe=${RECIPE_ID}`;
+
+/** Leaves out those that the engine of a kept laboratory has. */
+export async function importImages(engine: CommandLine, kinds: readonly ImageKind[]) {
+  const archives = await provideArchives();
+  for (const kind of kinds) {
+    const name = publicName(kind);
+    const present = await engine.output(["images", "--quiet", `--filter=label=${LABEL}`, name]);
+    if (present !== "") continue;
+    const settings = ["ENV PATH=/usr/local/bin:/bin", `LABEL ${LABEL}`, ...RECIPES[kind].settings];
+    const changes = settings.flatMap((setting) => ["--change", setting]);
+    await engine.output(["import", ...changes, join(archives, `${kind}.tar`), name]);
+  }
+}
+
+/** Builds `appImage(version)` with the example's Dockerfile, which needs the image `node`. */
+export async function buildApp(engine: CommandLine, version: string): Promise<void> {
+  const flags = ["--network=none", `--build-arg=VERSION=${version}`, `--tag=${appImage(version)}`];
+  await engine.output(["build", "--quiet", ...flags, APP_FOLDER]);
+}
+
+export function appImage(version: string): string {
+  return `shop/app:${version}`;
+}
+
+function publicName(kind: ImageKind): string {
+  if (kind === "node")
+    return /^FROM (\S+)/.exec(readFileSync(join(APP_FOLDER, "Dockerfile"), "utf8"))![1]!;
+  type ComposeFile = { services: Record<typeof kind, { image: string }> };
+  return (parse(readFileSync(COMPOSE_FILE, "utf8")) as ComposeFile).services[kind].image;
+}

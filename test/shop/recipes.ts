@@ -1,0 +1,65 @@
+/**
+ * What replaces the public images of the shop in tests. Each image has the programs of its model at
+ * the same paths, and starts in the same way, as far as the shop depends on it.
+ */
+export interface Recipe {
+  /** Without its busybox an image has no shell. */
+  readonly busybox: "included" | "left out";
+  /** In `bin/` of the packages, or absolute paths. They get their libraries. */
+  readonly programs: readonly string[];
+  /** Other files and folders of the packages. */
+  readonly files?: readonly string[];
+  /** Shell scripts, by their names in `PATH`. */
+  readonly scripts?: Readonly<Record<string, string>>;
+  /** Instructions of a Dockerfile. */
+  readonly settings: readonly string[];
+}
+
+/** Of conda-forge. */
+export const PACKAGES = ["traefik=3", "postgresql=18", "valkey-server=9", "etcd=3"];
+
+const START_POSTGRES = `
+  if [ ! -s "$PGDATA/PG_VERSION" ]; then
+    initdb --pwfile "$POSTGRES_PASSWORD_FILE" --auth-host scram-sha-256 --auth-local trust \\
+      --no-locale --encoding UTF8 --no-sync
+    echo "host all all all scram-sha-256" >> "$PGDATA/pg_hba.conf"
+  fi
+  exec postgres -c listen_addresses='*'
+`;
+
+export const RECIPES = {
+  proxy: { busybox: "included", programs: ["traefik"], settings: ['ENTRYPOINT ["traefik"]'] },
+  db: {
+    busybox: "included",
+    programs: ["postgres", "initdb", "pg_isready", "psql"],
+    files: [
+      ...["lib/plpgsql.so", "lib/dict_snowball.so", "share/postgres.bki"],
+      ...["share/pg_hba.conf.sample", "share/pg_ident.conf.sample", "share/postgresql.conf.sample"],
+      ...["share/information_schema.sql", "share/snowball_create.sql", "share/sql_features.txt"],
+      ...["share/system_constraints.sql", "share/system_functions.sql", "share/system_views.sql"],
+      ...["share/extension/plpgsql.control", "share/extension/plpgsql--1.0.sql"],
+      ...["share/timezonesets", "share/tsearch_data", "share/zoneinfo/UTC"],
+    ],
+    scripts: { "start-postgres": START_POSTGRES },
+    settings: [
+      "ENV PGDATA=/var/lib/postgresql/18/docker TZ=UTC",
+      "USER postgres",
+      'CMD ["start-postgres"]',
+    ],
+  },
+  cache: {
+    busybox: "included",
+    programs: ["valkey-server"],
+    settings: ["WORKDIR /data", 'CMD ["valkey-server", "--protected-mode", "no"]'],
+  },
+  etcd: { busybox: "left out", programs: ["etcd", "etcdctl"], settings: ['CMD ["etcd"]'] },
+  // The hosts reach no registry, so the application's packages are in `/node_modules` already.
+  node: {
+    busybox: "included",
+    programs: [process.execPath],
+    scripts: { npm: "test -d /node_modules" },
+    settings: ['CMD ["node"]'],
+  },
+} as const satisfies Record<string, Recipe>;
+
+export type ImageKind = keyof typeof RECIPES;
