@@ -61,6 +61,8 @@ describeWithLab("the networks of a host", () => {
     await onHost(`kill -CONT ${pid}`);
 
     await onHost(`mount --bind /bin/false ${NFT}`);
+    // An idle host does not run the program.
+    await docker.output(["service", "update", "--detach", "--publish-add", "8080:80", "web"]);
     await prometheus.alert("SkepNetworkFailing");
     await onHost(`umount ${NFT}`);
   });
