@@ -2,6 +2,7 @@
  * The laboratories of tests. The files of the gate take turns in two that they share: a calm one, and
  * one for faults. A file that leaves something behind fails, and the next one gets a new laboratory.
  */
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, beforeEach, expect, inject, type ProvidedContext } from "vitest";
@@ -133,13 +134,17 @@ function useSharedLab(kind: SharedLab, { prepare, start, clear, inventory }: Sha
 
   afterAll(async () => {
     try {
+      if (before.size === 0) throw new Error("the laboratory could not be prepared");
       await eventuallyPasses(async () => {
         await clear(cluster);
         const added = (await inventory(cluster.lab)).filter((line) => !before.has(line));
-        expect(added, "leftovers").toEqual([]);
+        if (added.length > 0) throw new Error(`leftovers: ${added.join("; ")}`);
       });
     } catch (error) {
+      // At once: vitest prints errors at its end, and they may explain those of later files.
+      console.error(String(error));
       await Laboratory.clear(dir);
+      rmSync(dir, { recursive: true, force: true }); // the files of tests
       throw error;
     }
   });

@@ -7,11 +7,14 @@ import { getJson } from "./cluster-view.js";
 /** In an order in which none is in use when it is removed. */
 const KINDS = ["services", "secrets", "configs", "networks"] as const;
 
-/** All that a host's kernel and engine have for containers, except images and volumes. */
+/**
+ * All that a host's kernel and engine have for containers, except images, volumes and the engine's
+ * own rules, some of which stay from its first container on.
+ */
 const HOST_INVENTORY = `
   docker ps --all --format 'container {{.Names}}'; docker network ls --format 'network {{.Name}}'
   ls /dev/shm /sys/class/net; ip rule; ip -4 route show table all | sed 's/ linkdown//'; ip netns
-  nft --stateless list ruleset
+  nft --stateless list ruleset | sed -n '/^table .* skep/,/^}/{p;d}; /skep/Ip'
 `;
 
 /** @param prefix of their names; empty for all */
