@@ -9,6 +9,7 @@ import {
   UnavailableError,
 } from "../shared/errors/cluster-error.js";
 import { newId, type NodeId } from "../shared/model/ids.js";
+import { GrowingTimeout } from "../shared/growing-timeout.js";
 import type { Clock } from "../shared/ports/clock.js";
 import type { Random } from "../shared/ports/random.js";
 import { authenticatedNode } from "../shared/rpc/caller.js";
@@ -21,7 +22,7 @@ import { untilAborted } from "./dispatcher/until-aborted.js";
 import type { LeaderClient } from "./forward/leader-client.js";
 
 /** For the connection of the agent, and for its first message. */
-const CONNECT_TIMEOUT_MS = 5_000;
+const CONNECT_TIMEOUT = { firstMs: 5_000, limitMs: 20_000 };
 
 const WHAT: Readonly<Record<StreamPurpose, string>> = {
   logs: "logs",
@@ -69,6 +70,8 @@ export class AgentStreams<Up, Down> {
   readonly #protocol: AgentStreamProtocol<Up, Down>;
   readonly #options: AgentStreamsOptions;
   readonly #expected = new Map<string, ExpectedStream<Up, Down>>();
+  /** Only of nodes that have connected too late: a slow one must not delay errors about others. */
+  readonly #timeouts = new Map<NodeId, GrowingTimeout>();
 
   constructor(protocol: AgentStreamProtocol<Up, Down>, options: AgentStreamsOptions) {
     this.#protocol = protocol;
@@ -93,13 +96,15 @@ export class AgentStreams<Up, Down> {
 
   /** @throws the leader's error; UnavailableError the agent did not connect; the signal's reason */
   async open(nodeId: NodeId, signal: AbortSignal): Promise<AgentStream<Up, Down>> {
-    const { address, leader, random } = this.#options;
+    const { address, clock, leader, random } = this.#options;
     const streamId: string = newId(random);
     const request = { nodeId, streamId, address: address() };
     const opened = new Promise<AgentStream<Up, Down>>((accept) => {
       this.#expected.set(streamId, { nodeId, accept });
     });
-    const timeout = this.#timeout("its agent did not connect to this manager");
+    const allowed = this.#timeouts.get(nodeId) ?? new GrowingTimeout(CONNECT_TIMEOUT);
+    const startedMs = clock.nowMs();
+    const timeout = this.#timeout(allowed.ms, "its agent did not connect to this manager");
     try {
       const method = this.#protocol.connect;
       const handleLocally = (): Promise<Nothing> => this.#connectAgent(request);
@@ -108,8 +113,15 @@ export class AgentStreams<Up, Down> {
       await untilAborted(leader.call(call), signal).catch((error: unknown) => {
         throw this.#explainOldLeader(error);
       });
-      return await untilAborted(opened, AbortSignal.any([signal, timeout.signal]));
+      const stream = await untilAborted(opened, AbortSignal.any([signal, timeout.signal]));
+      allowed.succeeded(clock.nowMs() - startedMs);
+      if (allowed.ms === CONNECT_TIMEOUT.firstMs) this.#timeouts.delete(nodeId);
+      return stream;
     } catch (error) {
+      if (timeout.signal.aborted) {
+        allowed.grow();
+        this.#timeouts.set(nodeId, allowed);
+      }
       void opened.then((stream) => stream.close());
       throw error;
     } finally {
@@ -128,7 +140,7 @@ export class AgentStreams<Up, Down> {
   async #receiveFirst(
     messages: AsyncIterator<Up>,
   ): Promise<{ readonly first: Up; readonly streamId: string }> {
-    const timeout = this.#timeout("the agent did not identify its stream");
+    const timeout = this.#timeout(CONNECT_TIMEOUT.firstMs, "the agent did not identify its stream");
     try {
       const first = await untilAborted(messages.next(), timeout.signal);
       if (first.done !== true) {
@@ -141,9 +153,12 @@ export class AgentStreams<Up, Down> {
     }
   }
 
-  #timeout(message: string): { readonly signal: AbortSignal; readonly cancel: () => void } {
+  #timeout(
+    ms: number,
+    message: string,
+  ): { readonly signal: AbortSignal; readonly cancel: () => void } {
     const controller = new AbortController();
-    const timer = this.#options.clock.after(CONNECT_TIMEOUT_MS, () => {
+    const timer = this.#options.clock.after(ms, () => {
       controller.abort(new UnavailableError(message));
     });
     return { signal: controller.signal, cancel: () => timer.cancel() };

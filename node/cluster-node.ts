@@ -21,7 +21,7 @@ import { removeClusterState } from "./cluster-state.js";
 import { FormerEngine } from "./former-engine.js";
 import type { NodeIdentity } from "./identity.js";
 import { reportLocked } from "./lock-reporter.js";
-import { ManagerClient } from "./manager-client.js";
+import { ManagerClient, type ManagerClientOptions } from "./manager-client.js";
 import { ManagerRole } from "./manager-role.js";
 import { type NodeSettings, writeNodeSettings } from "./node-settings.js";
 import { RootFollower } from "./root-follower.js";
@@ -41,6 +41,7 @@ export interface ClusterNodeOptions
       | "probePort"
       | "storage"
     >,
+    Pick<ManagerClientOptions, "callTimeout">,
     Pick<ManagerOptions, "answerRequest" | "founding" | "newNode" | "newRoot" | "onFatal"> {
   /** `host:port` of managers from the command line, in addition to the known ones. */
   readonly managers: readonly string[];
@@ -96,6 +97,7 @@ export class ClusterNode {
       identity,
       addresses: () => [...(this.#worker?.managers ?? []), ...this.#firstManagers],
       localManager: () => this.manager,
+      callTimeout: options.callTimeout,
       clock,
       logger,
     });

@@ -1,5 +1,6 @@
 /** Calls managers in turn, skipping unreachable ones. */
 import { ClusterError, type ErrorCode, UnavailableError } from "../shared/errors/cluster-error.js";
+import { GrowingTimeout } from "../shared/growing-timeout.js";
 import type { Logger } from "../shared/ports/logger.js";
 
 /**
@@ -7,6 +8,14 @@ import type { Logger } from "../shared/ports/logger.js";
  * has an older release, or is joining itself and serves no calls yet; it may even be this host.
  */
 const TRY_NEXT: readonly ErrorCode[] = ["unavailable", "no-leader", "unimplemented"];
+
+/**
+ * The timeout of this host's calls, per manager. It grows only when no manager has answered, so that a
+ * lost one does not delay the calls to the others. A daemon that stops waits for its calls.
+ */
+export function managerCallTimeout(): GrowingTimeout {
+  return new GrowingTimeout({ firstMs: 5_000, limitMs: 15_000 });
+}
 
 /**
  * Calls each address in turn until one answers. A refusal is rethrown at once.

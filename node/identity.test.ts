@@ -78,6 +78,7 @@ function joining(options: { address: string; token: string }): Promise<NodeIdent
     dataDir: join(folder, "joining"),
     availability: "active",
     clock: systemClock,
+    callTimeoutMs: 5_000,
     signal: AbortSignal.timeout(10_000),
   });
 }

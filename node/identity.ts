@@ -52,10 +52,10 @@ const RENEW_UNTIL_PERCENT = 80;
 const CHECK_PERIOD_MS = 60_000;
 
 /**
- * Timeout for fetching the root certificate. Includes the connection and one retransmitted SYN
- * (after 1 s).
+ * The share of a call's timeout for fetching the root certificate, which is where a wrong address shows.
+ * At first 3 s: the connection and one retransmitted SYN (after 1 s).
  */
-const GET_ROOT_TIMEOUT_MS = 3_000;
+const GET_ROOT_TIMEOUT_PERCENT = 60;
 
 /** Requests a renewal over a connection authenticated with the current certificate. */
 export type RequestRenewal = (request: IssueRequest) => Promise<IssueResponse>;
@@ -300,6 +300,7 @@ export interface JoinOptions {
   readonly availability: Availability;
   /** Nodes that this host replaces, by id or hostname. */
   readonly replaces?: readonly string[];
+  readonly callTimeoutMs: number;
   readonly clock: Clock;
   readonly signal: AbortSignal;
 }
@@ -315,8 +316,9 @@ export interface JoinOptions {
 export async function joinCluster(options: JoinOptions): Promise<NodeIdentity> {
   const { token, dataDir, availability, replaces = [], signal } = options;
   const { digest } = parseJoinToken(token);
+  const timeoutMs = Math.round((options.callTimeoutMs * GET_ROOT_TIMEOUT_PERCENT) / 100);
   const { certificatePem: rootPem } = await callManager(options, { kind: "unverified" }, (client) =>
-    client.call(GET_ROOT, {}, { signal, timeoutMs: GET_ROOT_TIMEOUT_MS }),
+    client.call(GET_ROOT, {}, { signal, timeoutMs }),
   );
   if (rootDigest(rootPem) !== digest) {
     throw new PermissionDeniedError(
@@ -345,11 +347,11 @@ async function storeIdentity(
 }
 
 async function callManager<Response>(
-  { address, clock }: JoinOptions,
+  { address, callTimeoutMs, clock }: JoinOptions,
   trust: ClientTrust,
   call: (client: RpcClient) => Promise<Response>,
 ): Promise<Response> {
-  const client = new RpcClient({ address, trust, clock });
+  const client = new RpcClient({ address, trust, clock, callTimeoutMs });
   try {
     return await call(client);
   } catch (cause) {

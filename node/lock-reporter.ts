@@ -9,7 +9,6 @@ import { RpcClient } from "../shared/rpc/rpc-client.js";
 import type { NodeIdentity } from "./identity.js";
 
 const PERIOD_MS = 5_000;
-const TIMEOUT_MS = 2_000;
 
 export interface LockReporterOptions {
   readonly identity: NodeIdentity;
@@ -28,7 +27,7 @@ export async function reportLocked(
   const report = async (address: string): Promise<void> => {
     const client = new RpcClient({ address, trust, clock });
     try {
-      await client.call(REPORT_LOCKED, { nodeId }, { signal, timeoutMs: TIMEOUT_MS });
+      await client.call(REPORT_LOCKED, { nodeId }, { signal });
     } catch (error) {
       if (!(error instanceof ClusterError) && !signal.aborted) throw error;
     } finally {

@@ -1,5 +1,6 @@
 /** Calls any of the cluster's managers with the identity of this node. */
 import type { Manager } from "../manager/manager.js";
+import type { GrowingTimeout } from "../shared/growing-timeout.js";
 import type { Clock } from "../shared/ports/clock.js";
 import type { Logger } from "../shared/ports/logger.js";
 import { ISSUE, type IssueRequest, type IssueResponse } from "../shared/rpc/ca-rpc.js";
@@ -14,6 +15,8 @@ export interface ManagerClientOptions {
   readonly addresses: () => readonly string[];
   /** Absent on a worker. */
   readonly localManager: () => Manager | undefined;
+  /** See `managerCallTimeout`. */
+  readonly callTimeout: GrowingTimeout;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -32,16 +35,22 @@ export class ManagerClient {
    * Resolves with the answer of the first manager that responds.
    * @throws UnavailableError, or the error that a manager returned.
    */
-  call<Answer>(ask: (client: RpcClient) => Promise<Answer>): Promise<Answer> {
-    const { addresses, clock, identity, logger } = this.#options;
-    return firstReachable([...new Set(addresses())], logger, async (address) => {
-      const client = new RpcClient({ address, trust: { kind: "member", identity }, clock });
-      try {
-        return await ask(client);
-      } finally {
-        client.close();
-      }
-    });
+  async call<Answer>(ask: (client: RpcClient) => Promise<Answer>): Promise<Answer> {
+    const { addresses, callTimeout, clock, identity, logger } = this.#options;
+    const trust = { kind: "member", identity } as const;
+    const [startedMs, callTimeoutMs] = [clock.nowMs(), callTimeout.ms];
+    try {
+      return await firstReachable([...new Set(addresses())], logger, async (address) => {
+        const client = new RpcClient({ address, trust, clock, callTimeoutMs });
+        const sentMs = clock.nowMs();
+        const answer = await ask(client).finally(() => client.close());
+        callTimeout.succeeded(clock.nowMs() - sentMs);
+        return answer;
+      });
+    } catch (error) {
+      callTimeout.failed(clock.nowMs() - startedMs);
+      throw error;
+    }
   }
 
   /**

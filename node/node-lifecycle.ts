@@ -13,6 +13,7 @@ import { completeRemoteAddress } from "./addresses.js";
 import { certificateProblem } from "./certificate-problem.js";
 import type { EngineKind } from "./choose-engine.js";
 import type { ClusterNode, ClusterNodeOptions } from "./cluster-node.js";
+import { managerCallTimeout } from "./first-reachable.js";
 import { hasRunAsNode, removeClusterState } from "./cluster-state.js";
 import { localNodeStatus } from "./core/local-node-status.js";
 import { type FormerNode, readFormerNode, removeFormerNode } from "./former-node.js";
@@ -39,12 +40,7 @@ import {
 } from "./resolve-host-name.js";
 
 export interface NodeLifecycleOptions
-  extends
-    Omit<
-      ClusterNodeOptions,
-      "identity" | "settings" | "founding" | "newNode" | "newRoot" | "entry" | "onRemoved"
-    >,
-    AddressFlags {
+  extends Omit<ClusterNodeOptions, keyof EntryOptions | "callTimeout" | "onRemoved">, AddressFlags {
   readonly engine: EngineKind;
   /** Called before the host enters a cluster; replaces these options. */
   readonly selectEngine?: () => Promise<Pick<NodeLifecycleOptions, "engine" | "network">>;
@@ -84,6 +80,8 @@ export class NodeLifecycle implements SwarmLifecycle {
   #pending: Promise<unknown> | undefined;
   /** Nodes that exist in the cluster although this host failed to join: the next one replaces them. */
   #failedJoins: readonly NodeId[] = [];
+  /** Outlasts a failed join, so that the next one waits longer. */
+  readonly #callTimeout = managerCallTimeout();
   /** Set while a removed node stops its tasks. */
   #removal: NodeRemoval | undefined;
 
@@ -199,6 +197,7 @@ export class NodeLifecycle implements SwarmLifecycle {
       const { joinThroughAny } = await import("./join-cluster.js");
       const identity = await joinThroughAny(managers, request, {
         ...this.#options,
+        callTimeout: this.#callTimeout,
         replaces: [...this.#failedJoins, ...(replaces ? [replaces] : [])],
       });
       this.#failedJoins = [...this.#failedJoins, identity.node.nodeId];
@@ -284,6 +283,7 @@ export class NodeLifecycle implements SwarmLifecycle {
     return await ClusterNode.start({
       ...this.#options,
       ...entry,
+      callTimeout: this.#callTimeout,
       onRemoved: (node) => this.#onRemoved(node),
     });
   }

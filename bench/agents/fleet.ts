@@ -20,6 +20,7 @@ import type { FleetReport, FleetRequest, FleetResponse } from "./fleet-messages.
 const NO_FAULTS = { lostAnswersPerMille: 0, refusalsPerMille: 0 };
 /** Agents that join at once. */
 const JOIN_CONCURRENCY = 4;
+/** The manager shares its processors with all agents, and a join is not tried again. */
 const JOIN_LIMIT_MS = 30_000;
 
 class FleetAgent {
@@ -48,7 +49,11 @@ class FleetAgent {
     mkdirSync(dataDir, { recursive: true });
     const signal = AbortSignal.timeout(JOIN_LIMIT_MS);
     const joining = { address, token, dataDir, availability: "active", signal } as const;
-    const identity = await joinCluster({ ...joining, clock: systemClock });
+    const identity = await joinCluster({
+      ...joining,
+      callTimeoutMs: JOIN_LIMIT_MS,
+      clock: systemClock,
+    });
     const connect = dispatcherConnector({ kind: "member", identity }, systemClock);
     const agent = new Agent({
       engine: this.engine,

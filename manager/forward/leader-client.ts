@@ -9,8 +9,9 @@ import {
   OutcomeUnknownError,
   UnavailableError,
 } from "../../shared/errors/cluster-error.js";
+import { GrowingTimeout } from "../../shared/growing-timeout.js";
 import type { Clock } from "../../shared/ports/clock.js";
-import { RpcClient } from "../../shared/rpc/rpc-client.js";
+import { CallTimeoutError, RpcClient } from "../../shared/rpc/rpc-client.js";
 import type { UnaryMethod } from "../../shared/rpc/rpc-method.js";
 import type { IdentitySource } from "../../shared/rpc/tls-identity.js";
 import { LEADER_TIMEOUT_MS } from "./leader-timeout.js";
@@ -33,12 +34,15 @@ export interface LeaderRequest<Request, Response> {
   readonly handleLocally: () => Promise<Response>;
   /** `yes`: the request is idempotent, and is sent again even if it may have been executed. */
   readonly idempotent: "yes" | "no";
-  /** Default: 5 s. */
+  /** Default: 5 s. A call gets longer after the leader has answered an earlier one too late. */
   readonly timeoutMs?: number;
 }
 
 /** Interval of checks for a new leader: an election takes some tenths of a second. */
 const POLL_MS = 25;
+
+/** Clients of the API may give up after half a minute. */
+const CALL_TIMEOUT = { firstMs: LEADER_TIMEOUT_MS, limitMs: 20_000 };
 
 /** The called manager was not the leader, and has not executed the request. */
 const NOT_EXECUTED: readonly ErrorCode[] = ["no-leader", "proposal-dropped"];
@@ -47,6 +51,7 @@ const MAYBE_EXECUTED: readonly ErrorCode[] = ["unavailable", "outcome-unknown"];
 export class LeaderClient {
   readonly #options: LeaderClientOptions;
   readonly #closing = new AbortController();
+  #timeout = new GrowingTimeout(CALL_TIMEOUT);
   #client: RpcClient | undefined;
 
   constructor(options: LeaderClientOptions) {
@@ -94,14 +99,22 @@ export class LeaderClient {
   ): Promise<Response> {
     if (location === "here") return await handleLocally();
     const { clock } = this.#options;
+    const client = this.#clientFor(location.address);
     const lost = new AbortController();
     const watch = this.#watchLeader(location.address, lost);
+    const [timeout, startedMs] = [this.#timeout, clock.nowMs()];
+    const allowedMs = timeout.ms;
+    const timeoutMs = Math.max(1, endMs - startedMs) + allowedMs - CALL_TIMEOUT.firstMs;
     try {
-      const timeoutMs = Math.max(1, endMs - clock.nowMs());
-      return await this.#clientFor(location.address).call(method, request, {
-        signal: AbortSignal.any([lost.signal, this.#closing.signal]),
-        timeoutMs,
-      });
+      const signal = AbortSignal.any([lost.signal, this.#closing.signal]);
+      const response = await client.call(method, request, { signal, timeoutMs });
+      timeout.succeeded(clock.nowMs() - startedMs);
+      return response;
+    } catch (error) {
+      // Without a leader a longer wait is of no use. Concurrent calls count as one failure.
+      const isSlow = error instanceof CallTimeoutError && this.#options.leader() !== undefined;
+      if (isSlow && timeout.ms === allowedMs) timeout.grow();
+      throw error;
     } finally {
       watch.stop();
     }
@@ -128,6 +141,7 @@ export class LeaderClient {
   #clientFor(address: string): RpcClient {
     if (this.#client?.address === address) return this.#client;
     this.#client?.close();
+    this.#timeout = new GrowingTimeout(CALL_TIMEOUT);
     const { clock, identity } = this.#options;
     this.#client = new RpcClient({ address, trust: { kind: "member", identity }, clock });
     return this.#client;

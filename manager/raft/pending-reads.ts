@@ -1,12 +1,14 @@
 /**
  * Linearizable reads. Concurrent reads share one read index request, of which one is outstanding at
- * a time. It is retried if no answer arrives (a leader that fails loses it). The reads resolve once
- * this member has applied the returned index.
+ * a time. It is retried if no answer arrives (a leader that fails loses it), but a late answer still
+ * counts. The reads resolve once this member has applied the returned index.
  */
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import type { ReadState } from "./core/member-state.js";
 
 interface WaitingRead {
+  /** Number of the first request that is sent after the read began. */
+  readonly firstRequest: number;
   readonly resolve: (index: number) => void;
 }
 
@@ -45,6 +47,7 @@ export class PendingReads {
     return new Promise((resolve, reject) => {
       signal.throwIfAborted();
       const read = {
+        firstRequest: this.#sentCount + 1,
         resolve: (index: number): void => {
           signal.removeEventListener("abort", abort);
           resolve(index);
@@ -63,7 +66,11 @@ export class PendingReads {
   }
 
   answered({ request, index }: ReadState, appliedIndex: number): void {
-    if (this.#current?.request !== request) return;
+    if (this.#current?.request !== request) {
+      this.#answeredLate({ request, index });
+      this.applied(appliedIndex);
+      return;
+    }
     const { reads } = this.#current;
     this.#retry?.cancel();
     this.#current = undefined;
@@ -81,6 +88,16 @@ export class PendingReads {
 
   close(): void {
     this.#retry?.cancel();
+  }
+
+  /** On a slow link every answer arrives after its request was repeated. */
+  #answeredLate({ request, index }: ReadState): void {
+    const waiting = this.#current?.reads;
+    if (waiting === undefined || !request.startsWith(`${this.#prefix}.`)) return;
+    const number = Number(request.slice(this.#prefix.length + 1));
+    const reads = new Set([...waiting].filter(({ firstRequest }) => firstRequest <= number));
+    for (const read of reads) waiting.delete(read);
+    this.#confirmed.push({ index, reads });
   }
 
   #sendNext(): void {

@@ -7,7 +7,8 @@ import type { Clock } from "../../shared/ports/clock.js";
 import { bindToStream } from "../../shared/rpc/bulk-connection.js";
 import type { RpcServer } from "../../shared/rpc/rpc-server.js";
 
-const CONNECT_TIMEOUT_MS = 5_000;
+/** The longest that the tunnel itself may have needed. Its stream shows the loss of the agent sooner. */
+const CONNECT_TIMEOUT_MS = 20_000;
 
 interface ExpectedConnection {
   readonly nodeId: NodeId;

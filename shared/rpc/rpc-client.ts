@@ -55,6 +55,13 @@ export interface CallOptions {
   readonly timeoutMs?: number;
 }
 
+/** The remote side may still execute the call. */
+export class CallTimeoutError extends RemoteError {
+  constructor(address: string, timeoutMs: number) {
+    super("unavailable", `${address}: no answer within ${timeoutMs} ms`, { address });
+  }
+}
+
 export interface ClientStream<Up, Down> extends RpcStream<Down, Up> {
   /** Half-closes the stream: the server may still send messages. */
   end(): void;
@@ -67,6 +74,7 @@ export class RpcClient {
   readonly address: string;
   readonly #trust: ClientTrust;
   readonly #clock: Clock;
+  readonly #callTimeoutMs: number;
   readonly #channelOptions: ChannelOptions;
   readonly #unsubscribe: () => void;
   readonly #resets = new CancelQueue();
@@ -83,6 +91,8 @@ export class RpcClient {
     readonly windowBytes?: number;
     /** `heartbeats`: the caller finds a dead connection itself. Default: `pings`. */
     readonly keepalive?: "pings" | "heartbeats";
+    /** For calls without a timeout of their own. Default: 5 s. */
+    readonly callTimeoutMs?: number;
   }) {
     const { keepalive = "pings", windowBytes } = options;
     this.#channelOptions = {
@@ -92,6 +102,7 @@ export class RpcClient {
     };
     this.address = options.address;
     this.#clock = options.clock;
+    this.#callTimeoutMs = options.callTimeoutMs ?? CALL_TIMEOUT_MS;
     this.#trust = options.trust;
     this.#unsubscribe =
       options.trust.kind === "member"
@@ -108,7 +119,7 @@ export class RpcClient {
     request: Request,
     options: CallOptions = {},
   ): Promise<Response> {
-    const { signal, timeoutMs = CALL_TIMEOUT_MS } = options;
+    const { signal, timeoutMs = this.#callTimeoutMs } = options;
     return new Promise<Response>((resolve, reject) => {
       signal?.throwIfAborted();
       let timedOut = false;
@@ -125,7 +136,7 @@ export class RpcClient {
           signal?.removeEventListener("abort", cancel);
           if (error === null) resolve(response as Response);
           else if (signal?.aborted === true) reject(signal.reason as Error);
-          else if (timedOut) reject(this.#timeoutError(timeoutMs));
+          else if (timedOut) reject(new CallTimeoutError(this.address, timeoutMs));
           else reject(fromServiceError(error, this.address));
         },
       );
@@ -189,11 +200,6 @@ export class RpcClient {
       new Client(this.address, clientCredentials(this.#trust), this.#channelOptions),
     );
     return this.#client;
-  }
-
-  #timeoutError(timeoutMs: number): RemoteError {
-    const message = `${this.address}: no answer within ${timeoutMs} ms`;
-    return new RemoteError("unavailable", message, { address: this.address });
   }
 }
 

@@ -125,6 +125,14 @@ describe("an engine that hangs", () => {
   });
 });
 
+test("an engine whose every ping takes 4 s is unavailable only once", async () => {
+  engine.ping = (signal) => clock.sleep(4_000, signal);
+  begin();
+  await clock.advance(60_000);
+  expect(events.filter((event) => event.startsWith("away"))).toHaveLength(1);
+  expect(watch.health).toEqual({ kind: "answers" });
+});
+
 test("waiting for the first response ends with it", async () => {
   begin();
   const answered = watch.waitForFirstResult(1_000, NEVER).then(() => clock.nowMs());

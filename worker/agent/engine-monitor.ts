@@ -7,6 +7,7 @@ import { setMaxListeners } from "node:events";
 
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
+import { GrowingTimeout } from "../../shared/growing-timeout.js";
 import type { EngineHealth } from "../../shared/model/engine-health.js";
 import type { TaskId } from "../../shared/model/ids.js";
 import type { Clock } from "../../shared/ports/clock.js";
@@ -19,8 +20,11 @@ import type { Engine } from "../engine/engine.js";
 const RETRY_MS = 500;
 /** Interval of the pings that detect an engine that hangs. */
 const PING_PERIOD_MS = 2_000;
-/** An engine that is busy with many containers answers within about a second. */
-const PING_TIMEOUT_MS = 3_000;
+/**
+ * An engine that is busy with many containers answers within about a second. The limit stays below
+ * the time after which the daemon considers this loop to hang.
+ */
+const PING_TIMEOUT = { firstMs: 3_000, limitMs: 12_000 };
 
 export interface EngineMonitorOptions {
   readonly engine: Engine;
@@ -38,6 +42,7 @@ export class EngineMonitor {
   #resolveFirstResult: () => void = () => undefined;
   /** Resolves after the first success or failure. */
   readonly #firstResult = new Promise<void>((resolve) => (this.#resolveFirstResult = resolve));
+  readonly #pingTimeout = new GrowingTimeout(PING_TIMEOUT);
   #lastCheckMs: number;
   #health: EngineHealth = { kind: "away", reason: "no response since the agent started" };
 
@@ -108,16 +113,21 @@ export class EngineMonitor {
     const { clock, engine } = this.#options;
     const { signal } = silent;
     const timeOut = (): void => {
-      silent.abort(
-        new EngineUnavailableError(`the engine did not answer within ${PING_TIMEOUT_MS} ms`),
-      );
+      this.#pingTimeout.grow();
+      // Always the same text, because each new reason is logged and sent to the managers.
+      const reason = `the engine did not answer within ${PING_TIMEOUT.firstMs} ms`;
+      silent.abort(new EngineUnavailableError(reason));
     };
     try {
       for (;;) {
-        await clock.sleep(PING_PERIOD_MS, signal);
-        const timer = clock.after(PING_TIMEOUT_MS, timeOut);
+        // An engine that has recovered gets its short timeout back at once.
+        if (this.#pingTimeout.ms === PING_TIMEOUT.firstMs)
+          await clock.sleep(PING_PERIOD_MS, signal);
+        const sentMs = clock.nowMs();
+        const timer = clock.after(this.#pingTimeout.ms, timeOut);
         await engine.ping(signal).finally(() => timer.cancel());
         this.#lastCheckMs = clock.nowMs();
+        this.#pingTimeout.succeeded(this.#lastCheckMs - sentMs);
       }
     } catch (cause) {
       silent.abort(cause);

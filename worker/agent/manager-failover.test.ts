@@ -14,6 +14,7 @@ type Behaviour =
   | "sends away"
   | "hangs"
   | "is out of reach"
+  | "is far away"
   | "has no route"
   | "refuses connections"
   | "does not know us";
@@ -61,6 +62,7 @@ function start(given: Record<string, Behaviour>, nodes = 0): void {
       if (behaviours[address] === "has no route") throw new UnreachableError("no route");
       if (behaviours[address] === "refuses connections") throw new UnavailableError("refused");
       if (behaviours[address] === "is out of reach") await clock.sleep(60_000, signal);
+      if (behaviours[address] === "is far away") await clock.sleep(600, signal);
     },
     runSession: ({ address, timeoutFactor: timeoutFactor }, callbacks, signal) => {
       timeoutFactors.push(timeoutFactor);
@@ -121,6 +123,12 @@ describe("without a session", () => {
       expect(new Set(await connectionIntervalsMs())).toEqual(new Set([intervalMs]));
     },
   );
+
+  test("a manager with a round trip of 600 ms is reached", async () => {
+    start({ a: "is far away" });
+    await clock.advance(2_000);
+    expect(log).toEqual(["a tried"]);
+  });
 
   test("in a large cluster, whose manager may only be overloaded, agents back off", async () => {
     start({ a: "is out of reach" }, 1_000);

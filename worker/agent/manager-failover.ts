@@ -7,7 +7,7 @@
  */
 import { setMaxListeners } from "node:events";
 
-import type { Clock, Timer } from "../../shared/ports/clock.js";
+import type { Timer } from "../../shared/ports/clock.js";
 import {
   FirstResponseTimeoutError,
   ManagerTimeoutError,
@@ -15,16 +15,10 @@ import {
   PartitionedManagerError,
   UnreachableError,
 } from "./agent-errors.js";
+import { HostCheck, type HostCheckOptions } from "./host-check.js";
 import type { ConnectionAttempt, ManagerSelector } from "./manager-selector.js";
 import type { FailoverCallbacks, Responsiveness } from "./session.js";
 
-/**
- * How long a manager's host may take to accept a connection before the attempt is repeated. The
- * kernel retransmits a SYN only after 1, 3, 7 … seconds, but an agent should reconnect within a
- * second of its manager's return. A session, whose welcome may take long, is therefore opened only
- * after the host has accepted a connection.
- */
-const CONNECT_TIMEOUT_MS = 400;
 /**
  * From the start of an attempt that reached no host to the next one, if there is no other manager to
  * try. Shorter than the back-off: after a partition the kernel alone needs up to a second to resolve
@@ -48,11 +42,8 @@ const HEALTHY_SESSION_MS = 60_000;
 /** Whether the manager had sent its welcome before the attempt ended. */
 export type AttemptOutcome = "established" | "not-established";
 
-export interface ManagerFailoverOptions {
+export interface ManagerFailoverOptions extends HostCheckOptions {
   readonly selector: ManagerSelector;
-  readonly clock: Clock;
-  /** @throws if the host accepts no connection, or the signal's reason */
-  readonly checkReachable: (address: string, signal: AbortSignal) => Promise<unknown>;
   /**
    * Runs one session to its end.
    * @throws always: the reason of its end, or the signal's reason
@@ -78,6 +69,7 @@ interface OpenAttempt {
 export class ManagerFailover {
   readonly #options: ManagerFailoverOptions;
   readonly #attempts = new Map<string, OpenAttempt>();
+  readonly #hostChecks = new Map<string, HostCheck>();
   #established: OpenAttempt | undefined;
   #responsiveness: Responsiveness = "responsive";
   #wake: () => void = () => undefined;
@@ -107,6 +99,7 @@ export class ManagerFailover {
     } finally {
       for (const { controller } of this.#attempts.values()) controller.abort(signal.reason);
       await Promise.all([...this.#attempts.values()].map(({ ended }) => ended));
+      for (const check of this.#hostChecks.values()) check.close();
     }
   }
 
@@ -166,6 +159,7 @@ export class ManagerFailover {
     const startedMs = clock.nowMs();
     let outcome: AttemptOutcome = "not-established";
     try {
+      // A welcome may take long, so a session is opened only after the host has accepted a connection.
       await this.#checkReachable(address, signal);
       const timeoutFactor =
         this.#lastSilent === address ? selector.extendTimeout() : attempt.timeoutFactor;
@@ -258,27 +252,10 @@ export class ManagerFailover {
     }
   }
 
-  async #checkReachable(address: string, signal: AbortSignal): Promise<void> {
-    const { clock, checkReachable } = this.#options;
-    const limit = new AbortController();
-    const end = (): void => limit.abort(signal.reason);
-    signal.addEventListener("abort", end, { once: true });
-    const timeOut = (): void => {
-      const within = `within ${CONNECT_TIMEOUT_MS} ms`;
-      limit.abort(new UnreachableError(`${address} accepted no connection ${within}`));
-    };
-    // Two timers of half the length: after a stall of this process, a connection accepted meanwhile
-    // is processed before the second one fires.
-    let timer = clock.after(CONNECT_TIMEOUT_MS / 2, () => {
-      timer = clock.after(CONNECT_TIMEOUT_MS / 2, timeOut);
-    });
-    try {
-      signal.throwIfAborted();
-      await checkReachable(address, limit.signal);
-    } finally {
-      timer.cancel();
-      signal.removeEventListener("abort", end);
-    }
+  #checkReachable(address: string, signal: AbortSignal): Promise<void> {
+    const check = this.#hostChecks.get(address) ?? new HostCheck(address, this.#options);
+    this.#hostChecks.set(address, check);
+    return check.run(signal);
   }
 
   /** Sleeps until the delay has passed, `attempt` has ended, or a session's state has changed. */

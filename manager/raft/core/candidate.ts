@@ -46,6 +46,9 @@ export class Candidate implements Role {
 
   step(message: Message): Transition {
     if (message.kind !== "vote-reply" || message.phase !== this.#phase) return undefined;
+    // A late pre-vote for a term that has begun since would depose the winner of that term.
+    if (this.#phase === "pre-vote" && message.granted && message.term <= this.#state.term)
+      return undefined;
     if (!this.#votes.has(message.from)) this.#votes.set(message.from, message.granted);
     switch (voteResult(this.#state.membership, this.#votes)) {
       case "won":

@@ -82,6 +82,8 @@ export class MemberState {
   /** Since the leader's last message, or the last election. */
   electionElapsedTicks = 0;
   electionTimeoutTicks = 0;
+  /** Terms that this member has started since it last knew a leader. */
+  campaigns = 0;
   reads: ReadState[] = [];
   /** Can be sent immediately. */
   outbox: Message[] = [];
@@ -158,6 +160,17 @@ export class MemberState {
   /** Restarts the election timer with a new random timeout. */
   resetElectionTimer(): void {
     this.electionElapsedTicks = 0;
+    this.#drawTimeout();
+  }
+
+  /**
+   * The first replies to a new leader take as long as its votes did, so its first quorum check is that
+   * much later.
+   */
+  winElection(): void {
+    this.leader = this.id;
+    this.campaigns = 0;
+    this.electionElapsedTicks = -this.electionElapsedTicks;
     this.#drawTimeout();
   }
 

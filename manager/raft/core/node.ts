@@ -366,6 +366,7 @@ export class RaftNode {
     state.leader = undefined;
     if (phase === "vote") {
       state.term++;
+      state.campaigns++;
       state.vote = state.id;
       state.resetElectionTimer();
     }
@@ -385,8 +386,7 @@ export class RaftNode {
 
   #becomeLeader(): void {
     assert(this.#role.kind === "candidate", `a ${this.#role.kind} cannot become leader`);
-    this.#state.resetElectionTimer();
-    this.#state.leader = this.#state.id;
+    this.#state.winElection();
     const leader = new Leader(this.#state);
     this.#role = leader;
     leader.replication.appendToAll();

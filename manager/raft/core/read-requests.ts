@@ -16,8 +16,14 @@ interface WaitingRead extends ReadRequest {
   readonly index: number;
 }
 
+/**
+ * A member repeats its request until it has an answer. On a slow link the earlier ones must stay, or
+ * none would live until it is confirmed.
+ */
+const WAITING_PER_MEMBER_MAX = 16;
+
 export class ReadRequests {
-  /** Ordered by number; at most one per member. */
+  /** Ordered by number. */
   #waiting: WaitingRead[] = [];
   /**
    * Received before the term's first commit, when the commit index may be behind. At most one per
@@ -32,11 +38,12 @@ export class ReadRequests {
     return this.#waiting.at(-1)?.number ?? 0;
   }
 
-  /** Replaces an earlier request of the same member. */
+  /** Replaces the newest request of a member that has too many. */
   add(read: ReadRequest, committedIndex: number): void {
     this.#newest++;
+    const own = this.#waiting.filter(({ from }) => from === read.from);
     this.#waiting = [
-      ...this.#waiting.filter(({ from }) => from !== read.from),
+      ...this.#waiting.filter((other) => other !== own[WAITING_PER_MEMBER_MAX - 1]),
       { ...read, number: this.#newest, index: committedIndex },
     ];
   }

@@ -4,12 +4,17 @@
  * and must not wait behind megabytes of entries, or a large write could cause an election.
  *
  * Pings detect an unresponsive peer: TCP would take minutes, and after a network partition it
- * retries at growing intervals, where a new connection succeeds at once.
+ * retries at growing intervals, where a new connection succeeds at once. For the same reason a
+ * timeout grows only if the peer's host accepts connections: then the peer or the link is slow.
  */
+import { connect } from "node:net";
+
 import { UnavailableError } from "../../../shared/errors/cluster-error.js";
+import { GrowingTimeout } from "../../../shared/growing-timeout.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
+import { parseHostPort } from "../../../shared/rpc/host-port.js";
 import { type ClientStream, RpcClient } from "../../../shared/rpc/rpc-client.js";
 import { RemoteError } from "../../../shared/rpc/rpc-error.js";
 import type { IdentitySource } from "../../../shared/rpc/tls-identity.js";
@@ -40,14 +45,11 @@ export interface PeerLinkOptions {
 
 /** Redial interval after the peer reported that this member was removed. */
 const REDIAL_REMOVED_MS = 5_000;
-/** A handshake on a busy host takes some tenths of this. */
-const DIAL_TIMEOUT_MS = 1_000;
+/** A handshake takes three round trips, and on a busy host some tenths of a second. */
+const DIAL_TIMEOUT = { firstMs: 1_000, limitMs: 8_000 };
 const PING_PERIOD_MS = 500;
-/**
- * Counted in ping periods, not in time: a process that was stalled must first read the replies that
- * have arrived.
- */
-const PINGS_UNANSWERED = 3;
+/** Three pings without an answer. Beyond the limit, gRPC's own pings end the connection. */
+const PING_TIMEOUT = { firstMs: 1_500, limitMs: 6_000 };
 
 /** More than the leader has in flight to one member. */
 const LOG_LANE = { messages: 2 * IN_FLIGHT.messages, bytes: IN_FLIGHT.bytes + 8 * 1024 * 1024 };
@@ -61,6 +63,10 @@ export class PeerLink {
   readonly #urgent = new Lane(URGENT_LANE);
   readonly #log = new Lane(LOG_LANE);
   readonly #closing = new AbortController();
+  readonly #dialTimeout = new GrowingTimeout(DIAL_TIMEOUT);
+  readonly #pingTimeout = new GrowingTimeout(PING_TIMEOUT);
+  /** Ends the connection that finds out whether the peer's host is there. */
+  #endProbe: (() => void) | undefined;
   #state: LinkState = "waiting";
   /** Since the peer last answered. */
   #dials = 0;
@@ -95,6 +101,7 @@ export class PeerLink {
 
   close(): void {
     this.#closing.abort(new UnavailableError("the transport was closed"));
+    this.#endProbe?.();
   }
 
   async #run(signal: AbortSignal): Promise<void> {
@@ -147,8 +154,10 @@ export class PeerLink {
         stream.send({ kind: "hello", hello });
         lane.attach(stream);
       }
-      const onReply = (): void => {
-        if (watch.pong() === "first") this.#isUp(address);
+      const onReply = ({ pong }: FrameReply): void => {
+        const isFirst = !watch.hasResponded;
+        (isFirst ? this.#dialTimeout : this.#pingTimeout).succeeded(watch.pong(pong));
+        if (isFirst) this.#isUp(address);
       };
       await Promise.race([
         readReplies(urgent, onReply),
@@ -167,22 +176,40 @@ export class PeerLink {
 
   async #watch(watch: PeerWatch, address: string, signal: AbortSignal): Promise<never> {
     const { clock } = this.#options;
-    await clock.sleep(DIAL_TIMEOUT_MS, signal);
     for (;;) {
-      if (!watch.hasResponded) throw new UnavailableError(`${address} does not respond`);
-      if (watch.unanswered >= PINGS_UNANSWERED)
-        throw new UnavailableError(`${address} stopped responding`);
+      await clock.sleep(PING_PERIOD_MS, signal);
+      const timeout = watch.hasResponded ? this.#pingTimeout : this.#dialTimeout;
+      if (watch.tick() >= timeout.ms) {
+        this.#growIfReachable(timeout, address);
+        const problem = watch.hasResponded ? "stopped responding" : "does not respond";
+        throw new UnavailableError(`${address} ${problem}`);
+      }
       if (!this.#options.addresses().includes(address)) {
         throw new UnavailableError(`the address ${address} is out of date`);
       }
-      watch.ping();
-      await clock.sleep(PING_PERIOD_MS, signal);
     }
+  }
+
+  #growIfReachable(timeout: GrowingTimeout, address: string): void {
+    if (this.#endProbe !== undefined) return;
+    const socket = connect(parseHostPort(address));
+    const end = (): void => {
+      timer.cancel();
+      socket.destroy();
+      this.#endProbe = undefined;
+    };
+    const timer = this.#options.clock.after(DIAL_TIMEOUT.limitMs, end);
+    this.#endProbe = end;
+    socket.once("error", end).once("connect", () => {
+      timeout.grow();
+      end();
+    });
   }
 
   #isUp(address: string): void {
     this.#state = "up";
     this.#dials = 0;
+    this.#endProbe?.();
     if (this.#outage === "none") return;
     this.#outage = "none";
     const { logger, peer } = this.#options;
@@ -208,11 +235,17 @@ export class PeerLink {
   }
 }
 
-/** Tracks whether the peer answers pings. */
+/**
+ * Tracks whether the peer answers the hello and pings. Time is counted in ping periods: a process
+ * that was stalled must first read the replies that have arrived.
+ */
 class PeerWatch {
   readonly #stream: ClientStream<Frame, FrameReply>;
   #hasResponded = false;
-  #unanswered = 0;
+  /** Since the hello. A ping carries this number, and its answer repeats it. */
+  #periods = 0;
+  /** When the oldest ping since the last reply, or the hello, was sent. */
+  #waitingSince = 0;
 
   constructor(stream: ClientStream<Frame, FrameReply>) {
     this.#stream = stream;
@@ -222,27 +255,25 @@ class PeerWatch {
     return this.#hasResponded;
   }
 
-  get unanswered(): number {
-    return this.#unanswered;
+  /** Starts the next period. @returns how long a reply has been awaited (ms). */
+  tick(): number {
+    this.#periods++;
+    if (this.#hasResponded) this.#stream.send({ kind: "ping", ping: this.#periods });
+    return (this.#periods - this.#waitingSince) * PING_PERIOD_MS;
   }
 
-  ping(): void {
-    this.#unanswered++;
-    this.#stream.send({ kind: "ping", ping: this.#unanswered });
-  }
-
-  pong(): "first" | "again" {
-    const first = !this.#hasResponded;
+  /** @returns how long the reply took at most (ms). */
+  pong(ping: number): number {
     this.#hasResponded = true;
-    this.#unanswered = 0;
-    return first ? "first" : "again";
+    this.#waitingSince = this.#periods + 1;
+    return (this.#waitingSince - ping) * PING_PERIOD_MS;
   }
 }
 
 /** Ends with the error that ended the stream. */
 async function readReplies(
   stream: ClientStream<Frame, FrameReply>,
-  onReply: () => void,
+  onReply: (reply: FrameReply) => void,
 ): Promise<void> {
-  for await (const _reply of repliesOf(stream)) onReply();
+  for await (const reply of repliesOf(stream)) onReply(reply);
 }

@@ -87,6 +87,7 @@ export class SimHost {
   #leadsSinceMs = Infinity;
   /** The last term in which it campaigned. */
   #campaignTerm = 0;
+  #campaignSinceMs = 0;
 
   constructor(options: SimHostOptions) {
     this.#options = options;
@@ -161,7 +162,7 @@ export class SimHost {
     else facts.memberInTerm(this.id, term);
     if (role === "leader") {
       facts.memberLeads(this.id, term, lastIndex);
-      this.#checkLeaderContact(facts, votersOf(membership));
+      this.#checkLeaderContact(facts, term, votersOf(membership));
     } else this.#leadsSinceMs = Infinity;
     if (objects.index > committedIndex) {
       const detail = `${this.id} applied up to ${objects.index}, committed is ${committedIndex}`;
@@ -180,6 +181,7 @@ export class SimHost {
   #checkCampaign(facts: SafetyChecker, term: number, voters: readonly MemberId[]): void {
     if (term === this.#campaignTerm || voters.every((id) => id === this.id)) return;
     this.#campaignTerm = term;
+    this.#campaignSinceMs = this.#options.world.nowMs;
     const fromMs = this.#options.world.nowMs - CONTACT_MS;
     if ([...this.#contactAtMs.values()].some((atMs) => atMs >= fromMs)) return;
     const detail = `${this.id} campaigns in term ${term} without contact for ${CONTACT_MS} ms`;
@@ -187,9 +189,11 @@ export class SimHost {
   }
 
   /** A leader must have recent contact with a majority of the voters. */
-  #checkLeaderContact(facts: SafetyChecker, voters: readonly MemberId[]): void {
+  #checkLeaderContact(facts: SafetyChecker, term: number, voters: readonly MemberId[]): void {
     const { world } = this.#options;
-    this.#leadsSinceMs = Math.min(this.#leadsSinceMs, world.nowMs);
+    // The first quorum check of a leader is as much later as its election took.
+    const electionMs = term === this.#campaignTerm ? world.nowMs - this.#campaignSinceMs : 0;
+    this.#leadsSinceMs = Math.min(this.#leadsSinceMs, world.nowMs + electionMs);
     const awakeSinceMs = this.life?.process.awakeSinceMs ?? 0;
     const fromMs = world.nowMs - CONTACT_MS;
     const sinceMs = Math.max(this.#leadsSinceMs, awakeSinceMs, this.#membersSinceMs);
