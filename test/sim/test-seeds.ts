@@ -1,7 +1,5 @@
-/** Tests that simulations with these seeds keep all invariants. */
+/** Tests of a simulation whose run is determined by a seed. */
 import { expect, test } from "vitest";
-
-const SEEDS_PER_TEST = 5;
 
 export interface SeededSimulation {
   run(seed: number): Promise<{ readonly violation?: unknown }>;
@@ -10,15 +8,15 @@ export interface SeededSimulation {
 }
 
 export function testSeeds(seeds: readonly number[], simulation: SeededSimulation): void {
-  const firsts = seeds.filter((_, i) => i % SEEDS_PER_TEST === 0);
-  test.each(firsts)(
-    "hold all invariants (%i and the following seeds)",
-    async (first) => {
-      const from = seeds.indexOf(first);
-      for (const seed of seeds.slice(from, from + SEEDS_PER_TEST)) {
-        const { violation } = await simulation.run(seed);
-        expect(violation, simulation.replay(seed)).toBeUndefined();
-      }
-    },
-  );
+  test.each(seeds)("hold all invariants (seed %i)", async (seed) => {
+    const { violation } = await simulation.run(seed);
+    expect(violation, simulation.replay(seed)).toBeUndefined();
+  });
+}
+
+export function testDeterminism(seeds: readonly number[], simulation: SeededSimulation): void {
+  test.each(seeds)("behave identically for the same seed (%i)", async (seed) => {
+    const [one, other] = [await simulation.run(seed), await simulation.run(seed)];
+    expect(other).toEqual(one);
+  });
 }

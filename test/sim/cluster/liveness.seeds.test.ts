@@ -1,21 +1,18 @@
 import { expect, test } from "vitest";
 
-import { MAIN_AGENT_SEEDS } from "../seed-counts.js";
+import { byTier } from "../../setup/tier.js";
+import { AGENT_SEEDS, seedsBeyondMain } from "../suite-seeds.js";
 import { simulationOf } from "./fault-scenarios.js";
 import { runSimulation } from "./run-simulation.js";
 import { testScenarios } from "./test-scenarios.js";
 
-/** Of each kind of faults; `npm run sim -- agents` runs more. */
-const SUITE_SEEDS = 12;
-
-testScenarios(MAIN_AGENT_SEEDS, SUITE_SEEDS);
+testScenarios(byTier(seedsBeyondMain(AGENT_SEEDS)));
 
 test.each([
-  [107, "check: a former leader's messages to itself do not count"],
-  [354, "an agent waited for a welcome on a connection that a partition had stalled"],
-  [785, "check: a slow disk commits a decision late"],
-  [1067, "check: unreachable followers delay the search for the leader"],
-  [1250, "check: the network was slow for most of a wait"],
-])("seed %i with witnesses, which found: %s", async (number) => {
-  expect((await runSimulation(simulationOf("witnesses", number))).violations).toEqual([]);
+  ["a former leader sends messages to itself", 107],
+  ["a slow disk commits a decision late", 785],
+  ["unreachable followers delay the search for the leader", 1067],
+  ["the network is slow for most of a wait", 1250],
+])("the checks raise no false alarm when %s (seed %i)", async (_situation, seed) => {
+  expect((await runSimulation(simulationOf("witnesses", seed))).violations).toEqual([]);
 });

@@ -1,4 +1,4 @@
-import { MAIN_AGENT_SEEDS } from "../seed-counts.js";
+import { AGENT_SEEDS } from "../suite-seeds.js";
 import { testScenarios } from "./test-scenarios.js";
 
-testScenarios(0, MAIN_AGENT_SEEDS);
+testScenarios(AGENT_SEEDS.main);

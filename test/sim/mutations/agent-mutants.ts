@@ -37,4 +37,11 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
     replace: "this.#fence = laterFence(LOWEST_FENCE, LOWEST_FENCE);",
     caughtBy: "worker/agent/task-db.test.ts",
   },
+  {
+    name: "an agent waits for a welcome on a connection that a partition has stalled",
+    file: "worker/agent/manager-failover.ts",
+    find: "void this.#endIfPartitioned(openAttempt);",
+    replace: "",
+    caughtBy: "worker/agent/manager-failover.test.ts",
+  },
 ];

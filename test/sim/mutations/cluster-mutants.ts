@@ -1,10 +1,16 @@
 /**
- * Mutants of orchestrator, updater, scheduler, dispatcher and agent, to be detected by the cluster
- * simulation.
+ * Mutants of orchestrator, updater, scheduler, dispatcher and agent. The cluster simulation must
+ * detect those that name no test: the others need a coincidence that few of its seeds have.
  */
 import type { Mutant } from "./mutant.js";
 
-type Bug = readonly [name: string, file: string, find: string, replace: string];
+type Bug = readonly [
+  name: string,
+  file: string,
+  find: string,
+  replace: string,
+  test?: Mutant["caughtBy"],
+];
 
 const BUGS: readonly Bug[] = [
   [
@@ -186,6 +192,7 @@ const BUGS: readonly Bug[] = [
     "manager/orchestrator/core/node-eligibility.ts",
     'return matchesNode(constraints, node) ? "eligible" : "leaving";',
     'return matchesNode([], node) ? "eligible" : "leaving";',
+    "test/scenarios/update-constraint.txt",
   ],
   [
     "a stopping task counts as stopped",
@@ -200,6 +207,13 @@ const BUGS: readonly Bug[] = [
     "const excess = tasksBeyondCapacity(view, nodeId).slice(0, 0);",
   ],
   [
+    "an eviction from an overcommitted node is started and cancelled in a loop",
+    "manager/orchestrator/core/repair-slot.ts",
+    " || exceedsCapacity(old, context);",
+    ";",
+    "test/scenarios/resize.txt",
+  ],
+  [
     "a restart uses the newest template",
     "manager/orchestrator/core/service-context.ts",
     "return !sameHash && this.isCurrent(task) ? this.service.revision : task.revision;",
@@ -210,6 +224,7 @@ const BUGS: readonly Bug[] = [
     "manager/orchestrator/core/service-context.ts",
     "return !sameHash && this.isCurrent(task) ? this.service.revision : task.revision;",
     "return task.revision;",
+    "test/scenarios/update-constraint.txt",
   ],
   [
     "failures never count against an update",
@@ -228,6 +243,7 @@ const BUGS: readonly Bug[] = [
     "manager/orchestrator/core/updater/evaluate-update.ts",
     'if (rules.failureAction === "pause") {\n    return { kind: "pause", message: `update paused ${reason}` };\n  }\n  if (isRollback(update)) return { kind: "pause", message: `rollback paused ${reason}` };',
     'if (rules.failureAction === "pause" && !isRollback(update)) {\n    return { kind: "pause", message: `update paused ${reason}` };\n  }',
+    "manager/orchestrator/core/updater/evaluate-update.test.ts",
   ],
   [
     "a paused update resumes by itself",
@@ -246,6 +262,7 @@ const BUGS: readonly Bug[] = [
     "manager/scheduler/core/cluster-state.ts",
     "      // Other tasks may have been refused because of its reservation.\n      this.retryBlocked();",
     "",
+    "manager/scheduler/core/cluster-state.test.ts",
   ],
   [
     "an agent is not notified of tasks to stop",
@@ -271,20 +288,16 @@ const BUGS: readonly Bug[] = [
     'if (reported !== "running" || isReportedUnhealthy) return { kind: "stop" };',
     'if (observed.health === "unhealthy") return { kind: "stop" };',
   ],
+  // The orchestrator never relies on this check, so no seed can detect it.
+  [
+    "a task is deleted while its agent may still run it",
+    "manager/store/core/apply/task.ts",
+    "if (isPlaced(task) && !isTerminal(task.status.state))",
+    "if (isPlaced(task) && task.slot < 0)",
+    "manager/store/core/apply.refusals.test.ts",
+  ],
 ];
 
-/** The orchestrator never relies on this check, so the cluster simulation cannot detect it. */
-const LAST_LINE: Mutant = {
-  name: "a task is deleted while its agent may still run it",
-  file: "manager/store/core/apply/task.ts",
-  find: "if (isPlaced(task) && !isTerminal(task.status.state))",
-  replace: "if (isPlaced(task) && task.slot < 0)",
-  caughtBy: "manager/store/core/apply.refusals.test.ts",
-};
-
-export const CLUSTER_MUTANTS: readonly Mutant[] = [
-  ...BUGS.map(([name, file, find, replace]): Mutant => {
-    return { name, file, find, replace, caughtBy: "cluster simulation" };
-  }),
-  LAST_LINE,
-];
+export const CLUSTER_MUTANTS: readonly Mutant[] = BUGS.map(([name, file, find, replace, test]) => {
+  return { name, file, find, replace, caughtBy: test ?? "cluster simulation" };
+});

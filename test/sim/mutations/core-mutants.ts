@@ -39,7 +39,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     find: "this.#answerConfirmed();\n    // Where",
     replace:
       "if (this.#state.membership.voters.length === 1) this.#answer(read, this.#state.log.committedIndex);\n    // Where",
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/core/paper.test.ts",
   },
   {
     name: "the only voter answers reads before its term's first commit",
@@ -47,14 +47,14 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     find: "if (log.term(log.committedIndex) !== term) this.#reads.postpone(read);",
     replace:
       "if (this.#state.membership.voters.length > 1 && log.term(log.committedIndex) !== term) this.#reads.postpone(read);",
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/core/paper.test.ts",
   },
   {
     name: "a read is answered before the term's first commit",
     file: `${CORE}/leader.ts`,
     find: "if (log.term(log.committedIndex) !== term) this.#reads.postpone(read);",
     replace: "if (term === 0) this.#reads.postpone(read);",
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/core/paper.test.ts",
   },
   {
     name: "a heartbeat carries a commit index beyond the follower's log",
@@ -75,7 +75,7 @@ export const CORE_MUTANTS: readonly Mutant[] = [
     file: `${CORE}/log.ts`,
     find: "if (!this.has(previous)) return undefined;",
     replace: "if (previous.index > this.lastIndex) return undefined;",
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/core/paper.test.ts",
   },
   {
     name: "a delayed append truncates newer entries",

@@ -1,89 +1,88 @@
-/** Runs a test file against a copy of the project with a mutant. */
+/** Runs test files and transcripts in a copy of the project. */
 import { spawn } from "node:child_process";
-import {
-  cpSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { readFileSync, rmSync } from "node:fs";
+import { basename, join } from "node:path";
 
-import { applyMutant, type Detection, type Mutant } from "./mutant.js";
+import { patienceMs } from "../../setup/patience.js";
+import type { Detection } from "./mutant.js";
 
-/** Not needed by tests, or linked into the copy. */
-const NOT_COPIED = new Set(["node_modules", "dist", ".git"]);
-const RUN_LIMIT_MS = 180_000;
+const RUN_LIMIT_MS = 600_000;
+const TRANSCRIPTS = "test/scenarios/scenarios.test.ts";
+
+/** The tests run with the gate's counts, and the summary of the calling run is not theirs to write. */
+const ENVIRONMENT = { SKEP_TEST_TIER: undefined, SKEP_TEST_SUMMARY: undefined };
 
 interface TestReport {
   readonly testResults: readonly {
+    readonly name: string;
     readonly message: string;
-    readonly assertionResults: readonly {
-      readonly status: string;
-      readonly fullName: string;
-      readonly failureMessages: readonly string[];
-    }[];
+    readonly assertionResults: readonly { readonly status: string; readonly fullName: string }[];
   }[];
 }
 
-/**
- * @returns undefined if all tests pass with the mutant
- * @throws if the tests fail without the mutant, or for another reason than a failed test
- */
-export async function detectByTests(root: string, mutant: Mutant): Promise<Detection | undefined> {
-  const copy = mkdtempSync(join(tmpdir(), "skep-mutant-"));
-  try {
-    for (const name of readdirSync(root)) {
-      if (!NOT_COPIED.has(name)) cpSync(join(root, name), join(copy, name), { recursive: true });
-    }
-    symlinkSync(join(root, "node_modules"), join(copy, "node_modules"));
-    const path = join(copy, mutant.file);
-    const source = readFileSync(path, "utf8");
-    const before = await failure(copy, mutant.caughtBy);
-    if (before !== undefined) throw new Error(`fails without the bug: ${before.by}`);
-    writeFileSync(path, applyMutant(mutant, source));
-    return await failure(copy, mutant.caughtBy);
-  } finally {
-    rmSync(copy, { recursive: true, force: true });
-  }
+/** @throws if a test fails without a mutant, because it would then seem to detect any */
+export async function checkTestsPass(root: string, paths: readonly string[]): Promise<void> {
+  if (paths.length === 0) return;
+  const failed = await firstFailure(root, [...new Set(paths.map(testFileOf))]);
+  if (failed !== undefined) throw new Error(`"${failed}" fails without a mutant`);
 }
 
-/** The first failed test of the file. */
-async function failure(root: string, file: string): Promise<Detection | undefined> {
-  const output = join(root, "report.json");
-  rmSync(output, { force: true });
-  const vitest = join(root, "node_modules", "vitest", "vitest.mjs");
-  const args = [vitest, "run", "--project", "unit", "--reporter=json", `--outputFile=${output}`];
-  const said = await run([...args, file], root);
+/**
+ * @param path a test file or a transcript
+ * @returns undefined if all its tests pass
+ */
+export async function detectByTests(root: string, path: string): Promise<Detection | undefined> {
+  const file = testFileOf(path);
+  const args = file === path ? [file] : [file, `--testNamePattern=^${basename(path)}$`];
+  const failed = await firstFailure(root, args);
+  if (failed === undefined) return undefined;
+  return { tier: path.startsWith("test/release/") ? "release" : "gate", detail: failed };
+}
+
+function testFileOf(path: string): string {
+  return path.endsWith(".txt") ? TRANSCRIPTS : path;
+}
+
+/**
+ * @returns the name of the first test that fails
+ * @throws if the run fails for another reason
+ */
+async function firstFailure(root: string, args: readonly string[]): Promise<string | undefined> {
+  const reportPath = join(root, "report.json");
+  rmSync(reportPath, { force: true });
+  const flags = ["--bail=1", "--maxWorkers=1", "--no-cache", "--reporter=json"];
+  const output = await runVitest(root, [...flags, `--outputFile=${reportPath}`, ...args]);
   let report: TestReport;
   try {
-    report = JSON.parse(readFileSync(output, "utf8")) as TestReport;
+    report = JSON.parse(readFileSync(reportPath, "utf8")) as TestReport;
   } catch (cause) {
-    throw new Error(`no report of ${file}: ${said}`, { cause });
+    throw new Error(`no report of ${args.join(" ")}: ${output}`, { cause });
   }
-  const [tests] = report.testResults;
-  if (tests === undefined) throw new Error(`${file} has no tests: ${said}`);
-  const results = tests.assertionResults;
-  const failed = results.find(({ status }) => status === "failed");
-  if (failed !== undefined) return { by: failed.fullName, as: failed.failureMessages[0] ?? "" };
-  if (results.length === 0) throw new Error(`${file} does not load: ${tests.message}`);
+  const files = report.testResults;
+  if (files.length === 0) throw new Error(`${args.join(" ")} has no tests: ${output}`);
+  const tests = files.flatMap(({ assertionResults }) => assertionResults);
+  const failed = tests.find(({ status }) => status === "failed");
+  if (failed !== undefined) return failed.fullName;
+  const broken = files.find(({ assertionResults }) => assertionResults.length === 0);
+  if (broken !== undefined) throw new Error(`${broken.name} does not load: ${broken.message}`);
   return undefined;
 }
 
-function run(args: readonly string[], cwd: string): Promise<string> {
-  const child = spawn(process.execPath, args, {
-    cwd,
+/** @returns its output */
+function runVitest(root: string, args: readonly string[]): Promise<string> {
+  const vitest = join(root, "node_modules", "vitest", "vitest.mjs");
+  const timeout = patienceMs(RUN_LIMIT_MS);
+  const child = spawn(process.execPath, [vitest, "run", ...args], {
+    cwd: root,
+    env: { ...process.env, ...ENVIRONMENT },
     stdio: ["ignore", "pipe", "pipe"],
-    timeout: RUN_LIMIT_MS,
+    timeout,
   });
-  let said = "";
+  let output = "";
   for (const stream of [child.stdout, child.stderr])
-    stream.on("data", (chunk: Buffer) => (said += chunk.toString()));
+    stream.on("data", (chunk: Buffer) => (output += chunk.toString()));
   return new Promise((resolve, reject) => {
     child.on("error", reject);
-    child.on("close", () => resolve(said));
+    child.on("close", () => resolve(output));
   });
 }

@@ -66,7 +66,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     file: "manager/raft/snapshots/compactor.ts",
     find: "await log.truncatePrefix(Math.min(older.index, slow));",
     replace: "await log.truncatePrefix(newest.index);",
-    caughtBy: "manager/raft/single-member.test.ts",
+    caughtBy: "manager/raft/raft-member.test.ts",
   },
   {
     name: "a snapshot is renamed before it is synced",

@@ -9,7 +9,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
     file: `${RAFT}/recover-member.ts`,
     find: "hardState: { term, vote } } };",
     replace: "hardState: { term, vote: undefined as typeof vote } } };",
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/recover-member.test.ts",
   },
   {
     name: "the term is forgotten at a restart",
@@ -81,7 +81,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
     file: `${RAFT}/recover-member.ts`,
     find: "await finishInstall(log, snapshots);",
     replace: "void finishInstall;",
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/recover-member.test.ts",
   },
   {
     name: "a snapshot overwrites one that is not installed yet",
@@ -161,7 +161,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
     find: "    const { reads } = this.#current;\n",
     replace:
       "    const reads = new Set([...this.#current.reads, ...this.#next]);\n    this.#next = new Set();\n",
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/pending-reads.test.ts",
   },
   {
     name: "a membership change is acknowledged before it is permanent",

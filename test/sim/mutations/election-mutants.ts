@@ -16,42 +16,42 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     file: `${CORE}/node.ts`,
     find: "(state.vote === undefined && state.leader === undefined) ||",
     replace: "state.leader === undefined ||",
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/core/paper.test.ts",
   },
   {
     name: "a changed vote within a term is not persisted",
     file: `${CORE}/node.ts`,
     find: "entries.length > 0 || before.term !== hardState.term || before.vote !== hardState.vote;",
     replace: "entries.length > 0 || before.term !== hardState.term;",
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/core/paper.test.ts",
   },
   {
     name: "half of an even number is a majority",
     file: `${CORE}/quorum.ts`,
     find: "return Math.floor(voters / 2) + 1;",
     replace: "return Math.ceil(voters / 2);",
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/core/quorum.test.ts",
   },
   {
     name: "commits in a joint configuration count the new voters only",
     file: `${CORE}/quorum.ts`,
     find: "return Math.min(reachedByMajority(voters, reached), reachedByMajority(outgoing, reached));",
     replace: "return outgoing.length >= 0 ? reachedByMajority(voters, reached) : 0;",
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/core/quorum.test.ts",
   },
   {
     name: "elections in a joint configuration count the new voters only",
     file: `${CORE}/quorum.ts`,
     find: "const results = [majorityResult(voters, votes), majorityResult(outgoing, votes)];",
     replace: "const results = outgoing.length >= 0 ? [majorityResult(voters, votes)] : [];",
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/core/quorum.test.ts",
   },
   {
     name: "several voters change at once without a joint configuration",
     file: `${CORE}/membership.ts`,
     find: 'if (joint === "if-needed" && changes.length <= 1) return changeOne(membership, changes);',
     replace: 'if (joint === "if-needed") return applyChanges(membership, changes);',
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/core/paper.test.ts",
   },
   {
     name: "commits count learners",
@@ -60,14 +60,14 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     replace:
       "const voters = [...membership.voters, ...membership.learners];\n" +
       "    const index = reachedByQuorum({ ...membership, voters }, (id)",
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/core/paper.test.ts",
   },
   {
     name: "a membership change is proposed while another is in progress",
     file: `${CORE}/leader.ts`,
     find: 'if (this.#changeIndex > this.#state.log.appliedIndex) return "change-pending";',
     replace: "",
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/core/paper.test.ts",
   },
   {
     name: "no entry follows a membership change",
@@ -76,14 +76,14 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
       'this.#append([{ kind: "data", data: new Uint8Array() }]);\n' +
       "    this.#barrierIndex = this.#state.log.lastIndex;",
     replace: "this.#barrierIndex = this.#changeIndex;",
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/core/paper.test.ts",
   },
   {
     name: "votes do not carry the commit index",
     file: `${CORE}/node.ts`,
     find: 'if (this.#role.kind === "leader" || !log.has(committed)) return;',
     replace: "if (committed.index >= 0) return;",
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/core/paper.test.ts",
   },
   {
     name: "a new member rejects a snapshot from before it joined",
@@ -121,6 +121,6 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     file: `${CORE}/leader.ts`,
     find: "else this.#confirm(read);",
     replace: "else this.#answer(read, log.committedIndex);",
-    caughtBy: "simulation",
+    caughtBy: "manager/raft/core/paper.test.ts",
   },
 ];

@@ -14,27 +14,45 @@ export interface Mutant {
   /** Must occur exactly once. */
   readonly find: string;
   readonly replace: string;
-  /** Seeds of a simulation in `npm test`, or a test file. */
-  readonly caughtBy: "simulation" | "cluster simulation" | `${string}.test.ts`;
+  /** The seeds of a simulation, a test file, or a transcript. */
+  readonly caughtBy: Simulation | `${string}.test.ts` | `test/scenarios/${string}.txt`;
 }
+
+/** The simulation of Raft groups, or that of whole clusters. */
+export type Simulation = "simulation" | "cluster simulation";
 
 /** How a mutant was detected. */
 export interface Detection {
-  /** The seed, or the name of the test. */
-  readonly by: string;
-  /** The violated invariant. */
-  readonly as: string;
+  /** The lowest tier that detects it. */
+  readonly tier: "gate" | "release";
+  /** Only from a simulation: the seed, and the invariant that its run violates. */
+  readonly violation?: { readonly seed: number; readonly property: string };
+  /** The name of the failed test, or the message of the violation. */
+  readonly detail: string;
 }
 
-/** Applies the mutant to the source. Types are not checked. */
-export function applyMutant(mutant: Mutant, source: string): string {
-  const { name, file, find, replace } = mutant;
-  const pieces = source.split(find);
+export function isSimulation(caughtBy: Mutant["caughtBy"]): caughtBy is Simulation {
+  return caughtBy === "simulation" || caughtBy === "cluster simulation";
+}
+
+/** Applies the mutant to the source, and compiles the result. Types are not checked. */
+export function applyMutant(
+  { name, file, find, replace }: Mutant,
+  original: string,
+): { source: string; compiled: string } {
+  const pieces = original.split(find);
   assert(pieces.length === 2, `"${name}": ${find} is ${pieces.length - 1} times in ${file}`);
-  const altered = pieces.join(replace);
-  const { diagnostics } = ts.transpileModule(altered, { reportDiagnostics: true });
+  const source = pieces.join(replace);
+  const { diagnostics, outputText } = ts.transpileModule(source, {
+    reportDiagnostics: true,
+    compilerOptions: {
+      target: ts.ScriptTarget.ES2022,
+      module: ts.ModuleKind.ESNext,
+      verbatimModuleSyntax: true,
+    },
+  });
   const [wrong] = diagnostics ?? [];
   const message = wrong && ts.flattenDiagnosticMessageText(wrong.messageText, "\n");
   assert(message === undefined, `"${name}": ${message ?? ""}`);
-  return altered;
+  return { source, compiled: outputText };
 }

@@ -1,14 +1,11 @@
 import { describe } from "vitest";
 
-import { MAIN_SEEDS } from "../seed-counts.js";
-import { testSeeds } from "../test-seeds.js";
-import { planOf } from "./plan.js";
-import { runPlan } from "./run-seed.js";
-import { SUITE_SEEDS } from "./suite-seeds.js";
+import { byTier } from "../../setup/tier.js";
+import { RAFT_SEEDS, seedsBeyondMain } from "../suite-seeds.js";
+import { testDeterminism, testSeeds } from "../test-seeds.js";
+import { RAFT_SIMULATION } from "./seeded-simulation.js";
 
 describe("simulated Raft groups", () => {
-  testSeeds(SUITE_SEEDS.slice(MAIN_SEEDS), {
-    run: (seed) => runPlan(planOf(seed)),
-    replay: (seed) => `npm run sim -- --from ${seed} --seeds 1 --trace`,
-  });
+  testSeeds(byTier(seedsBeyondMain(RAFT_SEEDS)), RAFT_SIMULATION);
+  testDeterminism(byTier({ gate: [3], release: [3, 11, 42] }), RAFT_SIMULATION);
 });

@@ -1,15 +1,11 @@
 import { describe } from "vitest";
 
-import { MAIN_SEEDS } from "../seed-counts.js";
-import { testSeeds } from "../test-seeds.js";
-import { planOf } from "./plan.js";
-import { runPlan } from "./run.js";
-import { replayOf } from "./simulate.js";
-import { SUITE_SEEDS } from "./suite-seeds.js";
+import { byTier } from "../../setup/tier.js";
+import { CLUSTER_SEEDS, seedsBeyondMain } from "../suite-seeds.js";
+import { testDeterminism, testSeeds } from "../test-seeds.js";
+import { CLUSTER_SIMULATION } from "./seeded-simulation.js";
 
 describe("simulated clusters", () => {
-  testSeeds(SUITE_SEEDS.slice(MAIN_SEEDS), {
-    run: (seed) => runPlan(planOf(seed)),
-    replay: replayOf,
-  });
+  testSeeds(byTier(seedsBeyondMain(CLUSTER_SEEDS)), CLUSTER_SIMULATION);
+  testDeterminism(byTier({ gate: [3], release: [3, 11, 66] }), CLUSTER_SIMULATION);
 });

@@ -1,0 +1,43 @@
+/**
+ * The seeds that each tier runs; `npm run sim` runs more. What a seed finds becomes a transcript or
+ * a direct test with a mutant, because the run of a seed changes with the code.
+ */
+import { FIRST_SMALL_NETWORK_SEED } from "./whole/networks.js";
+
+export interface SuiteSeeds {
+  /** Of `npm test`. */
+  readonly main: readonly number[];
+  /** Includes `main`. */
+  readonly gate: readonly number[];
+  /** Includes `gate`. */
+  readonly release: readonly number[];
+}
+
+export const RAFT_SEEDS: SuiteSeeds = {
+  main: seedRange(1, 3),
+  gate: seedRange(1, 50),
+  release: seedRange(1, 300),
+};
+
+export const CLUSTER_SEEDS: SuiteSeeds = {
+  main: seedRange(1, 2),
+  gate: [...seedRange(1, 45), ...seedRange(FIRST_SMALL_NETWORK_SEED, 5)],
+  release: [...seedRange(1, 300), ...seedRange(FIRST_SMALL_NETWORK_SEED, 50)],
+};
+
+/** For each kind of faults in the simulation of agents. */
+export const AGENT_SEEDS: SuiteSeeds = {
+  main: seedRange(0, 1),
+  gate: seedRange(0, 3),
+  release: seedRange(0, 12),
+};
+
+/** The seeds of each tier that `npm test` has not run. */
+export function seedsBeyondMain({ main, gate, release }: SuiteSeeds): Omit<SuiteSeeds, "main"> {
+  const isBeyond = (seed: number): boolean => !main.includes(seed);
+  return { gate: gate.filter(isBeyond), release: release.filter(isBeyond) };
+}
+
+function seedRange(first: number, count: number): readonly number[] {
+  return Array.from({ length: count }, (_, i) => first + i);
+}
