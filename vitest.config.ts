@@ -12,8 +12,11 @@ import { SummaryReporter } from "./test/setup/summary-reporter.js";
 
 const MINUTE_MS = 60_000;
 
-/** The seeds that `npm test` leaves to the other tiers. */
-const MORE_SEEDS = "test/sim/**/*.seeds.test.ts";
+/**
+ * What `npm test` leaves to the gate: further seeds, clusters of several hosts in one process, and
+ * checks with programs that must be downloaded.
+ */
+const SLOW_TESTS = ["test/sim/**/*.seeds.test.ts", "{node,test/aws}/*.slow.test.ts"];
 
 /** Part of `npm run check`: they need the AWS CDK, whose packages `npm test` does without. */
 const CDK_TESTS = "deploy/aws/cdk/*.test.ts";
@@ -65,11 +68,12 @@ export default defineConfig({
           include: [
             "{shared,manager,worker,node,cli,dashboard,deploy,bench,scripts,test}/**/*.test.ts",
           ],
-          exclude: ["**/node_modules/**", "test/{e2e,release}/**", MORE_SEEDS, CDK_TESTS, TIDY],
+          exclude: ["**/node_modules/**", "test/{e2e,release}/**", ...SLOW_TESTS, CDK_TESTS, TIDY],
           globalSetup: setupFile("programs.mjs"),
           testTimeout: patienceMs(MINUTE_MS),
-          // Uses all cores; vitest leaves one free by default.
-          maxWorkers: availableParallelism(),
+          expect: { poll: { timeout: patienceMs(30_000), interval: 10 } },
+          // One more than there are cores, because some tests wait for timers and child processes.
+          maxWorkers: availableParallelism() + 1,
         },
       },
       { test: { ...common, name: "tidy", include: [TIDY] } },
@@ -78,7 +82,7 @@ export default defineConfig({
         test: {
           ...common,
           name: "seeds",
-          include: [MORE_SEEDS],
+          include: SLOW_TESTS,
           maxWorkers: availableParallelism(),
         },
       },

@@ -13,6 +13,7 @@ import { findDockerCli } from "../test/setup/cli.mjs";
 import { dockerCommand } from "../test/setup/docker-command.js";
 import { FakeDaemon } from "../test/setup/fake-daemon.js";
 import { runSkep } from "../test/setup/run-skep.js";
+import { byTier } from "../test/setup/tier.js";
 
 /**
  * Arguments of `service create -d --no-resolve-image`, one case per line; `|` is a blank within a
@@ -143,8 +144,10 @@ const cli = findDockerCli();
 const isOlder = cli.kind === "ready" && cli.version.startsWith("20.");
 const known = CASES.filter((line) => !isOlder || !NEW_TO_28.some((flag) => line.includes(flag)));
 
+// These check the fixtures, not Skep: the gate starts the official CLI for a sample only.
+const STRIDE = byTier({ gate: 10, release: 1 });
 describe("the official CLI sends", () => {
-  test.for(known)("%s", async (line, context) => {
+  test.for(known.filter((_, index) => index % STRIDE === 0))("%s", async (line, context) => {
     if (cli.kind === "unavailable") return context.skip(cli.reason);
     if (!GOLDEN_VERSION.test(cli.version)) return context.skip(`docker CLI ${cli.version}`);
     await using daemon = await startDaemon();

@@ -65,4 +65,5 @@ test("without flock(1) the content of the file decides", async () => {
 
 test("a missing folder is created", async () => {
   held.push(await lockDataDir(join(folder, "new", "data")));
+  await expect(lockDataDir(join(folder, "new", "data"))).rejects.toThrow(REFUSAL);
 });

@@ -3,13 +3,9 @@ import { join } from "node:path";
 
 import { beforeEach, expect, test } from "vitest";
 
-import {
-  createCertificateRequest,
-  issueCertificate,
-  NODE_CERTIFICATE_LIFETIME_MS,
-} from "../manager/ca/authority.js";
+import { createCertificateRequest, issueCertificate } from "../manager/ca/authority.js";
 import { assert } from "../shared/errors/assert.js";
-import type { Clock } from "../shared/ports/clock.js";
+import type { Authority } from "../shared/model/cluster.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { createHost as createTestHost, joinRequest, temporaryFolder } from "../test/test-host.js";
 import type { ClusterNode } from "./cluster-node.js";
@@ -23,15 +19,8 @@ beforeEach(async () => {
   folder = await temporaryFolder();
 });
 
-/** @param aheadMs offset of this host's wall clock. */
-function createHost(hostname: string, aheadMs = 0): NodeLifecycle {
-  const clock: Clock = {
-    nowMs: () => systemClock.nowMs(),
-    wallMs: () => systemClock.wallMs() + aheadMs,
-    after: (delayMs, act) => systemClock.after(delayMs, act),
-    sleep: (delayMs, signal) => systemClock.sleep(delayMs, signal),
-  };
-  return createTestHost(join(folder, hostname), { hostname, clock });
+function createHost(hostname: string): NodeLifecycle {
+  return createTestHost(join(folder, hostname), { hostname });
 }
 
 function memberOf({ node }: NodeLifecycle): ClusterNode {
@@ -40,9 +29,11 @@ function memberOf({ node }: NodeLifecycle): ClusterNode {
 }
 
 test("a manager with an expired certificate renews it by itself", async () => {
-  const previous = createHost("manager", -NODE_CERTIFICATE_LIFETIME_MS - 24 * HOUR_MS);
+  const previous = createHost("manager");
   await previous.init({});
+  const authority = authorityOf(previous);
   await previous.close();
+  await expire("manager", memberOf(previous), authority);
 
   const manager = createHost("manager");
   await manager.resume();
@@ -60,7 +51,7 @@ test("a worker with an expired certificate reports the remedy, and can leave and
   await previous.join(joinRequest(manager));
   await previous.close();
   const { nodeId } = memberOf(previous).identity.node;
-  await expire(memberOf(previous), memberOf(manager));
+  await expire("worker", memberOf(previous), authorityOf(manager));
 
   const worker = createHost("worker");
   await worker.resume();
@@ -74,15 +65,19 @@ test("a worker with an expired certificate reports the remedy, and can leave and
   expect(worker.status().nodeId).not.toBe(nodeId);
 });
 
-async function expire(worker: ClusterNode, { manager }: ClusterNode): Promise<void> {
-  const authority = manager?.store.committed.cluster()?.authority;
+function authorityOf(host: NodeLifecycle): Authority {
+  const authority = memberOf(host).manager?.store.committed.cluster()?.authority;
   assert(authority !== undefined, "the manager has no cluster");
+  return authority;
+}
+
+async function expire(hostname: string, node: ClusterNode, authority: Authority): Promise<void> {
   const { keyPem, csrPem } = await createCertificateRequest();
   const certificatePem = await issueCertificate(authority, csrPem, {
-    subject: worker.identity.node,
+    subject: node.identity.node,
     nowWallMs: systemClock.wallMs() - 3 * HOUR_MS,
     lifeMs: HOUR_MS,
   });
-  const { rootPem } = worker.identity.current;
-  await writeIdentity(join(folder, "worker"), { keyPem, certificatePem, rootPem });
+  const { rootPem } = node.identity.current;
+  await writeIdentity(join(folder, hostname), { keyPem, certificatePem, rootPem });
 }

@@ -2,19 +2,19 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
-import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 
 import type { ServiceId, TaskId } from "../shared/model/ids.js";
-import { systemClock } from "../shared/ports/system-clock.js";
+import { patientClock } from "../test/setup/patient-clock.js";
 import { FakeDaemon } from "../test/setup/fake-daemon.js";
 import { createHost, temporaryFolder } from "../test/test-host.js";
 import { ProcessEngine } from "../worker/engine/process/process-engine.js";
 import type { EngineKind } from "./choose-engine.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";
+import { waitFor } from "../test/setup/wait-for.js";
 
 const TASK = "task1" as TaskId;
 const NEVER = new AbortController().signal;
-const LIMIT = { timeout: 10_000 };
 let dataDir: string;
 
 beforeEach(async () => {
@@ -52,7 +52,7 @@ test("processes are stopped and removed before the node works with Docker", asyn
     hostname: "host1",
   };
   const root = join(dataDir, "tasks");
-  const processes = new ProcessEngine({ identity, root, clock: systemClock });
+  const processes = new ProcessEngine({ identity, root, clock: patientClock });
   onTestFinished(() => processes.remove(TASK, NEVER));
   const serviceId = "service" as ServiceId;
   const ContainerSpec = { Command: ["sleep", "1000"] };
@@ -64,9 +64,9 @@ test("processes are stopped and removed before the node works with Docker", asyn
   await restart("docker", docker.socketPath);
   expect(await processes.observe(TASK)).toEqual({ kind: "absent" });
   expect(await processes.list()).toEqual([]);
-  await vi.waitFor(async () => {
+  await waitFor(async () => {
     expect(await storedEngines()).toEqual({ engine: "docker", formerEngine: undefined });
-  }, LIMIT);
+  });
 });
 
 test("containers are removed when the former engine responds; the node works meanwhile", async () => {

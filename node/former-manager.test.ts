@@ -6,7 +6,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { createCertificateRequest } from "../manager/ca/authority.js";
 import { REQUEST } from "../manager/forward/forward-rpc.js";
@@ -15,7 +15,7 @@ import { MESSAGES } from "../manager/raft/transport/raft-rpc.js";
 import { JOIN_RAFT } from "../manager/raft-membership/membership-rpc.js";
 import type { NodeId } from "../shared/model/ids.js";
 import { silentLogger } from "../shared/ports/logger.js";
-import { systemClock as clock } from "../shared/ports/system-clock.js";
+import { patientClock as clock } from "../test/setup/patient-clock.js";
 import { systemRandom } from "../shared/ports/system-random.js";
 import { ISSUE } from "../shared/rpc/ca-rpc.js";
 import { formatHostPort } from "../shared/rpc/host-port.js";
@@ -24,8 +24,8 @@ import { fixedIdentity } from "../shared/rpc/tls-identity.js";
 import { initIdentity } from "./identity.js";
 import { initialClusterState } from "./initial-cluster-state.js";
 import { LocalManager } from "./local-manager.js";
+import { waitFor } from "../test/setup/wait-for.js";
 
-const WAIT = { timeout: 20_000, interval: 20 };
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 
 let dataDir: string;
@@ -105,7 +105,7 @@ test("a demoted or removed manager is refused, and its streams end", async () =>
   });
   await talk;
   const refusal = `node ${nodeId} is not a manager of this cluster any more`;
-  await vi.waitFor(() => expect(readTokens()).rejects.toThrow(refusal), WAIT);
+  await waitFor(() => expect(readTokens()).rejects.toThrow(refusal));
 
   await store.update((tx) => tx.apply({ kind: "remove-node", nodeId }));
   await expect(readTokens()).rejects.toThrow(refusal);

@@ -15,7 +15,7 @@ import type { JoinTokens } from "../shared/model/cluster.js";
 import type { Clock } from "../shared/ports/clock.js";
 import { silentLogger } from "../shared/ports/logger.js";
 import { seededRandom } from "../shared/ports/random.js";
-import { systemClock } from "../shared/ports/system-clock.js";
+import { patientClock } from "../test/setup/patient-clock.js";
 import { systemRandom } from "../shared/ports/system-random.js";
 import { ISSUE } from "../shared/rpc/ca-rpc.js";
 import { RpcClient } from "../shared/rpc/rpc-client.js";
@@ -23,6 +23,7 @@ import { RpcServer } from "../shared/rpc/rpc-server.js";
 import { closedAddress } from "../test/setup/closed-address.js";
 import type { NodeIdentity, RequestRenewal } from "./identity.js";
 import { initIdentity, joinCluster, loadIdentity } from "./identity.js";
+import { patienceMs } from "../test/setup/patience.js";
 
 const random = systemRandom();
 let folder: string;
@@ -48,10 +49,10 @@ interface Manager {
 async function manager(name: string): Promise<Manager> {
   const { identity, authority } = await initIdentity({
     dataDir: join(folder, name),
-    clock: systemClock,
+    clock: patientClock,
     random,
   });
-  const { store } = createMemoryStore({ clock: systemClock });
+  const { store } = createMemoryStore({ clock: patientClock });
   const tokens = newJoinTokens(authority, random);
   await store.update((tx) => {
     const times = { version: 0, createdAtMs: 0, updatedAtMs: 0 };
@@ -62,8 +63,10 @@ async function manager(name: string): Promise<Manager> {
       cluster: { id, ...times, spec, authority, joinTokens: tokens, epoch: 0 },
     });
   });
-  const server = new RpcServer({ identity, clock: systemClock, logger: silentLogger });
-  new Issuer({ store, identity, clock: systemClock, random, logger: silentLogger }).serveOn(server);
+  const server = new RpcServer({ identity, clock: patientClock, logger: silentLogger });
+  new Issuer({ store, identity, clock: patientClock, random, logger: silentLogger }).serveOn(
+    server,
+  );
   const port = await server.listen({ host: "127.0.0.1", port: 0 });
   closers.push(() => {
     server.close();
@@ -77,16 +80,16 @@ function joining(options: { address: string; token: string }): Promise<NodeIdent
     token: options.token,
     dataDir: join(folder, "joining"),
     availability: "active",
-    clock: systemClock,
-    callTimeoutMs: 5_000,
-    signal: AbortSignal.timeout(10_000),
+    clock: patientClock,
+    callTimeoutMs: patienceMs(5_000),
+    signal: AbortSignal.timeout(patienceMs(30_000)),
   });
 }
 
 function renewVia(manager: Manager, identity: NodeIdentity): RequestRenewal {
   return async (request) => {
     const trust = { kind: "member", identity } as const;
-    const client = new RpcClient({ address: manager.address, trust, clock: systemClock });
+    const client = new RpcClient({ address: manager.address, trust, clock: patientClock });
     try {
       return await client.call(ISSUE, request);
     } finally {
@@ -216,7 +219,7 @@ describe("renewal", () => {
     const error = await refusal(joined.renew(renewVia(first, joined)));
     expect([error.code, error.message]).toEqual(["not-found", `node ${nodeId} not found`]);
     const trust = { kind: "root", rootPem: joined.current.rootPem } as const;
-    const stranger = new RpcClient({ address: first.address, trust, clock: systemClock });
+    const stranger = new RpcClient({ address: first.address, trust, clock: patientClock });
     expect((await refusal(stranger.call(ISSUE, { csrPem: "" }))).code).toBe("unauthenticated");
     stranger.close();
   });

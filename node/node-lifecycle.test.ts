@@ -5,7 +5,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 
 import { seededRandom } from "../shared/ports/random.js";
-import { systemClock } from "../shared/ports/system-clock.js";
+import { patientClock } from "../test/setup/patient-clock.js";
 import { parseHostPort } from "../shared/rpc/host-port.js";
 import { createHost as createTestHost, joinRequest, temporaryFolder } from "../test/test-host.js";
 import { initIdentity } from "./identity.js";
@@ -56,7 +56,7 @@ test("a node is ready even if it cannot reach its own advertised address", async
 });
 
 test("the state of an interrupted init is removed, and init succeeds again", async () => {
-  await initIdentity({ dataDir, clock: systemClock, random: seededRandom(1) });
+  await initIdentity({ dataDir, clock: patientClock, random: seededRandom(1) });
   const host = createHost();
   await host.resume();
   expect(host.status().state).toBe("inactive");

@@ -3,7 +3,7 @@ import { createSecureContext } from "node:tls";
 
 import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
 import protobuf from "protobufjs";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 
 import { issueClientCertificate } from "../manager/ca/api-certificates.js";
 import { createCertificateRequest } from "../manager/ca/authority.js";
@@ -12,7 +12,7 @@ import type { ClusterError } from "../shared/errors/cluster-error.js";
 import type { ClientRole } from "../shared/model/client-certificate.js";
 import type { NodeId } from "../shared/model/ids.js";
 import { effectiveRole, type NodeRole } from "../shared/model/node.js";
-import { systemClock as clock } from "../shared/ports/system-clock.js";
+import { patientClock as clock } from "../test/setup/patient-clock.js";
 import { ISSUE } from "../shared/rpc/ca-rpc.js";
 import { SESSION } from "../shared/rpc/dispatcher-rpc.js";
 import { parseHostPort } from "../shared/rpc/host-port.js";
@@ -20,8 +20,9 @@ import { readProtoFiles } from "../shared/rpc/proto-files.mjs";
 import { RpcClient } from "../shared/rpc/rpc-client.js";
 import { fromServiceError } from "../shared/rpc/rpc-error.js";
 import { fixedIdentity } from "../shared/rpc/tls-identity.js";
-import { createHost, joinRequest, temporaryFolder } from "../test/test-host.js";
+import { createHost, joinRequest, RELAXED, temporaryFolder } from "../test/test-host.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";
+import { waitFor } from "../test/setup/wait-for.js";
 
 const OPEN = ["CertificateAuthority/GetRoot", "CertificateAuthority/ReportLocked"];
 /** Data is taken only on a stream that the manager has requested in the node's session. */
@@ -76,8 +77,9 @@ test.each(CALLERS)("%s is refused all but its own RPCs", async (_, create, allow
   const host = await createCluster();
   const caller = await create(host);
   const outcomes: Record<string, string> = {};
+  const client = connectWithGrpc(host, caller);
   for (const method of METHODS) {
-    const error = await call(host, caller, method);
+    const error = await call(client, host, caller, method);
     if (!isRefusal(error, caller)) outcomes[nameOf(method)] = error?.message ?? "answered";
   }
   expect(Object.keys(outcomes).sort(), JSON.stringify(outcomes)).toEqual(allowed.toSorted());
@@ -94,13 +96,23 @@ function isRefusal(error: Outcome, { nodeId }: Caller): boolean {
 }
 
 /** With gRPC's own client: Skep's would not even present some of these certificates. */
-async function call(host: NodeLifecycle, caller: Caller, rpc: protobuf.Method): Promise<Outcome> {
+function connectWithGrpc(host: NodeLifecycle, caller: Caller): Client {
   const { certificatePem: cert, keyPem: key } = caller;
   const context = createSecureContext({ cert, key, ca: host.node!.identity.rootPem });
   const tls = credentials.createFromSecureContext(context, {
     checkServerIdentity: () => undefined,
   });
   const client = new Client(addressOf(host), tls, CHANNEL);
+  onTestFinished(() => client.close());
+  return client;
+}
+
+async function call(
+  client: Client,
+  host: NodeLifecycle,
+  caller: Caller,
+  rpc: protobuf.Method,
+): Promise<Outcome> {
   const path = `/${rpc.parent!.fullName.slice(1)}/${rpc.name}`;
   const stream = client.makeBidiStreamRequest(path, unchanged, unchanged);
   stream.write(Buffer.from(rpc.resolvedRequestType!.encode(firstMessage(host, caller)).finish()));
@@ -114,7 +126,6 @@ async function call(host: NodeLifecycle, caller: Caller, rpc: protobuf.Method): 
     stream.on("error", (error: ServiceError) => resolve(fromServiceError(error, addressOf(host))));
   });
   stream.cancel();
-  client.close();
   return outcome;
 }
 
@@ -135,7 +146,7 @@ function firstMessage(host: NodeLifecycle, { memberId = "1.999" }: Caller): obje
 
 async function createCluster(): Promise<NodeLifecycle> {
   const host = createHost(await temporaryFolder());
-  await host.init({});
+  await host.init(RELAXED);
   return host;
 }
 
@@ -168,10 +179,7 @@ async function demote(host: NodeLifecycle, caller: Caller): Promise<Caller> {
     const { spec } = tx.view.node(nodeId)!;
     tx.apply({ kind: "update-node", nodeId, spec: { ...spec, Role: "worker" } });
   });
-  await vi.waitFor(
-    () => expect(effectiveRole(store.committed.node(nodeId)!)).toBe("worker"),
-    20_000,
-  );
+  await waitFor(() => expect(effectiveRole(store.committed.node(nodeId)!)).toBe("worker"));
   return caller;
 }
 

@@ -2,14 +2,14 @@
 import { cp, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 
 import { createUnlockKey } from "../shared/encryption/unlock-key.js";
 import { systemRandom } from "../shared/ports/system-random.js";
-import { createHost, joinRequest, temporaryFolder } from "../test/test-host.js";
+import { createHost, joinRequest, RELAXED, temporaryFolder } from "../test/test-host.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";
+import { waitFor } from "../test/setup/wait-for.js";
 
-const LIMIT = { timeout: 10_000 };
 const OTHER_KEY = createUnlockKey(systemRandom());
 
 const clusterOf = (host: NodeLifecycle) => host.node!.manager!.store.committed.cluster()!;
@@ -116,17 +116,17 @@ test("new and promoted managers lock their files before they write secrets", asy
   const [first, joining, promoted] = ["a", "b", "c"].map((name) =>
     createHost(join(folder, name), { hostname: name }),
   ) as [NodeLifecycle, NodeLifecycle, NodeLifecycle];
-  await first.init({ AutoLockManagers: true });
+  await first.init({ ...RELAXED, AutoLockManagers: true });
   await promoted.join(joinRequest(first, "worker"));
   await joining.join(joinRequest(first, "manager"));
   const nodeId = promoted.node!.identity.node.nodeId;
-  await vi.waitFor(async () => {
+  await waitFor(async () => {
     await first.node!.manager!.store.update((tx) => {
       const spec = { ...tx.view.node(nodeId)!.spec, Role: "manager" } as const;
       tx.apply({ kind: "update-node", nodeId, spec });
     });
-  }, LIMIT);
-  await vi.waitFor(() => expect(clusterOf(promoted).id).toBe(clusterOf(first).id), LIMIT);
+  });
+  await waitFor(() => expect(clusterOf(promoted).id).toBe(clusterOf(first).id));
   expect(await readableIn(folder, secretsOf(first, joining, promoted))).toEqual([]);
   // At the first moment, too: the private key is only ever stored locked.
   expect(joining.node!.identity.unlockKeys).toEqual([clusterOf(first).unlockKey]);

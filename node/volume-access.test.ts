@@ -1,7 +1,7 @@
 /** Volumes of a scripted node, through a manager's streams and real gRPC. */
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { MessageStreams } from "../manager/message-streams.js";
 import { VolumeAccess } from "../manager/volumes/volume-access.js";
@@ -10,10 +10,11 @@ import { AlreadyExistsError, NotFoundError } from "../shared/errors/cluster-erro
 import type { NodeId } from "../shared/model/ids.js";
 import { silentLogger } from "../shared/ports/logger.js";
 import { seededRandom } from "../shared/ports/random.js";
-import { systemClock } from "../shared/ports/system-clock.js";
+import { patientClock } from "../test/setup/patient-clock.js";
 import { RpcServer } from "../shared/rpc/rpc-server.js";
 import { testCluster } from "../test/identities.js";
 import { VolumeServer, type VolumeServerOptions } from "../worker/volumes/volume-server.js";
+import { waitFor } from "../test/setup/wait-for.js";
 
 type Content = VolumeServerOptions["content"];
 
@@ -60,7 +61,7 @@ beforeEach(async () => {
     cluster.certify("manager"),
     cluster.certify("worker", { nodeId: NODE }),
   ]);
-  const [clock, logger] = [systemClock, silentLogger];
+  const [clock, logger] = [patientClock, silentLogger];
   server = new RpcServer({ identity: manager.identity, clock, logger });
   const agent = new VolumeServer({
     content: {
@@ -104,7 +105,7 @@ test("content is read only as fast as it is consumed, and the rest not at all", 
   const ahead = chunksRead;
   expect(ahead).toBeLessThan(CHUNKS / 2);
   await content.return?.();
-  await vi.waitFor(() => expect(readsClosed).toBe(1));
+  await waitFor(() => expect(readsClosed).toBe(1));
   expect(chunksRead).toBeLessThan(CHUNKS);
 });
 
@@ -126,7 +127,7 @@ test("a volume is written, and its content reported as incomplete if its source 
   expect(written).toMatchObject({ order, bytes: 100 * CHUNK.length, outcome: "complete" });
   const failure = new Error("the client has disconnected");
   await expect(access.write(NODE, order, chunks(3, failure), NEVER)).rejects.toBe(failure);
-  await vi.waitFor(() => expect(written?.outcome).toContain("incomplete"));
+  await waitFor(() => expect(written?.outcome).toContain("incomplete"));
 });
 
 test("a node that refuses need not read the content", async () => {

@@ -5,6 +5,7 @@ import { EngineClient, EngineResponseError, EngineTimeoutError } from "./engine-
 import { EngineUnavailableError } from "./errors/engine-errors.js";
 import { Measurements } from "./metrics/measurements.js";
 import { systemClock } from "./ports/system-clock.js";
+import { ManualClock } from "./ports/manual-clock.js";
 
 const NEVER = new AbortController().signal;
 const PING = { method: "GET", path: "/_ping" } as const;
@@ -119,7 +120,8 @@ describe("an unavailable engine", () => {
       response.write("{");
       if (how === "hangs up") setImmediate(() => request.socket.destroy());
     };
-    const error = await failure(client.request({ ...PING, limitMs: 200 }, NEVER));
+    const request = how === "hangs up" ? PING : { ...PING, limitMs: 200 };
+    const error = await failure(client.request(request, NEVER));
     expect(error).toBeInstanceOf(EngineUnavailableError);
   });
 
@@ -142,17 +144,22 @@ test("the caller's signal ends a request with the signal's reason", async () => 
 
 describe("a streamed response", () => {
   test("has no deadline once it has started, and ends with its signal", async () => {
+    const clock = new ManualClock();
+    client = new EngineClient(() => engine.socketPath, clock);
+    let finishLine = (): unknown => undefined;
     engine.answer = (_request, response) => {
       response.writeHead(200);
       response.write('{"n":1}\n{"n"');
-      setTimeout(() => response.write(":2}\n"), 150);
+      finishLine = () => response.write(":2}\n");
     };
     const off = new AbortController();
     const seen: unknown[] = [];
     const reading = (async () => {
       for await (const value of await client.lines({ ...PING, limitMs: 100 }, off.signal)) {
         seen.push(value);
-        if (seen.length === 2) off.abort(new Error("enough"));
+        await clock.advance(150);
+        if (seen.length === 1) finishLine();
+        else off.abort(new Error("enough"));
       }
     })();
     expect((await failure(reading)).message).toBe("enough");

@@ -1,22 +1,23 @@
 import { PassThrough, Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 
 import { pipeInBatches } from "./pipe-in-batches.js";
+import { waitFor } from "../test/setup/wait-for.js";
 
 test("a small piece does not wait for more", async () => {
   const [from, to] = [new PassThrough(), new PassThrough()];
   pipeInBatches(from, to);
   from.write("one event");
-  await vi.waitFor(() => expect(String(to.read())).toBe("one event"));
+  await waitFor(() => expect(String(to.read())).toBe("one event"));
 });
 
 test("a reader that waits holds the source back, and then gets everything in order", async () => {
   const chunks = Array.from({ length: 1_000 }, (_, index) => Buffer.alloc(10_000, index));
   const [from, to] = [Readable.from(chunks), new PassThrough()];
   pipeInBatches(from, to);
-  await vi.waitFor(() => expect(from.isPaused()).toBe(true));
+  await waitFor(() => expect(from.isPaused()).toBe(true));
   expect(to.writableLength).toBeLessThan(1_000_000);
   expect((await buffer(to)).equals(Buffer.concat(chunks))).toBe(true);
 });

@@ -35,6 +35,8 @@ export class DispatcherStub {
   fence: Fence;
   /** `silent`: the connection stays open, but nothing is sent. */
   mode: "answers" | "silent" = "answers";
+  /** Sent in the welcome. An agent ends a session after two periods of silence. */
+  heartbeatPeriodMs = HEARTBEAT_PERIOD_MS;
   readonly #server: RpcServer;
   #session: RpcStream<AgentMessage, ManagerMessage> | undefined;
   #sequence = 0;
@@ -100,9 +102,8 @@ export class DispatcherStub {
         this.engine = message.engine;
         this.#session = stream;
         this.#sequence = 0;
-        const { fence } = this;
+        const { fence, heartbeatPeriodMs } = this;
         const sessionId = `session-${this.hellos.length}`;
-        const heartbeatPeriodMs = HEARTBEAT_PERIOD_MS;
         stream.send({ kind: "welcome", sessionId, fence, heartbeatPeriodMs });
         return;
       }

@@ -12,7 +12,7 @@ import { RaftMember } from "../manager/raft/raft-member.js";
 import type { RaftMemberOptions } from "../manager/raft/raft-options.js";
 import { RaftTransport } from "../manager/raft/transport/raft-transport.js";
 import type { NodeId } from "../shared/model/ids.js";
-import { systemClock } from "../shared/ports/system-clock.js";
+import { patientClock } from "./setup/patient-clock.js";
 import { systemRandom } from "../shared/ports/system-random.js";
 import { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { IdentitySource } from "../shared/rpc/tls-identity.js";
@@ -78,11 +78,11 @@ export class RaftMembers {
     options: MemberOverrides & { readonly beginning: "bootstrap" | "join" },
   ): Promise<RunningMember> {
     const identity = await this.identityOf(id);
-    const server = new RpcServer({ identity, clock: systemClock, logger: testLogger });
+    const server = new RpcServer({ identity, clock: patientClock, logger: testLogger });
     const transport = new RaftTransport({
       id,
       identity,
-      clock: systemClock,
+      clock: patientClock,
       random: systemRandom(),
       logger: testLogger,
       addressOf: (member) => this.addresses.get(member),
@@ -99,7 +99,7 @@ export class RaftMembers {
       id,
       disk: nodeDisk,
       dir: join(this.dir, id),
-      clock: systemClock,
+      clock: patientClock,
       random: systemRandom(),
       logger: testLogger,
       stateMachine: journal,

@@ -5,7 +5,7 @@ import { UnavailableError } from "../shared/errors/cluster-error.js";
 import type { NodeId, TaskId } from "../shared/model/ids.js";
 import type { LogLine, LogLines, LogOptions, LogStream } from "../shared/model/task-log.js";
 import { seededRandom } from "../shared/ports/random.js";
-import { systemClock } from "../shared/ports/system-clock.js";
+import { patientClock } from "./setup/patient-clock.js";
 import { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { LogSource } from "../worker/engine/engine.js";
 import { LogPublisher } from "../worker/logs/log-publisher.js";
@@ -89,7 +89,7 @@ export class LogNodes implements AsyncDisposable {
   static async start(): Promise<LogNodes> {
     const cluster = await testCluster();
     const { identity } = await cluster.certify("manager");
-    const server = new RpcServer({ identity, clock: systemClock, logger: testLogger });
+    const server = new RpcServer({ identity, clock: patientClock, logger: testLogger });
     const nodes = new LogNodes(cluster, server);
     nodes.streams.serveOn(server, server);
     nodes.#address = `127.0.0.1:${await server.listen({ host: "127.0.0.1", port: 0 })}`;
@@ -109,7 +109,7 @@ export class LogNodes implements AsyncDisposable {
         },
       },
       address: () => this.#address,
-      clock: systemClock,
+      clock: patientClock,
       random: seededRandom("log-nodes"),
     });
   }
@@ -119,7 +119,7 @@ export class LogNodes implements AsyncDisposable {
     const { identity } = await this.#cluster.certify("worker", { nodeId });
     const trust = { kind: "member", identity } as const;
     const logger = testLogger;
-    const publisher = new LogPublisher({ source, trust, clock: systemClock, logger });
+    const publisher = new LogPublisher({ source, trust, clock: patientClock, logger });
     const stopping = new AbortController();
     void publisher.run(stopping.signal);
     this.#agents.set(nodeId, { publisher, stopping });

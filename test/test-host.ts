@@ -9,9 +9,16 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 
 import { NodeLifecycle, type NodeLifecycleOptions } from "../node/node-lifecycle.js";
-import { systemClock } from "../shared/ports/system-clock.js";
+import { patientClock } from "./setup/patient-clock.js";
 import { systemRandom } from "../shared/ports/system-random.js";
 import { testLogger } from "./setup/bug-watch.js";
+import { RELAXED_DISPATCHER, RELAXED_ELECTION_TICKS } from "./e2e/failure-detection.js";
+import type { SwarmInitRequest } from "../shared/docker-api/swarm-spec.js";
+
+/** For `init`: no manager loses the lead and no node is down because the machine is busy. */
+export const RELAXED: SwarmInitRequest = {
+  Spec: { Dispatcher: RELAXED_DISPATCHER, Raft: { ElectionTick: RELAXED_ELECTION_TICKS } },
+};
 
 /** A new folder, removed after the test. */
 export async function temporaryFolder(): Promise<string> {
@@ -35,7 +42,7 @@ export function createHost(
     listen: { host: "127.0.0.1", port: 0 },
     advertise: undefined,
     managers: [],
-    clock: systemClock,
+    clock: patientClock,
     random: systemRandom(),
     answerRequest: () => Promise.reject(new Error("no API here")),
     logger: testLogger,

@@ -11,6 +11,7 @@ import { globalClockAndRandom } from "./tidy/purity.js";
 import { filesTooLong, filesWithoutHeader, vagueFileNames } from "./tidy/shape.js";
 import { describeFinding, type Finding, readTree, type Tree } from "./tidy/source-tree.js";
 import { forbiddenWords, inventedNames, oddComments } from "./tidy/words.js";
+import { earlyReturns } from "./tidy/early-returns.js";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
@@ -24,6 +25,7 @@ const RULES: readonly (readonly [name: string, rule: (tree: Tree) => readonly Fi
   ["skepd loads the code of a node, and of a manager, when it needs it", earlyImports],
   ["core/ uses no clock and no randomness", globalClockAndRandom],
   ["no unfinished work, disabled tests or machine-specific paths", forbiddenWords],
+  ["no test returns early", earlyReturns],
   ["names are standard terms", inventedNames],
   ["comments use plain terms", oddComments],
   ["every file is used", (all) => deadFiles(all, entryPoints())],

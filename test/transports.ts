@@ -7,7 +7,7 @@ import type { Message, SnapshotMessage } from "../manager/raft/core/message.js";
 import type { PeerListener } from "../manager/raft/peers.js";
 import { RaftTransport } from "../manager/raft/transport/raft-transport.js";
 import type { NodeId } from "../shared/model/ids.js";
-import { systemClock } from "../shared/ports/system-clock.js";
+import { patientClock } from "./setup/patient-clock.js";
 import { systemRandom } from "../shared/ports/system-random.js";
 import { RpcServer } from "../shared/rpc/rpc-server.js";
 import { type TestCluster, testCluster } from "./identities.js";
@@ -64,11 +64,11 @@ export class Stations {
   async start(name: string): Promise<Station> {
     const id = name as MemberId;
     const { identity } = await this.cluster.certify("manager", { nodeId: name as NodeId });
-    const server = new RpcServer({ identity, clock: systemClock, logger: testLogger });
+    const server = new RpcServer({ identity, clock: patientClock, logger: testLogger });
     const transport = new RaftTransport({
       id,
       identity,
-      clock: systemClock,
+      clock: patientClock,
       random: systemRandom(),
       logger: testLogger,
       addressOf: (member) => this.addresses.get(member),

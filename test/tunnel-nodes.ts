@@ -8,7 +8,7 @@ import { EngineClient } from "../shared/engine-client.js";
 import { UnavailableError } from "../shared/errors/cluster-error.js";
 import type { NodeId } from "../shared/model/ids.js";
 import { seededRandom } from "../shared/ports/random.js";
-import { systemClock } from "../shared/ports/system-clock.js";
+import { patientClock } from "./setup/patient-clock.js";
 import { RpcClient } from "../shared/rpc/rpc-client.js";
 import { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { StreamTarget } from "../shared/rpc/stream-target.js";
@@ -41,7 +41,7 @@ export class TunnelNodes implements AsyncDisposable {
   static async start(limits?: TunnelLimits): Promise<TunnelNodes> {
     const cluster = await testCluster();
     const { identity } = await cluster.certify("manager");
-    const server = new RpcServer({ identity, clock: systemClock, logger: testLogger });
+    const server = new RpcServer({ identity, clock: patientClock, logger: testLogger });
     const nodes = new TunnelNodes(cluster, server, limits);
     nodes.tunnels.serveOn(server, server);
     nodes.#address = `127.0.0.1:${await server.listen({ host: "127.0.0.1", port: 0 })}`;
@@ -61,7 +61,7 @@ export class TunnelNodes implements AsyncDisposable {
         },
       },
       address: () => this.#address,
-      clock: systemClock,
+      clock: patientClock,
       random: seededRandom("tunnel-nodes"),
     };
     this.tunnels = new Tunnels(options, limits);
@@ -78,7 +78,7 @@ export class TunnelNodes implements AsyncDisposable {
 
   async startDockerAgent(nodeId: NodeId, engineSocket: string): Promise<void> {
     const identity = { clusterId: this.#cluster.clusterId, nodeId, hostname: "host1" };
-    const client = new EngineClient(() => engineSocket, systemClock);
+    const client = new EngineClient(() => engineSocket, patientClock);
     await this.startAgent(nodeId, new DockerRequests({ client, identity, logger: testLogger }));
   }
 
@@ -94,7 +94,7 @@ export class TunnelNodes implements AsyncDisposable {
     release?: "without-bulk",
   ): Promise<void> {
     const { identity } = await this.#cluster.certify("worker", { nodeId });
-    const connector = new TunnelConnector({ identity, clock: systemClock, accept });
+    const connector = new TunnelConnector({ identity, clock: patientClock, accept });
     const stopping = new AbortController();
     void connector.run(stopping.signal);
     const older = { connect: (target: StreamTarget) => connectStream(identity, target, accept) };
@@ -121,7 +121,7 @@ function connectStream(
   accept: (socket: Duplex) => void,
 ): void {
   const client = new RpcClient({
-    ...{ address, clock: systemClock },
+    ...{ address, clock: patientClock },
     trust: { kind: "member", identity },
   });
   const stream = client.open(OPEN_TUNNEL);

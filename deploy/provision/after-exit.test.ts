@@ -4,7 +4,8 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { waitFor } from "../../test/setup/wait-for.js";
 
 const MODULE = new URL("./after-exit.mjs", import.meta.url).href;
 
@@ -34,13 +35,13 @@ test.each(["SIGTERM", "SIGKILL"] as const)("cleans up after %s to the group", as
   await once(owner.stdout!, "data");
   expect(existsSync(join(folder, "removed"))).toBe(false);
   process.kill(-owner.pid!, signal);
-  await vi.waitUntil(() => existsSync(join(folder, "removed")), { timeout: 10_000 });
+  await waitFor(() => expect(existsSync(join(folder, "removed"))).toBe(true));
 });
 
 test("does not keep the process running", async () => {
   const owner = start("");
   expect(await once(owner, "exit")).toEqual([0, null]);
-  await vi.waitUntil(() => existsSync(join(folder, "removed")), { timeout: 10_000 });
+  await waitFor(() => expect(existsSync(join(folder, "removed"))).toBe(true));
 });
 
 test("does nothing once dismissed", async () => {

@@ -145,16 +145,17 @@ test("a disconnecting client aborts its request to the engine", async () => {
 });
 
 test("a response that the engine breaks off is not reported as complete", async () => {
+  let breakOff = (): unknown => undefined;
   await using engine = await openEngine((_request, response) => {
     response.write("half");
-    setTimeout(() => response.destroy(), 20);
+    breakOff = () => response.destroy();
   });
   await using frontend = await openServer({ engineSocket: engine.path });
   const raw = openRaw(frontend.path);
   await raw.write("GET /containers/x/export HTTP/1.1\r\nHost: x\r\n\r\n");
-  const answer = await raw.closed;
-  expect(answer).toContain("half");
-  expect(answer).not.toContain("\r\n0\r\n\r\n");
+  await raw.until(/half/);
+  breakOff();
+  expect(await raw.closed).not.toContain("\r\n0\r\n\r\n");
 });
 
 test("an early rejection of an upload by the engine reaches the client", async () => {

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { callApi, openRaw } from "../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../test/setup/api-fixture.js";
+import { expectLatency } from "../../test/setup/tier.js";
 
 let api: ApiFixture;
 beforeAll(async () => {
@@ -177,7 +178,7 @@ describe("a body of 50 MB", () => {
     const startedMs = performance.now();
     await raw.write(head);
     const answer = await raw.until(/\r\n\r\n.*\}/s);
-    expect(performance.now() - startedMs).toBeLessThan(1_000);
+    expectLatency(performance.now() - startedMs, 1_000);
     expect(statusOf(answer)).toBe(413);
     expect(messageOf(answer)).toBe(MESSAGE);
     const block = Buffer.alloc(MIB, " ");

@@ -15,10 +15,14 @@ import type { MemberId } from "../raft/core/member-id.js";
 import { RaftMember } from "../raft/raft-member.js";
 import type { StoreView } from "../store/core/view.js";
 import { Autolock, type AutolockOptions, type LockableIdentity } from "./autolock.js";
+import { byTier } from "../../test/setup/tier.js";
 
 const KEY_FILE = "/raft/encryption-keys.json";
 const LINES = Array.from({ length: 5 }, (_, i) => `root key, part ${i}`);
 const [FIRST = "", SECOND = ""] = ["one", "two"].map((seed) => createUnlockKey(seededRandom(seed)));
+
+/** The power fails at every so many disk operations. */
+const STRIDE = byTier({ gate: 3, release: 1 });
 
 let opened = 0;
 
@@ -160,7 +164,7 @@ describe("a power failure at any moment leaves files that one key opens, if auto
     const change = { files: await filesLockedWith(old), lines: LINES, old, wanted };
     for (const cut of [loseAll, keepAll]) {
       let at = 1;
-      while (await changeDespite(change, at, cut)) at++;
+      while (await changeDespite(change, at, cut)) at += STRIDE;
       expect(at).toBeGreaterThan(atLeast);
     }
   });
@@ -174,7 +178,7 @@ describe("a power failure at any moment leaves files that one key opens, if auto
     const lines = Array.from({ length: 25 }, (_, i) => `line ${i + 1}`);
     const change = { files, lines, old: undefined, wanted: FIRST };
     let at = 1;
-    while (await changeDespite(change, at, loseAll)) at++;
+    while (await changeDespite(change, at, loseAll)) at += STRIDE;
     expect(at).toBeGreaterThan(15);
   });
 });

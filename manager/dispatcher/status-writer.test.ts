@@ -134,4 +134,8 @@ test("reports without a change are acknowledged without a command", async () => 
     { ...update(1, "running"), taskId: "gone" as TaskId },
   ]);
   expect(sizes).toEqual([]);
+  const changing = writer.add(NODE, [update(1, "running")]);
+  await clock.advance(1_000);
+  await changing;
+  expect(sizes).toEqual([1]);
 });

@@ -1,10 +1,10 @@
 import { spawn } from "node:child_process";
-import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { dirname, join, relative, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 
-import ts from "typescript";
+import { build } from "rolldown";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { silentLogger } from "../../shared/ports/logger.js";
@@ -144,27 +144,11 @@ describe("a process that is killed while it appends", () => {
   }
 });
 
-/** Transpiles the log's modules for a separate process, so that this test needs no build. */
+/** Bundles the log's modules for a separate process, so that this test needs no build. */
 async function compile(target: string): Promise<void> {
-  const waiting = ["manager/raft/raft-member", "manager/raft/node-disk", "test/sim/line-store"];
-  waiting.push("shared/ports/logger", "shared/ports/system-clock", "shared/ports/system-random");
-  const done = new Set<string>();
-  for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {
-    if (done.has(name)) continue;
-    done.add(name);
-    const source = join(ROOT, `${name}.ts`);
-    const { outputText } = ts.transpileModule(await readFile(source, "utf8"), {
-      compilerOptions: {
-        module: ts.ModuleKind.ESNext,
-        target: ts.ScriptTarget.ES2023,
-        verbatimModuleSyntax: true,
-      },
-    });
-    await mkdir(dirname(join(target, name)), { recursive: true });
-    await writeFile(join(target, `${name}.js`), outputText);
-    for (const [, imported] of outputText.matchAll(/from "(\.[^"]+)\.js"/g)) {
-      waiting.push(relative(ROOT, resolve(dirname(source), imported!)));
-    }
-  }
+  const names = ["manager/raft/raft-member", "manager/raft/node-disk", "test/sim/line-store"];
+  names.push("shared/ports/logger", "shared/ports/system-clock", "shared/ports/system-random");
+  const input = Object.fromEntries(names.map((name) => [name, join(ROOT, `${name}.ts`)]));
+  await build({ input, platform: "node", output: { dir: target } });
   await writeFile(join(target, "package.json"), '{ "type": "module" }');
 }

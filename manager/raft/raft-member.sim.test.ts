@@ -16,6 +16,7 @@ import type { MemberId } from "./core/member-id.js";
 import { StorageFailedError } from "./log/log-errors.js";
 import type { Peers } from "./peers.js";
 import { RaftMember } from "./raft-member.js";
+import { byTier } from "../../test/setup/tier.js";
 
 const SECTOR_BYTES = 32;
 
@@ -99,8 +100,11 @@ describe("a power cut at any step of writing, snapshots and compaction", () => {
     ["any part kept", (step) => keepSome(seededRandom(step), SECTOR_BYTES)],
     ["any part kept, again", (step) => keepSome(seededRandom(-step), SECTOR_BYTES)],
   ];
-  test.each(cuts)("loses nothing acknowledged (%s)", async (_, cut) => {
-    for (let step = 1, finished = false; !finished; step++) {
+  // In the gate the kinds of cut take turns, so that each step still gets one.
+  const stride = byTier({ gate: cuts.length, release: 1 });
+  test.each(cuts)("loses nothing acknowledged (%s)", async (name, cut) => {
+    const first = 1 + (cuts.findIndex(([other]) => other === name) % stride);
+    for (let step = first, finished = false; !finished; step += stride) {
       const fault = ({ number }: DiskOperation): DiskFault =>
         number === step ? { kind: "power-cut" } : { kind: "none" };
       const disk = new SimulatedDisk({ fault });

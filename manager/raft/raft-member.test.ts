@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 
 import {
   ProposalDroppedError,
@@ -20,6 +20,7 @@ import { LogFile } from "./log/log-file.js";
 import type { Peers } from "./peers.js";
 import { RaftMember } from "./raft-member.js";
 import type { RaftMemberOptions } from "./raft-options.js";
+import { waitFor } from "../../test/setup/wait-for.js";
 
 const SIZES = { segmentBytes: 1_024, growBytes: 256 };
 const NEVER = new AbortController().signal;
@@ -253,7 +254,7 @@ describe("a disk that fails", () => {
     );
     disk.capacityBytes = 1e6;
     await clock.advance(1_000);
-    await vi.waitFor(() => expect(journal.lines).toHaveLength(41));
+    await waitFor(() => expect(journal.lines).toHaveLength(41));
     await log.propose(bytes("after"));
     const reopened = new LineStore();
     await open(disk.cutPower(loseAll), reopened);

@@ -7,6 +7,9 @@ import { arbitraryChange, arbitraryCommand } from "../../test/store/arbitrary-ch
 import { commandOf } from "../../test/store/samples.js";
 import { decodeCommand, encodeCommand } from "./command-codec.js";
 import { changeConverter } from "./state-codec.js";
+import { byTier } from "../../test/setup/tier.js";
+
+const RUNS = { numRuns: byTier({ gate: 20, release: 100 }) };
 
 test("changes encoded directly read as those that protobufjs encodes", () => {
   const type = messageType<WireObject>("skep.state.v1.Change");
@@ -18,7 +21,7 @@ test("changes encoded directly read as those that protobufjs encodes", () => {
       const encoded = type.encode(changeConverter.toMessage(change));
       expect(read).toStrictEqual(changeConverter.fromMessage(type.decode(encoded)));
     }),
-    { numRuns: 1_000 },
+    { numRuns: byTier({ gate: 200, release: 1_000 }) },
   );
 });
 
@@ -30,7 +33,7 @@ test("what was read once reads the same for ever", () => {
       expect(decodeCommand(again)).toStrictEqual(read);
       expect(encodeCommand(decodeCommand(again))).toStrictEqual(again);
     }),
-    { numRuns: 1_000 },
+    { numRuns: byTier({ gate: 200, release: 1_000 }) },
   );
 });
 
@@ -42,5 +45,6 @@ test("the bytes read the same wherever they lie", () => {
       elsewhere.set(bytes, offset);
       expect(decodeCommand(elsewhere.subarray(offset))).toStrictEqual(decodeCommand(bytes));
     }),
+    RUNS,
   );
 });

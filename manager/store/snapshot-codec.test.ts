@@ -116,10 +116,12 @@ describe("a snapshot", () => {
 
   test("can be abandoned early", async () => {
     const store = await storeWithTasks(2_000);
+    const lengths: number[] = [];
     for await (const chunk of store.snapshot().chunks) {
-      expect(chunk).toHaveLength(CHUNK_BYTES);
+      lengths.push(chunk.length);
       break;
     }
+    expect(lengths).toEqual([CHUNK_BYTES]);
   });
 });
 

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 
-import { afterEach, beforeAll, expect, test, vi } from "vitest";
+import { afterEach, beforeAll, expect, test } from "vitest";
 
 import { type TestCluster, testCluster } from "../../test/identities.js";
 import { type Logger, silentLogger } from "../ports/logger.js";
@@ -12,6 +12,7 @@ import type { ConnectionLimits } from "./peer-connections.js";
 import { RpcClient } from "./rpc-client.js";
 import { type AllowedCallers, ANY_NODE, type UnaryMethod } from "./rpc-method.js";
 import { RpcServer } from "./rpc-server.js";
+import { waitFor } from "../../test/setup/wait-for.js";
 
 const TEXT = {
   encode: (text: string) => new TextEncoder().encode(text),
@@ -117,9 +118,9 @@ test("one node cannot take all connections", async () => {
   );
   expect(await call(client(port, await nodeTrust()), FOR_NODES, "a")).toBe("1");
   own[0]?.close();
-  await vi.waitFor(async () => {
+  await waitFor(async () => {
     expect(await call(client(port, trust), FOR_NODES, "a")).toBe("1");
-  }, 20_000);
+  });
 });
 
 test("only nodes may send large messages", async () => {

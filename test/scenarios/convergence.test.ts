@@ -11,6 +11,9 @@ import type { ServiceId } from "../../shared/model/ids.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import { runCommand } from "./commands.js";
 import { World } from "./world.js";
+import { byTier } from "../setup/tier.js";
+
+const RUNS = { numRuns: byTier({ gate: 20, release: 100 }) };
 
 const NODES = ["n1", "n2", "n3", "n4"];
 
@@ -86,6 +89,7 @@ test("a slot never has more active tasks than its update order allows", async ()
       await world.stop();
       expect(most).toBeLessThanOrEqual(allowed);
     }),
+    RUNS,
   );
 });
 
@@ -110,6 +114,7 @@ test("stop-first, a slot never runs twice on reachable nodes", async () => {
       await world.stop();
       expect(twice).toEqual([]);
     }),
+    RUNS,
   );
 });
 
@@ -132,6 +137,7 @@ test("after the faults every service converges to its replica count and stays th
       expect(replan(world, world.service("web").id)).toEqual([]);
       await world.stop();
     }),
+    RUNS,
   );
 });
 
@@ -147,7 +153,7 @@ test("a removed service leaves no tasks once its nodes are back", async () => {
       expect(world.view.servicesWithTasks()).toEqual([]);
       await world.stop();
     }),
-    { numRuns: 50 },
+    { numRuns: byTier({ gate: 10, release: 50 }) },
   );
 });
 
@@ -182,6 +188,7 @@ test("an update never takes down more slots than its parallelism, and none with 
       expect(most).toBeLessThanOrEqual(allowed);
       if (template === "v2" && order === "start-first") expect(most).toBe(0);
     }),
+    RUNS,
   );
 });
 

@@ -11,6 +11,9 @@ import { nodeAvailability } from "../../shared/model/node.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import { runCommand } from "./commands.js";
 import { World } from "./world.js";
+import { byTier } from "../setup/tier.js";
+
+const RUNS = { numRuns: byTier({ gate: 20, release: 100 }) };
 
 const NODES = ["n1", "n2", "n3"];
 
@@ -74,6 +77,7 @@ test("a node never has more active tasks than the update order allows, and tasks
       await world.stop();
       expect(most).toBeLessThanOrEqual(allowed);
     }),
+    RUNS,
   );
 });
 
@@ -96,6 +100,7 @@ test("after the faults exactly the eligible nodes run it, and nothing changes an
       expectEverywhere(world);
       await world.stop();
     }),
+    RUNS,
   );
 });
 

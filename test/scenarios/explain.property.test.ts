@@ -13,6 +13,7 @@ import type { ServiceId } from "../../shared/model/ids.js";
 import { parseUpdate, runCommand } from "./commands.js";
 import { explainContextOf } from "./describe-dry-run.js";
 import { World } from "./world.js";
+import { byTier } from "../setup/tier.js";
 
 /** Longer than any scenario takes. */
 const LONG_ENOUGH = "5m";
@@ -133,7 +134,7 @@ test("a change proceeds as planned", async () => {
       await world.stop();
       expectAsPlanned(created(), plannedTasks(steps), page);
     }),
-    { numRuns: 80 },
+    { numRuns: byTier({ gate: 16, release: 80 }) },
   );
 });
 
@@ -158,6 +159,6 @@ test("the next steps of an explanation happen, at any moment", async () => {
         expectAsPlanned(created(), plannedTasks(steps), page);
       },
     ),
-    { numRuns: 80 },
+    { numRuns: byTier({ gate: 16, release: 80 }) },
   );
 });

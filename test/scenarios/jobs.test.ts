@@ -10,6 +10,9 @@ import type { Task } from "../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import { runCommand } from "./commands.js";
 import { World } from "./world.js";
+import { byTier } from "../setup/tier.js";
+
+const RUNS = { numRuns: byTier({ gate: 20, release: 100 }) };
 
 const NODES = ["n1", "n2", "n3"];
 const node = fc.constantFrom(...NODES);
@@ -91,6 +94,7 @@ test("a run never exceeds its concurrency, and no slot completes twice", async (
       expect(completed).toBeLessThanOrEqual(total);
       expect(twice).toBeLessThanOrEqual(1);
     }),
+    RUNS,
   );
 });
 
@@ -115,5 +119,6 @@ test("after the faults a job reaches its completions, and nothing changes any mo
       expect(world.view.sequence).toBe(sequence);
       await world.stop();
     }),
+    RUNS,
   );
 });

@@ -8,6 +8,9 @@ import type { Task } from "../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import { runCommand } from "./commands.js";
 import { World } from "./world.js";
+import { byTier } from "../setup/tier.js";
+
+const RUNS = { numRuns: byTier({ gate: 20, release: 100 }) };
 
 const nodes = fc.array(
   fc.record({
@@ -150,5 +153,6 @@ test("without constraints the nodes differ by at most one task", async () => {
       expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
       await world.stop();
     }),
+    RUNS,
   );
 });

@@ -6,6 +6,7 @@ import { groupBySlot, type Slot } from "../../manager/orchestrator/core/slot.js"
 import type { UpdateState } from "../../shared/docker-api/service-spec.js";
 import { runCommand } from "./commands.js";
 import { World } from "./world.js";
+import { byTier } from "../setup/tier.js";
 
 const REPLICAS = 6;
 
@@ -108,7 +109,7 @@ test("working images: an update never takes down more slots than its parallelism
       await world.stop();
       expect(most).toBeLessThanOrEqual(allowed);
     }),
-    { numRuns: 60, examples: RESTORED_WHILE_STARTING },
+    { numRuns: byTier({ gate: 12, release: 60 }), examples: RESTORED_WHILE_STARTING },
   );
 });
 
@@ -132,7 +133,7 @@ test("start-first, an old task stops only when a new one runs, whether or not th
       await world.stop();
       expect(down).toBe(0);
     }),
-    { numRuns: 60 },
+    { numRuns: byTier({ gate: 12, release: 60 }) },
   );
 });
 
@@ -156,7 +157,7 @@ test("every update ends, through valid transitions only", async () => {
       expect(["updating", "rollback_started"]).not.toContain(update?.state);
       await world.stop();
     }),
-    { numRuns: 60 },
+    { numRuns: byTier({ gate: 12, release: 60 }) },
   );
 });
 

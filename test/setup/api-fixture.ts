@@ -34,7 +34,7 @@ import type { Node } from "../../shared/model/node.js";
 import type { Task } from "../../shared/model/task.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { seededRandom } from "../../shared/ports/random.js";
-import { systemClock } from "../../shared/ports/system-clock.js";
+import { patientClock } from "./patient-clock.js";
 import { type ApiAnswer, callApi } from "./api-client.js";
 import { testLogger } from "./bug-watch.js";
 
@@ -95,7 +95,7 @@ export class ApiFixture {
     this.#tunnels = options.tunnels ?? NO_AGENTS;
     this.#folder = mkdtempSync(join(tmpdir(), "skep-api-"));
     this.socketPath = options.socketPath ?? join(this.#folder, "skep.sock");
-    this.#clock = options.clock ?? systemClock;
+    this.#clock = options.clock ?? patientClock;
     this.store = createMemoryStore({ clock: this.#clock }).store;
     this.store.watch(({ events }) => (this.changeCount += events.length));
     this.events = new EventLog({ store: this.store, clock: this.#clock });

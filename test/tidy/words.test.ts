@@ -24,6 +24,11 @@ test("a skip with a reason inside the test is allowed", () => {
   expect(findings("shared/a.test.ts", `context.skip("no engine");`)).toBe(0);
 });
 
+test("a test does not wait with vitest's own limit", () => {
+  expect(findings("shared/a.test.ts", "await vi." + "waitFor(check);")).toBe(1);
+  expect(findings("shared/a.test.ts", "await waitFor(check);")).toBe(0);
+});
+
 test("a lint rule can only be disabled with a reason", () => {
   const disable = "// oxlint-" + "disable-next-line no-console";
   expect(findings("shared/a.ts", disable)).toBe(1);

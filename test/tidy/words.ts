@@ -25,6 +25,11 @@ const BANS: readonly Ban[] = [
     message: "disables tests without a reason: use context.skip(condition, reason) in the test",
   },
   {
+    pattern: /\bvi\.wait(For|Until)\((?!.*patienceMs)/,
+    applies: isTest,
+    message: "has a limit that a busy machine exceeds: use waitFor of test/setup/wait-for.ts",
+  },
+  {
     pattern: /(es|ox)lint-disabl[e](?!.* -- \w)/,
     applies: isCode,
     message: "disables a rule without a reason after --",

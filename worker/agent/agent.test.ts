@@ -11,7 +11,7 @@ import type { NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";
 import type { Task } from "../../shared/model/task.js";
 import type { DesiredState } from "../../shared/model/task-state.js";
 import { seededRandom } from "../../shared/ports/random.js";
-import { systemClock } from "../../shared/ports/system-clock.js";
+import { patientClock } from "../../test/setup/patient-clock.js";
 import type { IdentitySource } from "../../shared/rpc/tls-identity.js";
 import { DispatcherStub } from "../../test/dispatcher-stub.js";
 import { filesContaining } from "../../test/files-containing.js";
@@ -23,12 +23,13 @@ import { Agent } from "./agent.js";
 import { NodeRemovedError } from "./agent-errors.js";
 import { dispatcherConnector, reachHost } from "./dispatcher-client.js";
 import { TaskDb } from "./task-db.js";
+import { patienceMs } from "../../test/setup/patience.js";
 
 const WEB = "web" as ServiceId;
 const NEVER = new AbortController().signal;
 const FENCE: Fence = { epoch: 1, term: 5, sequence: 100 };
 /** Reached only by a failing test, on a busy machine. */
-const TIMEOUT_MS = 15_000;
+const TIMEOUT_MS = patienceMs(30_000);
 
 let cluster: TestCluster;
 let managerIdentity: IdentitySource;
@@ -59,11 +60,12 @@ afterEach(async () => {
 function newEngine(): ProcessEngine {
   const { clusterId } = cluster;
   const identity = { clusterId, nodeId: worker.nodeId, hostname: "host-a" };
-  return new ProcessEngine({ identity, root: join(folder, "tasks"), clock: systemClock });
+  return new ProcessEngine({ identity, root: join(folder, "tasks"), clock: patientClock });
 }
 
 async function newManager(options: { fence?: Fence; port?: number } = {}) {
   const stub = await DispatcherStub.serve(managerIdentity, { fence: FENCE, ...options });
+  stub.heartbeatPeriodMs = 60_000; // no session ends because the machine is busy
   ends.push(async () => {
     stub.close();
   });
@@ -88,14 +90,14 @@ function newAgent(managers: string[]): Agent {
     engine: newEngine(),
     hostname: "host-a",
     managers,
-    connect: dispatcherConnector({ kind: "member", identity: worker.identity }, systemClock),
+    connect: dispatcherConnector({ kind: "member", identity: worker.identity }, patientClock),
     checkReachable: reachHost,
     storage: new TaskDb({
       folder: join(folder, "agent"),
-      clock: systemClock,
+      clock: patientClock,
       logger: testLogger,
     }),
-    clock: systemClock,
+    clock: patientClock,
     random: seededRandom("agent"),
     logger: testLogger,
   });
@@ -126,7 +128,7 @@ async function until(what: string, holds: () => boolean | Promise<boolean>): Pro
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   while (!(await holds())) {
     if (signal.aborted) throw new Error(`never happened: ${what}`);
-    await systemClock.sleep(5, NEVER);
+    await patientClock.sleep(5, NEVER);
   }
 }
 
@@ -209,6 +211,7 @@ describe("an agent and its manager", () => {
     manager.complete([task("a")], [template(script, 1, { Secrets })]);
     await reported("a", "running");
     await end();
+    expect(await filesContaining(folder, ["SKEP_SECRETS"])).not.toEqual([]);
     expect(await filesContaining(folder, ["hunter2", secret.data])).toEqual([]);
   });
 
@@ -313,7 +316,7 @@ describe("a restarted agent", () => {
 });
 
 describe("failover between managers", () => {
-  test("a silent manager is replaced within seconds, without affecting tasks", async () => {
+  test("a silent manager is replaced without affecting tasks", async () => {
     const other = await newManager();
     startAgent([manager.address, other.address]);
     await until("a session", () => manager.connected || other.connected);
@@ -322,6 +325,7 @@ describe("failover between managers", () => {
     await reported("a", "running", first);
     const pid = await pidOf("a");
     first.mode = "silent";
+    first.send({ kind: "heartbeat-received", heartbeatPeriodMs: 100 });
     await connected(second);
     expect(await pidOf("a")).toBe(pid);
     second.complete([task("a", "shutdown")], [template("sleep 1000")]);
@@ -347,7 +351,7 @@ describe("failover between managers", () => {
     await until("nothing left", async () => (await engine.list()).length === 0);
   });
 
-  test("the agent reconnects to a restarted manager within two seconds", async () => {
+  test("the agent reconnects to a restarted manager", async () => {
     const { agent } = startAgent();
     const pid = await runningTask("a");
     manager.close();

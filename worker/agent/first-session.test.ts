@@ -7,13 +7,14 @@ import { expect, onTestFinished, test, vi } from "vitest";
 
 import { silentLogger as logger } from "../../shared/ports/logger.js";
 import { seededRandom } from "../../shared/ports/random.js";
-import { systemClock as clock } from "../../shared/ports/system-clock.js";
+import { patientClock as clock } from "../../test/setup/patient-clock.js";
 import { DispatcherStub } from "../../test/dispatcher-stub.js";
 import { testCluster } from "../../test/identities.js";
 import { ProcessEngine } from "../engine/process/process-engine.js";
 import { Agent } from "./agent.js";
 import { dispatcherConnector, reachHost } from "./dispatcher-client.js";
 import { TaskDb } from "./task-db.js";
+import { waitFor } from "../../test/setup/wait-for.js";
 
 test("a new node waits for a slow engine, so that it registers as ready", async () => {
   const folder = await mkdtemp(join(tmpdir(), "skep-agent-"));
@@ -44,6 +45,6 @@ test("a new node waits for a slow engine, so that it registers as ready", async 
     manager.close();
     await rm(folder, { recursive: true, force: true });
   });
-  await vi.waitFor(() => expect(manager.connected).toBe(true), 15_000);
+  await waitFor(() => expect(manager.connected).toBe(true));
   expect(manager.hellos[0]?.engine).toEqual({ kind: "answers" });
 });

@@ -162,6 +162,7 @@ test.each(SEEDS)("tasks reach their desired states despite faults (seed %i)", as
   await simulation.run(STEPS);
   await simulation.heal();
 
+  expect(simulation.reportedStates.size).toBeGreaterThan(0);
   for (const [taskId, states] of simulation.reportedStates) {
     states.reduce((before, now) => {
       expect(mayFollow(now, before), `${taskId}: ${states.join(" ")}`).toBe(true);
@@ -184,17 +185,22 @@ test.each(SEEDS)("tasks reach their desired states despite faults (seed %i)", as
   await simulation.end();
 });
 
-test.each(SEEDS)("no task is stopped without a reason (seed %i)", async (seed) => {
-  const simulation = new Simulation(seed);
-  await simulation.run(STEPS);
-  await simulation.heal();
-  const stopped = simulation.engine.operations.filter(({ kind }) => kind === "stop");
-  for (const { taskId } of stopped) {
-    const order = simulation.orders.get(taskId) ?? "gone";
-    const ordered = order === "gone" || !shouldRun(order);
-    expect(ordered || simulation.disturbed.has(taskId), taskId).toBe(true);
+test("no task is stopped without a reason", async () => {
+  let stops = 0;
+  for (const seed of SEEDS) {
+    const simulation = new Simulation(seed);
+    await simulation.run(STEPS);
+    await simulation.heal();
+    const stopped = simulation.engine.operations.filter(({ kind }) => kind === "stop");
+    stops += stopped.length;
+    for (const { taskId } of stopped) {
+      const order = simulation.orders.get(taskId) ?? "gone";
+      const ordered = order === "gone" || !shouldRun(order);
+      expect(ordered || simulation.disturbed.has(taskId), `seed ${seed}: ${taskId}`).toBe(true);
+    }
+    await simulation.end();
   }
-  await simulation.end();
+  expect(stops).toBeGreaterThan(0);
 });
 
 test("when the daemon stops, every task is left unchanged", async () => {

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import type { ClusterId, NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";
 import { silentLogger } from "../../shared/ports/logger.js";
-import { systemClock } from "../../shared/ports/system-clock.js";
+import { patientClock } from "../../test/setup/patient-clock.js";
 import { TunnelNodes } from "../../test/tunnel-nodes.js";
 import { ProcessEngine } from "../engine/process/process-engine.js";
 import { ProcessRequests } from "./process-requests.js";
@@ -25,7 +25,7 @@ let nodes: TunnelNodes;
 
 beforeEach(async () => {
   root = await mkdtemp(join(tmpdir(), "skep-process-requests-"));
-  engine = new ProcessEngine({ identity: IDENTITY, root, clock: systemClock });
+  engine = new ProcessEngine({ identity: IDENTITY, root, clock: patientClock });
   nodes = await TunnelNodes.start();
   await nodes.startAgent(
     NODE,

@@ -6,47 +6,54 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 
 import { probeNetwork } from "./capability.js";
+import { describeIf } from "../../test/setup/requirements.js";
+import { probeConfiguration } from "./core/probe-configuration.js";
+
+const OBSTACLE = obstacle();
 
 test("the probe matches this host's capabilities", async () => {
-  const network = await probeNetwork(process.env["PATH"] ?? "");
-  if (process.getuid?.() !== 0) {
-    expect(network).toMatchObject({ kind: "unavailable", reason: /CAP_NET_ADMIN/ });
-    return;
-  }
-  // Root in a container may lack the capabilities.
-  const status = readFileSync("/proc/self/status", "utf8");
-  const capabilities = BigInt(`0x${/^CapEff:\s*(\S+)/m.exec(status)?.[1] ?? "0"}`);
-  const holdsBoth = (capabilities & 0x201000n) === 0x201000n;
-  if (!holdsBoth || !hasPrograms()) {
-    expect(network.kind).toBe("unavailable");
-    return;
-  }
   const encryptionObstacle = expect.stringContaining("its kernel lacks IPsec ESP") as string;
-  expect(network).toEqual({ kind: "available", ...(!hasEsp() && { encryptionObstacle }) });
+  expect(await probeNetwork(process.env["PATH"] ?? "")).toEqual(
+    OBSTACLE === undefined
+      ? { kind: "available", ...(!hasEsp() && { encryptionObstacle }) }
+      : { kind: "unavailable", reason: expect.stringMatching(OBSTACLE.inReason) as string },
+  );
 });
 
-test("the probe leaves nothing behind", async () => {
-  if (process.getuid?.() !== 0 || !hasPrograms()) return;
-  await probeNetwork("");
-  expect(execFileSync("ip", ["link"], { encoding: "utf8" })).not.toMatch(/skep1:|skvx1:/);
-});
+describeIf("on a host that supports networks", OBSTACLE?.text, () => {
+  test("the probe leaves nothing behind", async () => {
+    const devices = [...probeConfiguration().links.matchAll(/^link add (?:name )?(\S+)/gm)];
+    expect(devices).not.toEqual([]);
+    expect(await probeNetwork("")).toMatchObject({ kind: "available" });
+    const links = execFileSync("ip", ["link"], { encoding: "utf8" });
+    expect(links).toContain(": lo:");
+    for (const [, name] of devices) expect(links).not.toMatch(new RegExp(`: ${name}[:@]`));
+  });
 
-test("a host whose nft refuses maps of virtual addresses has no networks", async () => {
-  if (process.getuid?.() !== 0 || !hasPrograms()) return;
-  const folder = mkdtempSync(join(tmpdir(), "skep-nft-"));
-  const nft = join(folder, "nft");
-  const script = `#!/bin/sh\nif grep -q "ct mark"; then echo "Error: syntax error" >&2; exit 1; fi\n`;
-  writeFileSync(nft, script, { mode: 0o755 });
-  const network = await probeNetwork(folder);
-  rmSync(folder, { recursive: true });
-  expect(network).toEqual({
-    kind: "unavailable",
-    reason: "this host refuses the configuration of networks: Error: syntax error",
+  test("an nft that refuses maps of virtual addresses makes them unavailable", async () => {
+    const folder = mkdtempSync(join(tmpdir(), "skep-nft-"));
+    const script = `#!/bin/sh\nif grep -q "ct mark"; then echo "Error: syntax error" >&2; exit 1; fi\n`;
+    writeFileSync(join(folder, "nft"), script, { mode: 0o755 });
+    const network = await probeNetwork(folder);
+    rmSync(folder, { recursive: true });
+    expect(network).toEqual({
+      kind: "unavailable",
+      reason: "this host refuses the configuration of networks: Error: syntax error",
+    });
   });
 });
 
-function hasPrograms(): boolean {
-  return succeeds("command -v ip bridge nft nsenter && nft list tables");
+/** Why this process cannot configure networks, and how the probe must explain that. */
+function obstacle(): { readonly text: string; readonly inReason: RegExp } | undefined {
+  if (process.platform !== "linux") return { text: "needs Linux", inReason: /not a Linux/ };
+  // Root in a container may lack the capabilities, too.
+  const status = readFileSync("/proc/self/status", "utf8");
+  const capabilities = BigInt(`0x${/^CapEff:\s*(\S+)/m.exec(status)?.[1] ?? "0"}`);
+  if ((capabilities & 0x201000n) !== 0x201000n)
+    return { text: "needs CAP_NET_ADMIN and CAP_SYS_ADMIN", inReason: /without CAP_\w+_ADMIN/ };
+  if (!succeeds("unshare --net sh -c 'bridge link && nsenter --version && nft list tables'"))
+    return { text: "needs iproute2, nftables and util-linux", inReason: /not found|refuses/ };
+  return undefined;
 }
 
 function hasEsp(): boolean {

@@ -8,6 +8,7 @@ import {
   newSimulation,
   ordinaryStep,
 } from "../../../test/allocation-steps.js";
+import { byTier } from "../../../test/setup/tier.js";
 
 describe("for any sequence of changes", () => {
   test("nothing has two owners, and released addresses and ports are not reused for a minute", () => {
@@ -19,7 +20,7 @@ describe("for any sequence of changes", () => {
           world.checkOwnership();
         }
       }),
-      { numRuns: 150 },
+      { numRuns: byTier({ gate: 30, release: 150 }) },
     );
   });
 
@@ -43,7 +44,7 @@ describe("for any sequence of changes", () => {
           world.checkOwnership();
         }
       }),
-      { numRuns: 150 },
+      { numRuns: byTier({ gate: 30, release: 150 }) },
     );
   });
 
@@ -58,7 +59,7 @@ describe("for any sequence of changes", () => {
         world.allocateAll();
         expect(world.view.sequence).toBe(sequence);
       }),
-      { numRuns: 60 },
+      { numRuns: byTier({ gate: 12, release: 60 }) },
     );
   });
 });

@@ -3,7 +3,7 @@ import { connect, createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
 import { UnauthenticatedError } from "../../../shared/errors/cluster-error.js";
 import {
@@ -14,6 +14,7 @@ import {
 import { type ApiAnswer, type ApiCall, callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
 import { roleOfPath } from "./core/route-roles.js";
+import { waitFor } from "../../../test/setup/wait-for.js";
 
 let api: ApiFixture;
 const doors = new Map<ClientRole | "nobody", { readonly path: string; readonly server: Server }>();
@@ -232,6 +233,6 @@ test("a refused upgrade behind an unanswered request only ends its connection", 
   const socket = connect(doors.get("viewer")!.path).on("error", () => undefined);
   const upgrade = "POST /exec/x/start HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: tcp";
   socket.resume().write(`GET /nodes HTTP/1.1\r\nHost: x\r\n\r\n${upgrade}\r\n\r\n`);
-  await vi.waitFor(() => expect(socket.closed).toBe(true), 5_000);
+  await waitFor(() => expect(socket.closed).toBe(true));
   expect((await callAs("viewer", { path: "/nodes" })).status).toBe(200);
 });

@@ -16,11 +16,12 @@ import type { IssuedClientCertificate } from "../../../shared/docker-api/client-
 import type { ClientRole } from "../../../shared/model/client-certificate.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
-import { systemClock } from "../../../shared/ports/system-clock.js";
+import { patientClock } from "../../../test/setup/patient-clock.js";
 import { callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
 import { createAuthority, issueCertificate } from "../../ca/authority.js";
 import { RemoteListener } from "./remote-listener.js";
+import { byTier } from "../../../test/setup/tier.js";
 
 let api: ApiFixture;
 let listener: RemoteListener;
@@ -33,7 +34,7 @@ beforeAll(async () => {
       api: api.server,
       manager: () => ({ store: api.store, readIndex: () => Promise.resolve() }),
       names: () => ["127.0.0.1", "localhost"],
-      clock: systemClock,
+      clock: patientClock,
       logger: silentLogger,
     },
   );
@@ -103,7 +104,10 @@ test.each(["worker", "manager"] as const)(
         keepAlive: true,
       });
       onTestFinished(() => agent.destroy());
-      for (const route of api.server.routes) {
+      const { routes } = api.server;
+      expect(routes.length).toBeGreaterThan(50);
+      const ofOther = byTier({ gate: routes.slice(0, 3), release: routes });
+      for (const route of authority === own.authority ? routes : ofOther) {
         const [method, path = ""] = route.split(" ");
         expect([route, (await call(agent, path, method)).status]).toEqual([route, 401]);
       }
@@ -167,6 +171,7 @@ test("a client may end its half of an attached stream first", async () => {
 
 test("no request is answered without TLS", async () => {
   const socket = connect(listener.port, "127.0.0.1");
+  await once(socket, "connect");
   socket.end("GET /_ping HTTP/1.1\r\nHost: x\r\n\r\n");
-  expect(await text(socket).catch(() => "")).not.toContain("HTTP/1.1 200");
+  expect(await text(socket).catch(() => "")).not.toContain("HTTP/1.1");
 });

@@ -61,7 +61,7 @@ test("refused attempts are counted, and a failed change is none", async () => {
     await callApi(path, { path: "/swarm/update?version=1", body: {} });
   await callApi(path, { method: "DELETE", path: "/services/missing" });
   await expect
-    .poll(async () => (await entries()).at(-1), { timeout: 10_000 })
+    .poll(async () => (await entries()).at(-1))
     .toMatchObject({
       ...{ User: "alice", Action: "POST", Outcome: "refused", Attempts: 3 },
       ...{ Object: { Type: "api", ID: "", Name: "/swarm/update" } },

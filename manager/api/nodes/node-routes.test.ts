@@ -8,6 +8,7 @@ import {
 import { checkShape } from "../../../shared/docker-api/validate.js";
 import { type ApiAnswer, callApi, filtered } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
+import { waitFor } from "../../../test/setup/wait-for.js";
 
 let api: ApiFixture;
 beforeAll(async () => {
@@ -27,7 +28,7 @@ test("the removal of a node waits for its demotion", async () => {
   });
   const watch = vi.spyOn(host.store, "watch");
   const removed = callApi(host.socketPath, { method: "DELETE", path: "/nodes/demoted?force=1" });
-  await vi.waitFor(() => expect(watch).toHaveBeenCalled(), 10_000);
+  await waitFor(() => expect(watch).toHaveBeenCalled());
   await host.store.update((tx) => tx.apply({ kind: "set-manager", nodeId }));
   expect((await removed).status).toBe(200);
 });

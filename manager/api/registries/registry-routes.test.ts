@@ -160,6 +160,8 @@ describe("the credential of a service", () => {
         "/skep/v1/services/hidden/history",
       ].map((path) => api.get(path)),
     );
+    expect(shown.map(({ status }) => status)).toEqual([200, 200, 200, 200]);
+    expect(JSON.stringify(api.store.committed.registryCredential(id))).toContain("hunter2");
     expect(shown.map(({ text }) => text).join("")).not.toContain("hunter2");
     await callApi(api.socketPath, { method: "DELETE", path: `/services/${id}` });
     expect(api.store.committed.registryCredentials()).toEqual([]);

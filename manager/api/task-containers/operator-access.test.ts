@@ -9,8 +9,6 @@ import { type ApiAnswer, callApi } from "../../../test/setup/api-client.js";
 import { TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
 import { TaskContainers } from "../../../test/task-containers.js";
 
-const SETUP_LIMIT_MS = 60_000;
-
 let containers: TaskContainers;
 let door: Server;
 const path = join(tmpdir(), `skep-operator-${process.pid}.sock`);
@@ -23,7 +21,7 @@ beforeAll(async () => {
   );
   await new Promise<void>((resolve) => door.listen(path, resolve));
   await containers.runTask();
-}, SETUP_LIMIT_MS);
+});
 afterAll(async () => {
   door.close();
   await containers[Symbol.asyncDispose]();

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { ClusterUsage } from "../../../shared/docker-api/cluster-usage.js";
 import { runSkep } from "../../../test/setup/run-skep.js";
 import { TaskContainers } from "../../../test/task-containers.js";
+import { SleepingClock } from "../../../test/setup/sleeping-clock.js";
 
 let containers: TaskContainers;
 
@@ -39,7 +40,8 @@ test("skep service stats shows services, or the tasks of some", async () => {
   nodes.report = { ...nodes.report, Tasks };
   const stats = async (...args: string[]): Promise<string> => {
     const words = ["service", "stats", "--no-stream", ...args];
-    return (await runSkep(words, { socketPath: api.socketPath })).stdout;
+    return (await runSkep(words, { socketPath: api.socketPath, clock: new SleepingClock() }))
+      .stdout;
   };
   expect(await stats()).toMatch(/^NAME .*MEM USAGE.*\nweb +1\/1 .* 1MiB +0\n$/);
   expect(await stats("web", "--format", "{{.Name}} {{.Node}} {{.MemUsage}}")).toBe(

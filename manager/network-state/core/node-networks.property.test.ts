@@ -11,6 +11,7 @@ import { idOf, sampleAttachment } from "../../../test/store/samples.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import { NodeNetworksIndex } from "./node-networks.js";
+import { byTier } from "../../../test/setup/tier.js";
 
 const steps = fc.array(ordinaryStep, { minLength: 20, maxLength: 120 });
 
@@ -58,7 +59,7 @@ describe("the network state of the nodes, after any sequence of changes", () => 
           for (const { id } of view.nodes()) expect(index.of(id)).toEqual(fresh.of(id));
         });
       }),
-      { numRuns: 100 },
+      { numRuns: byTier({ gate: 20, release: 100 }) },
     );
   });
 
@@ -76,7 +77,7 @@ describe("the network state of the nodes, after any sequence of changes", () => 
           }
         });
       }),
-      { numRuns: 100 },
+      { numRuns: byTier({ gate: 20, release: 100 }) },
     );
   });
 
@@ -98,7 +99,7 @@ describe("the network state of the nodes, after any sequence of changes", () => 
           }
         });
       }),
-      { numRuns: 100 },
+      { numRuns: byTier({ gate: 20, release: 100 }) },
     );
     expect(encrypting).toBeGreaterThan(0);
   });

@@ -1,4 +1,4 @@
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
@@ -25,6 +25,7 @@ import {
 } from "../snapshots/core/snapshot-format.js";
 import { SnapshotStore } from "../snapshots/snapshot-store.js";
 import { ENCRYPTION_HEADER_BYTES, type EncryptionPolicy } from "./disk-encryption.js";
+import { waitFor } from "../../../test/setup/wait-for.js";
 
 const KEY_FILE = "/raft/encryption-keys.json";
 const SECRETS: EncryptionPolicy = {
@@ -120,7 +121,7 @@ describe("a member", () => {
     const snapshot = { index: 50, term: 9, membership };
     const chunks = stateOf({ index: 50, term: 9, lines: ["hidden line"] });
     await member.receivedSnapshot({ ...message, snapshot }, chunks);
-    await vi.waitFor(() => expect(state.lines).toEqual(["hidden line"]));
+    await waitFor(() => expect(state.lines).toEqual(["hidden line"]));
     await member.close();
     const files = disk.files();
     expect(filesWith("hidden", files)).toEqual([]);
@@ -204,6 +205,7 @@ describe("an encrypted log", () => {
   test("reports segments of another log with the same entries", async () => {
     const [files, others] = [await filesWithLog(9), await filesWithLog(9)];
     const paths = [...files.keys()].filter((path) => path !== KEY_FILE).sort();
+    expect(paths.length).toBeGreaterThan(1);
     // The first is not encrypted.
     for (const path of paths.slice(1)) {
       const swapped = new Map([...files, [path, others.get(path)!]]);

@@ -25,10 +25,11 @@ import type { Entry } from "../core/message.js";
 import { type EncryptionPolicy, NO_ENCRYPTION } from "../encryption/disk-encryption.js";
 import { StorageFailedError, StorageFullError } from "./log-errors.js";
 import { type AppendRequest, LogFile } from "./log-file.js";
+import { byTier } from "../../../test/setup/tier.js";
 
-const SEEDS = 1_200;
+const SEEDS = byTier({ gate: 150, release: 1_200 });
 /** Each takes twice as long. */
-const ENCRYPTED_SEEDS = 400;
+const ENCRYPTED_SEEDS = byTier({ gate: 50, release: 400 });
 const ROUNDS = 4;
 /** Small, so that a few appends cross segments, and a power cut finds something torn. */
 const SECTOR_BYTES = 32;

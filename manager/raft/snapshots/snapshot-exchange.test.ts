@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 
 import { TryAgainError } from "../../../shared/errors/cluster-error.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
@@ -15,6 +15,7 @@ import type { Peers } from "../peers.js";
 import { RaftMember } from "../raft-member.js";
 import { SnapshotExchange } from "./snapshot-exchange.js";
 import { SnapshotStore } from "./snapshot-store.js";
+import { waitFor } from "../../../test/setup/wait-for.js";
 
 const [LEADER, ME] = ["m1", "m2"] as MemberId[] as [MemberId, MemberId];
 const NO_PEERS: Peers = {
@@ -54,7 +55,7 @@ test("no snapshot is taken while the state is older than the membership", async 
   await member.receivedSnapshot({ ...message, snapshot: snapshotAt(9) }, stateAt(9));
   await expect(member.compact()).rejects.toThrow(TryAgainError);
 
-  await vi.waitFor(() => expect(stateMachine.lines).toEqual(["of the leader"]));
+  await waitFor(() => expect(stateMachine.lines).toEqual(["of the leader"]));
   await member.compact();
 });
 

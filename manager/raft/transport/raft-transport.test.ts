@@ -1,10 +1,10 @@
-import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { RaftMembers } from "../../../test/raft-members.js";
 import type { MemberId } from "../core/member-id.js";
+import { waitFor } from "../../../test/setup/wait-for.js";
 
 const IDS = ["one", "two", "three"] as MemberId[];
-const WAIT = { timeout: 10_000, interval: 20 };
 
 let members: RaftMembers;
 
@@ -22,9 +22,9 @@ const lines = (count: number, name = "line"): string[] =>
   Array.from({ length: count }, (_, i) => `${name} ${i + 1}`);
 
 async function allHave(wanted: readonly string[]): Promise<void> {
-  await vi.waitFor(() => {
+  await waitFor(() => {
     for (const { journal } of members.running.values()) expect(journal.lines).toEqual(wanted);
-  }, WAIT);
+  });
 }
 
 describe("three managers", () => {
@@ -38,11 +38,11 @@ describe("three managers", () => {
     const leader = await members.bootstrap(IDS);
     await leader.member.propose(bytes("before"));
     await members.stop(leader.id);
-    const next = await vi.waitFor(() => {
+    const next = await waitFor(() => {
       const { leader: found } = members;
       expect(found).toBeDefined();
       return found!;
-    }, WAIT);
+    });
     await next.member.propose(bytes("meanwhile"));
     const { port } = await members.start(leader.id, { beginning: "join" });
     expect(port).not.toBe(leader.port);

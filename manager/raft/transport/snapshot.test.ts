@@ -1,20 +1,24 @@
 import { createHash } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
 
-import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { TryAgainError } from "../../../shared/errors/cluster-error.js";
 import { type Station, Stations } from "../../../test/transports.js";
 import { NO_MEMBERS } from "../core/membership.js";
 import type { SnapshotMessage } from "../core/message.js";
+import { waitFor } from "../../../test/setup/wait-for.js";
+import { byTier } from "../../../test/setup/tier.js";
 
-const WAIT = { timeout: 10_000, interval: 10 };
 const MIB = 1024 * 1024;
 /**
  * Upper bound of the data in transit: the sender's window, and the buffers of gRPC and the
  * receiver.
  */
 const IN_TRANSIT_BYTES = 24 * MIB;
+const CHUNK_BYTES = 64 * 1024;
+/** More than the sender's window and the receiver's buffer hold. */
+const LARGE_BYTES = byTier({ gate: 20, release: 50 }) * MIB;
 
 let stations: Stations;
 let [from, to]: Station[] = [];
@@ -76,7 +80,8 @@ async function digestOf(
   return hash.digest("hex");
 }
 
-const LARGE = (): Source => new Source(800, () => 64 * 1024);
+const sourceOf = (bytes: number): Source => new Source(bytes / CHUNK_BYTES, () => CHUNK_BYTES);
+const LARGE = (): Source => sourceOf(LARGE_BYTES);
 
 test("arrives complete, chunk by chunk, with its message", async () => {
   const sizes = [0, 1, 5, 256 * 1024, 256 * 1024 + 1, 3 * MIB, 0];
@@ -94,7 +99,7 @@ test("arrives complete, chunk by chunk, with its message", async () => {
 });
 
 test("is read no faster than the receiver consumes it", async () => {
-  const source = LARGE();
+  const source = sourceOf(50 * MIB);
   let taken = 0;
   let most = 0;
   let digest = "";
@@ -113,7 +118,7 @@ test("is read no faster than the receiver consumes it", async () => {
 
 describe("a broken connection", () => {
   test("half way: the transfer resumes where it stopped, through a new address", async () => {
-    const source = LARGE();
+    const source = sourceOf(50 * MIB);
     let digest = "";
     to!.listener.takeSnapshot = async (_message, chunks) => {
       digest = await digestOf(chunks);
@@ -123,7 +128,7 @@ describe("a broken connection", () => {
       if (carried > 25 * MIB) before.cut();
     };
     const sent = from!.transport.sendSnapshot(messageOf(), source.chunks());
-    await vi.waitFor(() => expect(before.forwardedBytes).toBeGreaterThan(25 * MIB), WAIT);
+    await waitFor(() => expect(before.forwardedBytes).toBeGreaterThan(25 * MIB));
     const after = await stations.relocate(to!);
     await sent;
     expect(digest).toBe(await source.digest());
@@ -140,7 +145,7 @@ describe("a broken connection", () => {
     const { line } = to!;
     let cuts = 0;
     line.onForwarded = (carried) => {
-      if (carried < (cuts + 1) * 10 * MIB || cuts === 5) return;
+      if (carried < ((cuts + 1) * LARGE_BYTES) / 5 || cuts === 5) return;
       cuts++;
       line.cut();
       line.restore();
@@ -163,10 +168,10 @@ describe("a broken connection", () => {
       );
     const { line } = to!;
     line.onForwarded = (carried) => {
-      if (carried > 25 * MIB) line.cut();
+      if (carried > LARGE_BYTES / 2) line.cut();
     };
     const sent = from!.transport.sendSnapshot(messageOf(), source.chunks());
-    await vi.waitFor(() => expect(line.forwardedBytes).toBeGreaterThan(25 * MIB), WAIT);
+    await waitFor(() => expect(line.forwardedBytes).toBeGreaterThan(LARGE_BYTES / 2));
     stations.stop(to!);
     to = await stations.start("two");
     await expect(sent).rejects.toThrow("lost the first part");
@@ -188,7 +193,7 @@ describe("is rejected", () => {
     };
     const third = await stations.start("three");
     const old = from!.transport.sendSnapshot(messageOf(), LARGE().chunks());
-    await vi.waitFor(() => expect(to!.line.forwardedBytes).toBeGreaterThan(MIB), WAIT);
+    await waitFor(() => expect(to!.line.forwardedBytes).toBeGreaterThan(MIB));
     const another = { ...messageOf(), from: third.id };
     await expect(third.transport.sendSnapshot(another, LARGE().chunks())).rejects.toThrow(
       "another snapshot transfer is in progress",

@@ -9,6 +9,9 @@ import { ALL_QUERIES } from "../../../test/store/queries.js";
 import { applyCommand, type ApplyResult } from "./apply.js";
 import type { Command, StoreEvent } from "./change.js";
 import { emptyReplicatedState, type ReplicatedState } from "./replicated-state.js";
+import { byTier } from "../../../test/setup/tier.js";
+
+const RUNS = { numRuns: byTier({ gate: 20, release: 100 }) };
 
 const commands = fc
   .array(arbitraryCommand, { maxLength: 60, size: "max" })
@@ -41,6 +44,7 @@ describe("for any sequence of commands", () => {
           }
         },
       ),
+      RUNS,
     );
   });
 
@@ -56,6 +60,7 @@ describe("for any sequence of commands", () => {
           if (kind !== "applied") expect(queryResults(replica.tables, ALL_QUERIES)).toEqual(before);
         }
       }),
+      RUNS,
     );
   });
 
@@ -70,6 +75,7 @@ describe("for any sequence of commands", () => {
         }
         expect(once.hash.digest()).toBe(often.hash.digest());
       }),
+      RUNS,
     );
   });
 
@@ -84,6 +90,7 @@ describe("for any sequence of commands", () => {
           if (kind !== "applied" && !remembered) expect(replica.hash.digest()).toBe(before);
         }
       }),
+      RUNS,
     );
   });
 
@@ -95,6 +102,7 @@ describe("for any sequence of commands", () => {
             if (event.type === "task" && event.before && event.after)
               expectForward(event.before, event.after);
       }),
+      RUNS,
     );
   });
 
@@ -116,6 +124,7 @@ describe("for any sequence of commands", () => {
             expect(tables.service(id) ?? tables.tasksOfService(id)[0]).toBeDefined();
         }
       }),
+      RUNS,
     );
   });
 
@@ -136,6 +145,7 @@ describe("for any sequence of commands", () => {
         for (const task of states.flatMap((state) => tables.tasksInState(state)))
           expect(task.nodeId && tables.node(task.nodeId)).toBeDefined();
       }),
+      RUNS,
     );
   });
 
@@ -147,6 +157,7 @@ describe("for any sequence of commands", () => {
         const names = replica.tables.services().map(({ frame }) => frame.Name);
         expect(new Set(names).size).toBe(names.length);
       }),
+      RUNS,
     );
   });
 });
@@ -165,6 +176,7 @@ test("malformed commands never make it throw", () => {
       const { kind } = applyCommand(replica, command as unknown as Command);
       if (kind === "refused") expect(queryResults(replica.tables, ALL_QUERIES)).toEqual(before);
     }),
+    RUNS,
   );
 });
 

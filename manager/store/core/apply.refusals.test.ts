@@ -332,9 +332,7 @@ describe("a change whose precondition fails is rejected", () => {
     const hash = replica.hash.digest();
     const applied = apply(replica, change);
     expect(applied).toMatchObject({ kind: "refused", sequence: before.length + 1 });
-    if (applied.kind !== "refused") return;
-    expect(applied.refusal.code).toBe(code);
-    expect(applied.refusal.message).toMatch(message);
+    expect(applied).toMatchObject({ refusal: { code, message: expect.stringMatching(message) } });
     expect(replica.hash.digest()).toBe(hash);
   });
 });

@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 
 import { TemplateError } from "./syntax.js";
 import { Template } from "./template.js";
+import { releaseTest } from "../../../test/setup/tier.js";
 
 const WEB = {
   ID: "abc",
@@ -102,9 +103,13 @@ test.each([
   [`{{range 20000}}${"x".repeat(1_000)}{{end}}`, /the result is larger than/],
   [`{{$x := "x"}}${"{{$x = print $x $x}}".repeat(40)}`, /it needs too much time/],
   [`{{$x := printf "%1000000d" 1}}{{range 1000}}{{len $x}}{{end}}`, /it needs too much time/],
-  [`{{range 100000}}${"{{1}}".repeat(1_000)}{{end}}`, /it needs too much time/],
 ])("%#: a template that would need too much is refused", (source, message) => {
   expect(() => new Template(source).render({})).toThrow(message);
+});
+
+releaseTest("a template with too many small actions is refused", async () => {
+  const source = `{{range 100000}}${"{{1}}".repeat(1_000)}{{end}}`;
+  expect(() => new Template(source).render({})).toThrow("it needs too much time");
 });
 
 test("half a surrogate pair in a URL is replaced, as in Go", () => {

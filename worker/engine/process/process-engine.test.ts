@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,11 +8,12 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } fro
 import type { ContainerSpec } from "../../../shared/docker-api/container-spec.js";
 import type { ClusterId, NodeId, ServiceId, TaskId } from "../../../shared/model/ids.js";
 import type { LogLines, LogOptions } from "../../../shared/model/task-log.js";
-import { systemClock } from "../../../shared/ports/system-clock.js";
+import { patientClock } from "../../../test/setup/patient-clock.js";
 import { sampleConfig, sampleSecret } from "../../../test/store/samples.js";
 import type { EngineIdentity, TaskRun } from "../engine.js";
 import { ProcessEngine } from "./process-engine.js";
 import { truncateOutput } from "./task-output.js";
+import { patienceMs } from "../../../test/setup/patience.js";
 
 const IDENTITY: EngineIdentity = {
   clusterId: "cluster" as ClusterId,
@@ -21,7 +23,7 @@ const IDENTITY: EngineIdentity = {
 const TASK = "task1" as TaskId;
 const NEVER = new AbortController().signal;
 /** Enough for a busy machine to start a shell; reached only by a failing test. */
-const TIMEOUT_MS = 10_000;
+const TIMEOUT_MS = patienceMs(30_000);
 
 let root: string;
 let engine: ProcessEngine;
@@ -38,7 +40,7 @@ afterEach(async () => {
 
 function anotherEngine(outputBytes?: number): ProcessEngine {
   const bound = outputBytes === undefined ? {} : { outputBytes };
-  return new ProcessEngine({ identity: IDENTITY, root, clock: systemClock, ...bound });
+  return new ProcessEngine({ identity: IDENTITY, root, clock: patientClock, ...bound });
 }
 
 function taskRun(spec: ContainerSpec, taskId = TASK): TaskRun {
@@ -88,7 +90,7 @@ async function ended(of: ProcessEngine, taskId = TASK) {
 
 async function until(holds: () => Promise<boolean>): Promise<void> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
-  while (!(await holds())) await systemClock.sleep(5, signal);
+  while (!(await holds())) await patientClock.sleep(5, signal);
 }
 
 describe("a process task", () => {
@@ -193,6 +195,7 @@ describe("stopping a process task", () => {
   test("kills the whole group once the grace period is over", async () => {
     await launch(shell('trap "" TERM; (trap "" TERM; sleep 61) & echo $!; sleep 60; sleep 60'));
     await until(async () => (await output()) !== "");
+    expect(processLives(Number(await output()))).toBe(true);
     const observed = await engine.stop(TASK, { graceMs: 100 }, NEVER);
     expect(observed).toMatchObject({ kind: "exited", exitCode: 137 });
     await until(async () => !processLives(Number(await output())));
@@ -248,7 +251,7 @@ describe("a second engine on the same folder", () => {
   test("of another node has no access to the tasks", async () => {
     await launch(shell("sleep 60"));
     const identity = { ...IDENTITY, nodeId: "other" as NodeId };
-    const stranger = new ProcessEngine({ identity, root, clock: systemClock });
+    const stranger = new ProcessEngine({ identity, root, clock: patientClock });
     expect(await stranger.list()).toEqual([]);
     expect(await stranger.observe(TASK)).toEqual({ kind: "absent" });
   });
@@ -256,7 +259,7 @@ describe("a second engine on the same folder", () => {
 
 test("secrets and configs are files in memory, named by the environment until the end", async () => {
   const identity = { ...IDENTITY, nodeId: `secrets-${process.pid}` as NodeId };
-  engine = new ProcessEngine({ identity, root, clock: systemClock });
+  engine = new ProcessEngine({ identity, root, clock: patientClock });
   const [secret, config] = [sampleSecret("password"), sampleConfig("conf")];
   const dependencies = { secrets: [secret], configs: [config] };
   const withTarget = (Name: string): TaskRun => ({
@@ -353,10 +356,13 @@ describe("the log of a task", () => {
   });
 });
 
+/** A zombie has ended: when init collects it does not depend on the engine. */
 function processLives(pid: number): boolean {
   try {
     process.kill(pid, 0);
-    return true;
+    return (
+      process.platform !== "linux" || !readFileSync(`/proc/${pid}/stat`, "utf8").includes(") Z ")
+    );
   } catch {
     return false;
   }

@@ -6,21 +6,20 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import * as packets from "dns-packet";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { systemClock } from "../../../shared/ports/system-clock.js";
+import { patientClock } from "../../../test/setup/patient-clock.js";
 import type { DnsState } from "./core/dns-state.js";
 import { LengthPrefixed, withLength } from "./dns-forward.js";
 import { DnsServer } from "./dns-server.js";
+import { waitFor } from "../../../test/setup/wait-for.js";
+import { expectLatency } from "../../../test/setup/tier.js";
 
 /** All of 127.0.0.0/8 is local, so that gateway, client and resolver have an address each. */
 const GATEWAY = "127.0.77.1";
 const CLIENT = "127.0.77.5";
 const RESOLVER = "127.0.77.53";
 const FIRST_RESOLVER = "127.0.77.52";
-
-/** Far longer than needed, for a busy machine. */
-const WAIT = { timeout: 20_000 };
 
 let folder = "";
 let port = 0;
@@ -38,7 +37,7 @@ beforeEach(async () => {
     port,
     resolverPort: port,
     hostResolversPath: join(folder, "resolv.conf"),
-    clock: systemClock,
+    clock: patientClock,
   });
 });
 
@@ -182,8 +181,8 @@ test("AAAA queries return IPv6 addresses", async () => {
 test("a query is held until the client's namespace is programmed", async () => {
   server.update(stateOf([["web", ["10.0.0.2"]]], "bare"));
   const asked = ask("web");
-  setTimeout(() => server.update(stateOf([["web", ["10.0.0.2"]]])), 300);
-  expect(dataOf(await asked)).toEqual(["10.0.0.2"]);
+  setTimeout(() => server.update(stateOf([["web", ["10.0.0.3"]]])), 300);
+  expect(dataOf(await asked)).toEqual(["10.0.0.3"]);
 });
 
 /** Lets a resolver answer every query with this address, or with a response code. */
@@ -224,7 +223,7 @@ test.each([
     await ask("web"); // the server listens
     const askedMs = performance.now();
     expect(dataOf(await ask("example.org"))).toEqual(["192.0.2.7"]);
-    expect(performance.now() - askedMs).toBeLessThan(1_000);
+    expectLatency(performance.now() - askedMs, 1_000);
     first.close();
   },
 );
@@ -281,7 +280,7 @@ test("a client with many open queries leaves room for others", async () => {
     // The kernel keeps some hundred messages.
     if (i % 50 === 0) await new Promise((resolve) => setImmediate(resolve));
   }
-  await vi.waitFor(() => expect(forwarded.size).toBeGreaterThan(400), WAIT);
+  await waitFor(() => expect(forwarded.size).toBeGreaterThan(400));
   // Resolvers repeat the others.
   expect(forwarded.size).toBeLessThanOrEqual(500);
   socket.close();
@@ -292,14 +291,15 @@ test("a client gets a limited number of connections, and a new one once others h
   await ask("web"); // the server listens
   const sockets = await Promise.all(Array.from({ length: 32 }, () => connectAs(CLIENT)));
   const refused = await connectAs(CLIENT);
-  await vi.waitFor(() => expect(refused.destroyed).toBe(true), WAIT);
+  await waitFor(() => expect(refused.destroyed).toBe(true));
   for (const socket of sockets) socket.destroy();
-  await vi.waitFor(async () => {
+  await waitFor(async () => {
     const socket = await connectAs(CLIENT);
     socket.write(withLength(question("web")));
-    await vi.waitFor(() => expect(socket.bytesRead).toBeGreaterThan(0), 200);
+    await new Promise((resolve) => socket.once("data", resolve).once("close", resolve));
     socket.destroy();
-  }, WAIT);
+    expect(socket.bytesRead).toBeGreaterThan(0);
+  });
 });
 
 test("a client that does not read its answers is disconnected", async () => {
@@ -309,10 +309,10 @@ test("a client that does not read its answers is disconnected", async () => {
   const socket = (await connectAs(CLIENT)).pause();
   // Each answer has 32 KB.
   const queries = Buffer.concat(Array.from({ length: 50 }, () => withLength(question("web"))));
-  await vi.waitFor(() => {
+  await waitFor(() => {
     socket.write(queries);
     expect(socket.destroyed).toBe(true);
-  }, WAIT);
+  });
 });
 
 test("messages arrive whole, however they are split", () => {

@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { type ImageReference, parseImageReference } from "./image-reference.js";
+import { expectLatency } from "../../../../test/setup/tier.js";
 
 const SHA256 = `sha256:${"a".repeat(64)}`;
 
@@ -91,5 +92,5 @@ test("any text is parsed or rejected quickly", () => {
   );
   const startedMs = performance.now();
   for (const part of ["a", "a-", "a.", "a_", "-"]) parseImageReference(part.repeat(100_000));
-  expect(performance.now() - startedMs).toBeLessThan(1_000);
+  expectLatency(performance.now() - startedMs, 1_000);
 });

@@ -5,12 +5,11 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 
-import { createHost, joinRequest, temporaryFolder } from "../test/test-host.js";
+import { createHost, joinRequest, RELAXED, temporaryFolder } from "../test/test-host.js";
 import { managerFolder } from "./manager-folder.js";
-
-const LIMIT = { timeout: 10_000 };
+import { waitFor } from "../test/setup/wait-for.js";
 
 test.each([
   ["folder", "", 0],
@@ -21,7 +20,7 @@ test.each([
   const names = ["a", "b", "c"];
   const hosts = names.map((hostname) => createHost(join(folder, hostname), { hostname }));
   const [first, ...others] = hosts;
-  await first!.init({});
+  await first!.init(RELAXED);
   for (const other of others) await other.join(joinRequest(first!, "manager"));
   // The list of managers that a host has stored may begin with the host itself.
   for (const [index, hostname] of [...names.entries()].slice(from)) {
@@ -33,13 +32,13 @@ test.each([
     const host = createHost(dataDir, { hostname });
     hosts[index] = host;
     await host.resume();
-    await vi.waitFor(() => expect(host.node?.manager).toBeDefined(), LIMIT);
+    await waitFor(() => expect(host.node?.manager).toBeDefined());
     expect(host.status().nodeId).toBe(nodeId);
     // The next one needs a quorum without it: its former member is gone, and it votes.
-    await vi.waitFor(() => {
+    await waitFor(() => {
       const members = host.node?.manager?.raftStatus().members ?? [];
       expect(members.map(({ role }) => role).sort()).toEqual(["follower", "follower", "leader"]);
       expect(members.map(({ memberId }) => memberId)).not.toContain(former);
-    }, LIMIT);
+    });
   }
 });

@@ -1,30 +1,29 @@
 import { join } from "node:path";
 
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 
 import type { NodeId } from "../shared/model/ids.js";
 import type { NodeRole } from "../shared/model/node.js";
-import { createHost, joinRequest, temporaryFolder } from "../test/test-host.js";
+import { createHost, joinRequest, RELAXED, temporaryFolder } from "../test/test-host.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";
-
-const LIMIT = { timeout: 10_000 };
+import { waitFor } from "../test/setup/wait-for.js";
 
 test("every manager can be demoted and promoted, including the one that created the cluster", async () => {
   const folder = await temporaryFolder();
   const hosts = ["a", "b", "c"].map((name) => createHost(join(folder, name), { hostname: name }));
   const [first, ...others] = hosts;
-  await first!.init({});
+  await first!.init(RELAXED);
   for (const other of others) await other.join(joinRequest(first!, "manager"));
   const clusterId = first!.node!.manager!.store.committed.cluster()!.id;
   for (const host of hosts) {
     await setRole(hosts, host, "worker");
-    await vi.waitFor(() => expect(host.node?.manager).toBeUndefined(), LIMIT);
+    await waitFor(() => expect(host.node?.manager).toBeUndefined());
     await setRole(hosts, host, "manager");
-    await vi.waitFor(() => {
+    await waitFor(() => {
       expect(host.node?.manager?.store.committed.cluster()?.id).toBe(clusterId);
       const members = host.node?.manager?.raftStatus().members ?? [];
       expect(members.map(({ role }) => role).sort()).toEqual(["follower", "follower", "leader"]);
-    }, LIMIT);
+    });
   }
 });
 
@@ -35,7 +34,7 @@ async function setRole(
   Role: NodeRole,
 ): Promise<void> {
   const nodeId = host.status().nodeId as NodeId;
-  await vi.waitFor(async () => {
+  await waitFor(async () => {
     const changes = managers.map(async ({ node }) => {
       await node!.manager!.store.update((tx) => {
         const spec = { ...tx.view.node(nodeId)?.spec, Role };
@@ -43,5 +42,5 @@ async function setRole(
       });
     });
     await Promise.any(changes);
-  }, LIMIT);
+  });
 }

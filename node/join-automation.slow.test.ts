@@ -2,17 +2,18 @@
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 
 import type { NodeRole } from "../shared/model/node.js";
 import type { LogFields, Logger } from "../shared/ports/logger.js";
 import { silentLogger } from "../shared/ports/logger.js";
-import { systemClock } from "../shared/ports/system-clock.js";
+import { patientClock } from "../test/setup/patient-clock.js";
 import { systemRandom } from "../shared/ports/system-random.js";
 import { createHost, temporaryFolder } from "../test/test-host.js";
 import { JoinAutomation } from "./join-automation.js";
 import { openJoinSource } from "./join-source/join-source.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";
+import { waitFor } from "../test/setup/wait-for.js";
 
 interface Started {
   readonly host: NodeLifecycle;
@@ -30,7 +31,7 @@ async function start(folder: string, role: NodeRole, hostname: string): Promise<
   };
   const automation = new JoinAutomation({
     ...{ lifecycle: host, source: openJoinSource(folder), role, dataDir, hostname, logger },
-    ...{ clock: systemClock, random: systemRandom() },
+    ...{ clock: patientClock, random: systemRandom() },
     onFatal: (error) => {
       throw error;
     },
@@ -38,8 +39,6 @@ async function start(folder: string, role: NodeRole, hostname: string): Promise<
   onTestFinished(() => automation.close());
   return { host, reasons };
 }
-
-const WAIT = { timeout: 25_000, interval: 20 };
 
 function clusterOf({ host }: Started): string | undefined {
   return host.status().state === "active" ? host.node?.identity.node.clusterId : undefined;
@@ -52,27 +51,27 @@ test("hosts that start together form one cluster", async () => {
     names.map((name) => start(folder, name === "w1" ? "worker" : "manager", name)),
   );
   // No permission: the folder could be one that is not mounted.
-  await vi.waitFor(() => {
+  await waitFor(() => {
     expect(hosts.map(({ reasons }) => reasons.length > 0)).toEqual(names.map(() => true));
-  }, WAIT);
+  });
   expect(hosts[0]?.reasons[0]).toMatch(/neither a join document .* nor a permission/);
   expect(hosts.map(clusterOf)).toEqual(names.map(() => undefined));
 
   await writeFile(join(folder, "new-cluster"), "");
-  await vi.waitFor(() => {
+  await waitFor(() => {
     const clusters = hosts.map(clusterOf);
     expect(clusters).not.toContain(undefined);
     expect(new Set(clusters).size).toBe(1);
-  }, WAIT);
+  });
   expect(hosts.map(({ host }) => host.status().role)).toEqual([
     ...["manager", "manager", "manager"],
     "worker",
   ]);
   // Every manager is published, so that the cluster is found when the first one is gone.
-  await vi.waitFor(async () => {
+  await waitFor(async () => {
     const published = await readFile(join(folder, "worker.yaml"), "utf8");
     expect(published.match(/127\.0\.0\.1:\d+/g)).toHaveLength(3);
-  }, WAIT);
+  });
 });
 
 test("a host that comes back without its data replaces its old node", async () => {
@@ -80,38 +79,38 @@ test("a host that comes back without its data replaces its old node", async () =
   await writeFile(join(folder, "new-cluster"), "");
   const manager = await start(folder, "manager", "m1");
   const old = await start(folder, "worker", "w1");
-  await vi.waitFor(() => expect(clusterOf(old)).toBeDefined(), WAIT);
+  await waitFor(() => expect(clusterOf(old)).toBeDefined());
   const oldId = old.host.status().nodeId;
   // Down at once, without a time limit; refused while the join completes.
-  await vi.waitFor(() => old.host.leave({ forced: true }), WAIT);
+  await waitFor(() => old.host.leave({ forced: true }));
   await start(folder, "worker", "w1");
-  await vi.waitFor(() => {
+  await waitFor(() => {
     const nodes = manager.host.node?.manager?.store.committed.nodes() ?? [];
     expect(nodes.map(({ spec }) => spec.Labels)).toEqual([{}, {}]);
     expect(nodes.map(({ id }) => id)).not.toContain(oldId);
-  }, WAIT);
+  });
 });
 
 test("a cluster never replaces the join documents of another one", async () => {
   const folder = await temporaryFolder();
   await writeFile(join(folder, "new-cluster"), "");
   const first = await start(folder, "manager", "a");
-  await vi.waitFor(() => expect(clusterOf(first)).toBeDefined(), WAIT);
+  await waitFor(() => expect(clusterOf(first)).toBeDefined());
   const path = join(folder, "manager.yaml");
-  const published = await vi.waitFor(() => readFile(path, "utf8"), WAIT);
+  const published = await waitFor(() => readFile(path, "utf8"));
 
   const other = createHost(await temporaryFolder());
   await other.init({});
   const automation = new JoinAutomation({
     ...{ lifecycle: other, source: openJoinSource(folder), role: "manager", hostname: "b" },
-    ...{ dataDir: await temporaryFolder(), clock: systemClock, random: systemRandom() },
+    ...{ dataDir: await temporaryFolder(), clock: patientClock, random: systemRandom() },
     logger: { ...silentLogger, warn: ({ reason }) => void first.reasons.push(String(reason)) },
     onFatal: () => undefined,
   });
   onTestFinished(() => automation.close());
-  await vi.waitFor(() => {
+  await waitFor(() => {
     expect(first.reasons).toContain(`${folder} belongs to another cluster`);
-  }, WAIT);
+  });
   expect(await readFile(path, "utf8")).toBe(published);
   await rm(path);
 });

@@ -1,15 +1,14 @@
 /** Rotation of the root certificate on hosts in this process. */
 import { writeFile } from "node:fs/promises";
 
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 
 import type { CAConfig } from "../shared/docker-api/swarm-spec.js";
 import type { Cluster } from "../shared/model/cluster.js";
 import type { NodeId } from "../shared/model/ids.js";
-import { createHost, joinRequest, temporaryFolder } from "../test/test-host.js";
+import { createHost, joinRequest, RELAXED, temporaryFolder } from "../test/test-host.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";
-
-const LIMIT = { timeout: 30_000 };
+import { waitFor } from "../test/setup/wait-for.js";
 
 const clusterOf = (host: NodeLifecycle): Cluster => host.node!.manager!.store.committed.cluster()!;
 const rootOf = (host: NodeLifecycle): string => host.node!.identity.rootPem;
@@ -51,7 +50,8 @@ test("every host gets a certificate from the new root, and none is disconnected"
     NodeLifecycle,
     NodeLifecycle,
   ];
-  await first.init({});
+  // Failure detection keeps its defaults, so that a node without a session is noticed.
+  await first.init({ Spec: { ...RELAXED.Spec, Dispatcher: {} } });
   for (const manager of [second, third]) await manager.join(joinRequest(first, "manager"));
   await worker.join(joinRequest(first));
   const before = clusterOf(first);
@@ -59,13 +59,13 @@ test("every host gets a certificate from the new root, and none is disconnected"
 
   await rotate(first);
   expect(clusterOf(first).rootRotation).toBeDefined();
-  await vi.waitFor(() => expect(clusterOf(first).rootRotation).toBeUndefined(), LIMIT);
+  await waitFor(() => expect(clusterOf(first).rootRotation).toBeUndefined());
   const after = clusterOf(first);
   expect(after.authority.certificatePem).not.toBe(before.authority.certificatePem);
   expect(after.joinTokens.worker.split("-")[2]).not.toBe(before.joinTokens.worker.split("-")[2]);
-  await vi.waitFor(() => {
+  await waitFor(() => {
     expect(new Set(hosts.map(rootOf))).toEqual(new Set([after.authority.certificatePem]));
-  }, LIMIT);
+  });
   expect(lost).toEqual([]);
 
   // New connections work, too: a host that missed the end, and one that joins with the new token.
@@ -79,9 +79,9 @@ test("every host gets a certificate from the new root, and none is disconnected"
   ).rejects.toThrow("belongs to another cluster");
   await late.join(joinRequest(first));
   expect(rootOf(late)).toBe(after.authority.certificatePem);
-  await vi.waitFor(() => expect(again.status().state).toBe("active"), LIMIT);
-  await vi.waitFor(() => expect(rootOf(again)).toBe(after.authority.certificatePem), LIMIT);
-}, 60_000);
+  await waitFor(() => expect(again.status().state).toBe("active"));
+  await waitFor(() => expect(rootOf(again)).toBe(after.authority.certificatePem));
+});
 
 test("a backup of a cluster whose root key is elsewhere is restored with a new root", async () => {
   const folder = await temporaryFolder();
@@ -99,4 +99,4 @@ test("a backup of a cluster whose root key is elsewhere is restored with a new r
   expect(rootOf(fresh)).not.toBe(authority.certificatePem);
   const late = createHost(`${folder}/late`);
   await late.join(joinRequest(fresh));
-}, 30_000);
+});

@@ -94,7 +94,7 @@ describeIf("Debian's checkers", obstacle, () => {
 
   beforeAll(async () => {
     programs = await provideCloudInit();
-  }, 120_000);
+  });
 
   test("cloud-init accepts the user-data", async () => {
     const cloudInit = commandLine(programs.cloudInit, process.env);
