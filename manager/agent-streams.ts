@@ -8,8 +8,8 @@ import {
   FailedPreconditionError,
   UnavailableError,
 } from "../shared/errors/cluster-error.js";
-import { newId, type NodeId } from "../shared/model/ids.js";
 import { GrowingTimeout } from "../shared/growing-timeout.js";
+import { newId, type NodeId } from "../shared/model/ids.js";
 import type { Clock } from "../shared/ports/clock.js";
 import type { Random } from "../shared/ports/random.js";
 import { authenticatedNode } from "../shared/rpc/caller.js";
