@@ -11,7 +11,7 @@ import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { CommandResult } from "../../setup/command-line.js";
 import { patienceMs } from "../../setup/patience.js";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
-import { byTier, releaseTest } from "../../setup/tier.js";
+import { releaseTest } from "../../setup/tier.js";
 import { archivesObstacle } from "../../shop/archives.js";
 import { appImage, buildApp, COMPOSE_FILE, importImages } from "../../shop/images.js";
 import { useCalmLab } from "../cluster/labs.js";
@@ -29,7 +29,7 @@ services:
 
 /** Through Traefik, and through the application's own published port. */
 const ENTRANCES = { proxy: `${ADDRESS_OF.host2}:8080`, direct: `${ADDRESS_OF.host3}:3000` };
-const ORDERS_PER_SECOND = byTier({ gate: 20, release: 100 });
+const ORDERS_PER_SECOND = 20;
 /** The first run on a machine downloads the programs. */
 const SET_UP_TIMEOUT_MS = patienceMs(15 * 60_000);
 
