@@ -5,13 +5,13 @@ import { join } from "node:path";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 
 import type { ServiceId, TaskId } from "../shared/model/ids.js";
-import { patientClock } from "../test/setup/patient-clock.js";
 import { FakeDaemon } from "../test/setup/fake-daemon.js";
+import { patientClock } from "../test/setup/patient-clock.js";
+import { waitFor } from "../test/setup/wait-for.js";
 import { createHost, temporaryFolder } from "../test/test-host.js";
 import { ProcessEngine } from "../worker/engine/process/process-engine.js";
 import type { EngineKind } from "./choose-engine.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";
-import { waitFor } from "../test/setup/wait-for.js";
 
 const TASK = "task1" as TaskId;
 const NEVER = new AbortController().signal;

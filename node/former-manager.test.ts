@@ -15,16 +15,16 @@ import { MESSAGES } from "../manager/raft/transport/raft-rpc.js";
 import { JOIN_RAFT } from "../manager/raft-membership/membership-rpc.js";
 import type { NodeId } from "../shared/model/ids.js";
 import { silentLogger } from "../shared/ports/logger.js";
-import { patientClock as clock } from "../test/setup/patient-clock.js";
 import { systemRandom } from "../shared/ports/system-random.js";
 import { ISSUE } from "../shared/rpc/ca-rpc.js";
 import { formatHostPort } from "../shared/rpc/host-port.js";
 import { RpcClient } from "../shared/rpc/rpc-client.js";
 import { fixedIdentity } from "../shared/rpc/tls-identity.js";
+import { patientClock as clock } from "../test/setup/patient-clock.js";
+import { waitFor } from "../test/setup/wait-for.js";
 import { initIdentity } from "./identity.js";
 import { initialClusterState } from "./initial-cluster-state.js";
 import { LocalManager } from "./local-manager.js";
-import { waitFor } from "../test/setup/wait-for.js";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 

@@ -15,15 +15,15 @@ import type { JoinTokens } from "../shared/model/cluster.js";
 import type { Clock } from "../shared/ports/clock.js";
 import { silentLogger } from "../shared/ports/logger.js";
 import { seededRandom } from "../shared/ports/random.js";
-import { patientClock } from "../test/setup/patient-clock.js";
 import { systemRandom } from "../shared/ports/system-random.js";
 import { ISSUE } from "../shared/rpc/ca-rpc.js";
 import { RpcClient } from "../shared/rpc/rpc-client.js";
 import { RpcServer } from "../shared/rpc/rpc-server.js";
 import { closedAddress } from "../test/setup/closed-address.js";
+import { patienceMs } from "../test/setup/patience.js";
+import { patientClock } from "../test/setup/patient-clock.js";
 import type { NodeIdentity, RequestRenewal } from "./identity.js";
 import { initIdentity, joinCluster, loadIdentity } from "./identity.js";
-import { patienceMs } from "../test/setup/patience.js";
 
 const random = systemRandom();
 let folder: string;

@@ -7,13 +7,13 @@ import { expect, onTestFinished, test } from "vitest";
 import type { NodeRole } from "../shared/model/node.js";
 import type { LogFields, Logger } from "../shared/ports/logger.js";
 import { silentLogger } from "../shared/ports/logger.js";
-import { patientClock } from "../test/setup/patient-clock.js";
 import { systemRandom } from "../shared/ports/system-random.js";
+import { patientClock } from "../test/setup/patient-clock.js";
+import { waitFor } from "../test/setup/wait-for.js";
 import { createHost, temporaryFolder } from "../test/test-host.js";
 import { JoinAutomation } from "./join-automation.js";
 import { openJoinSource } from "./join-source/join-source.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";
-import { waitFor } from "../test/setup/wait-for.js";
 
 interface Started {
   readonly host: NodeLifecycle;

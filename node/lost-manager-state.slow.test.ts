@@ -7,9 +7,9 @@ import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
+import { waitFor } from "../test/setup/wait-for.js";
 import { createHost, joinRequest, RELAXED, temporaryFolder } from "../test/test-host.js";
 import { managerFolder } from "./manager-folder.js";
-import { waitFor } from "../test/setup/wait-for.js";
 
 test.each([
   ["folder", "", 0],

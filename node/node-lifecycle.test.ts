@@ -5,8 +5,8 @@ import { type AddressInfo, createServer } from "node:net";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 
 import { seededRandom } from "../shared/ports/random.js";
-import { patientClock } from "../test/setup/patient-clock.js";
 import { parseHostPort } from "../shared/rpc/host-port.js";
+import { patientClock } from "../test/setup/patient-clock.js";
 import { createHost as createTestHost, joinRequest, temporaryFolder } from "../test/test-host.js";
 import { initIdentity } from "./identity.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";

@@ -4,9 +4,9 @@ import { expect, test } from "vitest";
 
 import type { NodeId } from "../shared/model/ids.js";
 import type { NodeRole } from "../shared/model/node.js";
+import { waitFor } from "../test/setup/wait-for.js";
 import { createHost, joinRequest, RELAXED, temporaryFolder } from "../test/test-host.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";
-import { waitFor } from "../test/setup/wait-for.js";
 
 test("every manager can be demoted and promoted, including the one that created the cluster", async () => {
   const folder = await temporaryFolder();

@@ -12,7 +12,6 @@ import type { ClusterError } from "../shared/errors/cluster-error.js";
 import type { ClientRole } from "../shared/model/client-certificate.js";
 import type { NodeId } from "../shared/model/ids.js";
 import { effectiveRole, type NodeRole } from "../shared/model/node.js";
-import { patientClock as clock } from "../test/setup/patient-clock.js";
 import { ISSUE } from "../shared/rpc/ca-rpc.js";
 import { SESSION } from "../shared/rpc/dispatcher-rpc.js";
 import { parseHostPort } from "../shared/rpc/host-port.js";
@@ -20,9 +19,10 @@ import { readProtoFiles } from "../shared/rpc/proto-files.mjs";
 import { RpcClient } from "../shared/rpc/rpc-client.js";
 import { fromServiceError } from "../shared/rpc/rpc-error.js";
 import { fixedIdentity } from "../shared/rpc/tls-identity.js";
+import { patientClock as clock } from "../test/setup/patient-clock.js";
+import { waitFor } from "../test/setup/wait-for.js";
 import { createHost, joinRequest, RELAXED, temporaryFolder } from "../test/test-host.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";
-import { waitFor } from "../test/setup/wait-for.js";
 
 const OPEN = ["CertificateAuthority/GetRoot", "CertificateAuthority/ReportLocked"];
 /** Data is taken only on a stream that the manager has requested in the node's session. */

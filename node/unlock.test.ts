@@ -6,9 +6,9 @@ import { expect, test } from "vitest";
 
 import { createUnlockKey } from "../shared/encryption/unlock-key.js";
 import { systemRandom } from "../shared/ports/system-random.js";
+import { waitFor } from "../test/setup/wait-for.js";
 import { createHost, joinRequest, RELAXED, temporaryFolder } from "../test/test-host.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";
-import { waitFor } from "../test/setup/wait-for.js";
 
 const OTHER_KEY = createUnlockKey(systemRandom());
 

@@ -10,11 +10,11 @@ import { AlreadyExistsError, NotFoundError } from "../shared/errors/cluster-erro
 import type { NodeId } from "../shared/model/ids.js";
 import { silentLogger } from "../shared/ports/logger.js";
 import { seededRandom } from "../shared/ports/random.js";
-import { patientClock } from "../test/setup/patient-clock.js";
 import { RpcServer } from "../shared/rpc/rpc-server.js";
 import { testCluster } from "../test/identities.js";
-import { VolumeServer, type VolumeServerOptions } from "../worker/volumes/volume-server.js";
+import { patientClock } from "../test/setup/patient-clock.js";
 import { waitFor } from "../test/setup/wait-for.js";
+import { VolumeServer, type VolumeServerOptions } from "../worker/volumes/volume-server.js";
 
 type Content = VolumeServerOptions["content"];
 

@@ -4,8 +4,8 @@ import { reply, ScriptedEngine } from "../test/scripted-engine.js";
 import { EngineClient, EngineResponseError, EngineTimeoutError } from "./engine-client.js";
 import { EngineUnavailableError } from "./errors/engine-errors.js";
 import { Measurements } from "./metrics/measurements.js";
-import { systemClock } from "./ports/system-clock.js";
 import { ManualClock } from "./ports/manual-clock.js";
+import { systemClock } from "./ports/system-clock.js";
 
 const NEVER = new AbortController().signal;
 const PING = { method: "GET", path: "/_ping" } as const;

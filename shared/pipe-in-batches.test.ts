@@ -3,8 +3,8 @@ import { buffer } from "node:stream/consumers";
 
 import { expect, test } from "vitest";
 
-import { pipeInBatches } from "./pipe-in-batches.js";
 import { waitFor } from "../test/setup/wait-for.js";
+import { pipeInBatches } from "./pipe-in-batches.js";
 
 test("a small piece does not wait for more", async () => {
   const [from, to] = [new PassThrough(), new PassThrough()];

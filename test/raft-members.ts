@@ -12,12 +12,12 @@ import { RaftMember } from "../manager/raft/raft-member.js";
 import type { RaftMemberOptions } from "../manager/raft/raft-options.js";
 import { RaftTransport } from "../manager/raft/transport/raft-transport.js";
 import type { NodeId } from "../shared/model/ids.js";
-import { patientClock } from "./setup/patient-clock.js";
 import { systemRandom } from "../shared/ports/system-random.js";
 import { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { IdentitySource } from "../shared/rpc/tls-identity.js";
 import { type TestCluster, testCluster } from "./identities.js";
 import { testLogger } from "./setup/bug-watch.js";
+import { patientClock } from "./setup/patient-clock.js";
 import { LineStore } from "./sim/line-store.js";
 
 /** A running member and its parts. */

@@ -5,12 +5,12 @@ import { UnavailableError } from "../shared/errors/cluster-error.js";
 import type { NodeId, TaskId } from "../shared/model/ids.js";
 import type { LogLine, LogLines, LogOptions, LogStream } from "../shared/model/task-log.js";
 import { seededRandom } from "../shared/ports/random.js";
-import { patientClock } from "./setup/patient-clock.js";
 import { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { LogSource } from "../worker/engine/engine.js";
 import { LogPublisher } from "../worker/logs/log-publisher.js";
 import { type TestCluster, testCluster } from "./identities.js";
 import { testLogger } from "./setup/bug-watch.js";
+import { patientClock } from "./setup/patient-clock.js";
 
 interface ScriptedLog {
   readonly lines: LogLine[];

@@ -5,13 +5,13 @@ import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 
 import { deadFiles, entriesWithoutFile } from "./tidy/dead-files.js";
+import { earlyReturns } from "./tidy/early-returns.js";
 import { earlyImports } from "./tidy/late-code.js";
 import { wrongImports } from "./tidy/layers.js";
 import { globalClockAndRandom } from "./tidy/purity.js";
 import { filesTooLong, filesWithoutHeader, vagueFileNames } from "./tidy/shape.js";
 import { describeFinding, type Finding, readTree, type Tree } from "./tidy/source-tree.js";
 import { forbiddenWords, inventedNames, oddComments } from "./tidy/words.js";
-import { earlyReturns } from "./tidy/early-returns.js";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 

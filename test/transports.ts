@@ -7,11 +7,11 @@ import type { Message, SnapshotMessage } from "../manager/raft/core/message.js";
 import type { PeerListener } from "../manager/raft/peers.js";
 import { RaftTransport } from "../manager/raft/transport/raft-transport.js";
 import type { NodeId } from "../shared/model/ids.js";
-import { patientClock } from "./setup/patient-clock.js";
 import { systemRandom } from "../shared/ports/system-random.js";
 import { RpcServer } from "../shared/rpc/rpc-server.js";
 import { type TestCluster, testCluster } from "./identities.js";
 import { testLogger } from "./setup/bug-watch.js";
+import { patientClock } from "./setup/patient-clock.js";
 import { TcpProxy } from "./tcp-proxy.js";
 
 export class RecordingListener implements PeerListener {

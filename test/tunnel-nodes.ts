@@ -8,7 +8,6 @@ import { EngineClient } from "../shared/engine-client.js";
 import { UnavailableError } from "../shared/errors/cluster-error.js";
 import type { NodeId } from "../shared/model/ids.js";
 import { seededRandom } from "../shared/ports/random.js";
-import { patientClock } from "./setup/patient-clock.js";
 import { RpcClient } from "../shared/rpc/rpc-client.js";
 import { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { StreamTarget } from "../shared/rpc/stream-target.js";
@@ -20,6 +19,7 @@ import { DockerRequests } from "../worker/container-api/docker-requests.js";
 import { TunnelConnector } from "../worker/container-api/tunnel-connector.js";
 import { type TestCluster, testCluster } from "./identities.js";
 import { testLogger } from "./setup/bug-watch.js";
+import { patientClock } from "./setup/patient-clock.js";
 
 interface Agent {
   readonly connector: Pick<TunnelConnector, "connect">;

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
+
 import { waitFor } from "../../test/setup/wait-for.js";
 
 const MODULE = new URL("./after-exit.mjs", import.meta.url).href;

@@ -8,6 +8,7 @@ import type { Cluster } from "../../shared/model/cluster.js";
 import { silentLogger } from "../../shared/ports/logger.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { seededRandom } from "../../shared/ports/random.js";
+import { byTier } from "../../test/setup/tier.js";
 import { LineStore } from "../../test/sim/line-store.js";
 import { keepAll, loseAll } from "../../test/sim/power-cut.js";
 import { type PowerCut, SimulatedDisk } from "../../test/sim/simulated-disk.js";
@@ -15,7 +16,6 @@ import type { MemberId } from "../raft/core/member-id.js";
 import { RaftMember } from "../raft/raft-member.js";
 import type { StoreView } from "../store/core/view.js";
 import { Autolock, type AutolockOptions, type LockableIdentity } from "./autolock.js";
-import { byTier } from "../../test/setup/tier.js";
 
 const KEY_FILE = "/raft/encryption-keys.json";
 const LINES = Array.from({ length: 5 }, (_, i) => `root key, part ${i}`);

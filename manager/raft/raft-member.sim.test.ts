@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { silentLogger } from "../../shared/ports/logger.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { seededRandom } from "../../shared/ports/random.js";
+import { byTier } from "../../test/setup/tier.js";
 import { LineStore } from "../../test/sim/line-store.js";
 import { keepAll, keepSome, loseAll } from "../../test/sim/power-cut.js";
 import {
@@ -16,7 +17,6 @@ import type { MemberId } from "./core/member-id.js";
 import { StorageFailedError } from "./log/log-errors.js";
 import type { Peers } from "./peers.js";
 import { RaftMember } from "./raft-member.js";
-import { byTier } from "../../test/setup/tier.js";
 
 const SECTOR_BYTES = 32;
 

@@ -10,6 +10,7 @@ import {
 import { silentLogger } from "../../shared/ports/logger.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { seededRandom } from "../../shared/ports/random.js";
+import { waitFor } from "../../test/setup/wait-for.js";
 import { encryptionOf } from "../../test/sim/disk-encryption.js";
 import { LineStore } from "../../test/sim/line-store.js";
 import { loseAll } from "../../test/sim/power-cut.js";
@@ -20,7 +21,6 @@ import { LogFile } from "./log/log-file.js";
 import type { Peers } from "./peers.js";
 import { RaftMember } from "./raft-member.js";
 import type { RaftMemberOptions } from "./raft-options.js";
-import { waitFor } from "../../test/setup/wait-for.js";
 
 const SIZES = { segmentBytes: 1_024, growBytes: 256 };
 const NEVER = new AbortController().signal;

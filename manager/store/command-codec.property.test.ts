@@ -3,11 +3,11 @@ import { expect, test } from "vitest";
 
 import type { WireObject } from "../../shared/rpc/object-codec.js";
 import { messageType } from "../../shared/rpc/protos.js";
+import { byTier } from "../../test/setup/tier.js";
 import { arbitraryChange, arbitraryCommand } from "../../test/store/arbitrary-changes.js";
 import { commandOf } from "../../test/store/samples.js";
 import { decodeCommand, encodeCommand } from "./command-codec.js";
 import { changeConverter } from "./state-codec.js";
-import { byTier } from "../../test/setup/tier.js";
 
 const RUNS = { numRuns: byTier({ gate: 20, release: 100 }) };
 

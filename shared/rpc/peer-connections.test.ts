@@ -4,6 +4,7 @@ import { connect, type Socket } from "node:net";
 import { afterEach, beforeAll, expect, test } from "vitest";
 
 import { type TestCluster, testCluster } from "../../test/identities.js";
+import { waitFor } from "../../test/setup/wait-for.js";
 import { type Logger, silentLogger } from "../ports/logger.js";
 import { ManualClock } from "../ports/manual-clock.js";
 import { systemClock } from "../ports/system-clock.js";
@@ -12,7 +13,6 @@ import type { ConnectionLimits } from "./peer-connections.js";
 import { RpcClient } from "./rpc-client.js";
 import { type AllowedCallers, ANY_NODE, type UnaryMethod } from "./rpc-method.js";
 import { RpcServer } from "./rpc-server.js";
-import { waitFor } from "../../test/setup/wait-for.js";
 
 const TEXT = {
   encode: (text: string) => new TextEncoder().encode(text),

@@ -9,9 +9,9 @@ import { NO_TIMERS, reconcileService } from "../../manager/orchestrator/core/rec
 import { groupBySlot, type Slot } from "../../manager/orchestrator/core/slot.js";
 import type { ServiceId } from "../../shared/model/ids.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
+import { byTier } from "../setup/tier.js";
 import { runCommand } from "./commands.js";
 import { World } from "./world.js";
-import { byTier } from "../setup/tier.js";
 
 const RUNS = { numRuns: byTier({ gate: 20, release: 100 }) };
 

@@ -10,10 +10,10 @@ import { showSteps } from "../../manager/api/explain/core/show-steps.js";
 import { explainService } from "../../manager/explain/core/explain-service.js";
 import type { PlannedStep as ShownStep } from "../../shared/docker-api/plan-and-explain.js";
 import type { ServiceId } from "../../shared/model/ids.js";
+import { byTier } from "../setup/tier.js";
 import { parseUpdate, runCommand } from "./commands.js";
 import { explainContextOf } from "./describe-dry-run.js";
 import { World } from "./world.js";
-import { byTier } from "../setup/tier.js";
 
 /** Longer than any scenario takes. */
 const LONG_ENOUGH = "5m";

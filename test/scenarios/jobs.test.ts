@@ -8,9 +8,9 @@ import { expect, test } from "vitest";
 import { groupBySlot } from "../../manager/orchestrator/core/slot.js";
 import type { Task } from "../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
+import { byTier } from "../setup/tier.js";
 import { runCommand } from "./commands.js";
 import { World } from "./world.js";
-import { byTier } from "../setup/tier.js";
 
 const RUNS = { numRuns: byTier({ gate: 20, release: 100 }) };
 

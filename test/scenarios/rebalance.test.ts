@@ -6,9 +6,9 @@ import { Spread } from "../../manager/orchestrator/core/rebalancer/spread.js";
 import type { StoreEvent } from "../../manager/store/core/change.js";
 import type { Task } from "../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
+import { byTier } from "../setup/tier.js";
 import { runCommand } from "./commands.js";
 import { World } from "./world.js";
-import { byTier } from "../setup/tier.js";
 
 const RUNS = { numRuns: byTier({ gate: 20, release: 100 }) };
 

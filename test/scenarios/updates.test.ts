@@ -4,9 +4,9 @@ import { expect, test } from "vitest";
 
 import { groupBySlot, type Slot } from "../../manager/orchestrator/core/slot.js";
 import type { UpdateState } from "../../shared/docker-api/service-spec.js";
+import { byTier } from "../setup/tier.js";
 import { runCommand } from "./commands.js";
 import { World } from "./world.js";
-import { byTier } from "../setup/tier.js";
 
 const REPLICAS = 6;
 

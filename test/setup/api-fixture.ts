@@ -34,9 +34,9 @@ import type { Node } from "../../shared/model/node.js";
 import type { Task } from "../../shared/model/task.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { seededRandom } from "../../shared/ports/random.js";
-import { patientClock } from "./patient-clock.js";
 import { type ApiAnswer, callApi } from "./api-client.js";
 import { testLogger } from "./bug-watch.js";
+import { patientClock } from "./patient-clock.js";
 
 const random = seededRandom("api-fixture");
 

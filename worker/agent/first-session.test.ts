@@ -7,14 +7,14 @@ import { expect, onTestFinished, test, vi } from "vitest";
 
 import { silentLogger as logger } from "../../shared/ports/logger.js";
 import { seededRandom } from "../../shared/ports/random.js";
-import { patientClock as clock } from "../../test/setup/patient-clock.js";
 import { DispatcherStub } from "../../test/dispatcher-stub.js";
 import { testCluster } from "../../test/identities.js";
+import { patientClock as clock } from "../../test/setup/patient-clock.js";
+import { waitFor } from "../../test/setup/wait-for.js";
 import { ProcessEngine } from "../engine/process/process-engine.js";
 import { Agent } from "./agent.js";
 import { dispatcherConnector, reachHost } from "./dispatcher-client.js";
 import { TaskDb } from "./task-db.js";
-import { waitFor } from "../../test/setup/wait-for.js";
 
 test("a new node waits for a slow engine, so that it registers as ready", async () => {
   const folder = await mkdtemp(join(tmpdir(), "skep-agent-"));

@@ -5,8 +5,8 @@ import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
-import { probeNetwork } from "./capability.js";
 import { describeIf } from "../../test/setup/requirements.js";
+import { probeNetwork } from "./capability.js";
 import { probeConfiguration } from "./core/probe-configuration.js";
 
 const OBSTACLE = obstacle();

@@ -13,8 +13,8 @@ import {
 } from "../../../shared/model/client-certificate.js";
 import { type ApiAnswer, type ApiCall, callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
-import { roleOfPath } from "./core/route-roles.js";
 import { waitFor } from "../../../test/setup/wait-for.js";
+import { roleOfPath } from "./core/route-roles.js";
 
 let api: ApiFixture;
 const doors = new Map<ClientRole | "nobody", { readonly path: string; readonly server: Server }>();

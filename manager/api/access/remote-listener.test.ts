@@ -16,12 +16,12 @@ import type { IssuedClientCertificate } from "../../../shared/docker-api/client-
 import type { ClientRole } from "../../../shared/model/client-certificate.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
-import { patientClock } from "../../../test/setup/patient-clock.js";
 import { callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
+import { patientClock } from "../../../test/setup/patient-clock.js";
+import { byTier } from "../../../test/setup/tier.js";
 import { createAuthority, issueCertificate } from "../../ca/authority.js";
 import { RemoteListener } from "./remote-listener.js";
-import { byTier } from "../../../test/setup/tier.js";
 
 let api: ApiFixture;
 let listener: RemoteListener;

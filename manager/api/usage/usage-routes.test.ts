@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import type { ClusterUsage } from "../../../shared/docker-api/cluster-usage.js";
 import { runSkep } from "../../../test/setup/run-skep.js";
-import { TaskContainers } from "../../../test/task-containers.js";
 import { SleepingClock } from "../../../test/setup/sleeping-clock.js";
+import { TaskContainers } from "../../../test/task-containers.js";
 
 let containers: TaskContainers;
 

@@ -7,11 +7,11 @@ import type { NodeNetworks } from "../../../shared/model/node-networks.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import { newSimulation, ordinaryStep, type Step } from "../../../test/allocation-steps.js";
 import { sampleNode } from "../../../test/samples/objects.js";
+import { byTier } from "../../../test/setup/tier.js";
 import { idOf, sampleAttachment } from "../../../test/store/samples.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import { NodeNetworksIndex } from "./node-networks.js";
-import { byTier } from "../../../test/setup/tier.js";
 
 const steps = fc.array(ordinaryStep, { minLength: 20, maxLength: 120 });
 

@@ -3,6 +3,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { type Random, seededRandom } from "../../../shared/ports/random.js";
+import { waitFor } from "../../../test/setup/wait-for.js";
 import { encryptionOf } from "../../../test/sim/disk-encryption.js";
 import { LineStore } from "../../../test/sim/line-store.js";
 import { appended, contentsOf, EMPTY_LOG, type LogContents } from "../../../test/sim/log-model.js";
@@ -25,7 +26,6 @@ import {
 } from "../snapshots/core/snapshot-format.js";
 import { SnapshotStore } from "../snapshots/snapshot-store.js";
 import { ENCRYPTION_HEADER_BYTES, type EncryptionPolicy } from "./disk-encryption.js";
-import { waitFor } from "../../../test/setup/wait-for.js";
 
 const KEY_FILE = "/raft/encryption-keys.json";
 const SECRETS: EncryptionPolicy = {

@@ -6,6 +6,7 @@ import { AssertionError } from "../../../shared/errors/assert.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { type Random, seededRandom } from "../../../shared/ports/random.js";
+import { byTier } from "../../../test/setup/tier.js";
 import { encryptionOf } from "../../../test/sim/disk-encryption.js";
 import {
   appended,
@@ -25,7 +26,6 @@ import type { Entry } from "../core/message.js";
 import { type EncryptionPolicy, NO_ENCRYPTION } from "../encryption/disk-encryption.js";
 import { StorageFailedError, StorageFullError } from "./log-errors.js";
 import { type AppendRequest, LogFile } from "./log-file.js";
-import { byTier } from "../../../test/setup/tier.js";
 
 const SEEDS = byTier({ gate: 150, release: 1_200 });
 /** Each takes twice as long. */

@@ -4,6 +4,7 @@ import { TryAgainError } from "../../../shared/errors/cluster-error.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { seededRandom } from "../../../shared/ports/random.js";
+import { waitFor } from "../../../test/setup/wait-for.js";
 import { encryptionOf } from "../../../test/sim/disk-encryption.js";
 import { LineStore } from "../../../test/sim/line-store.js";
 import { SimulatedDisk } from "../../../test/sim/simulated-disk.js";
@@ -15,7 +16,6 @@ import type { Peers } from "../peers.js";
 import { RaftMember } from "../raft-member.js";
 import { SnapshotExchange } from "./snapshot-exchange.js";
 import { SnapshotStore } from "./snapshot-store.js";
-import { waitFor } from "../../../test/setup/wait-for.js";
 
 const [LEADER, ME] = ["m1", "m2"] as MemberId[] as [MemberId, MemberId];
 const NO_PEERS: Peers = {

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { RaftMembers } from "../../../test/raft-members.js";
-import type { MemberId } from "../core/member-id.js";
 import { waitFor } from "../../../test/setup/wait-for.js";
+import type { MemberId } from "../core/member-id.js";
 
 const IDS = ["one", "two", "three"] as MemberId[];
 

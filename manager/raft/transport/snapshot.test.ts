@@ -4,11 +4,11 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { TryAgainError } from "../../../shared/errors/cluster-error.js";
+import { byTier } from "../../../test/setup/tier.js";
+import { waitFor } from "../../../test/setup/wait-for.js";
 import { type Station, Stations } from "../../../test/transports.js";
 import { NO_MEMBERS } from "../core/membership.js";
 import type { SnapshotMessage } from "../core/message.js";
-import { waitFor } from "../../../test/setup/wait-for.js";
-import { byTier } from "../../../test/setup/tier.js";
 
 const MIB = 1024 * 1024;
 /**

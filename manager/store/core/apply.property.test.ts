@@ -3,13 +3,13 @@ import { describe, expect, test } from "vitest";
 
 import type { Task } from "../../../shared/model/task.js";
 import { desiredRank, mayFollow } from "../../../shared/model/task-state.js";
+import { byTier } from "../../../test/setup/tier.js";
 import { arbitraryCommand, FIRST_COMMANDS } from "../../../test/store/arbitrary-changes.js";
 import { NaiveState, queryResults } from "../../../test/store/naive-state.js";
 import { ALL_QUERIES } from "../../../test/store/queries.js";
 import { applyCommand, type ApplyResult } from "./apply.js";
 import type { Command, StoreEvent } from "./change.js";
 import { emptyReplicatedState, type ReplicatedState } from "./replicated-state.js";
-import { byTier } from "../../../test/setup/tier.js";
 
 const RUNS = { numRuns: byTier({ gate: 20, release: 100 }) };
 

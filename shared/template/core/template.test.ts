@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 
+import { releaseTest } from "../../../test/setup/tier.js";
 import { TemplateError } from "./syntax.js";
 import { Template } from "./template.js";
-import { releaseTest } from "../../../test/setup/tier.js";
 
 const WEB = {
   ID: "abc",

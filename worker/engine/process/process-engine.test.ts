@@ -8,12 +8,12 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } fro
 import type { ContainerSpec } from "../../../shared/docker-api/container-spec.js";
 import type { ClusterId, NodeId, ServiceId, TaskId } from "../../../shared/model/ids.js";
 import type { LogLines, LogOptions } from "../../../shared/model/task-log.js";
+import { patienceMs } from "../../../test/setup/patience.js";
 import { patientClock } from "../../../test/setup/patient-clock.js";
 import { sampleConfig, sampleSecret } from "../../../test/store/samples.js";
 import type { EngineIdentity, TaskRun } from "../engine.js";
 import { ProcessEngine } from "./process-engine.js";
 import { truncateOutput } from "./task-output.js";
-import { patienceMs } from "../../../test/setup/patience.js";
 
 const IDENTITY: EngineIdentity = {
   clusterId: "cluster" as ClusterId,

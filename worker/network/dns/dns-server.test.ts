@@ -9,11 +9,11 @@ import * as packets from "dns-packet";
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { patientClock } from "../../../test/setup/patient-clock.js";
+import { expectLatency } from "../../../test/setup/tier.js";
+import { waitFor } from "../../../test/setup/wait-for.js";
 import type { DnsState } from "./core/dns-state.js";
 import { LengthPrefixed, withLength } from "./dns-forward.js";
 import { DnsServer } from "./dns-server.js";
-import { waitFor } from "../../../test/setup/wait-for.js";
-import { expectLatency } from "../../../test/setup/tier.js";
 
 /** All of 127.0.0.0/8 is local, so that gateway, client and resolver have an address each. */
 const GATEWAY = "127.0.77.1";
