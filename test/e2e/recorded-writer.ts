@@ -3,8 +3,11 @@
  * acknowledged change. A request without a response may or may not have been applied; it is sent
  * again with the same request id.
  */
+import { setTimeout as sleep } from "node:timers/promises";
+
 import type { Random } from "../../shared/ports/random.js";
 import { type ApiAnswer, callApi } from "../setup/api-client.js";
+import { WAIT_TIMEOUT_MS } from "./eventually.js";
 
 export interface RecordedService {
   readonly id: string;
@@ -30,6 +33,7 @@ const NAMES = 4;
 const REPLICAS_MAX = 3;
 /** No leader. The change may or may not have been applied. */
 const UNAVAILABLE = 503;
+const RETRY_MS = 25;
 
 export class RecordedWriter {
   readonly name: string;
@@ -78,13 +82,16 @@ export class RecordedWriter {
   }
 
   /**
-   * Repeats the request that got no response.
-   * @throws Error it was not applied exactly once, or there is still no response.
+   * Repeats the request that got no response, until it gets one.
+   * @throws Error it was not applied exactly once, or no response came in time.
    */
   async retryUnanswered(): Promise<void> {
     const step = this.#unanswered;
-    if (step !== undefined && !(await this.#execute(step))) {
-      throw new Error(`no response to ${step.path}`);
+    if (step === undefined) return;
+    const untilMs = performance.now() + WAIT_TIMEOUT_MS;
+    while (!(await this.#execute(step))) {
+      if (performance.now() > untilMs) throw new Error(`no response to ${step.path}`);
+      await sleep(RETRY_MS);
     }
   }
 
@@ -159,7 +166,8 @@ export class RecordedWriter {
 
 /** All services according to the manager. */
 export async function readServices(socketPath: string): Promise<Services> {
-  const { json } = await callApi(socketPath, { path: "/services" });
+  const { status, text, json } = await callApi(socketPath, { path: "/services" });
+  if (status !== 200) throw new Error(`GET /services: ${status} ${text}`);
   const shown = json as readonly {
     readonly ID: string;
     readonly Spec: {

@@ -115,10 +115,8 @@ export class SkepdProcess implements AsyncDisposable {
    * @param flags of `swarm init`, which take precedence over the relaxed limits
    */
   async init(...flags: string[]): Promise<void> {
-    const { dist = BUNDLE, failureDetection = byTier({ gate: "relaxed", release: "default" }) } =
-      this.#settings;
-    // The programs of an earlier release lack these flags.
-    const limits = failureDetection === "relaxed" && dist === BUNDLE ? RELAXED_FLAGS : [];
+    const { failureDetection = byTier({ gate: "relaxed", release: "default" }) } = this.#settings;
+    const limits = failureDetection === "relaxed" ? RELAXED_FLAGS : [];
     await this.skep.output(["swarm", "init", ...limits, ...flags]);
   }
 

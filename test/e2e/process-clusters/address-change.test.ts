@@ -10,7 +10,7 @@ import { beforeAll, expect, test } from "vitest";
 import { prepareMachine } from "../../../deploy/lab/machine.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../eventually.js";
-import { join, managerAddress, nodesOf, swarmOf } from "../nodes.js";
+import { expectAddress, expectNodes, join, managerAddress, swarmOf } from "../nodes.js";
 import { SkepdProcess, type SkepdSettings } from "../skepd-process.js";
 
 /** A network namespace with loopback and the interfaces added by `plug`. */
@@ -47,10 +47,6 @@ function listenOnAllAddresses(namespace: Namespace, hostname: string, port: numb
   return { engine: "process", hostname, launcher: namespace.launcher, flags };
 }
 
-async function addressOf(manager: SkepdProcess, node: string): Promise<string> {
-  return await manager.docker.output(["node", "inspect", "--format", "{{.Status.Addr}}", node]);
-}
-
 describeWithLab("a host that listens on all of its addresses", () => {
   beforeAll(async () => {
     await prepareMachine(() => undefined);
@@ -61,10 +57,11 @@ describeWithLab("a host that listens on all of its addresses", () => {
     namespace.plug("eth0", "192.0.2.2");
     await using manager = await SkepdProcess.init(listenOnAllAddresses(namespace, "host-a", 2377));
     expect(await managerAddress(manager)).toBe("192.0.2.2:2377");
-    expect(await addressOf(manager, "self")).toBe("192.0.2.2");
+    await expectAddress(manager, "host-a", "192.0.2.2");
 
     namespace.plug("eth1", "198.51.100.7");
     await manager.restartWith(["--listen-addr", "0.0.0.0:2377"]);
+    expect((await swarmOf(manager)).NodeAddr).toBe("192.0.2.2");
     expect(await managerAddress(manager)).toBe("192.0.2.2:2377");
 
     // With two addresses, `init` requires --advertise-addr; `join` does not.
@@ -74,22 +71,20 @@ describeWithLab("a host that listens on all of its addresses", () => {
         "on different interfaces (192.0.2.2 on eth0 and 198.51.100.7 on eth1) - specify one with --advertise-addr",
     );
     await join(worker, manager);
-    expect(await addressOf(manager, "host-b")).toBe("192.0.2.2");
+    await expectAddress(manager, "host-b", "192.0.2.2");
 
     await manager.kill("SIGTERM");
     namespace.ip("link", "delete", "eth1");
     namespace.ip("address", "delete", "192.0.2.2/24", "dev", "eth0");
     namespace.ip("address", "add", "192.0.2.3/24", "dev", "eth0");
     await manager.start();
-    expect(await managerAddress(manager)).toBe("192.0.2.3:2377");
-    await eventuallyPasses(async () => {
-      expect(await addressOf(manager, "host-a")).toBe("192.0.2.3");
-    });
+    await eventuallyPasses(async () =>
+      expect(await managerAddress(manager)).toBe("192.0.2.3:2377"),
+    );
+    await expectAddress(manager, "host-a", "192.0.2.3");
     await worker.restartWith(["--listen-addr", "0.0.0.0:2378", "--manager-addr", "192.0.2.3"]);
-    await eventuallyPasses(async () => {
-      expect(await addressOf(manager, "host-b")).toBe("192.0.2.3");
-      expect(await nodesOf(manager)).toEqual(["Leader host-a Ready", "host-b Ready"]);
-    });
+    await expectAddress(manager, "host-b", "192.0.2.3");
+    await expectNodes(manager, ["Leader host-a Ready", "host-b Ready"]);
     await eventuallyPasses(async () => {
       expect(await swarmOf(worker)).toMatchObject({
         NodeAddr: "192.0.2.3",

@@ -10,30 +10,36 @@ import type { CommandResult } from "../../setup/command-line.js";
 import { dockerCommand } from "../../setup/docker-command.js";
 import { describeIf } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../eventually.js";
-import { managerAddress, nodesOf } from "../nodes.js";
-import { SkepdProcess } from "../skepd-process.js";
+import {
+  expectManagers,
+  expectSleepingTasks,
+  joinAsManager,
+  joinToken,
+  swarmOf,
+} from "../nodes.js";
+import type { SkepdProcess } from "../skepd-process.js";
 import { taskCommands } from "../task-processes.js";
+import { STEADY_LEADER, useDaemons } from "./shared-daemons.js";
 
 const LOCKED = "Swarm is encrypted and needs to be unlocked before it can be used.";
 const SECRET = "correct horse battery staple";
+const PRIVATE_KEY = "BEGIN PRIVATE KEY";
 
 const obstacle = dockerCommand("") === undefined ? "there is no docker command line" : undefined;
 
 describeIf("three managers with autolock", obstacle, () => {
   const folder = mkdtempSync(join(tmpdir(), "skep-autolock-"));
   const [passphrase, backup] = [join(folder, "passphrase"), join(folder, "swarm.backup")];
-  let hosts: SkepdProcess[] = [];
-  let [a, b, c] = hosts as [SkepdProcess, SkepdProcess, SkepdProcess];
+  const start = useDaemons();
+  let a: SkepdProcess;
+  let b: SkepdProcess;
+  let c: SkepdProcess;
 
   beforeAll(async () => {
-    const names = ["host-a", "host-b", "host-c"];
-    const started = names.map((hostname) => SkepdProcess.start({ engine: "process", hostname }));
-    hosts = await Promise.all(started);
-    [a, b, c] = hosts as [SkepdProcess, SkepdProcess, SkepdProcess];
+    [a, b, c] = await Promise.all([start("host-a"), start("host-b"), start("host-c")]);
   });
 
-  afterAll(async () => {
-    for (const host of hosts) await host[Symbol.asyncDispose]();
+  afterAll(() => {
     rmSync(folder, { recursive: true, force: true });
   });
 
@@ -43,38 +49,24 @@ describeIf("three managers with autolock", obstacle, () => {
   const unlock = (host: SkepdProcess, key: string): Promise<CommandResult> =>
     host.docker.run(["swarm", "unlock"], `${key}\n`);
 
-  async function joinAsManager(host: SkepdProcess): Promise<void> {
-    const token = await a.skep.output(["swarm", "join-token", "--quiet", "manager"]);
-    await host.skep.output(["swarm", "join", "--token", token, await managerAddress(a)]);
-  }
-
-  async function expectManagers(): Promise<void> {
-    await eventuallyPasses(async () => {
-      const nodes = await nodesOf(a);
-      expect(nodes.map((line) => line.split(" ").slice(1).join(" ")).sort()).toEqual([
-        "host-a Ready",
-        "host-b Ready",
-        "host-c Ready",
-      ]);
-      expect(nodes.filter((line) => /^(Leader|Reachable) /.test(line))).toHaveLength(3);
-    });
-  }
-
   test("a swarm without autolock is locked by docker, and new managers are, too", async () => {
-    await a.skep.output(["swarm", "init"]);
-    await joinAsManager(b);
+    await a.init(...STEADY_LEADER);
+    await joinAsManager(b, a);
+    await expectManagers([a, b]);
+    expect(await contentOf(b.dataDir)).toContain(PRIVATE_KEY);
+    expect(await a.docker.output(["swarm", "update", "--autolock=true"])).toContain("SWMKEY-1-");
     await eventuallyPasses(async () => {
-      const updated = await a.docker.run(["swarm", "update", "--autolock=true"]);
-      expect([updated.code, updated.stdout]).toEqual([0, expect.stringContaining("SWMKEY-1-")]);
+      for (const { dataDir } of [a, b])
+        expect((await contentOf(dataDir)).includes(PRIVATE_KEY)).toBe(false);
     });
-    await joinAsManager(c);
-    await expectManagers();
+    await joinAsManager(c, a);
+    await expectManagers([a, b, c]);
     const file = join(folder, "secret");
     writeFileSync(file, SECRET);
     await a.skep.output(["secret", "create", "key", file]);
     const service = ["service", "create", "--detach", "--name", "web", "--mode", "global"];
     await a.skep.output([...service, "none", "sleep", "10000"]);
-    await eventuallyPasses(async () => expect(await taskCommands(c.dataDir)).toHaveLength(1));
+    await expectSleepingTasks(c, 1);
   });
 
   test("a restarted manager says everywhere that it is locked, and its tasks run on", async () => {
@@ -92,7 +84,13 @@ describeIf("three managers with autolock", obstacle, () => {
     expect([ready.status, ready.text]).toEqual([503, expect.stringContaining(LOCKED)]);
     expect(await taskCommands(c.dataDir)).toEqual(tasks);
     await eventuallyPasses(async () => {
-      expect((await nodesOf(a)).join("\n")).toContain("Locked host-c");
+      const listed = await a.skep.output([
+        "node",
+        "ls",
+        "--format",
+        "{{.ManagerStatus}} {{.Hostname}}",
+      ]);
+      expect(listed).toContain("Locked host-c");
     });
 
     // It stopped before the rotation, so that it still has the former key.
@@ -102,28 +100,30 @@ describeIf("three managers with autolock", obstacle, () => {
       expect.stringContaining("invalid key provided"),
     ]);
     expect(await unlock(c, former)).toMatchObject({ code: 0, stderr: "" });
-    await expectManagers();
+    await expectManagers([a, b, c]);
     expect(await taskCommands(c.dataDir)).toEqual(tasks);
   });
 
   test("no disk and no backup shows a secret of the cluster", async () => {
     writeFileSync(passphrase, "hunter2\n");
     await b.skep.output(["swarm", "backup", "--passphrase-file", passphrase, backup]);
-    const tokens = ["worker", "manager"].map((role) =>
-      a.skep.output(["swarm", "join-token", "--quiet", role]),
-    );
-    const secrets = [SECRET, Buffer.from(SECRET).toString("base64"), "BEGIN PRIVATE KEY"];
-    secrets.push(await unlockKey(a), ...(await Promise.all(tokens)));
-    for (const text of await filesOf([...hosts.map(({ dataDir }) => dataDir), backup])) {
-      for (const secret of secrets) expect(text.includes(secret)).toBe(false);
+    const secrets = [SECRET, Buffer.from(SECRET).toString("base64"), PRIVATE_KEY];
+    secrets.push(await unlockKey(a), await joinToken(a), await joinToken(a, "Manager"));
+    for (const { dataDir } of [a, b, c]) {
+      const content = await contentOf(dataDir);
+      expect(content).toContain("BEGIN CERTIFICATE");
+      expect(secrets.filter((secret) => content.includes(secret))).toEqual([]);
     }
+    const saved = await readFile(backup, "latin1");
+    expect(secrets.filter((secret) => saved.includes(secret))).toEqual([]);
   });
 
   test("with a lost key a manager leaves by force, and can join again or restore a backup", async () => {
     await c.kill();
     await a.skep.output(["swarm", "unlock-key", "--rotate"]);
     await c.start();
-    expect((await unlock(c, await unlockKey(a))).code).toBe(1);
+    expect((await unlock(c, await unlockKey(a))).stderr).toContain("invalid key provided");
+    expect((await swarmOf(c)).LocalNodeState).toBe("locked");
     await c.skep.output(["swarm", "leave", "--force"]);
     const restore = ["swarm", "restore", "--passphrase-file", passphrase, backup];
     expect(await c.skep.output(restore)).toContain(await unlockKey(c));
@@ -132,22 +132,16 @@ describeIf("three managers with autolock", obstacle, () => {
 
     await a.skep.output(["node", "demote", "host-c"]);
     await a.skep.output(["node", "rm", "--force", "host-c"]);
-    await joinAsManager(c);
-    await expectManagers();
+    await joinAsManager(c, a);
+    await expectManagers([a, b, c]);
   });
 });
 
-async function filesOf(paths: readonly string[]): Promise<string[]> {
-  const texts: string[] = [];
-  for (const path of paths) {
-    const entries = await readdir(path, { recursive: true, withFileTypes: true }).catch(() => []);
-    const files = entries
-      .filter((one) => one.isFile())
-      .map((one) => join(one.parentPath, one.name));
-    for (const file of entries.length === 0 ? [path] : files) {
-      texts.push(await readFile(file, "latin1").catch(() => "")); // replaced meanwhile
-    }
-  }
-  expect(texts.length).toBeGreaterThan(paths.length);
-  return texts;
+/** The content of all files below the folder. */
+async function contentOf(folder: string): Promise<string> {
+  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+  const files = entries.filter((one) => one.isFile()).map((one) => join(one.parentPath, one.name));
+  // A file may have been replaced meanwhile.
+  const texts = await Promise.all(files.map((file) => readFile(file, "latin1").catch(() => "")));
+  return texts.join("\n");
 }

@@ -3,94 +3,109 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 
+import { patienceMs } from "../../setup/patience.js";
+import { byTier } from "../../setup/tier.js";
 import { eventuallyPasses } from "../eventually.js";
-import { nodesOf, workerToken } from "../nodes.js";
-import { SkepdProcess } from "../skepd-process.js";
+import { RELAXED_NODE_FLAGS } from "../failure-detection.js";
+import { expectManagers, nodesOf, readApi } from "../nodes.js";
+import type { SkepdProcess } from "../skepd-process.js";
+import { useDaemons } from "./shared-daemons.js";
+
+const MANAGERS = ["m1", "m2", "m3"];
+/** After three, no manager is left that had the first write. */
+const REPLACEMENTS = byTier({ gate: 3, release: 6 });
+const REPLACEMENT_LIMIT_MS = patienceMs(100_000);
+/** A killed daemon closes its connections: by default it could return within 30 s. */
+const DOWN_SOON = ["swarm", "update", "--session-limit=1s", "--silence-limit=3s"];
 
 /** As a shared mount. */
 let folder: string;
+let managers: SkepdProcess[];
+let worker: SkepdProcess;
 
-beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "skep-join-"));
-  await writeFile(join(folder, "new-cluster"), "");
-});
-afterEach(async () => {
-  await rm(folder, { recursive: true });
-});
+// Registered first, so that it runs after the daemons have stopped writing to the folder.
+afterAll(() => rm(folder, { recursive: true }));
+const startDaemon = useDaemons();
 
-/** Stopped and removed after the test. */
-async function start(hostname: string, role: string, ...flags: string[]): Promise<SkepdProcess> {
-  const joining = ["--join-from", folder, "--join-role", role, ...flags];
-  const skepd = await SkepdProcess.start({ engine: "process", hostname, flags: joining });
-  onTestFinished(() => skepd[Symbol.asyncDispose]());
-  return skepd;
+function start(hostname: string, role: string, ...flags: string[]): Promise<SkepdProcess> {
+  return startDaemon(hostname, "--join-from", folder, "--join-role", role, ...flags);
 }
 
-async function expectReady(manager: SkepdProcess, names: readonly string[]): Promise<void> {
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), "skep-join-"));
+  await writeFile(join(folder, "new-cluster"), "");
+  [worker, ...managers] = await Promise.all([
+    start("w1", "worker"),
+    ...MANAGERS.map((name) => start(name, "manager")),
+  ]);
+});
+
+async function expectMembers(workers: readonly string[]): Promise<void> {
+  await expectManagers(managers);
   await eventuallyPasses(async () => {
-    const nodes = await nodesOf(manager);
-    expect(nodes.map((node) => node.replace(/^(Leader|Reachable) /, "")).sort()).toEqual(
-      names.map((name) => `${name} Ready`),
-    );
+    const nodes = await nodesOf(managers[0]!);
+    expect(nodes.map((node) => node.replace(/^(Leader|Reachable) /, "manager ")).sort()).toEqual([
+      ...MANAGERS.map((name) => `manager ${name} Ready`),
+      ...workers.map((name) => `${name} Ready`),
+    ]);
   });
 }
 
-test("three managers and two workers start together, and another one after a rotation", async () => {
-  const names = ["m1", "m2", "m3", "w1", "w2"];
-  const hosts = await Promise.all(
-    names.map((name) => start(name, name.startsWith("m") ? "manager" : "worker")),
-  );
-  const manager = hosts[0]!;
-  await expectReady(manager, names);
-
-  const token = await workerToken(manager, "--rotate");
+test("three managers and a worker start together, and another worker after a rotation", async () => {
+  await expectMembers(["w1"]);
+  const { skep } = managers[0]!;
+  await skep.output(["swarm", "update", ...RELAXED_NODE_FLAGS]);
+  const token = await skep.output(["swarm", "join-token", "--quiet", "--rotate", "worker"]);
   await eventuallyPasses(async () => {
     expect(await readFile(join(folder, "worker.yaml"), "utf8")).toContain(token);
   });
-  await start("w3", "worker");
-  await expectReady(manager, [...names, "w3"]);
-});
-
-/** Six elections, joins and removals take three minutes on a machine with two busy cores. */
-const SIX_REPLACEMENTS = { timeout: 10 * 60_000 };
-
-test("six managers are replaced one by one, and no write is lost", SIX_REPLACEMENTS, async () => {
-  const names = ["m1", "m2", "m3"];
-  const hosts = await Promise.all(names.map((name) => start(name, "manager")));
-  await expectReady(hosts[0]!, names);
-  // A killed daemon closes its connections: by default it could return within 30 s.
-  await hosts[0]!.skep.output(["swarm", "update", "--session-limit", "1s"]);
-
-  for (let round = 0; round < 6; round++) {
-    const lost = round % names.length;
-    const left = hosts[(lost + 1) % names.length]!;
-    await hosts[lost]!.kill();
-    await eventuallyPasses(async () => {
-      await left.skep.output(["network", "create", `written-${round}`]);
-    });
-    hosts[lost] = await start(names[lost]!, "manager");
-    await expectReady(left, names);
-  }
-  const networks = await hosts[0]!.skep.output(["network", "ls", "--format", "{{.Name}}"]);
-  expect(networks.match(/written-\d/g)?.sort()).toEqual(
-    Array.from({ length: 6 }, (_, round) => `written-${round}`),
-  );
+  await start("w2", "worker");
+  await expectMembers(["w1", "w2"]);
 });
 
 test("a node that is up is not replaced, and the reason is shown", async () => {
-  const manager = await start("m1", "manager");
-  const old = await start("w1", "worker");
-  await expectReady(manager, ["m1", "w1"]);
-  await manager.skep.output(["swarm", "update", "--session-limit", "1s"]);
-  await start("w2", "worker", "--replaces", "w1");
-  const warning = "WARNING: w2 does not replace w1 yet: w1 is not down";
+  const { skep } = managers[0]!;
+  await start("w3", "worker", "--replaces", "w1");
+  await expectMembers(["w1", "w2", "w3"]);
+  const warning = "WARNING: w3 does not replace w1 yet: w1 is not down";
   await eventuallyPasses(async () => {
-    expect((await manager.skep.run(["node", "ls"])).stderr.trim()).toBe(warning);
+    expect((await skep.run(["node", "ls"])).stderr.trim()).toBe(warning);
+    expect((await skep.run(["info"])).stderr).toContain(warning);
   });
-  expect((await manager.skep.run(["info"])).stderr).toContain(warning);
 
-  await old.kill();
-  await expectReady(manager, ["m1", "w2"]);
+  await skep.output(DOWN_SOON);
+  await worker.kill();
+  await expectMembers(["w2", "w3"]);
 });
+
+test(
+  `${REPLACEMENTS} managers are replaced one by one, and no write is lost`,
+  { timeout: REPLACEMENTS * REPLACEMENT_LIMIT_MS },
+  async () => {
+    await managers[0]!.skep.output(DOWN_SOON);
+    const written = Array.from({ length: REPLACEMENTS }, (_, round) => `written-${round}`);
+    for (const [round, Name] of written.entries()) {
+      const lost = round % MANAGERS.length;
+      const left = managers[(lost + 1) % MANAGERS.length]!;
+      await managers[lost]!.kill();
+      // With a request id, a write whose answer was lost in the election is applied only once.
+      const headers = { "x-skep-request-id": Name };
+      await eventuallyPasses(async () => {
+        const answer = await left.call({
+          path: "/networks/create",
+          body: { Name, Driver: "overlay" },
+          headers,
+        });
+        expect(answer).toMatchObject({ status: 201 });
+      });
+      managers[lost] = await start(MANAGERS[lost]!, "manager");
+      await expectMembers(["w2", "w3"]);
+    }
+    await eventuallyPasses(async () => {
+      const networks = await readApi<{ Name: string }[]>(managers[0]!, "/networks");
+      expect(networks.map(({ Name }) => Name)).toEqual(expect.arrayContaining(written));
+    });
+  },
+);

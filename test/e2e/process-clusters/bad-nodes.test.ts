@@ -2,10 +2,12 @@
  * Invalid node and swarm commands with both CLIs: each is rejected with a message, and changes
  * nothing.
  */
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 
-import { join, swarmOf } from "../nodes.js";
-import { SkepdProcess } from "../skepd-process.js";
+import type { Node } from "../../../shared/docker-api/node-spec.js";
+import { expectNodes, join, readApi, swarmOf } from "../nodes.js";
+import type { SkepdProcess } from "../skepd-process.js";
+import { useDaemons } from "./shared-daemons.js";
 
 type InvalidCommand = readonly [command: string, message: RegExp];
 
@@ -50,29 +52,31 @@ const OUTSIDE_A_SWARM: readonly InvalidCommand[] = [
 ];
 
 describe("nodes and swarms", () => {
+  const start = useDaemons();
   let manager: SkepdProcess;
   let worker: SkepdProcess;
   let outsider: SkepdProcess;
   let before: unknown;
 
   beforeAll(async () => {
-    manager = await SkepdProcess.init({ engine: "process", hostname: "host-a" });
-    worker = await SkepdProcess.start({ engine: "process", hostname: "host-b" });
-    outsider = await SkepdProcess.start({ engine: "process", hostname: "host-c" });
+    [manager, worker, outsider] = await Promise.all([
+      start("host-a"),
+      start("host-b"),
+      start("host-c"),
+    ]);
+    await manager.init();
     await join(worker, manager);
+    await expectNodes(manager, ["Leader host-a Ready", "host-b Ready"]);
     before = await state();
   });
 
-  afterAll(async () => {
-    for (const skepd of [outsider, worker, manager]) await skepd[Symbol.asyncDispose]();
-  });
-
+  /** Of nodes only what commands can change: their agents may report at any time. */
   async function state(): Promise<unknown> {
-    const [nodes, swarm] = [
-      (await manager.call({ path: "/nodes" })).json as readonly { readonly ID: string }[],
-      (await manager.call({ path: "/swarm" })).json,
-    ];
-    return [nodes.toSorted((a, b) => (a.ID < b.ID ? -1 : 1)), swarm, await swarmOf(outsider)];
+    const nodes = await readApi<Node[]>(manager, "/nodes");
+    const specs = new Map(
+      nodes.map(({ ID, Spec, ManagerStatus }) => [ID, { Spec, ManagerStatus }]),
+    );
+    return [specs, await readApi(manager, "/swarm"), await swarmOf(outsider)];
   }
 
   describe.each(["docker", "skep"] as const)("%s", (program) => {

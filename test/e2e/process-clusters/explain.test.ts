@@ -2,26 +2,38 @@
  * `skep service explain`, `service plan` and `task explain` against real daemons whose tasks are
  * processes.
  */
-import { expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 
 import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
 import { eventually, eventuallyPasses } from "../eventually.js";
-import { join, managerAddress } from "../nodes.js";
-import { SkepdProcess } from "../skepd-process.js";
+import { expectManagers, joinAsManager, readApi } from "../nodes.js";
+import type { SkepdProcess } from "../skepd-process.js";
+import { STEADY_LEADER, useDaemons } from "./shared-daemons.js";
 
-const CREATE = ["service", "create", "--detach", "--restart-delay", "60s"];
+const CREATE = ["service", "create", "--detach", "--restart-delay", "10m"];
 const SLEEP = ["none", "sleep", "10000"];
 const IDS = ["--quiet", "--filter", "desired-state=running"];
 
-async function running(skepd: SkepdProcess, name: string, replicas: number): Promise<void> {
+const start = useDaemons();
+let skepd: SkepdProcess;
+
+beforeAll(async () => {
+  skepd = await start("host-a");
+  await skepd.init(...STEADY_LEADER);
+});
+
+async function running(name: string, replicas: number): Promise<void> {
   await eventuallyPasses(async () => {
-    const filter = ["--filter", `name=${name}`, "--format", "{{.Replicas}}"];
-    expect(await skepd.skep.output(["service", "ls", ...filter])).toBe(`${replicas}/${replicas}`);
+    expect(await readApi(skepd, "/services?status=true")).toContainEqual(
+      expect.objectContaining({
+        Spec: expect.objectContaining({ Name: name }),
+        ServiceStatus: expect.objectContaining({ RunningTasks: replicas, DesiredTasks: replicas }),
+      }),
+    );
   });
 }
 
 test("a plan predicts the steps of an update, and changes nothing", async () => {
-  await using skepd = await SkepdProcess.init({ engine: "process", hostname: "host-a" });
   const { skep } = skepd;
   const create = ["--name", "web", "--replicas", "2", ...SLEEP];
   const output = await skep.output(["service", "plan", "create", ...create]);
@@ -31,7 +43,7 @@ test("a plan predicts the steps of an update, and changes nothing", async () => 
   expect(await skep.output(["service", "ls", "--quiet"])).toBe("");
 
   await skep.output([...CREATE, ...create]);
-  await running(skepd, "web", 2);
+  await running("web", 2);
   const before = await skep.output(["service", "ps", ...IDS, "web"]);
   const update = ["--env-add", "A=1", "--update-delay", "1s", "--update-monitor", "0s", "web"];
   const json = await skep.output(["service", "plan", "update", "--format", "json", ...update]);
@@ -43,15 +55,16 @@ test("a plan predicts the steps of an update, and changes nothing", async () => 
   expect(await skep.output(nothing)).toMatch(/^No changes to 2 tasks\.$/m);
 
   await skep.output(["service", "update", "--quiet", ...update]);
-  await running(skepd, "web", 2);
+  await running("web", 2);
   const format = ["--format", "{{.Revision}} {{len .Tasks}} {{.Outlook}}"];
-  expect(await skep.output(["service", "explain", ...format, "web"])).toBe("2 2 rest");
+  await eventuallyPasses(async () => {
+    expect(await skep.output(["service", "explain", ...format, "web"])).toBe("2 2 rest");
+  });
   const all = ["service", "ps", "--quiet", "web"];
   expect((await skep.output(all)).split("\n")).toHaveLength(4);
 });
 
 test("explains a task in restart delay and a pending task, and rejects invalid commands", async () => {
-  await using skepd = await SkepdProcess.init({ engine: "process", hostname: "host-a" });
   const { skep } = skepd;
   await skep.output([...CREATE, "--name", "crash", "none", "sh", "-c", "exit 3"]);
   const waits = await eventually("the task waits for its restart", async () => {
@@ -92,7 +105,7 @@ test("explains a task in restart delay and a pending task, and rejects invalid c
   ] as const) {
     const { code, stdout, stderr } = await skep.run(line.split(" "));
     const error = stderr.trim();
-    expect({ code, stdout, error }, line).toEqual({ code: expect.any(Number), stdout: "", error });
+    expect(stdout, line).toBe("");
     expect(code, line).not.toBe(0);
     expect(error, line).toMatch(words);
     expect(error.split("\n"), line).toHaveLength(1);
@@ -100,18 +113,14 @@ test("explains a task in restart delay and a pending task, and rejects invalid c
 });
 
 test("a follower forwards the request to the leader", async () => {
-  await using leader = await SkepdProcess.init({ engine: "process", hostname: "host-a" });
-  await using other = await SkepdProcess.start({ engine: "process", hostname: "host-b" });
-  await join(other, leader);
-  await leader.skep.output(["node", "promote", "host-b"]);
-  await eventuallyPasses(async () => {
-    expect(await managerAddress(other)).not.toBe("");
-    expect(await other.skep.output(["node", "ls", "--quiet"])).not.toBe("");
-  });
-  await leader.skep.output([...CREATE, "--name", "web", ...SLEEP]);
-  await running(leader, "web", 1);
-  const explain = ["service", "explain", "--format", "{{.Name}} {{.FromLeader}}", "web"];
-  expect(await other.skep.output(explain)).toBe("web true");
-  const plan = ["service", "plan", "update", "--format", "{{.Totals.Created}}", "--force", "web"];
-  expect(await other.skep.output(plan)).toBe("1");
+  const follower = await start("host-b");
+  await joinAsManager(follower, skepd);
+  await expectManagers([skepd, follower]);
+  expect(await readApi(follower, "/skep/v1/swarm/raft")).toMatchObject({ role: "follower" });
+  await skepd.skep.output([...CREATE, "--name", "api", ...SLEEP]);
+  await running("api", 1);
+  const explain = ["service", "explain", "--format", "{{.Name}} {{.FromLeader}}", "api"];
+  expect(await follower.skep.output(explain)).toBe("api true");
+  const plan = ["service", "plan", "update", "--format", "{{.Totals.Created}}", "--force", "api"];
+  expect(await follower.skep.output(plan)).toBe("1");
 });

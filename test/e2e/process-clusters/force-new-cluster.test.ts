@@ -1,144 +1,131 @@
-// Permanent loss of a majority of managers, and managers that return with new addresses. Runs
-// processes on loopback addresses.
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+/**
+ * Managers that return with new addresses, and the permanent loss of a majority of them. The tests
+ * are the steps of one cluster, whose processes listen on loopback addresses.
+ */
+import { beforeAll, expect, test } from "vitest";
 
+import type { Node } from "../../../shared/docker-api/node-spec.js";
+import { expectLatency } from "../../setup/tier.js";
 import { eventuallyPasses } from "../eventually.js";
-import { managerAddress, nodesOf, swarmOf } from "../nodes.js";
-import { SkepdProcess } from "../skepd-process.js";
-import { taskCommands } from "../task-processes.js";
+import { RELAXED_NODE_FLAGS } from "../failure-detection.js";
+import {
+  expectManagers,
+  expectNodes,
+  expectSleepingTasks,
+  join,
+  joinAsManager,
+  nodesOf,
+  readApi,
+  swarmOf,
+} from "../nodes.js";
+import type { SkepdProcess } from "../skepd-process.js";
+import { useDaemons } from "./shared-daemons.js";
 
-const SERVICE = ["service", "create", "--detach", "--stop-grace-period", "1s"];
-const NAMES = ["host-a", "host-b", "host-c"] as const;
+const CREATE = ["service", "create", "--detach", "--stop-grace-period", "1s", "--name", "web"];
+/** Time limit for an error without a quorum, including the start of the command line. */
+const REFUSED_WITHIN_MS = 6_000;
 
-async function startManagers(): Promise<[SkepdProcess, SkepdProcess, SkepdProcess]> {
-  const settings = (i: 0 | 1 | 2): Parameters<typeof SkepdProcess.start>[0] => {
-    const flags = ["--listen-addr", `127.0.1.${String(i + 1)}:0`];
-    return { engine: "process", hostname: NAMES[i], flags };
-  };
-  const first = await SkepdProcess.init(settings(0));
-  const others = [
-    await SkepdProcess.start(settings(1)),
-    await SkepdProcess.start(settings(2)),
-  ] as const;
-  for (const other of others) await joinAsManager(other, first);
-  await eventuallyPasses(async () => {
-    for (const manager of [first, ...others]) {
-      expect(await nodesOf(manager)).toEqual([
-        "Leader host-a Ready",
-        "Reachable host-b Ready",
-        "Reachable host-c Ready",
-      ]);
-    }
-  });
-  return [first, ...others];
-}
+const start = useDaemons();
+let a: SkepdProcess;
+let b: SkepdProcess;
+let survivor: SkepdProcess;
 
-async function joinAsManager(skepd: SkepdProcess, manager: SkepdProcess): Promise<void> {
-  const token = await manager.skep.output(["swarm", "join-token", "--quiet", "manager"]);
-  await skepd.skep.output(["swarm", "join", "--token", token, await managerAddress(manager)]);
-}
-
-async function servicesOf(manager: SkepdProcess): Promise<string> {
-  return await manager.skep.output(["service", "ls", "--format", "{{.Name}} {{.Replicas}}"]);
-}
-
-describe("permanent loss of two of three managers", () => {
-  let survivor: SkepdProcess;
-  let lost: readonly SkepdProcess[];
-
-  beforeAll(async () => {
-    const [a, b, c] = await startManagers();
-    [survivor, lost] = [c, [a, b]];
-    await a.skep.output([...SERVICE, "--name", "web", "--replicas", "6", "none", "sleep", "10000"]);
-    await eventuallyPasses(async () => expect(await servicesOf(c)).toBe("web 6/6"));
-  });
-
-  afterAll(async () => {
-    for (const skepd of [survivor, ...lost]) await skepd[Symbol.asyncDispose]();
-  });
-
-  test("--force-new-cluster fails on a worker", async () => {
-    await using worker = await SkepdProcess.start({ engine: "process", hostname: "host-d" });
-    const token = await survivor.skep.output(["swarm", "join-token", "--quiet", "worker"]);
-    const address = await managerAddress(survivor);
-    await worker.skep.output(["swarm", "join", "--token", token, address]);
-    await eventuallyPasses(async () => expect(await nodesOf(survivor)).toContain("host-d Ready"));
-    const refused = await worker.skep.run(["swarm", "init", "--force-new-cluster"]);
-    expect(refused.stderr).toContain("this node is a worker: run it on a manager");
-    await worker.skep.output(["swarm", "leave"]);
-    await eventuallyPasses(async () => expect(await nodesOf(survivor)).toContain("host-d Down"));
-    await survivor.skep.output(["node", "rm", "host-d"]);
-  });
-
-  test("the survivor becomes the only manager, with all state and its running tasks", async () => {
-    const before = await taskCommands(survivor.dataDir);
-    expect(before).toHaveLength(2);
-    for (const skepd of lost) await skepd.kill("SIGKILL");
-    await eventuallyPasses(async () => {
-      const refused = await survivor.skep.run(["service", "scale", "--detach", "web=7"]);
-      expect(refused.stderr).toContain("The swarm does not have a leader.");
-    });
-    await survivor.skep.output(["swarm", "init", "--force-new-cluster"]);
-    await eventuallyPasses(async () => {
-      expect(await servicesOf(survivor)).toBe("web 6/6");
-      expect(await taskCommands(survivor.dataDir)).toHaveLength(6);
-    });
-    expect(await taskCommands(survivor.dataDir)).toEqual(expect.arrayContaining(before));
-    expect(await nodesOf(survivor)).toEqual(["Leader host-c Ready", "host-a Down", "host-b Down"]);
-  });
-
-  test("the new cluster survives a restart, and accepts writes", async () => {
-    await survivor.killAndStart();
-    await eventuallyPasses(async () => expect(await servicesOf(survivor)).toBe("web 6/6"));
-    await survivor.skep.output(["service", "scale", "--detach", "web=3"]);
-    await eventuallyPasses(async () => expect(await servicesOf(survivor)).toBe("web 3/3"));
-  });
-
-  test("former managers come back as workers, and can be promoted", async () => {
-    for (const skepd of lost) await skepd.start();
-    await eventuallyPasses(async () => {
-      expect(await nodesOf(survivor)).toEqual([
-        "Leader host-c Ready",
-        "host-a Ready",
-        "host-b Ready",
-      ]);
-      for (const skepd of lost) {
-        const refused = await skepd.skep.run(["service", "ls"]);
-        expect(refused.stderr).toContain("This node is not a swarm manager.");
-      }
-    });
-    await survivor.skep.output(["node", "promote", "host-a", "host-b"]);
-    await eventuallyPasses(async () => {
-      expect(await nodesOf(lost[0]!)).toEqual([
-        "Leader host-c Ready",
-        "Reachable host-a Ready",
-        "Reachable host-b Ready",
-      ]);
-    });
-    expect(await servicesOf(lost[1]!)).toBe("web 3/3");
-  });
+beforeAll(async () => {
+  [a, b, survivor] = await Promise.all([
+    start("host-a", "--listen-addr", "127.0.1.1:0"),
+    start("host-b", "--listen-addr", "127.0.1.2:0"),
+    start("host-c", "--listen-addr", "127.0.1.3:0"),
+  ]);
+  await a.init();
+  for (const other of [b, survivor]) await joinAsManager(other, a);
+  await expectManagers([a, b, survivor]);
 });
 
+/** Waits until the manager lists `web` as its only service, with all of these replicas running. */
+async function expectReplicas(manager: SkepdProcess, replicas: number): Promise<void> {
+  await eventuallyPasses(async () => {
+    expect(await readApi(manager, "/services?status=true")).toMatchObject([
+      { Spec: { Name: "web" }, ServiceStatus: { RunningTasks: replicas, DesiredTasks: replicas } },
+    ]);
+  });
+}
+
 test("managers that return with new addresses, one after the other, reconnect", async () => {
-  const managers = await startManagers();
-  try {
-    for (const [i, manager] of managers.entries()) {
-      const other = managers[(i + 1) % managers.length]!;
-      const { NodeID: id } = await swarmOf(manager);
-      await manager.restartWith(["--listen-addr", `127.0.2.${String(i + 1)}:0`]);
-      const name = NAMES[i]!;
-      await eventuallyPasses(async () => {
-        const format = "{{.ManagerStatus.Addr}} {{.ManagerStatus.Reachability}}";
-        const seen = await other.skep.output(["node", "inspect", name, "--format", format]);
-        expect(seen).toMatch(new RegExp(`^127\\.0\\.2\\.${String(i + 1)}:\\d+ reachable$`));
-      });
-      expect((await swarmOf(manager)).NodeID).toBe(id);
-    }
-    // Without one manager, both others are needed for a quorum, at their new addresses.
-    await managers[0].kill("SIGKILL");
-    await managers[1].skep.output([...SERVICE, "--name", "web", "none", "sleep", "10000"]);
-    await eventuallyPasses(async () => expect(await servicesOf(managers[2])).toBe("web 1/1"));
-  } finally {
-    for (const manager of managers) await manager[Symbol.asyncDispose]();
+  const managers = [a, b, survivor];
+  for (const [i, manager] of managers.entries()) {
+    const other = managers[(i + 1) % managers.length]!;
+    const { NodeID: id } = await swarmOf(manager);
+    const address = `127.0.2.${i + 1}`;
+    await manager.restartWith(["--listen-addr", `${address}:0`]);
+    await eventuallyPasses(async () => {
+      const { ManagerStatus } = await readApi<Node>(other, `/nodes/${id}`);
+      expect(ManagerStatus?.Addr).toContain(`${address}:`);
+    });
+    await expectManagers(managers);
+    expect((await swarmOf(manager)).NodeID).toBe(id);
   }
+  // Without one manager, both others are needed for a quorum, at their new addresses.
+  await a.kill();
+  await eventuallyPasses(async () => {
+    expect(await nodesOf(b)).toContain("Unreachable host-a Disconnected");
+  });
+  await b.skep.output([...CREATE, "--replicas", "0", "none", "sleep", "10000"]);
+  await expectReplicas(survivor, 0);
+  await a.start();
+  await expectManagers(managers);
+});
+
+test("--force-new-cluster fails on a worker", async () => {
+  const worker = await start("host-d");
+  await join(worker, survivor);
+  await eventuallyPasses(async () => expect(await nodesOf(survivor)).toContain("host-d Ready"));
+  const refused = await worker.skep.run(["swarm", "init", "--force-new-cluster"]);
+  expect(refused.stderr).toContain("this node is a worker: run it on a manager");
+  await worker.skep.output(["swarm", "leave"]);
+  await eventuallyPasses(async () => expect(await nodesOf(survivor)).toContain("host-d Down"));
+  await survivor.skep.output(["node", "rm", "host-d"]);
+  await worker.kill("SIGTERM");
+});
+
+test("the survivor of three becomes the only manager, with all state and its running tasks", async () => {
+  await a.skep.output(["service", "scale", "--detach", "web=6"]);
+  await expectReplicas(survivor, 6);
+  const before = await expectSleepingTasks(survivor, 2);
+  // The new cluster waits this long for the lost hosts. The survivor's read applies the change there.
+  await a.skep.output(["swarm", "update", "--silence-limit=3s"]);
+  await readApi(survivor, "/swarm");
+  await Promise.all([a.kill(), b.kill()]);
+
+  const beganMs = performance.now();
+  const { stderr } = await survivor.skep.run(["service", "scale", "--detach", "web=7"]);
+  expectLatency(performance.now() - beganMs, REFUSED_WITHIN_MS);
+  expect(stderr).toContain("The swarm does not have a leader.");
+  expect(stderr).toContain("of 3 managers 1 can be reached from here, and 2 are needed");
+
+  await survivor.skep.output(["swarm", "init", "--force-new-cluster"]);
+  await expectNodes(survivor, ["Leader host-c Ready", "host-a Down", "host-b Down"]);
+  await survivor.skep.output(["swarm", "update", ...RELAXED_NODE_FLAGS]);
+  expect(await expectSleepingTasks(survivor, 6)).toEqual(expect.arrayContaining(before));
+  await expectReplicas(survivor, 6);
+});
+
+test("the new cluster survives a restart, and accepts writes", async () => {
+  await survivor.killAndStart();
+  await expectReplicas(survivor, 6);
+  await survivor.skep.output(["service", "scale", "--detach", "web=3"]);
+  await expectReplicas(survivor, 3);
+});
+
+test("former managers come back as workers, and can be promoted", async () => {
+  await Promise.all([a.start(), b.start()]);
+  await expectNodes(survivor, ["Leader host-c Ready", "host-a Ready", "host-b Ready"]);
+  for (const former of [a, b]) {
+    await eventuallyPasses(async () => {
+      const { text } = await former.call({ path: "/services" });
+      expect(text).toContain("This node is not a swarm manager.");
+    });
+  }
+  await survivor.skep.output(["node", "promote", "host-a", "host-b"]);
+  await expectManagers([a, b, survivor]);
+  await expectReplicas(b, 3);
 });

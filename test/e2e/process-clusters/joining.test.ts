@@ -3,21 +3,39 @@ import { once } from "node:events";
 import { createServer as createHttpServer } from "node:http";
 import { type AddressInfo, createServer, type Server } from "node:net";
 
-import { describe, expect, test } from "vitest";
+import { afterEach, beforeAll, describe, expect, test } from "vitest";
 
 import { closedAddress } from "../../setup/closed-address.js";
-import { eventuallyPasses } from "../eventually.js";
-import { join, managerAddress, nodesOf, swarmOf, workerToken } from "../nodes.js";
+import { expectLatency } from "../../setup/tier.js";
+import {
+  expectNodes,
+  expectSleepingTasks,
+  join,
+  joinToken,
+  managerAddress,
+  nodesOf,
+  swarmOf,
+} from "../nodes.js";
 import { SkepdProcess } from "../skepd-process.js";
 import { taskCommands } from "../task-processes.js";
+import { separate, useDaemons } from "./shared-daemons.js";
 
 /** A refused join should fail while the user is watching. */
 const REFUSED_WITHIN_MS = 5_000;
 
-const manager = (): Promise<SkepdProcess> =>
-  SkepdProcess.init({ engine: "process", hostname: "host-a" });
-const host = (): Promise<SkepdProcess> =>
-  SkepdProcess.start({ engine: "process", hostname: "host-b" });
+const BOTH_READY = ["Leader host-a Ready", "host-b Ready"];
+
+const start = useDaemons();
+let manager: SkepdProcess;
+let joiner: SkepdProcess;
+
+beforeAll(async () => {
+  [manager, joiner] = await Promise.all([start("host-a"), start("host-b")]);
+  await manager.init();
+  await expectNodes(manager, ["Leader host-a Ready"]);
+});
+
+afterEach(() => separate(manager, joiner));
 
 /** Starts `server` on loopback. */
 async function listening(server: Server): Promise<AsyncDisposable & { address: string }> {
@@ -35,11 +53,9 @@ async function listening(server: Server): Promise<AsyncDisposable & { address: s
 
 describe("at a wrong address", () => {
   test("the error names the address and the cause within seconds, and the host stays outside the cluster", async () => {
-    await using manager1 = await manager();
-    await using joiner = await host();
     await using web = await listening(createHttpServer((_, response) => response.end("hello")));
     await using silent = await listening(createServer(() => undefined));
-    const token = await workerToken(manager1);
+    const token = await joinToken(manager);
     for (const [address, message] of [
       [await closedAddress(), "connection refused: nothing is listening on this port"],
       [web.address, "not a manager: it does not support TLS 1.3"],
@@ -53,18 +69,16 @@ describe("at a wrong address", () => {
         code: 1,
         stderr: `Error response from daemon: cannot join through ${address}: ${message}\n`,
       });
-      expect(performance.now() - beganMs).toBeLessThan(REFUSED_WITHIN_MS);
+      expectLatency(performance.now() - beganMs, REFUSED_WITHIN_MS);
     }
     expect((await swarmOf(joiner)).LocalNodeState).toBe("inactive");
-    expect(await nodesOf(manager1)).toEqual(["Leader host-a Ready"]);
-    await join(joiner, manager1);
-    expect(await nodesOf(manager1)).toEqual(["Leader host-a Ready", "host-b Ready"]);
+    expect(await nodesOf(manager)).toEqual(["Leader host-a Ready"]);
+    await join(joiner, manager);
+    await expectNodes(manager, BOTH_READY);
   });
 
   test("one reachable manager is enough; otherwise the error names every address", async () => {
-    await using manager1 = await manager();
-    await using joiner = await host();
-    const body = { ListenAddr: "0.0.0.0:2377", JoinToken: await workerToken(manager1) };
+    const body = { ListenAddr: "0.0.0.0:2377", JoinToken: await joinToken(manager) };
     const joinThrough = (...RemoteAddrs: string[]): ReturnType<typeof joiner.call> =>
       joiner.call({ method: "POST", path: "/swarm/join", body: { ...body, RemoteAddrs } });
     const [one, two] = [await closedAddress(), await closedAddress()];
@@ -76,20 +90,18 @@ describe("at a wrong address", () => {
         message: `cannot join through ${one}: ${refused}; cannot join through ${two}: ${refused}`,
       },
     ]);
-    const joined = await joinThrough(one, await managerAddress(manager1));
+    const joined = await joinThrough(one, await managerAddress(manager));
     expect([joined.status, joined.text]).toEqual([200, ""]);
-    expect(await nodesOf(manager1)).toEqual(["Leader host-a Ready", "host-b Ready"]);
+    await expectNodes(manager, BOTH_READY);
   });
 });
 
 describe("with a wrong token", () => {
   test("the error describes what is wrong with the token", async () => {
-    await using manager1 = await manager();
     await using other = await SkepdProcess.init({ engine: "process" });
-    await using joiner = await host();
-    const token = await workerToken(manager1);
-    const foreign = await workerToken(other);
-    const address = await managerAddress(manager1);
+    const token = await joinToken(manager);
+    const foreign = await joinToken(other);
+    const address = await managerAddress(manager);
     for (const [wrong, message] of [
       ["nonsense", "invalid join token: it must start with SWMTKN-1-"],
       [token.slice(0, 40), /^invalid join token: it must have the form/],
@@ -106,54 +118,46 @@ describe("with a wrong token", () => {
       else expect(shown).toMatch(message);
       expect(shown).not.toContain(wrong);
     }
-    expect(await nodesOf(manager1)).toEqual(["Leader host-a Ready"]);
+    expect(await nodesOf(manager)).toEqual(["Leader host-a Ready"]);
   });
 });
 
 test("of several concurrent joins one succeeds, and the cluster gets one new node", async () => {
-  await using manager1 = await manager();
-  await using joiner = await host();
-  const command = ["swarm", "join", "--token", await workerToken(manager1)];
-  command.push(await managerAddress(manager1));
+  const command = ["swarm", "join", "--token", await joinToken(manager)];
+  command.push(await managerAddress(manager));
   const results = await Promise.all(Array.from({ length: 4 }, () => joiner.skep.run(command)));
   expect(results.filter(({ code }) => code === 0)).toHaveLength(1);
   for (const { code, stderr } of results) {
     if (code !== 0) expect(stderr).toContain("This node is already part of a swarm");
   }
-  expect(await nodesOf(manager1)).toEqual(["Leader host-a Ready", "host-b Ready"]);
+  await expectNodes(manager, BOTH_READY);
 });
 
 describe("availability", () => {
   test.each(["drain", "pause"])("a host that joins with %s gets no tasks", async (availability) => {
-    await using manager1 = await manager();
-    await using joiner = await host();
-    await join(joiner, manager1, "--availability", availability);
+    await join(joiner, manager, "--availability", availability);
+    await expectNodes(manager, BOTH_READY);
     const shown = ["node", "inspect", "--format", "{{.Spec.Availability}}", "host-b"];
-    expect(await manager1.docker.output(shown)).toBe(availability);
+    expect(await manager.docker.output(shown)).toBe(availability);
     const create = ["service", "create", "--detach", "--name", "web", "--replicas", "3"];
-    await manager1.skep.output([...create, "none", "sleep", "10000"]);
-    await eventuallyPasses(async () => {
-      expect(await taskCommands(manager1.dataDir)).toHaveLength(3);
-    });
+    await manager.skep.output([...create, "none", "sleep", "10000"]);
+    await expectSleepingTasks(manager, 3);
     expect(await taskCommands(joiner.dataDir)).toEqual([]);
     // It gets tasks once it is active.
-    await manager1.docker.output(["node", "update", "--availability", "active", "host-b"]);
-    await manager1.skep.output(["service", "scale", "--detach", "web=6"]);
-    await eventuallyPasses(async () => {
-      expect(await taskCommands(joiner.dataDir)).toHaveLength(3);
-    });
+    await manager.docker.output(["node", "update", "--availability", "active", "host-b"]);
+    await manager.skep.output(["service", "scale", "--detach", "web=6"]);
+    await expectSleepingTasks(joiner, 3);
   });
 });
 
 describe("a worker", () => {
   test("refuses manager commands with Docker's message and the addresses of the managers", async () => {
-    await using manager1 = await manager();
-    await using joiner = await host();
-    await join(joiner, manager1);
+    await join(joiner, manager);
+    await expectNodes(manager, BOTH_READY);
     const refusal =
       "Error response from daemon: This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state. " +
       "Please run this command on a manager node or promote the current node to a manager. " +
-      `The managers are at ${await managerAddress(manager1)}.`;
+      `The managers are at ${await managerAddress(manager)}.`;
     for (const command of [
       ["node", "ls"],
       ["node", "rm", "host-a"],
@@ -175,9 +179,8 @@ describe("a worker", () => {
   });
 
   test("reports its node id, role and managers in docker info", async () => {
-    await using manager1 = await manager();
-    await using joiner = await host();
-    await join(joiner, manager1);
+    await join(joiner, manager);
+    await expectNodes(manager, BOTH_READY);
     const { NodeID: id } = await swarmOf(joiner);
     const page = await joiner.docker.output(["info"]);
     expect(page).toContain(
@@ -187,11 +190,11 @@ describe("a worker", () => {
         "  Is Manager: false",
         "  Node Address: 127.0.0.1",
         "  Manager Addresses:",
-        `   ${await managerAddress(manager1)}`,
+        `   ${await managerAddress(manager)}`,
         "",
       ].join("\n"),
     );
-    const own = await manager1.docker.output(["info"]);
+    const own = await manager.docker.output(["info"]);
     expect(own).toContain("  Is Manager: true\n");
     expect(own).toContain("  Managers: 1\n  Nodes: 2\n");
   });

@@ -8,13 +8,15 @@ import { expect, test } from "vitest";
 
 import { type Random, seededRandom } from "../../../shared/ports/random.js";
 import { systemRandom } from "../../../shared/ports/system-random.js";
-import { eventuallyPasses } from "../eventually.js";
+import { patienceMs } from "../../setup/patience.js";
+import { byTier } from "../../setup/tier.js";
+import { eventually, eventuallyPasses } from "../eventually.js";
 import { readServices, RecordedWriter } from "../recorded-writer.js";
 import { type ReplayedState, replayState, type StateMark } from "../replayed-state.js";
 import { SkepdProcess } from "../skepd-process.js";
 import { taskCommands, taskProcesses } from "../task-processes.js";
 
-const KILLS = 50;
+const KILLS = byTier({ gate: 5, release: 50 });
 const WRITERS = 4;
 /** The manager runs for a random time up to this before it is killed. */
 const LIFE_MAX_MS = 400;
@@ -23,13 +25,13 @@ const START_MAX_MS = 600;
 /** One in this many kills is followed by another one during startup. */
 const KILLED_AT_START_ONE_IN = 5;
 /** Low, so that recovery also uses snapshots. */
-const SNAPSHOT_EVERY = 250;
+const SNAPSHOT_EVERY = byTier({ gate: 100, release: 250 });
 const WATCH_EVERY_MS = 10;
 /** A round takes a second or two; the rest is for busy machines. */
-const KILL_LIMIT_MS = 30_000;
+const KILL_LIMIT_MS = patienceMs(30_000);
 
 const seed = process.env["SKEP_E2E_SEED"] ?? String(systemRandom().below(2 ** 32));
-const replay = `SKEP_E2E_SEED=${seed} npx vitest run --project e2e test/e2e/manager-crash`;
+const replay = `SKEP_E2E_SEED=${seed} npx vitest run process-clusters/manager-crash`;
 
 test(
   `${KILLS} kills of a manager under write load (replay: ${replay})`,
@@ -37,40 +39,36 @@ test(
   async () => {
     const random = seededRandom(seed);
     await using skepd = await SkepdProcess.start({ engine: "process" });
-    await initWithSnapshots(skepd);
+    await skepd.init(
+      `--snapshot-interval=${SNAPSHOT_EVERY}`,
+      "--log-entries-for-slow-followers=10",
+    );
     const writers = Array.from({ length: WRITERS }, (_, i) => {
       const name = `w${i}`;
       return new RecordedWriter({ name, socketPath: skepd.socketPath, random: random.fork(name) });
     });
 
     let comparedStates = 0;
-    for (let kill = 1; kill <= KILLS; kill++) {
+    let hasSnapshot = false;
+    const answers = (): number => writers.reduce((sum, writer) => sum + writer.answers, 0);
+    // With less the test would prove nothing. A slow machine needs more rounds for it.
+    const isEnough = (): boolean =>
+      answers() > KILLS * WRITERS && comparedStates > KILLS && hasSnapshot;
+    for (let kill = 1; kill <= KILLS || !isEnough(); kill++) {
       const marks = await writeAndKill(skepd, writers, random);
+      if (kill % KILLED_AT_START_ONE_IN === 0) await killDuringStartup(skepd, random);
       const replayed = await replayState(skepd.dataDir);
       comparedStates += compare(marks, replayed, kill);
+      hasSnapshot = Math.min(...replayed.hashes.keys()) > 1;
       await skepd.start();
       const { sequence, stateHash } = skepd.logged("state recovered").at(-1) ?? {};
       expect({ sequence, stateHash }, `recovered after kill ${kill}`).toEqual(replayed.last);
       await expectNothingLost(skepd, writers, kill);
     }
-    const answers = writers.reduce((sum, writer) => sum + writer.answers, 0);
-    console.log(`${answers} changes acknowledged, ${comparedStates} states compared`);
-    // Otherwise the test would prove nothing.
-    expect(answers).toBeGreaterThan(KILLS * WRITERS);
-    expect(comparedStates).toBeGreaterThan(KILLS);
+    console.log(`${answers()} changes acknowledged, ${comparedStates} states compared`);
     await expectMatchingTasks(skepd, writers);
   },
 );
-
-async function initWithSnapshots(skepd: SkepdProcess): Promise<void> {
-  const raft = { SnapshotInterval: SNAPSHOT_EVERY, LogEntriesForSlowFollowers: 10 };
-  const { status, text } = await skepd.call({
-    path: "/swarm/init",
-    // What clients send by default, so that the daemon chooses the address.
-    body: { ListenAddr: "0.0.0.0:2377", Spec: { Raft: raft } },
-  });
-  expect([status, text]).toEqual([200, expect.any(String)]);
-}
 
 /** @returns the states observed while the manager was running. */
 async function writeAndKill(
@@ -83,12 +81,13 @@ async function writeAndKill(
   await sleep(random.below(LIFE_MAX_MS));
   await skepd.kill();
   await Promise.all(writing);
-  if (random.below(KILLED_AT_START_ONE_IN) === 0) {
-    skepd.startWithoutWaiting();
-    await sleep(random.below(START_MAX_MS));
-    await skepd.kill();
-  }
   return await watching;
+}
+
+async function killDuringStartup(skepd: SkepdProcess, random: Random): Promise<void> {
+  skepd.startWithoutWaiting();
+  await sleep(random.below(START_MAX_MS));
+  await skepd.kill();
 }
 
 async function watchState(skepd: SkepdProcess): Promise<StateMark[]> {
@@ -121,7 +120,7 @@ async function expectNothingLost(
   kill: number,
 ): Promise<void> {
   const contradictions = async (): Promise<string[]> => {
-    const seen = await readServices(skepd.socketPath);
+    const seen = await eventually("a read is answered", () => readServices(skepd.socketPath));
     return writers.flatMap((writer) => writer.contradictions(seen));
   };
   expect(await contradictions(), `after kill ${kill}`).toEqual([]);

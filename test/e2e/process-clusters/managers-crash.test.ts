@@ -5,13 +5,15 @@ import { expect, test } from "vitest";
 
 import { seededRandom } from "../../../shared/ports/random.js";
 import { systemRandom } from "../../../shared/ports/system-random.js";
-import { eventually, eventuallyPasses } from "../eventually.js";
-import { managerAddress } from "../nodes.js";
+import { patienceMs } from "../../setup/patience.js";
+import { byTier } from "../../setup/tier.js";
+import { eventually } from "../eventually.js";
+import { expectManagers, joinAsManager, readApi } from "../nodes.js";
 import { readServices, RecordedWriter } from "../recorded-writer.js";
 import type { StateMark } from "../replayed-state.js";
 import { SkepdProcess } from "../skepd-process.js";
 
-const KILLS = Number(process.env["SKEP_E2E_KILLS"] ?? 10);
+const KILLS = Number(process.env["SKEP_E2E_KILLS"] ?? byTier({ gate: 4, release: 10 }));
 const WRITERS = 6;
 /** All managers accept writes for a random time up to this before a kill. */
 const LIFE_MAX_MS = 600;
@@ -22,14 +24,14 @@ const ABSENCE_MAX_MS = 1_500;
 /** One in this many kills hits two managers, which loses the quorum. */
 const TWO_AT_ONCE_ONE_IN = 4;
 /** A round takes some seconds; the rest is for busy machines. */
-const KILL_LIMIT_MS = 30_000;
+const KILL_LIMIT_MS = patienceMs(45_000);
 /** Low, so that snapshots are also transferred between managers. */
-const SNAPSHOT_EVERY = 250;
+const SNAPSHOT_EVERY = byTier({ gate: 100, release: 250 });
 
 type Managers = readonly [SkepdProcess, SkepdProcess, SkepdProcess];
 
 const seed = process.env["SKEP_E2E_SEED"] ?? String(systemRandom().below(2 ** 32));
-const replay = `SKEP_E2E_SEED=${seed} SKEP_E2E_KILLS=${KILLS} npx vitest run --project e2e test/e2e/managers-crash`;
+const replay = `SKEP_E2E_SEED=${seed} SKEP_E2E_KILLS=${KILLS} npx vitest run process-clusters/managers-crash`;
 
 test(
   `${KILLS} kills of managers under write load (replay: ${replay})`,
@@ -47,43 +49,41 @@ test(
       const { socketPath } = any();
       return new RecordedWriter({ name, socketPath, random: random.fork(name) });
     });
-    for (let kill = 1; kill <= KILLS; kill++) {
+    const answers = (): number => writers.reduce((sum, writer) => sum + writer.answers, 0);
+    // With fewer answers the test would prove nothing. A slow machine needs more rounds for them.
+    for (let kill = 1; kill <= KILLS || answers() <= KILLS * WRITERS; kill++) {
       const stop = new AbortController();
       for (const writer of writers) writer.socketPath = any().socketPath;
       const writing = writers.map((writer) => writer.writeUntilDisconnected(stop.signal));
       await sleep(random.below(LIFE_MAX_MS));
-      const victims = new Set([any()]);
-      if (random.below(TWO_AT_ONCE_ONE_IN) === 0) victims.add(any());
-      await Promise.all([...victims].map((victim) => victim.kill()));
+      const drawn = any();
+      const victims =
+        kill % TWO_AT_ONCE_ONE_IN === 0 ? managers.filter((one) => one !== drawn) : [drawn];
+      await Promise.all(victims.map((victim) => victim.kill()));
       await sleep(random.below(ABSENCE_MAX_MS));
-      await Promise.all([...victims].map((victim) => victim.start()));
+      await Promise.all(victims.map((victim) => victim.start()));
       stop.abort();
       await Promise.all(writing);
       await expectNothingLost(any(), writers, kill);
     }
-    const answers = writers.reduce((sum, writer) => sum + writer.answers, 0);
     const { sequence } = await sameState(managers);
-    console.log(`${answers} changes acknowledged, all managers the same at ${sequence}`);
-    // Otherwise the test would prove nothing.
-    expect(answers).toBeGreaterThan(KILLS * WRITERS);
+    console.log(`${answers()} changes acknowledged, all managers the same at ${sequence}`);
   },
 );
 
-async function manager(): Promise<SkepdProcess> {
-  const flags = ["--listen-addr", "127.0.0.1:0"];
-  return await SkepdProcess.start({ engine: "process", flags });
+function manager(): Promise<SkepdProcess> {
+  return SkepdProcess.start({ engine: "process" });
 }
 
 async function formCluster([first, ...others]: Managers): Promise<void> {
-  const Raft = { SnapshotInterval: SNAPSHOT_EVERY, LogEntriesForSlowFollowers: 10 };
-  await first.call({ path: "/swarm/init", body: { ListenAddr: "0.0.0.0:2377", Spec: { Raft } } });
-  const token = await first.skep.output(["swarm", "join-token", "--quiet", "manager"]);
-  const address = await managerAddress(first);
-  for (const other of others) await other.skep.output(["swarm", "join", "--token", token, address]);
-  await eventuallyPasses(async () => {
-    const raft = await first.skep.output(["swarm", "raft", "--format", "{{.Role}}"]);
-    expect(raft.split("\n").sort()).toEqual(["Follower", "Follower", "Leader"]);
-  });
+  const snapshots = [
+    `--snapshot-interval=${SNAPSHOT_EVERY}`,
+    "--log-entries-for-slow-followers=10",
+  ];
+  // The default, so that elections fit into an absence. One more election does no harm here.
+  await first.init(...snapshots, "--election-tick=10");
+  for (const other of others) await joinAsManager(other, first);
+  await expectManagers([first, ...others]);
 }
 
 async function expectNothingLost(
@@ -92,16 +92,12 @@ async function expectNothingLost(
   kill: number,
 ): Promise<void> {
   const contradictions = async (): Promise<string[]> => {
-    const seen = await eventually("a read is answered", () =>
-      readServices(manager.socketPath).catch(() => undefined),
-    );
+    const seen = await eventually("a read is answered", () => readServices(manager.socketPath));
     return writers.flatMap((writer) => writer.contradictions(seen));
   };
   expect(await contradictions(), `after kill ${kill}`).toEqual([]);
   for (const writer of writers) writer.socketPath = manager.socketPath;
-  await eventuallyPasses(async () => {
-    await Promise.all(writers.map((writer) => writer.retryUnanswered()));
-  });
+  await Promise.all(writers.map((writer) => writer.retryUnanswered()));
   expect(await contradictions(), `after kill ${kill}, unanswered requests sent again`).toEqual([]);
 }
 
@@ -110,16 +106,12 @@ async function expectNothingLost(
  * still write entries of their own.
  */
 async function sameState(managers: Managers): Promise<StateMark> {
-  return await eventually("all managers have applied the same entries", async () => {
-    const marks = await Promise.all(
-      managers.map(async (manager) => {
-        const { json } = await manager.call({ path: "/skep/v1/state" });
-        return json as StateMark;
-      }),
+  const marks = await eventually("all managers have applied the same entries", async () => {
+    const seen = await Promise.all(
+      managers.map((one) => readApi<StateMark>(one, "/skep/v1/state")),
     );
-    const [first, ...others] = marks;
-    if (others.some(({ sequence }) => sequence !== first?.sequence)) return undefined;
-    for (const { stateHash } of others) expect(stateHash).toBe(first?.stateHash);
-    return first;
+    return new Set(seen.map(({ sequence }) => sequence)).size === 1 ? seen : undefined;
   });
+  expect(marks).toEqual(managers.map(() => marks[0]));
+  return marks[0]!;
 }

@@ -1,41 +1,58 @@
 /** Several daemons: exclusive data folders, join tokens, and an unresponsive worker. */
-import { expect, test } from "vitest";
+import { afterEach, beforeAll, expect, test } from "vitest";
 
-import { eventually, eventuallyPasses } from "../eventually.js";
-import { join, managerAddress, nodesOf, workerToken } from "../nodes.js";
-import { runSkepd, SkepdProcess } from "../skepd-process.js";
+import { byTier, expectLatency } from "../../setup/tier.js";
+import { eventuallyPasses } from "../eventually.js";
+import { RELAXED_NODE_FLAGS } from "../failure-detection.js";
+import {
+  expectNodes,
+  expectSleepingTasks,
+  join,
+  joinToken,
+  managerAddress,
+  nodesOf,
+} from "../nodes.js";
+import { runSkepd, type SkepdProcess } from "../skepd-process.js";
 import { taskCommands, taskProcesses } from "../task-processes.js";
+import { separate, useDaemons } from "./shared-daemons.js";
 
 /** Time limit for stopping surplus tasks after a host has returned. */
 const SURPLUS_LIMIT_MS = 10_000;
 
-async function startWorker(hostname: string): Promise<SkepdProcess> {
-  return await SkepdProcess.start({ engine: "process", hostname });
-}
+const BOTH_READY = ["Leader host-a Ready", "host-b Ready"];
+
+const start = useDaemons();
+let manager: SkepdProcess;
+let worker: SkepdProcess;
+
+beforeAll(async () => {
+  [manager, worker] = await Promise.all([start("host-a"), start("host-b")]);
+  await manager.init();
+  await expectNodes(manager, ["Leader host-a Ready"]);
+});
+
+afterEach(() => separate(manager, worker));
 
 test("a second skepd cannot use the data folder or socket of the first", async () => {
-  await using first = await SkepdProcess.init({ engine: "process" });
-  const elsewhere = `${first.socketPath}.second`;
-  const engine = ["--engine", "process"];
-  const folder = await runSkepd(["--data-dir", first.dataDir, "--socket", elsewhere, ...engine]);
+  const elsewhere = `${manager.socketPath}.second`;
+  const flags = ["--engine", "process", "--networks", "off", "--listen-addr", "127.0.0.1:0"];
+  const folder = await runSkepd(["--data-dir", manager.dataDir, "--socket", elsewhere, ...flags]);
   expect(folder.code).toBe(1);
   expect(folder.stderr.split("\n")).toContain(
-    `skepd: another skepd (process ${first.pid}) uses ${first.dataDir}: stop it, or use another folder with --data-dir`,
+    `skepd: another skepd (process ${manager.pid}) uses ${manager.dataDir}: stop it, or use another folder with --data-dir`,
   );
-  const data = `${first.dataDir}.second`;
-  const socket = await runSkepd(["--data-dir", data, "--socket", first.socketPath, ...engine]);
+  const data = `${manager.dataDir}.second`;
+  const socket = await runSkepd(["--data-dir", data, "--socket", manager.socketPath, ...flags]);
   expect(socket.code).toBe(1);
-  expect(socket.stderr).toMatch(new RegExp(`^skepd: .*${first.socketPath}`, "m"));
+  expect(socket.stderr).toMatch(new RegExp(`^skepd: .*${manager.socketPath}`, "m"));
   // The first is not affected.
-  expect(await nodesOf(first)).toEqual([expect.stringMatching(/^Leader \S+ Ready$/)]);
+  expect(await nodesOf(manager)).toEqual(["Leader host-a Ready"]);
 });
 
 test("a worker joins with the current token only, and is ready at once", async () => {
-  await using manager = await SkepdProcess.init({ engine: "process", hostname: "host-a" });
-  await using worker = await startWorker("host-b");
   const address = await managerAddress(manager);
-  const oldToken = await workerToken(manager);
-  const token = await workerToken(manager, "--rotate");
+  const oldToken = await joinToken(manager);
+  const token = await manager.skep.output(["swarm", "join-token", "--quiet", "--rotate", "worker"]);
   expect(token).not.toBe(oldToken);
   const joinWith = (secret: string): ReturnType<typeof worker.skep.run> =>
     worker.skep.run(["swarm", "join", "--token", secret, address]);
@@ -59,45 +76,40 @@ test("a worker joins with the current token only, and is ready at once", async (
   expect(await nodesOf(manager)).toEqual(["Leader host-a Ready"]);
 
   expect((await joinWith(token)).stdout).toBe("This node joined a swarm as a worker.\n");
-  expect(await nodesOf(manager)).toEqual(["Leader host-a Ready", "host-b Ready"]);
+  // `swarm join` waits for the first session, but only for a few seconds.
+  if (byTier({ gate: true, release: false })) await expectNodes(manager, BOTH_READY);
+  expect(await nodesOf(manager)).toEqual(BOTH_READY);
   expect((await joinWith(token)).stderr).toMatch(/already part of a swarm/);
   expect((await worker.skep.run(["node", "ls"])).stderr).toMatch(/Worker nodes can't be used/);
 });
 
 test("tasks of an unresponsive worker are replaced, and the surplus is stopped when it responds again", async () => {
-  await using manager = await SkepdProcess.init({ engine: "process", hostname: "host-a" });
-  await using worker = await startWorker("host-b");
   await join(worker, manager);
+  await expectNodes(manager, BOTH_READY);
   const create = ["service", "create", "--detach", "--name", "web", "--replicas", "4"];
   const grace = ["--stop-grace-period", "1s"];
   await manager.skep.output([...create, ...grace, "none", "sleep", "10000"]);
-  const running = async (skepd: SkepdProcess, count: number): Promise<void> => {
-    await eventuallyPasses(async () => {
-      expect(await taskCommands(skepd.dataDir)).toHaveLength(count);
-    });
-  };
-  await running(manager, 2);
-  await running(worker, 2);
+  await expectSleepingTasks(manager, 2);
+  await expectSleepingTasks(worker, 2);
 
   worker.signal("SIGSTOP");
-  await running(manager, 4);
-  expect(await nodesOf(manager)).toContain("host-b Down");
+  // The default applies only while the worker is suspended.
+  await manager.skep.output(["swarm", "update", "--silence-limit=3s"]);
+  await expectNodes(manager, ["Leader host-a Ready", "host-b Down"]);
+  await manager.skep.output(["swarm", "update", ...RELAXED_NODE_FLAGS]);
+  await expectSleepingTasks(manager, 4);
   // The suspended worker cannot receive an order to stop them.
   expect(await taskCommands(worker.dataDir)).toHaveLength(2);
 
   worker.signal("SIGCONT");
-  await eventually(
-    "the surplus is gone",
-    async () => ((await taskProcesses(worker.dataDir)).length === 0 ? "gone" : undefined),
-    SURPLUS_LIMIT_MS,
-  );
-  await eventuallyPasses(async () => {
-    expect(await nodesOf(manager)).toContain("host-b Ready");
-  });
+  const resumedMs = performance.now();
+  await eventuallyPasses(async () => expect(await taskProcesses(worker.dataDir)).toEqual([]));
+  expectLatency(performance.now() - resumedMs, SURPLUS_LIMIT_MS);
+  await expectNodes(manager, BOTH_READY);
   expect(await taskCommands(manager.dataDir)).toHaveLength(4);
 
   // It gets new tasks again.
   await manager.skep.output(["service", "scale", "--detach", "web=8"]);
-  await running(worker, 4);
-  await running(manager, 4);
+  await expectSleepingTasks(worker, 4);
+  await expectSleepingTasks(manager, 4);
 });

@@ -1,14 +1,25 @@
 /** Hosts of the first release and of this one in one cluster, and the upgrade from one to the other. */
 import { beforeAll, expect, test } from "vitest";
 
+import type { Node } from "../../../shared/docker-api/node-spec.js";
 import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
 import { describeIf } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../eventually.js";
+import { eventually, eventuallyPasses } from "../eventually.js";
 import { buildFirstRelease, firstReleaseMissing } from "../first-release.js";
-import { join, managerAddress, nodesOf } from "../nodes.js";
+import { expectManagers, expectNodes, join, joinAsManager, readApi } from "../nodes.js";
 import { SkepdProcess } from "../skepd-process.js";
+import { STEADY_LEADER } from "./shared-daemons.js";
 
-const CREATE = ["service", "create", "--detach", "--no-resolve-image"];
+const CREATE = [
+  ...["service", "create", "--detach", "--no-resolve-image", "--name", "web", "--replicas", "6"],
+  ...["busybox", "sleep", "9999"],
+];
+
+interface ShownTask {
+  readonly ID: string;
+  readonly NodeID: string;
+  readonly Status: { readonly State: string };
+}
 
 describeIf("mixed releases", firstReleaseMissing(), () => {
   let first: string;
@@ -20,29 +31,22 @@ describeIf("mixed releases", firstReleaseMissing(), () => {
   const daemon = (hostname: string, dist?: string): Promise<SkepdProcess> =>
     SkepdProcess.start({ engine: "process", hostname, ...(dist !== undefined && { dist }) });
 
-  async function joinAsManager(joiner: SkepdProcess, manager: SkepdProcess): Promise<void> {
-    const token = await manager.skep.output(["swarm", "join-token", "--quiet", "manager"]);
-    await joiner.skep.output(["swarm", "join", "--token", token, await managerAddress(manager)]);
-  }
-
-  async function stateOf(manager: SkepdProcess): Promise<unknown> {
-    return (await manager.call({ path: "/skep/v1/state" })).json;
-  }
-
   /** The same sequence number and the same hash on all. */
   async function expectSameState(managers: readonly SkepdProcess[]): Promise<void> {
     await eventuallyPasses(async () => {
-      const states = await Promise.all(managers.map(stateOf));
+      const states = await Promise.all(managers.map((one) => readApi(one, "/skep/v1/state")));
       for (const state of states) expect(state).toEqual(states[0]);
     });
   }
 
-  async function expectTasksOn(manager: SkepdProcess, hosts: readonly string[]): Promise<void> {
-    await eventuallyPasses(async () => {
-      const format = "{{.Node}} {{.CurrentState}}";
-      const lines = await manager.skep.output(["service", "ps", "web", "--format", format]);
-      const running = lines.split("\n").filter((line) => line.includes(" Running"));
-      expect(new Set(running.map((line) => line.split(" ")[0]))).toEqual(new Set(hosts));
+  /** Waits until this many tasks run, some on each of the three hosts. @returns their ids */
+  async function expectRunning(manager: SkepdProcess, replicas: number): Promise<string[]> {
+    return await eventually(`${replicas} tasks run on three hosts`, async () => {
+      const tasks = await readApi<ShownTask[]>(manager, "/tasks");
+      const running = tasks.filter(({ Status }) => Status.State === "running");
+      expect(running).toHaveLength(replicas);
+      expect(new Set(running.map(({ NodeID }) => NodeID)).size).toBe(3);
+      return running.map(({ ID }) => ID).sort();
     });
   }
 
@@ -54,29 +58,15 @@ describeIf("mixed releases", firstReleaseMissing(), () => {
     await using a = await daemon("host-a", dist[founder]);
     await using b = await daemon("host-b", dist[joiner]);
     await using c = await daemon("host-c", dist[joiner]);
-    await a.skep.output(["swarm", "init"]);
+    await a.init(...STEADY_LEADER);
     await joinAsManager(b, a);
     await join(c, a);
-    await eventuallyPasses(async () =>
-      expect(await nodesOf(a)).toEqual([
-        "Leader host-a Ready",
-        "Reachable host-b Ready",
-        "host-c Ready",
-      ]),
-    );
-    await a.skep.output([
-      ...CREATE,
-      "--name",
-      "web",
-      "--replicas",
-      "6",
-      "busybox",
-      "sleep",
-      "9999",
-    ]);
-    await expectTasksOn(b, ["host-a", "host-b", "host-c"]);
+    await expectManagers([a, b]);
+    await expectNodes(a, ["Leader host-a Ready", "Reachable host-b Ready", "host-c Ready"]);
+    await a.skep.output(CREATE);
+    await expectRunning(b, 6);
     await b.skep.output(["service", "scale", "--detach", "web=9"]);
-    await expectTasksOn(a, ["host-a", "host-b", "host-c"]);
+    await expectRunning(a, 9);
     await expectSameState([a, b]);
     const logs = await (founder === "this" ? a : b).skep.run(["service", "logs", "web"]);
     expect(logs.stderr).toMatch(/node host-b is not available: [^,]* release of Skep/);
@@ -87,37 +77,23 @@ describeIf("mixed releases", firstReleaseMissing(), () => {
     await using b = await daemon("host-b", first);
     await using c = await daemon("host-c", first);
     const all = [a, b, c];
-    await a.skep.output(["swarm", "init"]);
+    await a.init();
     await joinAsManager(b, a);
     await joinAsManager(c, a);
-    await a.skep.output([
-      ...CREATE,
-      "--name",
-      "web",
-      "--replicas",
-      "6",
-      "busybox",
-      "sleep",
-      "9999",
-    ]);
-    await expectTasksOn(a, ["host-a", "host-b", "host-c"]);
-    const taskIds = (): Promise<string> => b.skep.output(["service", "ps", "web", "--quiet"]);
-    const before = (await taskIds()).split("\n").sort();
+    await expectManagers(all);
+    await a.skep.output(CREATE);
+    const before = await expectRunning(a, 6);
     for (const one of [b, a, c]) {
       await one.upgrade();
-      await eventuallyPasses(async () => {
-        const nodes = await nodesOf(one);
-        expect(nodes.filter((line) => line.endsWith("Ready"))).toHaveLength(3);
-        expect(nodes.filter((line) => /^(Leader|Reachable)/.test(line))).toHaveLength(3);
-      });
+      await expectManagers(all);
       await expectSameState(all);
     }
-    expect((await taskIds()).split("\n").sort()).toEqual(before);
     // A leader of the first release drops what it does not know of a description.
     await eventuallyPasses(async () => {
-      const { json } = await a.call({ path: "/nodes" });
-      for (const { Description } of json as { Description: { Release: object } }[])
-        expect(Description.Release).toMatchObject({ StateFormat: STATE_FORMAT });
+      const upgraded = { Description: { Release: { StateFormat: STATE_FORMAT } } };
+      expect(await readApi<Node[]>(a, "/nodes")).toMatchObject(all.map(() => upgraded));
     });
+    expect(await expectRunning(b, 6)).toEqual(before);
+    expect(await readApi(b, "/tasks")).toHaveLength(6);
   });
 });

@@ -2,34 +2,35 @@
 import { rm } from "node:fs/promises";
 import { join as pathOf } from "node:path";
 
-import { expect, test } from "vitest";
+import { afterEach, beforeAll, beforeEach, expect, test } from "vitest";
 
 import { eventuallyPasses } from "../eventually.js";
-import { join, nodesOf, swarmOf } from "../nodes.js";
-import { SkepdProcess } from "../skepd-process.js";
+import { expectNodes, expectSleepingTasks, join, swarmOf } from "../nodes.js";
+import type { SkepdProcess } from "../skepd-process.js";
 import { taskCommands } from "../task-processes.js";
+import { separate, useDaemons } from "./shared-daemons.js";
 
 const CREATE = ["service", "create", "--detach", "--name", "web", "--stop-grace-period", "1s"];
 
-async function hosts(): Promise<{ manager: SkepdProcess; worker: SkepdProcess }> {
-  const manager = await SkepdProcess.init({ engine: "process", hostname: "host-a" });
-  const worker = await SkepdProcess.start({ engine: "process", hostname: "host-b" });
+const start = useDaemons();
+let manager: SkepdProcess;
+let worker: SkepdProcess;
+
+beforeAll(async () => {
+  [manager, worker] = await Promise.all([start("host-a"), start("host-b")]);
+  await manager.init();
+});
+
+beforeEach(async () => {
   await join(worker, manager);
-  return { manager, worker };
-}
+  await expectNodes(manager, ["Leader host-a Ready", "host-b Ready"]);
+});
 
-async function running(skepd: SkepdProcess, count: number): Promise<void> {
-  await eventuallyPasses(async () => {
-    expect(await taskCommands(skepd.dataDir)).toHaveLength(count);
-  });
-}
+afterEach(() => separate(manager, worker));
 
-test("a worker that leaves stops its tasks, is down at once, and can be removed", async () => {
-  const { manager, worker } = await hosts();
-  await using _manager = manager;
-  await using _worker = worker;
+test("a worker that leaves stops its tasks, is down without a timeout, and can be removed", async () => {
   await manager.skep.output([...CREATE, "--replicas", "4", "none", "sleep", "10000"]);
-  await running(worker, 2);
+  await expectSleepingTasks(worker, 2);
   const { NodeID: id } = await swarmOf(worker);
 
   expect((await manager.docker.run(["node", "rm", "host-b"])).stderr.trim()).toBe(
@@ -37,10 +38,10 @@ test("a worker that leaves stops its tasks, is down at once, and can be removed"
   );
   expect(await worker.docker.output(["swarm", "leave"])).toBe("Node left the swarm.");
   expect(await taskCommands(worker.dataDir)).toEqual([]);
-  expect(await nodesOf(manager)).toEqual(["Leader host-a Ready", "host-b Down"]);
+  await expectNodes(manager, ["Leader host-a Ready", "host-b Down"]);
   const status = ["node", "inspect", "--format", "{{.Status.State}} {{.Status.Message}}", "host-b"];
   expect(await manager.docker.output(status)).toBe("down the node left the cluster");
-  await running(manager, 4);
+  await expectSleepingTasks(manager, 4);
   expect((await swarmOf(worker)).LocalNodeState).toBe("inactive");
   expect((await worker.docker.run(["swarm", "leave"])).stderr.trim()).toBe(
     "Error response from daemon: This node is not part of a swarm",
@@ -55,19 +56,16 @@ test("a worker that leaves stops its tasks, is down at once, and can be removed"
     "Error response from daemon: node nope not found",
     expect.stringMatching(/node \w{25} is a cluster manager and is a member of the raft cluster/),
   ]);
-  expect(await nodesOf(manager)).toEqual(["Leader host-a Ready"]);
+  await expectNodes(manager, ["Leader host-a Ready"]);
 });
 
 test("a forcibly removed node stops its tasks, reports the removal, and can join again", async () => {
-  const { manager, worker } = await hosts();
-  await using _manager = manager;
-  await using _worker = worker;
   await manager.skep.output([...CREATE, "--replicas", "4", "none", "sleep", "10000"]);
-  await running(worker, 2);
+  await expectSleepingTasks(worker, 2);
   const { NodeID: id } = await swarmOf(worker);
   expect(await manager.docker.output(["node", "rm", "--force", id])).toBe(id);
-  await running(worker, 0);
-  await running(manager, 4);
+  await expectSleepingTasks(worker, 0);
+  await expectSleepingTasks(manager, 4);
   const removed = { LocalNodeState: "error", NodeID: id, RemoteManagers: null };
   await eventuallyPasses(async () => {
     expect(await swarmOf(worker)).toMatchObject({
@@ -87,15 +85,12 @@ test("a forcibly removed node stops its tasks, reports the removal, and can join
   const { NodeID: newId, ...swarm } = await swarmOf(worker);
   expect(swarm).toMatchObject({ LocalNodeState: "active", Error: "" });
   expect(newId).not.toBe(id);
-  expect(await nodesOf(manager)).toEqual(["Leader host-a Ready", "host-b Ready"]);
+  await expectNodes(manager, ["Leader host-a Ready", "host-b Ready"]);
 });
 
 test("a node that the managers do not know reports this and keeps its tasks", async () => {
-  const { manager, worker } = await hosts();
-  await using _manager = manager;
-  await using _worker = worker;
   await manager.skep.output([...CREATE, "--replicas", "2", "none", "sleep", "10000"]);
-  await running(worker, 1);
+  await expectSleepingTasks(worker, 1);
   await worker.kill();
   // Deletes the agent's assignments and fence.
   await rm(pathOf(worker.dataDir, "worker"), { recursive: true });
@@ -115,17 +110,14 @@ test("a node that the managers do not know reports this and keeps its tasks", as
 });
 
 test("a node that was removed while it was down stops its tasks on its return; leaving clears the error", async () => {
-  const { manager, worker } = await hosts();
-  await using _manager = manager;
-  await using _worker = worker;
   await manager.skep.output([...CREATE, "--replicas", "2", "none", "sleep", "10000"]);
-  await running(worker, 1);
+  await expectSleepingTasks(worker, 1);
   await worker.kill();
   await manager.skep.output(["node", "rm", "--force", "host-b"]);
-  await running(manager, 2);
+  await expectSleepingTasks(manager, 2);
   expect(await taskCommands(worker.dataDir)).toHaveLength(1); // skepd is not running
   await worker.start();
-  await running(worker, 0);
+  await expectSleepingTasks(worker, 0);
   await eventuallyPasses(async () => {
     expect(await swarmOf(worker)).toMatchObject({ LocalNodeState: "error", RemoteManagers: null });
   });

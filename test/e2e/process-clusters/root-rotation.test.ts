@@ -1,17 +1,30 @@
-/** Rotation of the root certificate on three managers and three workers, by docker's command line. */
+/** Rotation of the root certificate on three managers and their workers, by docker's command line. */
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
 
 import type { ApiAnswer } from "../../setup/api-client.js";
 import { dockerCommand } from "../../setup/docker-command.js";
 import { describeIf } from "../../setup/requirements.js";
+import { byTier } from "../../setup/tier.js";
 import { eventuallyPasses } from "../eventually.js";
-import { join, managerAddress, nodesOf } from "../nodes.js";
-import { SkepdProcess } from "../skepd-process.js";
+import { RELAXED_ELECTION_TICKS } from "../failure-detection.js";
+import {
+  expectManagers,
+  expectSleepingTasks,
+  join,
+  joinAsManager,
+  nodesOf,
+  readApi,
+} from "../nodes.js";
+import type { SkepdProcess } from "../skepd-process.js";
 import { taskCommands, type TaskProcess } from "../task-processes.js";
+import { STEADY_LEADER, useDaemons } from "./shared-daemons.js";
 
-const NAMES = ["host-a", "host-b", "host-c", "host-d", "host-e", "host-f"];
+const WORKERS = byTier({ gate: ["host-d"], release: ["host-d", "host-e", "host-f"] });
+const NAMES = ["host-a", "host-b", "host-c", ...WORKERS];
+/** An agent ends its session after two heartbeats without an answer, which a busy machine can cause. */
+const STEADY_SESSIONS = byTier({ gate: ["--dispatcher-heartbeat=30s"], release: [] });
 const TLS_STATUS = ["node", "ls", "--format", "{{.Hostname}} {{.TLSStatus}}"];
 const SESSION_ENDED = "session with manager ended, trying the next one; tasks keep running";
 const WRITE_EVERY_MS = 50;
@@ -19,25 +32,20 @@ const WRITE_EVERY_MS = 50;
 const obstacle = dockerCommand("") === undefined ? "there is no docker command line" : undefined;
 
 describeIf("a rotation of the root certificate", obstacle, () => {
+  const start = useDaemons();
   let hosts: SkepdProcess[] = [];
   let [a, b, c, worker] = hosts as [SkepdProcess, SkepdProcess, SkepdProcess, SkepdProcess];
 
   beforeAll(async () => {
-    const started = NAMES.map((hostname) => SkepdProcess.start({ engine: "process", hostname }));
-    hosts = await Promise.all(started);
+    hosts = await Promise.all(NAMES.map((hostname) => start(hostname)));
     [a, b, c, worker] = hosts as [SkepdProcess, SkepdProcess, SkepdProcess, SkepdProcess];
-    await a.skep.output(["swarm", "init"]);
-    const token = await a.skep.output(["swarm", "join-token", "--quiet", "manager"]);
-    for (const manager of [b, c])
-      await manager.skep.output(["swarm", "join", "--token", token, await managerAddress(a)]);
+    await a.init(...STEADY_LEADER, ...STEADY_SESSIONS);
+    for (const manager of [b, c]) await joinAsManager(manager, a);
+    await expectManagers([a, b, c]);
     await Promise.all(hosts.slice(3).map((host) => join(host, a)));
     const service = ["service", "create", "--detach", "--name", "web", "--mode", "global"];
     await a.skep.output([...service, "none", "sleep", "10000"]);
-    await eventuallyPasses(async () => expect((await tasks()).flat()).toHaveLength(NAMES.length));
-  });
-
-  afterAll(async () => {
-    await Promise.all(hosts.map((host) => host[Symbol.asyncDispose]()));
+    for (const host of hosts) await expectSleepingTasks(host, 1);
   });
 
   const tasks = (): Promise<TaskProcess[][]> =>
@@ -69,7 +77,7 @@ describeIf("a rotation of the root certificate", obstacle, () => {
     const writing = Promise.all([a, b, c].map((host) => writeUntil(host, done.signal)));
     await a.docker.output(["swarm", "update", "--autolock=true"]);
     // Each new root replaces the certificates of all nodes.
-    for (const { docker } of [a, b, c]) {
+    for (const { docker } of byTier({ gate: [c], release: [a, b, c] })) {
       await docker.output(["swarm", "ca", "--rotate", "--cert-expiry", "1h"]);
       await docker.output(["swarm", "unlock-key", "--rotate"]);
       for (const role of ["worker", "manager"])
@@ -87,22 +95,39 @@ describeIf("a rotation of the root certificate", obstacle, () => {
 
   test("it waits for a host that is away, and continues under another leader", async () => {
     const before = await b.docker.output(["swarm", "ca"]);
+    await b.skep.output([
+      "swarm",
+      "update",
+      `--election-tick=${byTier({ gate: RELAXED_ELECTION_TICKS, release: 10 })}`,
+    ]);
     await worker.kill();
     await b.docker.output(["swarm", "ca", "--rotate", "--detach"]);
+    // Each read also applies the election tick on that manager.
+    for (const manager of [a, b, c]) expect(await isRotating(manager)).toBe(true);
     const info = ["info", "--format", "{{.Swarm.Cluster.RootRotationInProgress}}"];
     expect(await b.docker.output(info)).toBe("true");
     const leader = (await nodesOf(b)).find((line) => line.startsWith("Leader"))?.split(" ")[1];
     const led = hosts[NAMES.indexOf(leader ?? "")] ?? a;
     const other = led === b ? c : b;
     await led.kill();
-    await eventuallyPasses(async () => expect(await other.docker.output(info)).toBe("true"));
+    // Only a new leader can confirm this read.
+    await eventuallyPasses(async () => expect(await isRotating(other)).toBe(true));
+    // The tests above expect no such entry, which proves something only if a lost session writes it.
+    await eventuallyPasses(() =>
+      Promise.resolve(expect(other.logged(SESSION_ENDED)).not.toEqual([])),
+    );
     await Promise.all([led.start(), worker.start()]);
-    await eventuallyPasses(async () => expect(await other.docker.output(info)).toBe("false"));
+    await eventuallyPasses(async () => expect(await isRotating(other)).toBe(false));
     await expectReady(other);
     expect(await worker.docker.output(["info", "--format", "{{.Swarm.Error}}"])).toBe("");
     expect(await other.docker.output(["swarm", "ca"])).not.toBe(before);
   });
 });
+
+async function isRotating(manager: SkepdProcess): Promise<boolean> {
+  const swarm = await readApi<{ RootRotationInProgress: boolean }>(manager, "/swarm");
+  return swarm.RootRotationInProgress;
+}
 
 async function writeUntil(manager: SkepdProcess, done: AbortSignal): Promise<ApiAnswer[]> {
   const answers: ApiAnswer[] = [];

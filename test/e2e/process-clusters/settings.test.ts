@@ -1,15 +1,24 @@
 /** Cluster settings take effect at once and survive a restart. */
-import { expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 
 import { eventuallyPasses } from "../eventually.js";
-import { SkepdProcess } from "../skepd-process.js";
+import { readApi } from "../nodes.js";
+import type { SkepdProcess } from "../skepd-process.js";
+import { useDaemons } from "./shared-daemons.js";
 
 const BACK_OFF = ["--back-off-free", "1", "--back-off-first", "10m", "--back-off-limit", "10m"];
 const SHOWN = "{{json .Spec.Orchestration.RestartBackOff}}";
 const CRASH = ["--restart-delay", "100ms", "none", "sh", "-c", "exit 3"];
 
+const start = useDaemons();
+let skepd: SkepdProcess;
+
+beforeAll(async () => {
+  skepd = await start("host-a");
+  await skepd.init();
+});
+
 test("the restart back-off can be changed at runtime and survives a restart", async () => {
-  await using skepd = await SkepdProcess.init({ engine: "process", hostname: "host-a" });
   const { skep } = skepd;
 
   async function expectBackOff(service: string): Promise<void> {
@@ -33,7 +42,10 @@ test("the restart back-off can be changed at runtime and survives a restart", as
   await expectBackOff("before");
 
   await skepd.killAndStart();
-  await eventuallyPasses(async () => expect(await currentBackOff()).toEqual(set));
+  await eventuallyPasses(async () => {
+    const Spec = { Orchestration: { RestartBackOff: set } };
+    expect(await readApi(skepd, "/swarm")).toMatchObject({ Spec });
+  });
   await expectBackOff("after");
 
   await skep.output(["swarm", "update", "--back-off-limit", "1s", "--back-off-first", "1s"]);
@@ -44,7 +56,6 @@ test("the restart back-off can be changed at runtime and survives a restart", as
 });
 
 test("an invalid value is refused with the valid range", async () => {
-  await using skepd = await SkepdProcess.init({ engine: "process", hostname: "host-a" });
   const { code, stderr } = await skepd.skep.run([
     ...["swarm", "update", "--dispatcher-heartbeat", "1ms"],
   ]);
