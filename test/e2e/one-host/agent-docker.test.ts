@@ -26,15 +26,13 @@ import { type TestCluster, testCluster } from "../../identities.js";
 import { testLogger } from "../../setup/bug-watch.js";
 import { dockerCommand } from "../../setup/docker-command.js";
 import { describeWithEngine } from "../../setup/requirements.js";
+import { eventually, WAIT_TIMEOUT_MS } from "../eventually.js";
 
 const provided = inject("engine");
 const socketPath = provided.kind === "ready" ? provided.socket : "";
 
 const FENCE: Fence = { epoch: 1, term: 1, sequence: 1 };
 const SECOND_NS = 1e9;
-const NEVER = new AbortController().signal;
-/** Only reached by a failing test. */
-const TIMEOUT_MS = 60_000;
 
 const random = systemRandom();
 const docker = new Docker({ socketPath });
@@ -138,11 +136,7 @@ function template(spec: ContainerSpec): TaskTemplate {
 const SLEEP: ContainerSpec = { Command: ["sleep", "1000"] };
 
 async function until(condition: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
-  while (!(await holds())) {
-    if (signal.aborted) throw new Error(`timed out waiting for: ${condition}`);
-    await systemClock.sleep(10, NEVER);
-  }
+  await eventually(condition, async () => (await holds()) || undefined);
 }
 
 function reported(one: Task, state: string): Promise<void> {
@@ -196,9 +190,9 @@ describeWithEngine("an agent with Docker", () => {
       Command: ["sh", "-c", "sleep 1; touch /tmp/well; sleep 1000"],
       Healthcheck: {
         Test: ["CMD-SHELL", "test -e /tmp/well"],
-        Interval: SECOND_NS / 2,
-        Retries: 4,
-        StartPeriod: 60 * SECOND_NS,
+        Interval: SECOND_NS,
+        Retries: 1,
+        StartPeriod: WAIT_TIMEOUT_MS * 1e6,
       },
     });
     const inspected = await docker.getContainer(containerIdOf(one)).inspect();
@@ -232,8 +226,9 @@ describeWithEngine("an agent with Docker", () => {
     await reported(one, "running");
     const containerId = containerIdOf(one);
     await first();
+    const sessions = manager.hellos.length;
     startAgent();
-    await until("a second session", () => manager.hellos.length === 2 && manager.connected);
+    await until("a new session", () => manager.hellos.length > sessions && manager.connected);
     manager.complete([one], [template(SLEEP)]);
     const two = task();
     manager.increment({ tasks: [two] });
@@ -250,13 +245,12 @@ describeWithEngine("while the engine is unavailable", () => {
     const two = task();
     manager.increment({ tasks: [two] });
     await reported(two, "running");
-    const [, ...before] = [manager.statuses.size, ...manager.statuses.values()];
     await proxy.cut();
     await docker.getContainer(containerIdOf(two)).kill();
     const three = task();
     manager.increment({ tasks: [three] });
     await reported(three, "preparing");
-    expect(before.map(({ state }) => state)).toEqual(["running", "running"]);
+    expect(manager.statuses.get(one.id)?.state).toBe("running");
     expect(manager.statuses.get(two.id)?.state).toBe("running");
     await proxy.restore();
     await reported(two, "failed");
@@ -279,7 +273,7 @@ describeWithEngine("while the engine is unavailable", () => {
     "managers are notified when it %s, and when it responds again",
     async (_how, lose, restore) => {
       const one = await assigned(SLEEP);
-      expect(manager.engine).toEqual({ kind: "answers" });
+      await until("engine available", () => manager.engine?.kind === "answers");
       await lose();
       await until("engine unavailable", () => manager.engine?.kind === "away");
       const reason = expect.stringMatching(/engine/) as string;
@@ -309,9 +303,15 @@ describeWithEngine("while the engine is unavailable", () => {
   test("a task is stopped once it is available again", async () => {
     const one = await assigned(SLEEP);
     await proxy.cut();
-    manager.increment({ tasks: [{ ...one, desired: "shutdown" }] });
+    // The report about this task shows that the assignment has arrived during the outage.
+    const two = task();
+    manager.increment({ tasks: [{ ...one, desired: "shutdown" }, two] });
+    await reported(two, "preparing");
+    const container = docker.getContainer(containerIdOf(one));
+    expect((await container.inspect()).State.Status).toBe("running");
     await proxy.restore();
     await reported(one, "shutdown");
-    expect((await containers()).map(({ State }) => State)).toEqual(["exited"]);
+    expect((await container.inspect()).State.Status).toBe("exited");
+    await reported(two, "running");
   });
 });

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 
 import { type ApiAnswer, callApi } from "../../setup/api-client.js";
 import { describeWithEngine } from "../../setup/requirements.js";
+import { containersOf } from "../cluster-containers.js";
 import { eventually } from "../eventually.js";
 import { join } from "../nodes.js";
 import { SkepdProcess } from "../skepd-process.js";
@@ -11,20 +12,17 @@ const SOCKET = "/var/run/docker.sock";
 const IMAGE = "skep/busybox:1";
 
 describeWithEngine("the mounted engine socket", (engineSocket) => {
-  const start = (hostname: string): Promise<SkepdProcess> =>
-    SkepdProcess.start({ engine: "docker", engineSocket, hostname });
+  const settings = { engine: "docker", engineSocket } as const;
 
   /** Creates a service on the host, and returns the pid of its task. */
   async function serveOn(manager: SkepdProcess, hostname: string): Promise<number> {
     const mount = `type=bind,source=${SOCKET},target=${SOCKET},readonly`;
-    const create = ["service", "create", "-d", "--no-resolve-image", "--stop-grace-period", "1s"];
+    const create = ["service", "create", "-d", "--no-resolve-image", "--stop-signal", "SIGKILL"];
     const where = ["--name", hostname, "--constraint", `node.hostname==${hostname}`];
     await manager.docker.output([...create, ...where, "--mount", mount, IMAGE, "sleep", "10000"]);
     return eventually(`the task on ${hostname} runs`, async () => {
-      const label = `label=com.docker.swarm.service.name=${hostname}`;
-      const id = await manager.docker.output(["ps", "-q", "--filter", label]);
-      if (id === "") return undefined;
-      return Number(await manager.docker.output(["inspect", "-f", "{{.State.Pid}}", id]));
+      const containers = await containersOf(engineSocket, await manager.clusterId());
+      return containers.find(({ running }) => running)?.pid;
     });
   }
 
@@ -33,8 +31,7 @@ describeWithEngine("the mounted engine socket", (engineSocket) => {
     callApi(`/proc/${pid}/root${SOCKET}`, { path });
 
   test("shows the cluster on managers, also while and after skepd is replaced", async () => {
-    await using skepd = await start("host-a");
-    await skepd.skep.output(["swarm", "init"]);
+    await using skepd = await SkepdProcess.init({ ...settings, hostname: "host-a" });
     const pid = await serveOn(skepd, "host-a");
     const services = async (): Promise<string[]> => {
       const { json } = await askAs(pid, "/services");
@@ -49,9 +46,8 @@ describeWithEngine("the mounted engine socket", (engineSocket) => {
   });
 
   test("shows the host's containers on workers, and refuses requests about the cluster", async () => {
-    await using manager = await start("host-a");
-    await manager.skep.output(["swarm", "init"]);
-    await using worker = await start("host-b");
+    await using manager = await SkepdProcess.init({ ...settings, hostname: "host-a" });
+    await using worker = await SkepdProcess.start({ ...settings, hostname: "host-b" });
     await join(worker, manager);
     const pid = await serveOn(manager, "host-b");
     const { json } = await askAs(pid, "/containers/json");

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
 import { openRaw } from "../../setup/api-client.js";
 import { describeWithEngine } from "../../setup/requirements.js";
+import { expectLatency } from "../../setup/tier.js";
 import { SkepdProcess } from "../skepd-process.js";
 import { taskProcesses } from "../task-processes.js";
 
@@ -85,7 +86,6 @@ describeWithEngine("one skepd", () => {
     taken = (await skepd.call({ path: "/services/taken" })).json as typeof taken;
   });
   afterAll(async () => {
-    await expectUnchanged();
     await skepd[Symbol.asyncDispose]();
   });
 
@@ -98,8 +98,12 @@ describeWithEngine("one skepd", () => {
   async function withinLimit<T>(answer: () => Promise<T>): Promise<T> {
     const startedMs = performance.now();
     const answered = await answer();
-    expect(performance.now() - startedMs).toBeLessThan(RESPONSE_LIMIT_MS);
+    expectLatency(performance.now() - startedMs, RESPONSE_LIMIT_MS);
     return answered;
+  }
+
+  async function expectServed(): Promise<void> {
+    expect((await withinLimit(() => skepd.call({ path: "/tasks" }))).status).toBe(200);
   }
 
   describe.each(Object.entries(BAD_SPECS))("%s", (_what, bad) => {
@@ -158,16 +162,17 @@ describeWithEngine("one skepd", () => {
     const block = Buffer.alloc(MIB, " ");
     for (let sent = 0; sent < 50; sent++) {
       await raw.write(block);
-      if (sent % 10 === 0) await withinLimit(() => skepd.call({ path: "/tasks" }));
+      if (sent % 10 === 0) await expectServed();
     }
     raw.destroy();
+    await expectUnchanged();
   });
 
   test("stalled connections do not block other requests", async () => {
     const stalled = Array.from({ length: 100 }, () => openRaw(skepd.socketPath));
     const beginnings = ["", "POST /services/cre", head(100), `${head(100)}{"Name":"x"`];
     for (const [i, raw] of stalled.entries()) await raw.write(beginnings[i % 4] ?? "");
-    for (let i = 0; i < 10; i++) await withinLimit(() => skepd.call({ path: "/tasks" }));
+    for (let i = 0; i < 10; i++) await expectServed();
     expect(await skepd.skep.output(["service", "ls", "-q"])).toBe(taken.ID.slice(0, 12));
     for (const raw of stalled) raw.destroy();
     await expectUnchanged();

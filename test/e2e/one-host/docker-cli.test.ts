@@ -8,6 +8,7 @@ import { type DockerCommand, dockerCommand } from "../../setup/docker-command.js
 import { describeWithEngine } from "../../setup/requirements.js";
 
 const IMAGE = "skep/busybox:1";
+const HOUR_MS = 3_600_000;
 const CREATE = ["service", "create", "-d", "-q", "--no-resolve-image"];
 
 // The engine itself is not used, but a machine with one also has the CLI.
@@ -77,10 +78,12 @@ describeWithEngine("the docker CLI on a host without an engine", () => {
   test("the lifecycle of a service", async () => {
     const options = ["--name", "web", "--replicas", "3", "--label", "tier=front", "-e", "A=b"];
     const limits = ["--limit-memory", "64m", "--constraint", "node.role==manager"];
+    const changesBefore = api.changeCount;
     const id = await docker.output([...CREATE, ...options, ...limits, IMAGE, "sleep", "1000"]);
+    expect(api.changeCount).toBeGreaterThan(changesBefore);
     await api.addTask("web", {
       nodeId: api.managerId,
-      status: { state: "running", atMs: Date.now() - 60_000, message: "started" },
+      status: { state: "running", atMs: Date.now() - 3 * HOUR_MS, message: "started" },
     });
     const error = "no suitable node (insufficient resources on 1 node)";
     await api.addTask("web", {
@@ -100,7 +103,7 @@ describeWithEngine("the docker CLI on a host without an engine", () => {
       await docker.output(["service", "ps", "--no-trunc", "--format", columns, "web"]),
     ).toMatch(
       new RegExp(
-        `^web\\.1\\|${IMAGE}\\|manager1\\|Running\\|Running about a minute ago\\|\nweb\\.2\\|${IMAGE}\\|\\|Running\\|Pending .*\\|"${error.replace(/[()]/g, "\\$&")}"$`,
+        `^web\\.1\\|${IMAGE}\\|manager1\\|Running\\|Running 3 hours ago\\|\nweb\\.2\\|${IMAGE}\\|\\|Running\\|Pending .*\\|"${error.replace(/[()]/g, "\\$&")}"$`,
       ),
     );
     expect(await docker.output(["service", "inspect", "--pretty", "web"])).toMatch(
@@ -185,6 +188,7 @@ describeWithEngine("the docker CLI on a host without an engine", () => {
     expect(await docker.output([...list, "name=^front$"])).toBe("");
     const removed = await docker.run(["stack", "rm", "shop"]);
     expect([removed.code, removed.stderr]).toEqual([0, ""]);
+    expect(removed.stdout).toContain("network shop_front");
     expect(removed.stdout).not.toMatch(/network (?:host|none|bridge)/);
     await docker.output(["service", "rm", "other"]);
   });

@@ -23,15 +23,13 @@ import type { EngineEvent, EngineIdentity, TaskRun } from "../../../worker/engin
 import { testLogger } from "../../setup/bug-watch.js";
 import { dockerCommand } from "../../setup/docker-command.js";
 import { describeWithEngine } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../eventually.js";
+import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../eventually.js";
 
 const provided = inject("engine");
 const socketPath = provided.kind === "ready" ? provided.socket : "";
 
 const IMAGE = "skep/busybox:1";
 const SECOND_NS = 1e9;
-/** Only reached by a failing test: a busy machine may take long to start a container. */
-const TIMEOUT_MS = 60_000;
 
 const random = systemRandom();
 const identity: EngineIdentity = {
@@ -103,7 +101,7 @@ async function launch(wanted: TaskRun) {
 
 /** Waits for engine events until `holds` accepts the observed task. */
 async function observed(holds: (kind: string, health: string) => boolean) {
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const signal = AbortSignal.timeout(WAIT_TIMEOUT_MS);
   for await (const event of engine.events(signal)) {
     if (event.kind === "task" && event.taskId !== task) continue;
     const now = await engine.observe(task, NEVER);
@@ -126,7 +124,7 @@ async function logs(): Promise<string> {
 describeWithEngine("a container task", () => {
   test("is absent, created, running, exited and removed", async () => {
     expect(await engine.observe(task, NEVER)).toEqual({ kind: "absent" });
-    const wanted = shell('trap "exit 3" USR1; echo on; while :; do sleep 0.05; done');
+    const wanted = shell('trap "exit 3" USR1; echo on; sleep 1000 & wait');
     expect(await engine.prepare(wanted, NEVER)).toMatchObject({ kind: "created" });
     expect(await engine.start(task, NEVER)).toMatchObject({ kind: "running", health: "none" });
     await eventuallyPasses(async () => expect(await logs()).toBe("on\n"));
@@ -309,16 +307,15 @@ describeWithEngine("errors of the engine", () => {
 describeWithEngine("stopping a container task", () => {
   test("sends its stop signal and reports the exit code", async () => {
     await launch(
-      shell('trap "exit 7" USR1; echo on; while :; do sleep 0.05; done', { StopSignal: "SIGUSR1" }),
+      shell('trap "exit 7" USR1; echo on; sleep 1000 & wait', { StopSignal: "SIGUSR1" }),
     );
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
-    while ((await logs()) === "") await systemClock.sleep(20, signal);
-    const stopped = await engine.stop(task, { graceMs: TIMEOUT_MS }, NEVER);
+    await eventuallyPasses(async () => expect(await logs()).toBe("on\n"));
+    const stopped = await engine.stop(task, { graceMs: WAIT_TIMEOUT_MS }, NEVER);
     expect(stopped).toMatchObject({ kind: "exited", exitCode: 7 });
   });
 
   test("kills after the grace period", async () => {
-    await launch(shell('trap "" TERM; while :; do sleep 0.05; done'));
+    await launch(shell('trap "" TERM; sleep 1000 & wait'));
     const stopped = await engine.stop(task, { graceMs: 500 }, NEVER);
     expect(stopped).toMatchObject({ kind: "exited", exitCode: 137 });
   });
@@ -334,13 +331,13 @@ describeWithEngine("stopping a container task", () => {
 });
 
 describeWithEngine("health", () => {
-  const CHECK = { Test: ["CMD-SHELL", "test -e /tmp/well"], Interval: SECOND_NS / 2, Retries: 1 };
+  const CHECK = { Test: ["CMD-SHELL", "test -e /tmp/well"], Interval: SECOND_NS, Retries: 1 };
 
   test("changes from starting to healthy to unhealthy", async () => {
     const exec = (script: string): Promise<string> =>
       dockerCommand(socketPath)!.output(["exec", `web.2.${task}`, "sh", "-c", script]);
     const wanted = shell("sleep 1000", {
-      Healthcheck: { ...CHECK, Retries: 3, StartPeriod: 60 * SECOND_NS },
+      Healthcheck: { ...CHECK, StartPeriod: WAIT_TIMEOUT_MS * 1e6 },
     });
     expect(await launch(wanted)).toMatchObject({ health: "starting" });
     await exec("touch /tmp/well");
@@ -366,7 +363,7 @@ describeWithEngine("several agents on one engine", () => {
 
   test("are notified of a container that was removed manually", async () => {
     await launch(shell("sleep 1000"));
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    const signal = AbortSignal.timeout(WAIT_TIMEOUT_MS);
     const events = engine.events(signal)[Symbol.asyncIterator]();
     await events.next();
     await docker.getContainer(`web.2.${task}`).remove({ force: true });

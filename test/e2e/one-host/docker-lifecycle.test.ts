@@ -6,21 +6,33 @@ import { expect, test } from "vitest";
 
 import type { CommandLine } from "../../setup/command-line.js";
 import { describeWithEngine } from "../../setup/requirements.js";
+import { byTier } from "../../setup/tier.js";
 import { containersOf } from "../cluster-containers.js";
 import { eventuallyPasses } from "../eventually.js";
 import { SkepdProcess } from "../skepd-process.js";
+import { sharedSkepd } from "./shared-skepd.js";
 
 const IMAGE = "skep/busybox:1";
 const SLEEP = [IMAGE, "sleep", "10000"];
-const NAMED_WEB = ["--name", "web", "--replicas", "6", "--no-resolve-image"];
+const { CREATED, UP, DOWN } = byTier({
+  gate: { CREATED: 2, UP: 4, DOWN: 1 },
+  release: { CREATED: 6, UP: 12, DOWN: 3 },
+});
+const NAMED_WEB = ["--name", "web", "--replicas", String(CREATED), "--no-resolve-image"];
+const ALL_STARTED = `overall progress: ${CREATED} out of ${CREATED} tasks`;
 /**
  * The image's shell ignores SIGTERM as process 1, and the progress display waits for the monitor
  * period.
  */
 const FAST = ["--stop-signal", "SIGKILL", "--update-monitor", "1s"];
+const DEFAULTS_IN_RELEASE = byTier({ gate: FAST, release: [] });
+
+const listed = (replicas: number): RegExp =>
+  new RegExp(`web\\s+replicated\\s+${replicas}/${replicas}\\s+${IMAGE}`);
 
 describeWithEngine("one host and its Docker engine", (engineSocket) => {
   const settings = { engine: "docker", engineSocket, hostname: "host-a" } as const;
+  const shared = sharedSkepd(settings);
 
   /** Counts running containers in the engine. */
   async function runningOf(skepd: SkepdProcess, service: string): Promise<number> {
@@ -39,11 +51,13 @@ describeWithEngine("one host and its Docker engine", (engineSocket) => {
   }
 
   async function scaleAndRemove(skepd: SkepdProcess, cli: CommandLine): Promise<void> {
-    expect(await cli.output(["service", "scale", "web=12"])).toMatch(/web scaled to 12/);
-    expect(await runningOf(skepd, "web")).toBe(12);
-    expect(await cli.output(["service", "scale", "web=3"])).toMatch(/web scaled to 3/);
-    await eventuallyPrints(cli, ["service", "ls"], /web\s+replicated\s+3\/3/);
-    expect(await runningOf(skepd, "web")).toBe(3);
+    expect(await cli.output(["service", "scale", `web=${UP}`])).toContain(`web scaled to ${UP}`);
+    expect(await runningOf(skepd, "web")).toBe(UP);
+    expect(await cli.output(["service", "scale", `web=${DOWN}`])).toContain(
+      `web scaled to ${DOWN}`,
+    );
+    await eventuallyPasses(async () => expect(await runningOf(skepd, "web")).toBe(DOWN));
+    await eventuallyPrints(cli, ["service", "ls"], listed(DOWN));
 
     expect(await cli.output(["service", "rm", "web"])).toBe("web");
     expect(await cli.output(["service", "ls", "-q"])).toBe("");
@@ -53,15 +67,15 @@ describeWithEngine("one host and its Docker engine", (engineSocket) => {
   }
 
   async function checkOutput(cli: CommandLine): Promise<void> {
-    await eventuallyPrints(cli, ["service", "ls"], /web\s+replicated\s+6\/6\s+skep\/busybox:1/);
+    await eventuallyPrints(cli, ["service", "ls"], listed(CREATED));
     const [, ...tasks] = (await cli.output(["service", "ps", "web"])).split("\n");
-    expect(tasks).toHaveLength(6);
+    expect(tasks).toHaveLength(CREATED);
     for (const line of tasks) {
       expect(line).toMatch(/^\w+\s+web\.\d\s+skep\/busybox:1\s+host-a\s+Running\s+Running \w+/);
     }
     const pretty = await cli.output(["service", "inspect", "--pretty", "web"]);
     expect(pretty).toMatch(/^Name:\s+web$/m);
-    expect(pretty).toMatch(/^ Replicas:\s+6$/m);
+    expect(pretty).toMatch(new RegExp(`^ Replicas:\\s+${CREATED}$`, "m"));
     expect(pretty).toMatch(/^ Image:\s+skep\/busybox:1$/m);
     expect(pretty).toMatch(/^ Args:\s+sleep 10000/m);
   }
@@ -74,48 +88,52 @@ describeWithEngine("one host and its Docker engine", (engineSocket) => {
       expect(await cli.output(["swarm", "init"])).toMatch(
         /^Swarm initialized: current node \(\w{25}\) is now a manager\./,
       );
-      expect(await cli.output(["node", "ls"])).toMatch(
-        /^\w{25} \*\s+host-a\s+Ready\s+Active\s+Leader/m,
-      );
+      await eventuallyPrints(cli, ["node", "ls"], /^\w{25} \*\s+host-a\s+Ready\s+Active\s+Leader/m);
     },
   );
 
   test("docker: create with its progress in a terminal, ls, ps, inspect, scale up and down, rm", async () => {
-    await using skepd = await SkepdProcess.init(settings);
+    const skepd = shared();
     const { docker } = skepd;
-    const create = docker.startInTerminal(["service", "create", ...NAMED_WEB, ...SLEEP]);
+    const create = docker.startInTerminal([
+      "service",
+      "create",
+      ...NAMED_WEB,
+      ...DEFAULTS_IN_RELEASE,
+      ...SLEEP,
+    ]);
     const { code, stdout } = await create.finished;
     expect({ code, stdout }).toMatchObject({ code: 0 });
-    expect(stdout).toContain("overall progress: 6 out of 6 tasks");
-    expect(stdout).toMatch(/6\/6: running +\[=+>\]/);
+    expect(stdout).toContain(ALL_STARTED);
+    expect(stdout).toMatch(new RegExp(`${CREATED}/${CREATED}: running +\\[=+>\\]`));
     expect(stdout).toMatch(/verify: Service \w+ converged/);
-    expect(await runningOf(skepd, "web")).toBe(6);
+    expect(await runningOf(skepd, "web")).toBe(CREATED);
     await checkOutput(docker);
     await scaleAndRemove(skepd, docker);
   });
 
   test.each(["docker", "skep"] as const)("%s: the same without a terminal", async (program) => {
-    await using skepd = await SkepdProcess.init(settings);
+    const skepd = shared();
     const cli = skepd[program];
     const created = await cli.run(["service", "create", ...NAMED_WEB, ...FAST, ...SLEEP]);
     expect(created).toMatchObject({ code: 0, stderr: "" });
     expect(created.stdout).toMatch(/^\w{25}$/m);
-    expect(created.stdout).toMatch(/overall progress: 6 out of 6 tasks/);
+    expect(created.stdout).toContain(ALL_STARTED);
     await checkOutput(cli);
     await scaleAndRemove(skepd, cli);
   });
 
   test("docker: containers of tasks and standalone containers through the same socket", async () => {
-    await using skepd = await SkepdProcess.init(settings);
+    const skepd = shared();
     const { docker } = skepd;
     const tick = ["sh", "-c", "while :; do echo tick; sleep 0.2; done"];
     await docker.output(["service", "create", "-q", "--name", "web", ...FAST, IMAGE, ...tick]);
 
     const ofCluster = ["--filter", `label=skep.cluster.id=${await skepd.clusterId()}`];
-    const listed = await docker.output(["ps", "--format", "{{.Names}} {{.Status}}", ...ofCluster]);
-    expect(listed).toMatch(/^web\.1\.\w{25} Up .*$/);
+    const shown = await docker.output(["ps", "--format", "{{.Names}} {{.Status}}", ...ofCluster]);
+    expect(shown).toMatch(/^web\.1\.\w{25} Up .*$/);
 
-    const [name = ""] = listed.split(" ");
+    const [name = ""] = shown.split(" ");
     const logs = docker.start(["logs", "--follow", name]);
     await logs.waitForOutput(/tick\n(.*tick\n){4}/s);
     logs.kill("SIGINT");

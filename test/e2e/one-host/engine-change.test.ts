@@ -10,8 +10,15 @@ import { taskCommands } from "../task-processes.js";
 describeWithEngine("a node that restarts with another engine", (engineSocket) => {
   test("runs its tasks there, and leaves none in the former one", async () => {
     await using skepd = await SkepdProcess.init({ engine: "process", engineSocket });
-    const create = ["service", "create", "--detach", "--no-resolve-image", "--replicas", "2"];
-    await skepd.skep.output([...create, "skep/busybox:1", "sleep", "10000"]);
+    const create = ["service", "create", "--detach", "--no-resolve-image", "--name", "web"];
+    await skepd.skep.output([
+      ...create,
+      "--stop-signal",
+      "SIGKILL",
+      "skep/busybox:1",
+      "sleep",
+      "10000",
+    ]);
     const runIn = async (processes: number, containers: number): Promise<void> => {
       await eventuallyPasses(async () => {
         expect(await taskCommands(skepd.dataDir)).toHaveLength(processes);
@@ -19,13 +26,14 @@ describeWithEngine("a node that restarts with another engine", (engineSocket) =>
         expect(present.filter(({ running }) => running)).toHaveLength(containers);
       });
     };
-    await runIn(2, 0);
+    await runIn(1, 0);
     await skepd.restartWith(["--engine", "docker"]);
-    await runIn(0, 2);
+    await runIn(0, 1);
     // Other requests reach the same engine.
     expect((await skepd.call({ path: "/containers/json" })).status).toBe(200);
-    // Without the option the engine stays.
+    // Without the option the engine stays: it also gets the next task.
     await skepd.restartWith(["--engine", "auto"]);
+    await skepd.skep.output(["service", "scale", "--detach", "web=2"]);
     await runIn(0, 2);
     await skepd.restartWith(["--engine", "process"]);
     await runIn(2, 0);

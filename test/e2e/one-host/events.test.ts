@@ -13,9 +13,15 @@ describeWithEngine("docker events", (engineSocket) => {
   test("has the events of a service, its task and its container", async () => {
     await using skepd = await SkepdProcess.init({ engine: "docker", engineSocket });
     const events = skepd.docker.start(["events", "--since", "1h", "--filter", "service=web"]);
-    await skepd.docker.output([...CREATE, "--name", "web", "skep/busybox:1", "sleep", "1000"]);
+    const sleep = ["--stop-signal", "SIGKILL", "skep/busybox:1", "sleep", "10000"];
+    const id = await skepd.docker.output([...CREATE, "--name", "web", ...sleep]);
     await events.waitForOutput(/ service create \w{25} \(name=web\)\n/);
-    await events.waitForOutput(/ container start \w{64} \(.*com\.docker\.swarm\.service\.name=web/);
+    // The engine also remembers the containers of other tests' services with this name.
+    await events.waitForOutput(
+      new RegExp(
+        ` container start \\w{64} \\(.*swarm\\.service\\.id=${id}, .*swarm\\.service\\.name=web`,
+      ),
+    );
     await events.waitForOutput(
       / task started \w{25} \(name=web\.1\.\w{25}, node=.*, service=web\)\n/,
     );
@@ -49,10 +55,12 @@ test("every manager reports why tasks move, and who leads", async () => {
     return nodes.filter((line) => /^(Leader|Reachable) /.test(line)).length === 3 || undefined;
   });
   const followed: RunningCommand = two.skep.start(["events", "--since", "1h"]);
-  const onOne = ["--constraint", "node.hostname!=three", "--name", "web"];
-  await three.skep.output([...CREATE, ...onOne, "--replicas", "2", "none", "sleep", "10000"]);
-  for (const node of ["one", "two"])
-    await followed.waitForOutput(new RegExp(` task started .*, node=${node}, service=web`));
+  // Spreading would skip a node whose session is interrupted at that moment.
+  await three.skep.output(["node", "update", "--availability", "pause", "one"]);
+  const web = ["--constraint", "node.hostname!=three", "--name", "web"];
+  await three.skep.output([...CREATE, ...web, "none", "sleep", "10000"]);
+  await followed.waitForOutput(/ task started .*, node=two, service=web/);
+  await three.skep.output(["node", "update", "--availability", "active", "one"]);
   await three.skep.output(["node", "update", "--availability", "drain", "two"]);
   await followed.waitForOutput(
     / node update .*availability\.new=drain, availability\.old=active, name=two/,
@@ -60,6 +68,7 @@ test("every manager reports why tasks move, and who leads", async () => {
   await followed.waitForOutput(
     / task moved .*node=one, node\.new=one, node\.old=two, reason=.*two, which is drained, /,
   );
+  await followed.waitForOutput(/ task started .*, node=one, service=web/);
   const fails = ["--restart-condition", "none", "--name", "job", "none", "sh", "-c", "exit 3"];
   await one.skep.output([...CREATE, ...fails]);
   await followed.waitForOutput(

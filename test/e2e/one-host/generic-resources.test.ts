@@ -19,11 +19,13 @@ describeWithEngine("generic resources", (engineSocket) => {
     await using skepd = await SkepdProcess.init(settings);
     const { docker } = skepd;
     const format = ["--format", "{{json .Description.Resources.GenericResources}}"];
-    expect(JSON.parse(await docker.output(["node", "inspect", "self", ...format]))).toEqual([
-      { NamedResourceSpec: { Kind: "gpu", Value: "UUID1" } },
-      { NamedResourceSpec: { Kind: "gpu", Value: "UUID2" } },
-      { DiscreteResourceSpec: { Kind: "ssd", Value: 4 } },
-    ]);
+    await eventuallyPasses(async () => {
+      expect(JSON.parse(await docker.output(["node", "inspect", "self", ...format]))).toEqual([
+        { NamedResourceSpec: { Kind: "gpu", Value: "UUID1" } },
+        { NamedResourceSpec: { Kind: "gpu", Value: "UUID2" } },
+        { DiscreteResourceSpec: { Kind: "ssd", Value: 4 } },
+      ]);
+    });
 
     const sleep = ["skep/busybox:1", "sleep", "10000"];
     await docker.output([...CREATE, "--name", "train", ...sleep]);

@@ -3,14 +3,25 @@ import { rm } from "node:fs/promises";
 
 import { expect, test } from "vitest";
 
+import { patienceMs } from "../../setup/patience.js";
 import { describeWithEngine } from "../../setup/requirements.js";
+import { byTier } from "../../setup/tier.js";
 import { type ContainerFact, containersOf } from "../cluster-containers.js";
 import { eventuallyPasses } from "../eventually.js";
+import { RELAXED_NODE_FLAGS } from "../failure-detection.js";
 import { join, nodesOf, swarmOf } from "../nodes.js";
 import { SkepdProcess } from "../skepd-process.js";
+import { runningTasks } from "./shared-skepd.js";
 
-const CREATE = ["service", "create", "--detach", "--no-resolve-image", "--name", "web"];
+const PER_HOST = byTier({ gate: 1, release: 2 });
+const REPLICAS = 2 * PER_HOST;
+const CREATE = ["service", "create", "--detach", "--no-resolve-image"];
+/** Without the maximum, a host that is ready later than the other would get no task. */
+const WEB = ["--name", "web", `--replicas=${REPLICAS}`, `--replicas-max-per-node=${PER_HOST}`];
 const SLEEP = ["--stop-signal", "SIGKILL", "skep/busybox:1", "sleep", "10000"];
+const SHORT_NODE_FLAGS = ["silence", "session"].map(
+  (kind) => `--${kind}-limit=${patienceMs(3_000)}ms`,
+);
 
 describeWithEngine("a worker", (engineSocket) => {
   const settings = { engine: "docker", engineSocket } as const;
@@ -22,54 +33,57 @@ describeWithEngine("a worker", (engineSocket) => {
     return { manager, worker };
   }
 
-  /**
-   * Waits until exactly `replicas` tasks should run, all of them do, and none is on a lost node.
-   */
-  async function settled(manager: SkepdProcess, replicas: number): Promise<void> {
-    const listRunning = ["service", "ps", "--filter", "desired-state=running", "web"];
-    await eventuallyPasses(async () => {
-      const listed = await manager.skep.output([
-        ...listRunning,
-        "--format",
-        "{{.Node}} {{.CurrentState}}",
-      ]);
-      const running = listed.split("\n").filter((line) => /^host-[ab] Running/.test(line));
-      expect(running).toHaveLength(replicas);
-    });
+  async function waitForTasks(
+    manager: SkepdProcess,
+    service: string,
+    count: number,
+  ): Promise<void> {
+    await eventuallyPasses(async () => expect(await runningTasks(manager, service)).toBe(count));
+  }
+
+  /** A new task shows that the node's agent has got its assignments and has acted on them. */
+  async function runTaskOn(manager: SkepdProcess, nodeId: string, name: string): Promise<void> {
+    await manager.skep.output([
+      ...CREATE,
+      "--name",
+      name,
+      `--constraint=node.id==${nodeId}`,
+      ...SLEEP,
+    ]);
+    await waitForTasks(manager, name, 1);
   }
 
   async function containers(manager: SkepdProcess): Promise<ContainerFact[]> {
-    return await containersOf(engineSocket, await manager.clusterId());
+    const all = await containersOf(engineSocket, await manager.clusterId());
+    return all.filter(({ service }) => service === "web");
   }
 
   test("that restarts is the same node with the same containers", async () => {
     const { manager, worker } = await hosts();
     await using _manager = manager;
     await using _worker = worker;
-    await manager.skep.output([...CREATE, "--replicas", "4", ...SLEEP]);
-    await settled(manager, 4);
+    await manager.skep.output([...CREATE, ...WEB, ...SLEEP]);
+    await waitForTasks(manager, "web", REPLICAS);
     const before = await containers(manager);
     const { NodeID: id } = await swarmOf(worker);
     for (const signal of ["SIGKILL", "SIGTERM"] as const) {
       await worker.kill(signal);
       await worker.start();
-      await eventuallyPasses(async () => {
-        expect(await nodesOf(manager)).toEqual(["Leader host-a Ready", "host-b Ready"]);
-      });
+      await runTaskOn(manager, id, `after-${signal}`);
+      expect(await nodesOf(manager)).toEqual(["Leader host-a Ready", "host-b Ready"]);
       expect((await swarmOf(worker)).NodeID).toBe(id);
     }
-    await settled(manager, 4);
     expect(await containers(manager)).toEqual(before);
     const tasks = ["service", "ps", "--format", "{{.CurrentState}}", "web"];
-    expect((await manager.docker.output(tasks)).split("\n")).toHaveLength(4);
+    expect((await manager.docker.output(tasks)).split("\n")).toHaveLength(REPLICAS);
   });
 
   test("without its data folder joins as a new node, and does not touch the old node's containers", async () => {
     const { manager, worker } = await hosts();
     await using _manager = manager;
     await using _worker = worker;
-    await manager.skep.output([...CREATE, "--replicas", "4", ...SLEEP]);
-    await settled(manager, 4);
+    await manager.skep.output([...CREATE, ...WEB, ...SLEEP]);
+    await waitForTasks(manager, "web", REPLICAS);
     const before = await containers(manager);
     const { NodeID: oldId } = await swarmOf(worker);
     await worker.kill();
@@ -80,6 +94,8 @@ describeWithEngine("a worker", (engineSocket) => {
 
     const { NodeID: newId } = await swarmOf(worker);
     expect(newId).not.toBe(oldId);
+    // The limits are short only until the old node is down.
+    await manager.skep.output(["swarm", "update", ...SHORT_NODE_FLAGS]);
     await eventuallyPasses(async () => {
       expect(await nodesOf(manager)).toEqual([
         "Leader host-a Ready",
@@ -87,18 +103,19 @@ describeWithEngine("a worker", (engineSocket) => {
         "host-b Ready",
       ]);
     });
-    await settled(manager, 4); // two of them are replacements
-    const now = await containers(manager);
+    await manager.skep.output(["swarm", "update", ...RELAXED_NODE_FLAGS]);
+    await eventuallyPasses(async () => {
+      const running = (await containers(manager)).filter((one) => one.running);
+      expect(running).toHaveLength(REPLICAS + PER_HOST);
+    });
     // The old containers still run, since engines may be shared.
-    expect(now).toEqual(expect.arrayContaining(before));
-    expect(now).toHaveLength(6);
+    expect(await containers(manager)).toEqual(expect.arrayContaining(before));
 
     const twins = await manager.docker.run(["node", "rm", "host-b"]);
     expect(twins.stderr.trim()).toMatch(/node host-b is ambiguous \(2 matches found\)$/);
     expect(await manager.docker.output(["node", "rm", oldId])).toBe(oldId);
     expect(await nodesOf(manager)).toEqual(["Leader host-a Ready", "host-b Ready"]);
-    await manager.skep.output(["service", "scale", "--detach", "web=6"]);
-    await settled(manager, 6);
+    await runTaskOn(manager, newId, "after-removal");
     const tasksOfNode = ["node", "ps", "--format", "{{.CurrentState}}", newId];
     expect(await manager.skep.output(tasksOfNode)).toContain("Running");
   });

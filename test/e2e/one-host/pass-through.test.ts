@@ -81,8 +81,7 @@ describeWithEngine("the proxy to the engine", (engineSocket) => {
   describe("on a running container", () => {
     const name = `${RUN}-lines`;
     beforeAll(async () => {
-      const script =
-        'i=0; trap "exit 0" TERM; while true; do echo line $i; i=$((i+1)); sleep 0.1; done';
+      const script = "i=0; while true; do echo line $i; i=$((i+1)); sleep 0.2; done";
       await docker.output([
         "run",
         "-d",
@@ -123,10 +122,12 @@ describeWithEngine("the proxy to the engine", (engineSocket) => {
 
     test("events arrive as they happen", async () => {
       const filter = ["--filter", `container=${name}`, "--format", "{{.Action}}"];
-      const events = docker.start(["events", "--since", "10m", ...filter]);
-      await events.waitForOutput(/start/);
-      await docker.output(["stop", "-t", "5", name]);
-      await events.waitForOutput(/die/);
+      // The engine remembers few events, and other tests use it too.
+      const events = docker.start(["events", "--since", new Date().toISOString(), ...filter]);
+      await docker.output(["exec", name, "true"]);
+      await events.waitForOutput(/exec_start/);
+      await docker.output(["kill", name]);
+      await events.waitForOutput(/^die$/m);
       events.kill("SIGINT");
       await events.finished;
     });
@@ -137,6 +138,9 @@ describeWithEngine("the proxy to the engine", (engineSocket) => {
     const saved = await docker.run(["cp", `${id}:/bin/busybox`, "-"]);
     expect(saved.code).toBe(0);
     expect(saved.stdout.length).toBeGreaterThan(100_000);
+    const archive = Buffer.concat([tarHeader("note", 4), Buffer.from("text"), Buffer.alloc(1532)]);
+    expect((await docker.run(["cp", "-", `${id}:/`], archive)).code).toBe(0);
+    expect(await direct.output(["cp", `${id}:/note`, "-"])).toContain("\0text\0");
   });
 
   test("save and load: more than the body limit of our own API", async () => {

@@ -11,7 +11,7 @@ import { findDockerCli } from "../../setup/cli.mjs";
 import { closedAddress } from "../../setup/closed-address.js";
 import { type CommandLine, commandLine } from "../../setup/command-line.js";
 import { describeWithEngine } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../eventually.js";
+import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../eventually.js";
 import { SkepdProcess } from "../skepd-process.js";
 
 const CREATE = ["service", "create", "-d", "-q", "--no-resolve-image"];
@@ -75,15 +75,22 @@ describeWithEngine("clients on other hosts", () => {
     skip(chromiumObstacle() !== undefined, chromiumObstacle());
     await using browser = await launchChromium();
     const page = await browser.newPage();
-    for (const [role, actions] of Object.entries({ viewer: 0, operator: 4 })) {
+    page.setDefaultTimeout(WAIT_TIMEOUT_MS);
+    const buttons = page.locator("main button");
+    const open = async (url: string, route: string): Promise<void> => {
+      await page.goto(`${url}#/${route}`);
+      await page.getByRole("heading", { name: basename(route) }).waitFor();
+    };
+    for (const [role, actions] of Object.entries({ admin: 4, viewer: 0, operator: 4 })) {
       const dashboard = as("skep", role).start(["dashboard", "--no-open"]);
       onTestFinished(() => dashboard.kill("SIGINT"));
       const [url] = await dashboard.waitForOutput(/http:\S+dashboard/);
-      for (const [route, count] of Object.entries({ "nodes/host1": 0, "services/web": actions })) {
-        await page.goto(`${url}#/${route}`);
-        await page.getByRole("heading", { name: basename(route) }).waitFor();
-        expect(await page.locator("main button").count(), role).toBe(count);
-      }
+      await open(url, "nodes/host1");
+      await eventuallyPasses(async () =>
+        expect((await buttons.count()) > 0, role).toBe(role === "admin"),
+      );
+      await open(url, "services/web");
+      await eventuallyPasses(async () => expect(await buttons.count(), role).toBe(actions));
     }
     await page.getByRole("button", { name: "Restart" }).click();
     await page.getByText("1 created").waitFor();

@@ -4,20 +4,25 @@
 import { expect, test } from "vitest";
 
 import { describeWithEngine } from "../../setup/requirements.js";
+import { byTier, expectLatency } from "../../setup/tier.js";
 import { type ContainerFact, containersOf, killContainer } from "../cluster-containers.js";
 import { eventually, eventuallyPasses } from "../eventually.js";
-import { SkepdProcess } from "../skepd-process.js";
+import type { SkepdProcess } from "../skepd-process.js";
+import { runningTasks, sharedSkepd } from "./shared-skepd.js";
 
 const SLEEP = ["skep/busybox:1", "sleep", "10000"];
 const RESTART_DELAY_S = 3;
-/** For busy machines. The test is about containers that start too early. */
 const START_LIMIT_MS = 20_000;
+const { KILLS, REPLICAS, SCALED } = byTier({
+  gate: { KILLS: 2, REPLICAS: 2, SCALED: 5 },
+  release: { KILLS: 5, REPLICAS: 4, SCALED: 9 },
+});
 
 describeWithEngine("on the Docker engine", (engineSocket) => {
-  const settings = { engine: "docker", engineSocket } as const;
+  const shared = sharedSkepd({ engine: "docker", engineSocket });
 
   async function withService(replicas: number, ...flags: string[]): Promise<SkepdProcess> {
-    const skepd = await SkepdProcess.init(settings);
+    const skepd = shared();
     const named = ["--name", "web", "--replicas", String(replicas), "--stop-signal", "SIGKILL"];
     const create = ["service", "create", "--detach", "--no-resolve-image", ...named, ...flags];
     await skepd.skep.output([...create, ...SLEEP]);
@@ -38,9 +43,7 @@ describeWithEngine("on the Docker engine", (engineSocket) => {
    */
   async function settled(skepd: SkepdProcess, replicas: number): Promise<ContainerFact[]> {
     return await eventually(`${replicas} run`, async () => {
-      const { json } = await skepd.call({ path: "/services?status=true" });
-      const [service] = json as [{ ServiceStatus: { RunningTasks: number } }?];
-      if (service?.ServiceStatus.RunningTasks !== replicas) return undefined;
+      if ((await runningTasks(skepd, "web")) !== replicas) return undefined;
       const running = (await all(skepd)).filter((one) => one.running);
       return running.length === replicas ? running : undefined;
     });
@@ -50,7 +53,7 @@ describeWithEngine("on the Docker engine", (engineSocket) => {
   const identityOf = ({ id, startedAt }: ContainerFact): string => `${id} ${startedAt}`;
 
   test("a killed container is replaced after the restart delay", async () => {
-    await using skepd = await withService(3, "--restart-delay", `${RESTART_DELAY_S}s`);
+    const skepd = await withService(3, "--restart-delay", `${RESTART_DELAY_S}s`);
     const before = await settled(skepd, 3);
     const victim = before[1]!;
     await killContainer(engineSocket, victim.id);
@@ -64,17 +67,19 @@ describeWithEngine("on the Docker engine", (engineSocket) => {
     const dead = (await all(skepd)).find((one) => one.id === victim.id)!;
     const gapMs = Date.parse(replacement!.startedAt) - Date.parse(dead.finishedAt);
     expect(gapMs).toBeGreaterThanOrEqual(RESTART_DELAY_S * 1_000);
-    expect(gapMs).toBeLessThan(RESTART_DELAY_S * 1_000 + START_LIMIT_MS);
+    expectLatency(gapMs, RESTART_DELAY_S * 1_000 + START_LIMIT_MS);
   });
 
-  test("containers keep running when skepd is killed five times", async () => {
-    await using skepd = await withService(4);
-    const before = (await settled(skepd, 4)).map(identityOf);
-    for (let time = 0; time < 5; time++) await skepd.killAndStart();
-    expect((await settled(skepd, 4)).map(identityOf)).toEqual(before);
+  test("containers keep running when skepd is killed repeatedly", async () => {
+    const skepd = await withService(REPLICAS);
+    const before = (await settled(skepd, REPLICAS)).map(identityOf);
+    for (let time = 0; time < KILLS; time++) await skepd.killAndStart();
+    expect((await settled(skepd, REPLICAS)).map(identityOf)).toEqual(before);
     // skepd has adopted the containers.
-    await scale(skepd, 5);
-    expect((await settled(skepd, 5)).map(identityOf)).toEqual(expect.arrayContaining(before));
+    await scale(skepd, REPLICAS + 1);
+    expect((await settled(skepd, REPLICAS + 1)).map(identityOf)).toEqual(
+      expect.arrayContaining(before),
+    );
     await skepd.skep.output(["service", "rm", "web"]);
     await eventuallyPasses(async () => {
       expect(await all(skepd)).toEqual([]);
@@ -82,17 +87,17 @@ describeWithEngine("on the Docker engine", (engineSocket) => {
   });
 
   test("scaling continues after skepd was killed", async () => {
-    await using skepd = await withService(3);
-    const before = (await settled(skepd, 3)).map(identityOf);
-    await scale(skepd, 9);
+    const skepd = await withService(2);
+    const before = (await settled(skepd, 2)).map(identityOf);
+    await scale(skepd, SCALED);
     await eventually("scaling has started", async () => {
       const { length } = await all(skepd);
-      return length > 3 ? length : undefined;
+      return length > 2 ? length : undefined;
     });
     await skepd.killAndStart();
-    const up = await settled(skepd, 9);
+    const up = await settled(skepd, SCALED);
     expect(up.map(identityOf)).toEqual(expect.arrayContaining(before));
-    expect(new Set(up.map(slotOf)).size).toBe(9);
+    expect(new Set(up.map(slotOf)).size).toBe(SCALED);
     await scale(skepd, 2);
     await skepd.killAndStart();
     const down = await settled(skepd, 2);

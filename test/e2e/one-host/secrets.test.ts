@@ -7,11 +7,11 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 
 import type { CommandLine } from "../../setup/command-line.js";
 import { describeWithEngine } from "../../setup/requirements.js";
-import { SkepdProcess } from "../skepd-process.js";
+import { sharedSkepd } from "./shared-skepd.js";
 
 const IMAGE = "skep/busybox:1";
 const CREATE = ["service", "create", "--no-resolve-image"];
-const SLEEP = [IMAGE, "sleep", "10000"];
+const SLEEP = ["--stop-signal", "SIGKILL", IMAGE, "sleep", "10000"];
 
 const STACK = `
 services:
@@ -32,7 +32,7 @@ networks:
 `;
 
 describeWithEngine("secrets and configs", (engineSocket) => {
-  const settings = { engine: "docker", engineSocket, hostname: "host-a" } as const;
+  const shared = sharedSkepd({ engine: "docker", engineSocket });
   let folder = "";
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), "skep-secrets-"));
@@ -48,8 +48,7 @@ describeWithEngine("secrets and configs", (engineSocket) => {
   }
 
   test("docker creates, uses and removes them", async () => {
-    await using skepd = await SkepdProcess.init(settings);
-    const { docker } = skepd;
+    const { docker } = shared();
     const key = file("key", "hunter2\r\n");
     const id = await docker.output(["secret", "create", "-l", "team=a", "key", key]);
     expect(await docker.output(["secret", "ls", "-q", "-f", "label=team=a"])).toBe(id);
@@ -77,8 +76,7 @@ describeWithEngine("secrets and configs", (engineSocket) => {
   });
 
   test("a rotation updates the services, which can be rolled back", async () => {
-    await using skepd = await SkepdProcess.init(settings);
-    const { docker, skep } = skepd;
+    const { docker, skep } = shared();
     await docker.output(["secret", "create", "key", file("key", "one")]);
     file("settings.txt", "color=red\n");
     await docker.output(deployment());
@@ -98,8 +96,7 @@ describeWithEngine("secrets and configs", (engineSocket) => {
   });
 
   test("a stack is deployed again after a rotation", async () => {
-    await using skepd = await SkepdProcess.init(settings);
-    const { docker, skep } = skepd;
+    const { docker, skep } = shared();
     await docker.output(["secret", "create", "key", file("key", "one")]);
     file("settings.txt", "color=red\n");
     await docker.output(deployment());
@@ -111,6 +108,7 @@ describeWithEngine("secrets and configs", (engineSocket) => {
     const after = await secretOf(docker);
     await docker.output(deployment());
     expect(await secretOf(docker)).toEqual(after);
+    expect(await docker.output(["config", "ls", "-q"])).not.toBe("");
     await docker.output(["stack", "rm", "shop"]);
     expect(await docker.output(["config", "ls", "-q"])).toBe("");
   });

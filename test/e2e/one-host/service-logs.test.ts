@@ -4,21 +4,21 @@ import { expect, test } from "vitest";
 import { dockerCommand } from "../../setup/docker-command.js";
 import { describeWithEngine } from "../../setup/requirements.js";
 import { containersOf } from "../cluster-containers.js";
-import { eventuallyPasses } from "../eventually.js";
-import { SkepdProcess } from "../skepd-process.js";
+import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../eventually.js";
+import { sharedSkepd } from "./shared-skepd.js";
 
 const CREATE = ["service", "create", "--detach", "--no-resolve-image"];
 const IMAGE = "skep/busybox:1";
 /** `wait` ends at once when the signal arrives. */
-const GREET = `trap "echo bye; exit" TERM; echo hello; while :; do sleep 1 & wait; done`;
+const GREET = `trap "echo bye; exit" TERM; echo hello; while :; do sleep 1000 & wait; done`;
 
 describeWithEngine("logs of containers", (engineSocket) => {
-  const settings = { engine: "docker", engineSocket, hostname: "host-a" } as const;
+  const shared = sharedSkepd({ engine: "docker", engineSocket, hostname: "host-a" });
 
   test("of tasks that have ended are shown as docker shows them", async () => {
-    await using skepd = await SkepdProcess.init(settings);
+    const skepd = shared();
     const once = [...CREATE, "--restart-condition", "none", "--name"];
-    const write = `trap "echo problem >&2; exit 3" USR1; echo one; echo two; while :; do sleep 1 & wait; done`;
+    const write = `trap "echo problem >&2; exit 3" USR1; echo one; echo two; while :; do sleep 1000 & wait; done`;
     await skepd.skep.output([...once, "batch", IMAGE, "sh", "-c", write]);
     // The engine reads the two streams independently: it must have stored the first lines.
     await eventuallyPasses(async () => {
@@ -49,8 +49,15 @@ describeWithEngine("logs of containers", (engineSocket) => {
   });
 
   test("are followed while tasks are replaced, until the service is removed", async () => {
-    await using skepd = await SkepdProcess.init(settings);
-    const create = [...CREATE, "--replicas", "2", "--name", "web"];
+    const skepd = shared();
+    const create = [
+      ...CREATE,
+      "--replicas",
+      "2",
+      "--name",
+      "web",
+      `--stop-grace-period=${WAIT_TIMEOUT_MS}ms`,
+    ];
     await skepd.skep.output([...create, IMAGE, "sh", "-c", GREET]);
     const followers = [skepd.docker, skepd.skep].map((cli) =>
       cli.start(["service", "logs", "--follow", "--raw", "web"]),

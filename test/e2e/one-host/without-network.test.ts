@@ -1,9 +1,11 @@
 /** A skepd without permission to configure networks reports this, and supports everything else. */
 import { expect, test } from "vitest";
 
+import { dockerCommand } from "../../setup/docker-command.js";
 import { describeWithEngine } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../eventually.js";
 import { SkepdProcess } from "../skepd-process.js";
+import { runningTasks } from "./shared-skepd.js";
 
 /** Drops only CAP_NET_ADMIN from root; other users do not have it. */
 const WITHOUT_NET_ADMIN =
@@ -29,6 +31,8 @@ describeWithEngine("a host without CAP_NET_ADMIN", (engineSocket) => {
     });
     const plugins = await skepd.skep.output([...inspect, "{{json .Description.Engine.Plugins}}"]);
     expect(plugins).toContain('"Name":"bridge"');
+    const ofEngine = ["info", "--format", "{{.Plugins.Network}}"];
+    expect(await dockerCommand(engineSocket)!.output(ofEngine)).toContain("overlay");
     expect(plugins).not.toContain("overlay");
     const page = await skepd.skep.output(["node", "inspect", "self", "--pretty"]);
     expect(page).toMatch(/^ - skep\.network=unavailable: skepd runs without CAP_NET_ADMIN/m);
@@ -42,10 +46,10 @@ describeWithEngine("a host without CAP_NET_ADMIN", (engineSocket) => {
       "SIGKILL",
       "skep/busybox:1",
       "sleep",
-      "9",
+      "10000",
     ]);
     await eventuallyPasses(async () => {
-      expect(await skepd.skep.output(["service", "ls", "--format", "{{.Replicas}}"])).toBe("1/1");
+      expect(await runningTasks(skepd, "web")).toBe(1);
     });
   });
 });
