@@ -2,6 +2,8 @@
  * HTTP requests from inside a network, each on a new connection: a fixed number, or at a steady
  * rate. Reports answers and failures.
  */
+import { patienceMs } from "../setup/patience.js";
+
 export interface Requests {
   /** Several, separated by spaces, take turns. */
   readonly url: string;
@@ -22,7 +24,7 @@ export interface Answers {
 }
 
 /** Slower requests count as failed. */
-const LIMIT_MS = 10_000;
+const LIMIT_MS = patienceMs(10_000);
 
 const PROGRAM = `
 const [url, count, perSecond, until, method] = process.argv.slice(1);
@@ -57,8 +59,8 @@ if (perSecond === "0") {
   const timer = setInterval(() => {
     const due = Math.min(Number(count), (performance.now() - begun) * Number(perSecond) / 1000);
     while (all.length < due) all.push(one());
-    if (all.length >= Number(count) || (until && all.length % 20 === 0 && require("fs").existsSync(until))) { clearInterval(timer); end(); }
-  }, 2);
+    if (all.length >= Number(count) || (until && require("fs").existsSync(until))) { clearInterval(timer); end(); }
+  }, Math.max(2, 1000 / Number(perSecond)));
 }
 `;
 

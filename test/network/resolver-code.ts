@@ -8,11 +8,13 @@ export const ANSWER_LIMIT_MS = 500;
  * addresses in ascending order, or rejects with Node's error, `ECANCELLED` after the limit.
  *
  * Node runs timers before it reads sockets. The resolver's own timeout would blame the server for an
- * answer that arrived in time while the program was blocked or had no processor.
+ * answer that arrived in time while the program was blocked or had no processor. That timeout is at
+ * most 5 s for each try, so the number of tries keeps it beyond the limit.
  */
 export const RESOLVER_CODE = `
 const resolverOf = (server, limitMs = ${ANSWER_LIMIT_MS}) => {
-  const resolver = new (require("dns").promises.Resolver)({ timeout: 10 * limitMs, tries: 1 });
+  const tries = 2 + Math.ceil(limitMs / 5000);
+  const resolver = new (require("dns").promises.Resolver)({ timeout: 5000, tries });
   resolver.setServers([server]);
   return async (name) => {
     let cancel;

@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 
+import { patienceMs } from "../setup/patience.js";
 import { namespacePath, PATH, resultInside } from "./namespaces.js";
 
 /** Answers every connection and every datagram on the port with its name. */
@@ -16,29 +17,41 @@ udp.on("message", (_, from) => udp.send(name + " " + from.address, from.port, fr
 udp.bind(Number(port));
 `;
 
-/** Connects `count` times, up to 16 at once; prints the answers and errors with their counts. */
+/**
+ * Connects `count` times, up to 16 at once; prints the answers and errors with their counts. Node runs
+ * timers before it reads sockets, so a limit counts only after one more turn of the event loop.
+ */
 const CLIENT = `
-const [host, port, count, protocol] = process.argv.slice(1);
+const [host, port, count, protocol, limitMs] = process.argv.slice(1);
 const said = {};
 const note = (text) => { said[text] = (said[text] || 0) + 1; };
-const tcp = () => new Promise((resolve) => {
+const attempt = (start) => new Promise((resolve) => {
+  let isOver = false;
+  const end = (text) => {
+    if (isOver) return;
+    isOver = true;
+    note(text); clearTimeout(timer); close(); resolve();
+  };
+  const timer = setTimeout(() => setImmediate(() => end(silence())), Number(limitMs));
+  const { close, silence } = start(end);
+});
+const tcp = (end) => {
   let text = "";
   const socket = require("net").connect(Number(port), host);
-  socket.setTimeout(2000, () => socket.destroy(new Error("timeout")));
   socket.on("data", (data) => { text += data; });
-  socket.on("error", (error) => { note(error.code || error.message); resolve(); });
-  socket.on("end", () => { note(text); socket.destroy(); resolve(); });
-});
-const udp = () => new Promise((resolve) => {
+  socket.on("error", (error) => end(error.code));
+  socket.on("end", () => end(text));
+  return { close: () => socket.destroy(), silence: () => socket.connecting ? "timeout" : "connected" };
+};
+const udp = (end) => {
   const socket = require("dgram").createSocket("udp4");
-  const end = (text) => { note(text); clearTimeout(timer); socket.close(); resolve(); };
-  const timer = setTimeout(() => end("timeout"), 2000);
   socket.on("error", (error) => end(error.code));
   socket.on("message", (data) => end(String(data)));
   socket.connect(Number(port), host, () => socket.send("?"));
-});
+  return { close: () => socket.close(), silence: () => "timeout" };
+};
 let left = Number(count);
-const work = async () => { while (left-- > 0) await (protocol === "udp" ? udp() : tcp()); };
+const work = async () => { while (left-- > 0) await attempt(protocol === "udp" ? udp : tcp); };
 Promise.all(Array.from({ length: Math.min(16, left) }, work)).then(() => console.log(JSON.stringify(said)));
 `;
 
@@ -82,15 +95,29 @@ export interface Target {
   readonly host: string;
   readonly port: number;
   readonly protocol?: "tcp" | "udp";
+  /** How long to wait. Only a test that expects no answer, or that polls, sets it. */
+  readonly limitMs?: number;
 }
 
-/** Count by answer (`name source`) or error code. */
+/**
+ * Count by answer (`name source`) or error code. `timeout` means that nothing came back, `connected`
+ * that a server accepted the connection and sent no answer.
+ */
 export async function answersTo(
   namespace: string,
-  { host, port, protocol = "tcp" }: Target,
+  { host, port, protocol = "tcp", limitMs = patienceMs(20_000) }: Target,
   count = 1,
 ): Promise<Readonly<Record<string, number>>> {
-  const command = [process.execPath, "-e", CLIENT, host, String(port), String(count), protocol];
+  const command = [
+    process.execPath,
+    "-e",
+    CLIENT,
+    host,
+    String(port),
+    String(count),
+    protocol,
+    String(limitMs),
+  ];
   const { stdout } = await resultInside(namespace, command);
   return JSON.parse(stdout) as Record<string, number>;
 }
@@ -98,7 +125,7 @@ export async function answersTo(
 /** Resolves a name with the given DNS server. */
 const LOOKUP = `
 const [server, name] = process.argv.slice(1);
-const resolver = new (require("dns").promises.Resolver)({ timeout: 1000, tries: 2 });
+const resolver = new (require("dns").promises.Resolver)({ timeout: ${patienceMs(1_000)}, tries: 3 });
 resolver.setServers([server]);
 resolver.resolve4(name).then((found) => found.sort(), (error) => error.code)
   .then((answer) => console.log(JSON.stringify(answer)));

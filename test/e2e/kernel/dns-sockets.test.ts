@@ -10,6 +10,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { DNS_SERVER } from "../../../deploy/lab/built-programs.js";
 import { PATH } from "../../network/namespaces.js";
 import { describeWithLab } from "../../setup/requirements.js";
+import { WAIT_TIMEOUT_MS } from "../eventually.js";
 
 const OPENER = join(dirname(DNS_SERVER), "open-sockets-main.js");
 /** Receives a query, has the sockets opened once more, and only then answers. */
@@ -39,9 +40,10 @@ describeWithLab("the DNS sockets of a task", () => {
     onTestFinished(() => rmSync(folder, { recursive: true }));
     // The opener runs it last, while queries already arrive.
     const listOwners = `ss -Hlnutp | sed "s/pid=$PPID,/opener/" > ${folder}/owners`;
+    const nameCaller = `cat /proc/$PPID/cmdline > ${folder}/caller`;
     writeFileSync(
       join(folder, "conntrack"),
-      `#!/bin/sh\n${listOwners}\nPATH="${PATH}" exec conntrack "$@"\n`,
+      `#!/bin/sh\n${listOwners}\n${nameCaller}\nPATH="${PATH}" exec conntrack "$@"\n`,
       { mode: 0o755 },
     );
     const inNamespace = ["--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"];
@@ -50,10 +52,11 @@ describeWithLab("the DNS sockets of a task", () => {
       [...inNamespace, process.execPath, "-e", SERVER, OPENER],
       {
         env: { PATH: `${folder}:${PATH}` },
-        timeout: 60_000,
+        timeout: WAIT_TIMEOUT_MS,
       },
     );
     expect(stdout).toBe("127.0.0.11:53\n");
+    expect(readFileSync(join(folder, "caller"), "utf8")).toContain(OPENER);
     const owners = readFileSync(join(folder, "owners"), "utf8");
     expect(owners).toContain("pid=");
     expect(owners).not.toContain("opener");

@@ -25,12 +25,16 @@ import {
   type TestNetwork,
 } from "../../network/two-hosts.js";
 import { testLogger } from "../../setup/bug-watch.js";
+import { patienceMs } from "../../setup/patience.js";
 import { describeWithLab } from "../../setup/requirements.js";
+import { byTier } from "../../setup/tier.js";
 import { eventuallyPasses } from "../eventually.js";
 
 const CLUSTER = "cluster" as ClusterId;
 const [HOST1, HOST2] = HOSTS;
 const NEVER = new AbortController().signal;
+/** The wait for an answer that must not come. The kernel answers a handshake at once. */
+const SILENCE_MS = byTier({ gate: 500, release: 2_000 });
 
 const FRONT: TestNetwork = {
   name: "front",
@@ -101,6 +105,9 @@ describeWithLab("containers of two engines", () => {
     for (const { taskId, nodeId } of [...FRONT.tasks, ...SECRET.tasks]) {
       const host = hosts.find((one) => one.nodeId === nodeId);
       if (host !== undefined) pids.set(taskId, await runTask(host, taskId));
+      await eventuallyPasses(async () => {
+        expect(fetched(spaceOf(taskId), "127.0.0.1")).toEqual([taskId]);
+      });
     }
   });
 
@@ -158,7 +165,13 @@ describeWithLab("containers of two engines", () => {
       revision: 1,
       serviceName: "web",
       serviceLabels: {},
-      template: { ContainerSpec: { Image: "skep/busybox:1", Command: ["sh", "-c", serve] } },
+      template: {
+        ContainerSpec: {
+          Image: "skep/busybox:1",
+          Command: ["sh", "-c", serve],
+          StopSignal: "SIGKILL",
+        },
+      },
     };
     const run = {
       ...{ taskId, serviceId: "s" as ServiceId, slot: 1, template, hostPorts: [] },
@@ -173,10 +186,6 @@ describeWithLab("containers of two engines", () => {
     return `/proc/${pids.get(taskId)}/ns/net`;
   }
 
-  async function fetched(from: string, url: string): Promise<string> {
-    return Promise.resolve(runInside(from, ["curl", "-sS", "-m", "3", url]).trim());
-  }
-
   test("have their assigned addresses, and resolve names of their networks", async () => {
     const [host] = hosts;
     const [summary] = (await host?.docker.listContainers()) ?? [];
@@ -188,23 +197,26 @@ describeWithLab("containers of two engines", () => {
     expect(shown).toContain("mtu 1450");
     expect(summary?.Image).toBe("skep/busybox:1");
     const gateway = gatewayOf(FRONT, HOST1.nodeId);
-    expect(await lookup(spaceOf("t1"), gateway, "web")).toEqual(["10.250.1.2"]);
+    // The DNS server starts in the background, and reads its state on its own.
+    await eventuallyPasses(async () => {
+      expect(await lookup(spaceOf("t1"), gateway, "web")).toEqual(["10.250.1.2"]);
+      const ofSecret = gatewayOf(SECRET, HOST1.nodeId);
+      expect(await lookup(spaceOf("t3"), ofSecret, "vault")).toEqual(["10.250.2.2"]);
+    });
     expect(await lookup(spaceOf("t1"), gateway, "tasks.web")).toEqual(["10.250.1.5", "10.250.1.6"]);
     expect(await lookup(spaceOf("t1"), gateway, "vault")).not.toEqual(["10.250.2.2"]);
   });
 
-  test("reach each other by address and by virtual address", async () => {
+  test("reach each other by address and by virtual address", () => {
     for (const from of ["t1", "t2"]) {
       for (const { taskId, address } of FRONT.tasks) {
-        expect(await fetched(spaceOf(from), `http://${address}/`)).toBe(taskId);
+        expect(fetched(spaceOf(from), address)).toEqual([taskId]);
       }
-      const answered = new Set<string>();
-      for (let i = 0; i < 40; i++) answered.add(await fetched(spaceOf(from), "http://10.250.1.2/"));
-      expect([...answered].sort()).toEqual(["t1", "t2"]);
+      expect(new Set(fetched(spaceOf(from), "10.250.1.2", 40))).toEqual(new Set(["t1", "t2"]));
     }
   });
 
-  test("are reachable through the published port of every host, by loopback, and from tasks themselves", async () => {
+  test("are reachable through the published port of every host, by loopback, and from tasks themselves", () => {
     for (const { name, nodeId } of hosts) {
       const address = HOSTS.find((host) => host.nodeId === nodeId)?.address ?? "";
       for (const [from, to] of [
@@ -215,22 +227,24 @@ describeWithLab("containers of two engines", () => {
         [spaceOf("t2"), address],
         [spaceOf("t3"), address],
       ] as const) {
-        const answered: string[] = [];
-        for (let i = 0; i < 4; i++) answered.push(await fetched(from, `http://${to}:8080/`));
+        const answered = fetched(from, `${to}:8080`, 4);
         expect(answered.sort(), `${from} to ${to}`).toEqual(["t1", "t1", "t2", "t2"]);
       }
     }
   });
 
   test("on different networks cannot reach each other", async () => {
-    const to = [...FRONT.tasks, ...INGRESS.tasks].map(({ address }) => address);
-    for (const host of [...to, "10.250.1.2"]) {
-      const answers = await answersTo(spaceOf("t3"), { host, port: 80 });
-      expect(Object.keys(answers).join(), host).toMatch(/^(timeout|EHOSTUNREACH|ENETUNREACH)$/);
-    }
-    for (const host of ["10.250.2.5", "10.250.2.2"]) {
-      const answers = await answersTo(spaceOf("t2"), { host, port: 80 });
-      expect(Object.keys(answers).join(), host).toMatch(/^(timeout|EHOSTUNREACH|ENETUNREACH)$/);
+    const ofWeb = [...FRONT.tasks, ...INGRESS.tasks].map(({ address }) => address);
+    for (const { member, stranger, addresses } of [
+      { member: "t1", stranger: "t3", addresses: [...ofWeb, "10.250.1.2"] },
+      { member: "t3", stranger: "t2", addresses: ["10.250.2.5", "10.250.2.2"] },
+    ]) {
+      const tries = addresses.map(async (host) => {
+        expect(fetched(spaceOf(member), host).join(), host).toMatch(/^t\d$/);
+        const answers = await answersTo(spaceOf(stranger), { host, port: 80, limitMs: SILENCE_MS });
+        expect(Object.keys(answers).join(), host).toMatch(/^(timeout|EHOSTUNREACH|ENETUNREACH)$/);
+      });
+      await Promise.all(tries);
     }
   });
 
@@ -246,6 +260,7 @@ describeWithLab("containers of two engines", () => {
       "skep-id-of-ingress",
       "skep-id-of-secret",
     ]);
+    expect(runInside(host.name, ["ip", "-brief", "link"])).toContain("4098");
     await host.engine.remove("t3" as TaskId, NEVER);
     await host.network.update(nodeNetworksFor(host.nodeId, [INGRESS, FRONT], PORTS));
     await host.network.waitUntilApplied(NEVER);
@@ -253,10 +268,19 @@ describeWithLab("containers of two engines", () => {
     expect((await names()).sort()).toEqual(["skep-id-of-front", "skep-id-of-ingress"]);
     expect(runInside(host.name, ["ip", "-brief", "link"])).not.toContain("4098");
     await eventuallyPasses(async () => {
-      expect(await fetched(spaceOf("t1"), "http://10.250.1.6/")).toBe("t2");
+      expect(fetched(spaceOf("t1"), "10.250.1.6")).toEqual(["t2"]);
     });
   });
 });
+
+/** The answers to `count` requests, each on a new connection. */
+function fetched(from: string, address: string, count = 1): string[] {
+  const curl = ["curl", "-sS", "-H", "Connection: close", "-m", String(patienceMs(20_000) / 1000)];
+  const urls = Array<string>(count).fill(`http://${address}/`);
+  return runInside(from, [...curl, ...urls])
+    .trim()
+    .split("\n");
+}
 
 function networkIdsOf(taskId: TaskId): readonly NetworkId[] {
   const on = NETWORKS.filter(({ tasks }) => tasks.some((task) => task.taskId === taskId));

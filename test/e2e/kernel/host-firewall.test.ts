@@ -9,6 +9,7 @@ import { answersTo, Server } from "../../network/servers-and-clients.js";
 import { createHosts, nameOf, publishPort } from "../../network/test-hosts.js";
 import { gatewayOf, HOSTS, nodeNetworksFor, type TestNetwork } from "../../network/two-hosts.js";
 import { describeWithLab } from "../../setup/requirements.js";
+import { byTier } from "../../setup/tier.js";
 
 const [HOST1, HOST2] = HOSTS;
 const NET: TestNetwork = {
@@ -26,6 +27,8 @@ const PORT = { publishedPort: 8080, backends: [{ address: "10.250.1.5", nodeId: 
 const TARGET = { host: HOST1.address, port: 8080 };
 const ANSWER = { [`a ${gatewayOf(NET, HOST1.nodeId)}`]: 1 };
 const TIMEOUT = { timeout: 1 };
+/** The wait for an answer that must not come. The kernel answers a handshake at once. */
+const SILENCE_MS = byTier({ gate: 500, release: 2_000 });
 
 const DOCKER_USER =
   "iptables -P FORWARD DROP; iptables -N DOCKER-USER; iptables -A FORWARD -j DOCKER-USER";
@@ -73,7 +76,12 @@ describeWithLab("a published port on a host", () => {
     runInside(name, ["sh", "-ec", before]);
     await publishPort(world, [NET], PORT);
     if (after !== undefined) runInside(name, ["sh", "-ec", after]);
-    expect(await answersTo(outside, TARGET)).toEqual(answer);
+    if (answer === TIMEOUT) {
+      expect(await answersTo(outside, { ...TARGET, limitMs: SILENCE_MS })).toEqual(TIMEOUT);
+      // Only the user's rule is in the way.
+      runInside(name, ["iptables", "-F", "DOCKER-USER"]);
+    }
+    expect(await answersTo(outside, TARGET)).toEqual(ANSWER);
   });
 });
 

@@ -24,11 +24,14 @@ import {
 } from "../../network/two-hosts.js";
 import { testLogger } from "../../setup/bug-watch.js";
 import { describeWithLab } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../eventually.js";
+import { byTier, expectLatency } from "../../setup/tier.js";
+import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../eventually.js";
 
 const [HOST1, HOST2] = HOSTS;
 const VIP = "10.250.1.2";
 const REPAIR_LIMIT_MS = 5_000;
+/** Drift checks are 2 s apart. The gate moves the clock instead of waiting for the next one. */
+const SKIPPED_MS = byTier({ gate: 2_000, release: 0 });
 const NO_NAMES = { resolvers: [], search: [], options: [] };
 const TASK_A = { taskId: "a" as TaskId, networkIds: ["id-of-net1"] };
 const NEVER_ABORTED = new AbortController().signal;
@@ -62,6 +65,11 @@ class RepairLog {
       if (message === "drift repaired") this.changes.push(String(fields["what"]));
     };
     return { ...testLogger, warn, child: () => this.logger() };
+  }
+
+  /** A repair is logged once its whole group of settings is checked. */
+  async waitFor(what: string, damage: string): Promise<void> {
+    await eventuallyPasses(async () => expect(this.changes, damage).toContain(what));
   }
 }
 
@@ -128,7 +136,9 @@ describeWithLab("the network of a host", () => {
     await using serverA = await Server.start(a, "a", 80);
     await using _b = await Server.start(b, "b", 80);
     const repairLog = new RepairLog();
-    const options = { ...optionsFor(folder, host1), logger: repairLog.logger() };
+    let aheadMs = 0;
+    const clock = { ...systemClock, nowMs: () => systemClock.nowMs() + aheadMs };
+    const options = { ...optionsFor(folder, host1), clock, logger: repairLog.logger() };
     const gateway = gatewayOf(NET, HOST1.nodeId);
 
     const holds = async (): Promise<void> => {
@@ -171,15 +181,12 @@ describeWithLab("the network of a host", () => {
         [a, "virtual addresses", "nft delete table ip skep_vip"],
       ] as const) {
         repairLog.changes.length = 0;
+        aheadMs += SKIPPED_MS;
         const damagedMs = performance.now();
         runInside(space, ["sh", "-c", damage]);
+        await repairLog.waitFor(what, damage);
         await eventuallyPasses(holds);
-        // Logged once the whole group of settings is checked.
-        const { changes } = repairLog;
-        await expect
-          .poll(() => changes, { message: damage, timeout: REPAIR_LIMIT_MS })
-          .toContain(what);
-        expect(performance.now() - damagedMs, damage).toBeLessThan(REPAIR_LIMIT_MS);
+        expectLatency(performance.now() - damagedMs, REPAIR_LIMIT_MS, damage);
       }
     }
     // Without the daemon, the kernel's state and the DNS server remain.
@@ -199,12 +206,15 @@ describeWithLab("the network of a host", () => {
       expect(await answersTo(a, { host: VIP, port: 80 })).toEqual({ "a 10.250.1.5": 1 });
     }
     runInside(host1.name, ["sh", "-c", "nft add table ip mine"]);
+    // The DNS server is the only process that stays in the host's namespace.
+    const processes = (): string => runInside(outside, ["ip", "netns", "pids", host1.name]);
+    await eventuallyPasses(async () => expect(processes()).toMatch(/^\d+\n$/));
     await new HostNetwork(options).removeAll();
     expect(runInside(host1.name, ["nft", "list", "tables"])).not.toContain("skep");
     expect(runInside(host1.name, ["nft", "list", "tables"])).toContain("mine");
     expect(runInside(host1.name, ["ip", "-brief", "link"])).not.toMatch(/skep|skvx/);
     expect(runInside(host1.name, ["iptables", "-S"])).toBe(before);
-    expect(await lookup(host1.name, "127.0.0.1", "web")).toBe("ECONNREFUSED");
+    await eventuallyPasses(async () => expect(processes()).toBe(""));
     await new HostNetwork(optionsFor(folder, host2)).removeAll();
     rmSync(folder, { recursive: true });
   });
@@ -253,9 +263,11 @@ describeWithLab("the network of a host", () => {
       const { network } = running;
       await network.update(nodeNetworksFor(HOST1.nodeId, [NET]));
       await network.prepare(TASK_A, NO_NAMES, NEVER_ABORTED);
-      const signal = AbortSignal.timeout(REPAIR_LIMIT_MS);
+      const startedMs = performance.now();
+      const signal = AbortSignal.timeout(WAIT_TIMEOUT_MS);
       const waiting = network.waitUntilProgrammed("a" as TaskId, pid, signal);
       await expect(waiting).resolves.toBeUndefined();
+      expectLatency(performance.now() - startedMs, REPAIR_LIMIT_MS);
     }
     await new HostNetwork(options).removeAll();
     rmSync(folder, { recursive: true });
@@ -276,11 +288,13 @@ describeWithLab("the network of a host", () => {
       await running.network.update(nodeNetworksFor(HOST1.nodeId, [NET], [PORT]));
       await running.network.waitUntilApplied(NEVER_ABORTED);
       const forwarding = (): string => run("iptables -S FORWARD");
-      await expect.poll(forwarding).toContain(jumps[1]);
+      await eventuallyPasses(async () => expect(forwarding()).toContain(jumps[1]));
       // As version 20.10 does whenever a network is created.
       const first = (to: string): string => `iptables -I FORWARD -j ${to}`;
       run(`${first("DOCKER")}; iptables -D FORWARD -j DOCKER-USER; ${first("DOCKER-USER")}`);
-      await expect.poll(forwarding, { timeout: REPAIR_LIMIT_MS }).toContain(jumps.join("\n"));
+      const damagedMs = performance.now();
+      await eventuallyPasses(async () => expect(forwarding()).toContain(jumps.join("\n")));
+      expectLatency(performance.now() - damagedMs, REPAIR_LIMIT_MS);
     }
     await new HostNetwork(options).removeAll();
     rmSync(folder, { recursive: true });
@@ -314,7 +328,13 @@ describeWithLab("the network of a host", () => {
       await network.update(nodeNetworksFor(HOST1.nodeId, [NET], []));
       await network.waitUntilApplied(NEVER_ABORTED);
       expect(repairLog.changes).toEqual([]);
+      // A foreign change is reported.
+      const damage = "ip route delete 10.250.1.0/24";
+      runInside(host1.name, damage.split(" "));
+      aheadMs = 180_000;
+      await repairLog.waitFor("overlay", damage);
     }
+    expect(new Set(repairLog.changes)).toEqual(new Set(["overlay"]));
     await new HostNetwork(options).removeAll();
     rmSync(folder, { recursive: true });
   });

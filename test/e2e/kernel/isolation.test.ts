@@ -16,6 +16,7 @@ import {
   withIpv6,
 } from "../../network/two-hosts.js";
 import { describeWithLab } from "../../setup/requirements.js";
+import { byTier } from "../../setup/tier.js";
 
 const [HOST1, HOST2] = HOSTS;
 const PORT = 8080;
@@ -54,6 +55,8 @@ const NETWORKS = [INGRESS, FRONT, BACK];
 const OTHERS = [INGRESS, BACK];
 const TARGETS = OTHERS.flatMap(({ tasks }) => tasks);
 const TIMEOUT = { timeout: 1 };
+/** The wait for an answer that must not come. The kernel answers a handshake at once. */
+const SILENCE_MS = byTier({ gate: 500, release: 2_000 });
 
 /** Counts the packets that the namespace receives from now on. */
 function count(namespace: string): void {
@@ -77,7 +80,9 @@ async function openPort(world: TestHosts): Promise<void> {
 
 async function expectUnreachable(from: string): Promise<void> {
   const tries = TARGETS.flatMap(({ address: host }) =>
-    (["tcp", "udp"] as const).map((protocol) => answersTo(from, { host, port: 80, protocol })),
+    (["tcp", "udp"] as const).map((protocol) =>
+      answersTo(from, { host, port: 80, protocol, limitMs: SILENCE_MS }),
+    ),
   );
   for (const answers of await Promise.all(tries)) expect(answers).toEqual(TIMEOUT);
 }
@@ -112,6 +117,10 @@ describeWithLab("tasks of other networks", () => {
     expect(await answersTo(a1, { host: "10.250.1.6", port: 80 })).toEqual({ "a2 10.250.1.5": 1 });
     const published = await answersTo(a1, { host: HOST1.address, port: PORT }, 10);
     expect(Object.values(published)).toEqual([5, 5]);
+    const withinBack = await answersTo(nameOf(world, "b1"), { host: "10.250.2.6", port: 80 });
+    expect(withinBack).toEqual({ ECONNREFUSED: 1 });
+    // The counters see packets that do arrive.
+    for (const target of targets) expect(Number(counted(target)), target).toBeGreaterThan(0);
     await using _out = await Server.start(outside, "outside", 80);
     runInside(outside, ["ip", "route", "flush", "root", "10.250.0.0/16"]);
     runInside(outside, ["ip", "route", "add", "10.250.1.0/24", "via", HOST1.address]);
@@ -128,7 +137,6 @@ describeWithLab("tasks of other networks", () => {
     await new OverlayReconciler(kernel).apply(node);
     runInside(name, ["sh", "-c", "echo 1 > /proc/sys/net/ipv6/conf/all/forwarding"]);
     const reconciler = new IngressReconciler(kernel, nodeId);
-    await reconciler.apply(node);
     for (const [taskId, address, gateway] of [
       ["a1", "fd00:1::5/64", "fd00:1::1"],
       ["b1", "fd00:2::5/64", "fd00:2::1"],
@@ -139,10 +147,14 @@ describeWithLab("tasks of other networks", () => {
     }
     const a1 = nameOf(world, "a1");
     // No server listens there, so a refusal proves that the address is reachable.
-    expect(await answersTo(a1, { host: "fd00:1::1", port: 9 })).toEqual({ ECONNREFUSED: 1 });
-    expect(await answersTo(a1, { host: "fd00:2::5", port: 9 })).toEqual(TIMEOUT);
+    const reached = { ECONNREFUSED: 1 };
+    const b1 = { host: "fd00:2::5", port: 9 };
+    expect(await answersTo(a1, b1)).toEqual(reached);
+    await reconciler.apply(node);
+    expect(await answersTo(a1, { host: "fd00:1::1", port: 9 })).toEqual(reached);
+    expect(await answersTo(a1, { ...b1, limitMs: SILENCE_MS })).toEqual(TIMEOUT);
     await reconciler.apply(nodeNetworksFor(nodeId, NETWORKS));
-    expect(await answersTo(a1, { host: "fd00:2::5", port: 9 })).toEqual({ ECONNREFUSED: 1 });
+    expect(await answersTo(a1, b1)).toEqual(reached);
     reconciler.closeIdle();
   });
 

@@ -194,7 +194,7 @@ describeWithLab("in the kernel", () => {
     await using server = await Server.start(b, "b", 80);
     runInside(b, ["ip", "link", "set", "eth0", "address", "8e:11:22:33:44:55"]);
     const target = { host: "10.250.1.6", port: 80 };
-    expect(Object.keys(await answersTo(a, target))).not.toContain("b 10.250.1.5");
+    expect(await answersTo(a, { ...target, limitMs: 2_000 })).toEqual({ timeout: 1 });
 
     const state = nodeNetworksFor(HOST2.nodeId, [NET]);
     const networks = state.networks.map((network) => ({
@@ -265,9 +265,14 @@ describeWithLab("in the kernel", () => {
     runInside(host, ["sh", "-ec", `ip link add vx-001000 ${device}`]);
     runInside(host, ["ip", "link", "set", "vx-001000", "netns", sandbox]);
     const kernel = new Kernel({ path: PATH, namespace: namespacePath(host) });
-    const reconciler = new OverlayReconciler(kernel);
-    await reconciler.apply(nodeNetworksFor(HOST1.nodeId, [{ ...NET, vni: vni ?? 0 }]));
-    reconciler.closeIdle();
+    const create = async (id: number): Promise<void> => {
+      const reconciler = new OverlayReconciler(kernel);
+      const node = nodeNetworksFor(HOST1.nodeId, [{ ...NET, vni: id }]);
+      await reconciler.apply(node).finally(() => reconciler.closeIdle());
+    };
+    await expect(create(4096)).rejects.toThrow(/exists/);
+    await create(vni ?? 0);
+    expect(runInside(host, ["ip", "-details", "link"])).toContain(`vxlan id ${vni} `);
   });
 
   test("every host balances a published port evenly, from outside and on loopback", async () => {
