@@ -59,7 +59,8 @@ test("no snapshot is taken while the state is older than the membership", async 
   await member.compact();
 });
 
-test("a snapshot of this member does not replace a newer one received in the meantime", async () => {
+/** An exchange that has received the snapshot at entry 9, and has not installed it yet. */
+async function afterReceiving(): Promise<{ exchange: SnapshotExchange; log: LogFile }> {
   const disk = new SimulatedDisk();
   const place = { disk, encryption: encryptionOf(disk), logger: silentLogger };
   const log = await LogFile.open({ ...place, folder: "/log", onFatal: fail });
@@ -75,6 +76,20 @@ test("a snapshot of this member does not replace a newer one received in the mea
   });
   const message = { kind: "snapshot", from: LEADER, to: ME, term: 2 } as const;
   await exchange.receive({ ...message, snapshot: snapshotAt(9) }, stateAt(9));
+  return { exchange, log };
+}
+
+test("entries that arrive together with a snapshot are written after it", async () => {
+  const { exchange, log } = await afterReceiving();
+  await exchange.install(snapshotAt(9), {
+    entries: [{ kind: "data", index: 10, term: 2, data: new Uint8Array([1]) }],
+    hardState: { term: 2, vote: undefined, commit: 9 },
+  });
+  expect([log.firstIndex, log.lastIndex]).toEqual([10, 10]);
+});
+
+test("a snapshot of this member does not replace a newer one received in the meantime", async () => {
+  const { exchange } = await afterReceiving();
   await exchange.install(snapshotAt(9), {});
 
   exchange.taken(snapshotAt(5));

@@ -155,7 +155,7 @@ const BUGS: readonly Bug[] = [
     "a task's reservation is released before its end is reported",
     "manager/scheduler/core/cluster-state.ts",
     "if (task.nodeId !== undefined && holdsResources(task)) this",
-    "if (task.nodeId !== undefined && holdsResources(task) && isWanted(task.desired)) this",
+    "if (task.nodeId !== undefined && holdsResources(task) && shouldRun(task.desired)) this",
   ],
   [
     "an uncommitted placement reserves nothing",
@@ -167,7 +167,7 @@ const BUGS: readonly Bug[] = [
     "a worker receives other nodes' tasks",
     "manager/dispatcher/core/assignments.ts",
     "return view.tasksOfNode(nodeId).filter((task) => isAssignedTo(task, nodeId));",
-    "return view.tasks().filter((task) => task.nodeId !== undefined && belongsTo(task, task.nodeId));",
+    "return view.tasks().filter((task) => task.nodeId !== undefined && isAssignedTo(task, task.nodeId));",
   ],
   [
     "an agent's complete assignment set lacks a task",
@@ -192,7 +192,7 @@ const BUGS: readonly Bug[] = [
     "manager/orchestrator/core/node-eligibility.ts",
     'return matchesNode(constraints, node) ? "eligible" : "leaving";',
     'return matchesNode([], node) ? "eligible" : "leaving";',
-    "test/scenarios/update-constraint.txt",
+    "test/scenarios/constraint.txt",
   ],
   [
     "a stopping task counts as stopped",

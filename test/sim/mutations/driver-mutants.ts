@@ -65,9 +65,8 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
     name: "entries received together with a snapshot are not persisted",
     file: "manager/raft/snapshots/snapshot-exchange.ts",
     find: "await log.append({ reset: { index, term }, ...follows });",
-    replace:
-      "await log.append(follows.hardState ? { restart: { index, term }, hardState: follows.hardState } : { restart: { index, term } });",
-    caughtBy: "simulation",
+    replace: "await log.append({ reset: { index, term }, ...follows, entries: [] });",
+    caughtBy: "manager/raft/snapshots/snapshot-exchange.test.ts",
   },
   {
     name: "the log is not reset after an installed snapshot",
