@@ -6,7 +6,7 @@ import { beforeAll, expect, test } from "vitest";
 
 import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
 import { eventually, eventuallyPasses } from "../eventually.js";
-import { expectManagers, joinAsManager, readApi } from "../nodes.js";
+import { expectManagers, expectNodes, joinAsManager, readApi } from "../nodes.js";
 import type { SkepdProcess } from "../skepd-process.js";
 import { STEADY_LEADER, useDaemons } from "./shared-daemons.js";
 
@@ -116,7 +116,7 @@ test("a follower forwards the request to the leader", async () => {
   const follower = await start("host-b");
   await joinAsManager(follower, skepd);
   await expectManagers([skepd, follower]);
-  expect(await readApi(follower, "/skep/v1/swarm/raft")).toMatchObject({ role: "follower" });
+  await expectNodes(skepd, ["Leader host-a Ready", "Reachable host-b Ready"]);
   await skepd.skep.output([...CREATE, "--name", "api", ...SLEEP]);
   await running("api", 1);
   const explain = ["service", "explain", "--format", "{{.Name}} {{.FromLeader}}", "api"];
