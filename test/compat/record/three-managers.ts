@@ -2,6 +2,7 @@
 import { join } from "node:path";
 
 import { eventually } from "../../e2e/eventually.js";
+import { RELAXED_ELECTION_TICKS } from "../../e2e/failure-detection.js";
 import type { SkepdProcess } from "../../e2e/skepd-process.js";
 import { startHost } from "../open-sample.js";
 import { skep } from "../skep-line.js";
@@ -20,7 +21,7 @@ const listenOn = (host: number): string[] => ["--listen-addr", `127.77.0.${host}
 
 export async function recordThreeManagers(folder: string): Promise<void> {
   const skepd = await startHost("manager-1", listenOn(1));
-  await skep(skepd, "swarm init --task-history-limit 50");
+  await skep(skepd, `swarm init --task-history-limit 50 --election-tick ${RELAXED_ELECTION_TICKS}`);
   await skep(skepd, "swarm update --snapshot-interval 200 --log-entries-for-slow-followers 50");
   const first = { skepd, name: "manager-1", args: listenOn(1), nodeId: await nodeIdOf(skepd) };
   const second = await addNode(skepd, { name: "manager-2", role: "manager", args: listenOn(2) });
