@@ -7,7 +7,7 @@ import type { ApiAnswer } from "../../setup/api-client.js";
 import { dockerCommand } from "../../setup/docker-command.js";
 import { describeIf } from "../../setup/requirements.js";
 import { byTier } from "../../setup/tier.js";
-import { eventuallyPasses } from "../eventually.js";
+import { eventually, eventuallyPasses } from "../eventually.js";
 import { RELAXED_ELECTION_TICKS } from "../failure-detection.js";
 import {
   expectManagers,
@@ -113,8 +113,8 @@ describeIf("a rotation of the root certificate", obstacle, () => {
     // Only a new leader can confirm this read.
     await eventuallyPasses(async () => expect(await isRotating(other)).toBe(true));
     // The tests above expect no such entry, which proves something only if a lost session writes it.
-    await eventuallyPasses(() =>
-      Promise.resolve(expect(other.logged(SESSION_ENDED)).not.toEqual([])),
+    await eventually("the lost session is logged", () =>
+      Promise.resolve(other.logged(SESSION_ENDED).at(0)),
     );
     await Promise.all([led.start(), worker.start()]);
     await eventuallyPasses(async () => expect(await isRotating(other)).toBe(false));
