@@ -78,14 +78,7 @@ export default defineConfig({
       },
       { test: { ...common, name: "tidy", include: [TIDY] } },
       { test: { ...common, name: "aws-cdk", include: [CDK_TESTS] } },
-      {
-        test: {
-          ...common,
-          name: "seeds",
-          include: SLOW_TESTS,
-          maxWorkers: availableParallelism(),
-        },
-      },
+      { test: { ...common, name: "slow", include: SLOW_TESTS, maxWorkers: 1 } },
       // These files share only an engine, in which each finds its own containers by label.
       {
         test: { ...endToEnd("e2e", "e2e/{one-host,process-clusters,kernel}", 1), maxWorkers: 2 },

@@ -49,7 +49,7 @@ export function gateRuns() {
     vitest("lab-calm", ["--project=lab-calm"], MIXED),
     vitest("lab-faults", ["--project=lab-faults"], MIXED),
     vitest("e2e", ["--project=e2e", ...others]),
-    vitest("seeds", ["--project=seeds", "--maxWorkers=1"]),
+    vitest("slow", ["--project=slow"]),
   ];
 }
 

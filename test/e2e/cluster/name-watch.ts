@@ -5,7 +5,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { RESOLVER_CODE } from "../../network/resolver-code.js";
+import { ANSWER_LIMIT_MS, RESOLVER_CODE } from "../../network/resolver-code.js";
+import { patienceMs } from "../../setup/patience.js";
+import { byTier } from "../../setup/tier.js";
 import { eventually } from "../eventually.js";
 import type { Container, TestCluster } from "./test-cluster.js";
 
@@ -20,7 +22,7 @@ interface Answer {
 const ASK = `${RESOLVER_CODE}
 const { existsSync, renameSync, writeFileSync } = require("fs");
 const [server, file, until, ...names] = process.argv.slice(1);
-const resolve = resolverOf(server);
+const resolve = resolverOf(server, ${byTier({ gate: patienceMs(5_000), release: ANSWER_LIMIT_MS })});
 const answers = Object.fromEntries(names.map((name) => [name, []]));
 const look = async (name) => {
   const atMs = Date.now();

@@ -31,9 +31,8 @@ describeWithLab("networks as objects", () => {
   const cluster = useCalmLab("obj");
   let docker: CommandLine;
 
-  beforeAll(async () => {
+  beforeAll(() => {
     docker = cluster.dockerOn("host1");
-    await docker.output(["node", "update", "--availability", "drain", "host3"]);
   });
 
   async function deploy(stack: string, text: string): Promise<void> {
@@ -77,16 +76,16 @@ describeWithLab("networks as objects", () => {
     "a full network gets another subnet, and running tasks are not touched ($network)",
     async ({ network, flags, exit }) => {
       const subnet = network === "obj-narrow" ? "10.71.1" : "10.71.2";
-      // Sixteen addresses: network, broadcast, gateway, a virtual address and two hosts leave ten.
+      // Sixteen addresses: network, broadcast, gateway, a virtual address and three hosts leave nine.
       const create = ["network", "create", "-d", "overlay", ...flags, "--subnet", `${subnet}.0/28`];
       await docker.output([...create, network]);
-      await serve(network, 12);
+      await serve(network, 11);
       const errors = ["service", "ps", "--no-trunc", "--format", "{{.Error}}", network];
       await eventuallyPasses(async () => {
         expect(await docker.output(errors)).toContain(
           `network ${network} is full: the 13 addresses of ${subnet}.0/28 are in use; add a subnet to it (skep network update --subnet-add CIDR ${network}) or run fewer tasks on it`,
         );
-        expect(await containersOf(network)).toHaveLength(10);
+        expect(await containersOf(network)).toHaveLength(9);
       });
       const before = await containersOf(network);
       await cluster
@@ -111,7 +110,7 @@ describeWithLab("networks as objects", () => {
 
   test("containers of services are found by their network, and are no result of is-task=false", async () => {
     await docker.output(["network", "create", "-d", "overlay", "--attachable", "obj-seen"]);
-    await serve("obj-seen", 2);
+    await serve("obj-seen", 3);
     await cluster.converged();
     const ofTask = (await containersOf("obj-seen")).find(({ host }) => host === "host1")!.id;
     const own = await docker.output(["run", "-d", "--network", "obj-seen", IMAGE, "sleep", "1000"]);
