@@ -85,7 +85,7 @@ export default defineConfig({
       },
       { test: endToEnd("lab-calm", "e2e/lab-calm", 2) },
       { test: endToEnd("lab-faults", "e2e/lab-faults", 3) },
-      { test: endToEnd("release", "release", 4) },
+      { test: { ...endToEnd("release", "release", 4), env: { SKEP_TEST_TIER: "release" } } },
     ],
   },
 });

@@ -28,7 +28,7 @@ const CUT_LIMIT_MS = 30_000;
 const SNAPSHOT_EVERY = 250;
 
 const seed = process.env["SKEP_E2E_SEED"] ?? String(systemRandom().below(2 ** 32));
-const replay = `SKEP_E2E_SEED=${seed} SKEP_E2E_CUTS=${CUTS} npx vitest run --project e2e test/e2e/power-cuts`;
+const replay = `SKEP_E2E_SEED=${seed} SKEP_E2E_CUTS=${CUTS} npm test -- power-cuts`;
 
 describeIf("power cuts", labUnsupportedReason(), () => {
   test.each(["ext4", "xfs", "btrfs"] as const)(

@@ -12,7 +12,9 @@ import { machineObstacle, runInMachine } from "../../virtual-machine/virtual-mac
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
 
-const PROGRAM = fileURLToPath(new URL("../../virtual-machine/encrypted-overlay.ts", import.meta.url));
+const PROGRAM = fileURLToPath(
+  new URL("../../virtual-machine/encrypted-overlay.ts", import.meta.url),
+);
 /** For downloads of about 100 MB, and machines without virtualization. */
 const WITH_DOWNLOADS = { timeout: 600_000 };
 const ALL_ANSWERED = { sent: 3, received: 3 };
