@@ -24,15 +24,17 @@ const CDK_TESTS = "deploy/aws/cdk/*.test.ts";
 /** Part of `npm run check`: the rules of this repository. */
 const TIDY = "test/tidy.test.ts";
 
-const setupFile = (name: string): string =>
-  fileURLToPath(new URL(`./test/setup/${name}`, import.meta.url));
+const FAIL_ON_BUGS = fileURLToPath(new URL("./test/setup/fail-on-bugs.ts", import.meta.url));
+const PROGRAMS = fileURLToPath(new URL("./test/setup/programs.mjs", import.meta.url));
+const ENGINE = fileURLToPath(new URL("./test/setup/provide-engine.ts", import.meta.url));
+const LABS = fileURLToPath(new URL("./test/setup/provide-labs.ts", import.meta.url));
 
 const common = {
   testTimeout: patienceMs(3 * MINUTE_MS),
   hookTimeout: patienceMs(5 * MINUTE_MS),
   // The files share their worker's modules, which halves the time: a test undoes what it changes.
   isolate: false,
-  setupFiles: setupFile("fail-on-bugs.ts"),
+  setupFiles: FAIL_ON_BUGS,
 };
 
 /** @param groupOrder projects of one run take turns in this order */
@@ -41,7 +43,7 @@ function endToEnd(name: string, folders: string, groupOrder: number) {
     ...common,
     name,
     include: [`test/${folders}/**/*.test.ts`],
-    globalSetup: ["provide-engine.ts", "provide-labs.ts"].map(setupFile),
+    globalSetup: [ENGINE, LABS],
     maxWorkers: 1,
     sequence: { groupOrder },
   };
@@ -69,7 +71,7 @@ export default defineConfig({
             "{shared,manager,worker,node,cli,dashboard,deploy,bench,scripts,test}/**/*.test.ts",
           ],
           exclude: ["**/node_modules/**", "test/{e2e,release}/**", ...SLOW_TESTS, CDK_TESTS, TIDY],
-          globalSetup: setupFile("programs.mjs"),
+          globalSetup: PROGRAMS,
           testTimeout: patienceMs(MINUTE_MS),
           expect: { poll: { timeout: patienceMs(30_000), interval: 10 } },
           // One more than there are cores, because some tests wait for timers and child processes.

@@ -19,21 +19,14 @@ export interface LocalSwarm {
   readonly RemoteManagers: readonly { readonly Addr: string }[] | null;
 }
 
-/** @throws Error unless the status is 200, so that no test takes an error for a state. */
-export async function readApi<T>(skepd: SkepdProcess, path: string): Promise<T> {
-  const { status, text, json } = await skepd.call({ path });
-  if (status !== 200) throw new Error(`GET ${path}: ${status} ${text}`);
-  return json as T;
-}
-
 export async function swarmOf(skepd: SkepdProcess): Promise<LocalSwarm> {
-  return (await readApi<{ readonly Swarm: LocalSwarm }>(skepd, "/info")).Swarm;
+  return (await skepd.request<{ readonly Swarm: LocalSwarm }>("/info")).Swarm;
 }
 
 /** The manager's advertised address as `host:port`. */
 export async function managerAddress(manager: SkepdProcess): Promise<string> {
   const { NodeID } = await swarmOf(manager);
-  const { ManagerStatus } = await readApi<Node>(manager, `/nodes/${NodeID}`);
+  const { ManagerStatus } = await manager.request<Node>(`/nodes/${NodeID}`);
   if (!ManagerStatus?.Addr) throw new Error(`manager ${NodeID} has no address yet`);
   return ManagerStatus.Addr;
 }
@@ -42,7 +35,7 @@ export async function joinToken(
   manager: SkepdProcess,
   role: "Worker" | "Manager" = "Worker",
 ): Promise<string> {
-  const swarm = await readApi<{ JoinTokens: Record<typeof role, string> }>(manager, "/swarm");
+  const swarm = await manager.request<{ JoinTokens: Record<typeof role, string> }>("/swarm");
   return swarm.JoinTokens[role];
 }
 
@@ -63,7 +56,7 @@ export async function joinAsManager(joiner: SkepdProcess, manager: SkepdProcess)
 
 /** Sorted lines in the words of `node ls`, such as `Leader host-a Ready` or `host-b Down`. */
 export async function nodesOf(manager: SkepdProcess): Promise<string[]> {
-  const lines = (await readApi<Node[]>(manager, "/nodes")).map((node) => {
+  const lines = (await manager.request<Node[]>("/nodes")).map((node) => {
     const words = [managerStatus(node), node.Description.Hostname, capitalized(node.Status.State)];
     return words.join(" ").trim();
   });
@@ -82,7 +75,7 @@ export async function expectAddress(
   address: string,
 ): Promise<void> {
   await eventuallyPasses(async () => {
-    expect((await readApi<Node>(manager, `/nodes/${hostname}`)).Status.Addr).toBe(address);
+    expect((await manager.request<Node>(`/nodes/${hostname}`)).Status.Addr).toBe(address);
   });
 }
 
@@ -94,10 +87,10 @@ export async function expectManagers(managers: readonly SkepdProcess[]): Promise
   await eventuallyPasses(async () => {
     const ids = (await Promise.all(managers.map(swarmOf))).map(({ NodeID }) => NodeID).sort();
     for (const manager of managers) {
-      const nodes = await readApi<Node[]>(manager, "/nodes");
+      const nodes = await manager.request<Node[]>("/nodes");
       const ready = nodes.filter(({ Status }) => Status.State === "ready").map(({ ID }) => ID);
       expect(ready).toEqual(expect.arrayContaining(ids));
-      const { members } = await readApi<RaftReport>(manager, "/skep/v1/swarm/raft");
+      const { members } = await manager.request<RaftReport>("/skep/v1/swarm/raft");
       expect(members.map(({ nodeId }) => nodeId).sort()).toEqual(ids);
       for (const { role, reachability } of members) {
         expect(`${role} ${reachability}`).toMatch(/^(leader|follower) reachable$/);

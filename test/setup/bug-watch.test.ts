@@ -6,7 +6,8 @@ import { expect, test } from "vitest";
 import { temporaryFolder } from "../test-host.js";
 import { expectNoBugs, testLogger, watchLog } from "./bug-watch.js";
 
-test.fails("a test fails if the code under test logs a bug", () => {
+// Not a disabled test: its failure, in the hook of `fail-on-bugs.ts`, is the expected result.
+test("a test fails if the code under test logs a bug", { fails: true }, () => {
   testLogger.debug({ error: new TypeError("injected") }, "retrying");
 });
 

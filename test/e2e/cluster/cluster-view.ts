@@ -2,7 +2,7 @@
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { Task } from "../../../shared/docker-api/task.js";
-import { callApi } from "../../setup/api-client.js";
+import { requestApi } from "../../setup/api-client.js";
 
 export interface ClusterView {
   readonly nodes: readonly Node[];
@@ -33,10 +33,8 @@ export async function readView(socket: string): Promise<ClusterView> {
 }
 
 /** @throws Error with the message of a response that is no success */
-export async function getJson<T>(socket: string, path: string): Promise<T> {
-  const { json, status, text } = await callApi(socket, { path });
-  if (status !== 200) throw new Error(`GET ${path} on ${socket}: ${status} ${text}`);
-  return json as T;
+export function getJson<T>(socket: string, path: string): Promise<T> {
+  return requestApi<T>(socket, { path });
 }
 
 /** @param addresses each with the length of its prefix */
@@ -52,8 +50,8 @@ function viewOf(task: Task, nodes: readonly Node[]): TaskView {
   });
   return {
     ...task,
-    host: node?.Description?.Hostname ?? "",
-    underlay: node?.Description?.Network?.DataPathAddr ?? node?.Status.Addr ?? "",
+    host: node?.Description.Hostname ?? "",
+    underlay: node?.Description.Network?.DataPathAddr ?? node?.Status.Addr ?? "",
     isServing:
       task.DesiredState === "running" &&
       task.Status.State === "running" &&

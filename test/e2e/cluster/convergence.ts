@@ -74,7 +74,7 @@ function unsettledTasks({ services, tasks }: ClusterView, hosts: readonly string
     ["updating", "rollback_started"].includes(UpdateStatus?.State ?? ""),
   );
   const changing = tasks.filter(
-    (task) => hosts.includes(task.host) && !task.isServing && !ENDED.includes(task.Status.State!),
+    (task) => hosts.includes(task.host) && !task.isServing && !ENDED.includes(task.Status.State),
   );
   return [
     ...updating.map(({ Spec }) => `service ${Spec.Name} is being updated`),
@@ -123,5 +123,5 @@ async function onEach<T>(items: readonly T[], find: (item: T) => Promise<string[
 }
 
 function hostOf({ Description }: Node): string {
-  return Description?.Hostname ?? "";
+  return Description.Hostname ?? "";
 }

@@ -125,7 +125,7 @@ function namesOf(service: Service, view: ClusterView, { names }: HostNetwork): F
 function vipsOf(service: Service, view: ClusterView, { tables }: HostNetwork): Finding[] {
   return [...tables].flatMap(([client, table]) =>
     overlaysOf(client).flatMap(({ id, name: network }) => {
-      const vips = (service.Endpoint?.VirtualIPs ?? []).filter((vip) => vip.NetworkID === id);
+      const vips = (service.Endpoint.VirtualIPs ?? []).filter((vip) => vip.NetworkID === id);
       const vip = ipv4Among(vips.map(({ Addr }) => Addr));
       if (vip === undefined) return [];
       const elements = table.matchAll(new RegExp(` ${vip} [.] \\S+ : ([\\d.]+)`, "g"));
@@ -140,7 +140,7 @@ function portsOf(service: Service, view: ClusterView, { host, kernel }: HostNetw
   const all = tasksOf(service, view);
   const own = all.filter((task) => task.host === host && task.isServing);
   const local = service.Spec.Labels?.["skep.publish.local"]?.split(",") ?? [];
-  return (service.Endpoint?.Ports ?? [])
+  return (service.Endpoint.Ports ?? [])
     .filter(({ PublishMode }) => PublishMode === "ingress")
     .map(({ Protocol, PublishedPort }) => {
       const what = `chain ${Protocol}_${PublishedPort}`;

@@ -13,13 +13,13 @@ import { LabError } from "../../../deploy/lab/lab-error.js";
 import { type LabOptions, Laboratory } from "../../../deploy/lab/laboratory.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import type {} from "../../matrix/host-sets.js";
+import { requestApi } from "../../setup/api-client.js";
 import { watchLog } from "../../setup/bug-watch.js";
 import type { SharedLab } from "../../setup/provide-labs.js";
 import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../eventually.js";
 import { labFolder } from "../lab-traces.js";
 import { getJson } from "./cluster-view.js";
 import {
-  change,
   clusterInventory,
   hostInventory,
   removeFromCluster,
@@ -70,7 +70,7 @@ export function useFaultsLab(size: { managers: number; hosts?: number }): TestCl
       await repair(lab);
       for (const host of HOSTS.toReversed()) {
         const leave = { method: "POST", path: "/swarm/leave?force=1" };
-        if (await isInCluster(lab, host)) await change(lab.host(host).skepSocket, leave);
+        if (await isInCluster(lab, host)) await requestApi(lab.host(host).skepSocket, leave);
       }
       await removeFromEngines(lab, "");
     },

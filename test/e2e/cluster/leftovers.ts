@@ -1,7 +1,7 @@
 /** Removes what a test file created in a shared laboratory, and lists what is in one. */
 import type { Laboratory } from "../../../deploy/lab/laboratory.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
-import { type ApiCall, callApi } from "../../setup/api-client.js";
+import { requestApi } from "../../setup/api-client.js";
 import { getJson } from "./cluster-view.js";
 
 /** In an order in which none is in use when it is removed. */
@@ -29,11 +29,11 @@ export async function removeFromEngines(lab: Laboratory, prefix: string): Promis
 /** Also undoes changes of the nodes' labels and availability. */
 export async function removeFromCluster(socket: string, prefix: string): Promise<void> {
   for (const { path, name } of await clusterObjects(socket))
-    if (name.startsWith(prefix)) await change(socket, { method: "DELETE", path });
+    if (name.startsWith(prefix)) await requestApi(socket, { method: "DELETE", path });
   for (const { ID, Spec, Version } of await getJson<Node[]>(socket, "/nodes")) {
     if (Spec.Availability === "active" && Object.keys(Spec.Labels ?? {}).length === 0) continue;
     const path = `/nodes/${ID}/update?version=${Version.Index}`;
-    await change(socket, { path, body: { ...Spec, Availability: "active", Labels: {} } });
+    await requestApi(socket, { path, body: { ...Spec, Availability: "active", Labels: {} } });
   }
 }
 
@@ -49,12 +49,6 @@ export async function hostInventory(lab: Laboratory): Promise<string[]> {
 
 export async function volumeInventory(lab: Laboratory): Promise<string[]> {
   return linesOfHosts(lab, "docker volume ls --format 'volume {{.Name}}'");
-}
-
-/** @throws Error with the message of a response that is no success */
-export async function change(socket: string, call: ApiCall): Promise<void> {
-  const { status, text } = await callApi(socket, call);
-  if (status >= 300) throw new Error(`${call.path} on ${socket}: ${status} ${text}`);
 }
 
 async function linesOfHosts(lab: Laboratory, script: string): Promise<string[]> {

@@ -4,19 +4,20 @@ import { readFileSync } from "node:fs";
 import { expect } from "vitest";
 
 import { Laboratory } from "../../../deploy/lab/laboratory.js";
+import type { Node } from "../../../shared/docker-api/node-spec.js";
 import { type Answers, requestCommand, type Requests } from "../../network/requests.js";
+import { ANSWER_LIMIT_MS } from "../../network/resolver-code.js";
+import { filtered } from "../../setup/api-client.js";
 import type { CommandLine } from "../../setup/command-line.js";
 import { dockerCommand } from "../../setup/docker-command.js";
+import { patienceMs } from "../../setup/patience.js";
 import { byTier } from "../../setup/tier.js";
 import { eventually, eventuallyPasses } from "../eventually.js";
 import { RELAXED_ELECTION_TICKS, RELAXED_NODE_FLAGS } from "../failure-detection.js";
 import { skepOn } from "../skep-on.js";
 import { getJson, readView } from "./cluster-view.js";
-import { networkDifferences, readHostNetwork } from "./host-networks.js";
-import { patienceMs } from "../../setup/patience.js";
-import { ANSWER_LIMIT_MS } from "../../network/resolver-code.js";
-import type { Node } from "../../../shared/docker-api/node-spec.js";
 import { disagreements, type Exceptions } from "./convergence.js";
+import { networkDifferences, readHostNetwork } from "./host-networks.js";
 
 export const HOSTS = ["host1", "host2", "host3"] as const;
 export type Host = (typeof HOSTS)[number];
@@ -26,6 +27,7 @@ export const ADDRESS_OF = {
   host3: "192.168.77.3",
 } as const;
 
+const SWARM_LABEL = "com.docker.swarm.";
 const IMAGE = "skep/busybox:1";
 /** Serves its hostname. */
 const SERVE = ["sh", "-c", "hostname > /index.html; exec httpd -f -p 80 -h /"];
@@ -141,7 +143,7 @@ export class TestCluster {
     return eventually(`a leader among ${String(hosts)}`, async () => {
       const seen = hosts.map(async (host) => {
         const nodes = await getJson<Node[]>(this.lab.host(host).skepSocket, "/nodes");
-        return nodes.find(({ ManagerStatus }) => ManagerStatus?.Leader)?.Description?.Hostname;
+        return nodes.find(({ ManagerStatus }) => ManagerStatus?.Leader)?.Description.Hostname;
       });
       const leaders = await Promise.all(seen);
       return hosts.find((host) => leaders.every((leader) => leader === host));
@@ -194,19 +196,20 @@ export class TestCluster {
     return stdout.trim();
   }
 
+  /** The containers of the service that the engines run, with their addresses on `network`. */
   async containersOf(service: string, network: string): Promise<Container[]> {
-    const networkId = await this.#networkId(network);
-    const format = `{{.Id}} {{.Name}} {{(index .NetworkSettings.Networks "skep-${networkId}").IPAddress}}`;
-    const found = this.lab.hosts.map(async ({ name: on }) => {
-      const host = on as Host;
-      const list = `docker ps --quiet --filter label=com.docker.swarm.service.name=${service} | xargs -r docker inspect --format '${format}'`;
-      const lines = (await this.run(host, ["sh", "-c", list])).split("\n").filter(Boolean);
-      return lines.map((line) => {
-        const [id = "", name = "", address = ""] = line.split(" ");
-        return { host, id, name: name.slice(1), address };
-      });
+    const path = filtered("/containers/json", { label: [`${SWARM_LABEL}service.name=${service}`] });
+    type Listed = { Id: string; Labels: Record<string, string> };
+    const lists = this.lab.hosts.map(({ dockerSocket }) => getJson<Listed[]>(dockerSocket, path));
+    const running = (await Promise.all(lists)).flat();
+    const { tasks } = await readView(this.lab.host(this.manager).skepSocket);
+    return running.map(({ Id: id, Labels }) => {
+      const task = tasks.find(({ ID }) => ID === Labels[`${SWARM_LABEL}task.id`]);
+      if (task === undefined) throw new Error(`the container ${id} of ${service} has no task`);
+      const address = task.addresses.get(network);
+      if (address === undefined) throw new Error(`${task.Name} is not on ${network}`);
+      return { host: task.host as Host, id, name: task.Name ?? "", address };
     });
-    return (await Promise.all(found)).flat();
   }
 
   within({ host, id }: Container, script: string): Promise<string> {

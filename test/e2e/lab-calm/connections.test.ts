@@ -4,12 +4,13 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { describeWithLab } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../eventually.js";
 import { beforeAll, expect, test } from "vitest";
+
+import { describeWithLab } from "../../setup/requirements.js";
 import { byTier } from "../../setup/tier.js";
 import { useCalmLab } from "../cluster/labs.js";
 import { ADDRESS_OF, type Container, WITH_NODE } from "../cluster/test-cluster.js";
+import { eventuallyPasses } from "../eventually.js";
 
 /**
  * Answers everything with its hostname; after SIGTERM it waits until its connections are closed.

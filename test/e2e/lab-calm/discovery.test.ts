@@ -2,6 +2,8 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { beforeAll, describe, expect, test } from "vitest";
+
 import { PROXY_PORT, writeDiscoveryStack } from "../../clients/discovery-stack.js";
 import { GoDockerClient } from "../../clients/go-docker-client.js";
 import { importNginx } from "../../clients/nginx-image.js";
@@ -16,12 +18,11 @@ import { expectedTargets } from "../../clients/prometheus-labels.js";
 import { runningContainers, type TaskContainer } from "../../clients/task-containers.js";
 import { followContainers, TRAEFIK_CLIENTS, traefikServers } from "../../clients/traefik.js";
 import { type Answers, requestCommand, type Requests } from "../../network/requests.js";
-import { describeWithLab } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../eventually.js";
-import { beforeAll, describe, expect, test } from "vitest";
 import { patienceMs } from "../../setup/patience.js";
+import { describeWithLab } from "../../setup/requirements.js";
 import { byTier } from "../../setup/tier.js";
 import { useCalmLab } from "../cluster/labs.js";
+import { eventuallyPasses } from "../eventually.js";
 
 const NETWORK = "site_front";
 /** How long a server still answers after its stop signal, while hosts and nginx forget its address. */

@@ -1,12 +1,13 @@
 // Creating, using, changing and removing networks with the official docker CLI, on real hosts.
 
+import { beforeAll, expect, test } from "vitest";
+
 import type { CommandLine } from "../../setup/command-line.js";
 import { describeWithLab } from "../../setup/requirements.js";
-import { eventually, eventuallyPasses } from "../eventually.js";
-import { beforeAll, expect, test } from "vitest";
 import { byTier } from "../../setup/tier.js";
 import { testHostSettings, useCalmLab } from "../cluster/labs.js";
 import { type Container, getPage } from "../cluster/test-cluster.js";
+import { eventually, eventuallyPasses } from "../eventually.js";
 
 const IMAGE = "skep/busybox:1";
 /** Ignores SIGTERM, so that stopping takes the whole grace period. */

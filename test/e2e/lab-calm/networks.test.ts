@@ -1,12 +1,13 @@
 // Networks of a cluster on real hosts: traffic between tasks, names and published ports, verified
 // from the clients' side. Services are created with the official docker CLI.
 
-import { describeWithLab } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../eventually.js";
 import { beforeAll, expect, test } from "vitest";
+
+import { describeWithLab } from "../../setup/requirements.js";
 import { byTier } from "../../setup/tier.js";
 import { useCalmLab } from "../cluster/labs.js";
 import { ADDRESS_OF, type Container, getPage, HOSTS } from "../cluster/test-cluster.js";
+import { eventuallyPasses } from "../eventually.js";
 
 const REPLICAS = byTier({ gate: 6, release: 30 });
 const CONNECTIONS = 100 * REPLICAS;

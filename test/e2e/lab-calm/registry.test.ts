@@ -1,12 +1,13 @@
 /** Services with images of a private registry: logins that are missing, wrong, expired and renewed. */
 import { join } from "node:path";
 
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+
 import type { CommandLine } from "../../setup/command-line.js";
 import { describeWithLab } from "../../setup/requirements.js";
+import { useCalmLab } from "../cluster/labs.js";
 import { eventuallyPasses } from "../eventually.js";
 import { type Password, PrivateRegistry, USER } from "../private-registry.js";
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { useCalmLab } from "../cluster/labs.js";
 
 const HOSTS = ["host1", "host2"] as const;
 const ON_EACH = [

@@ -4,13 +4,14 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { describeWithLab } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../eventually.js";
 import { beforeAll, expect, test } from "vitest";
+
 import { patienceMs } from "../../setup/patience.js";
+import { describeWithLab } from "../../setup/requirements.js";
 import { byTier } from "../../setup/tier.js";
 import { useCalmLab } from "../cluster/labs.js";
 import { ADDRESS_OF, WITH_NODE } from "../cluster/test-cluster.js";
+import { eventuallyPasses } from "../eventually.js";
 
 /** From outside, and from inside. The requests stop when the update is done. */
 const LOAD = { count: 36_000, perSecond: byTier({ gate: 40, release: 200 }) };

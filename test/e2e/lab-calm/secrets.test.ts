@@ -3,10 +3,11 @@
  * them.
  */
 
-import { describeWithLab } from "../../setup/requirements.js";
-import { eventually, eventuallyPasses } from "../eventually.js";
 import { expect, test } from "vitest";
+
+import { describeWithLab } from "../../setup/requirements.js";
 import { useCalmLab } from "../cluster/labs.js";
+import { eventually, eventuallyPasses } from "../eventually.js";
 
 const SECRETS = ["correct horse battery", "staple of the second secret"] as const;
 const CREATE = ["service", "create", "--detach", "--no-resolve-image", "--stop-signal", "SIGKILL"];

@@ -1,15 +1,16 @@
 // A stack of ten services on three hosts, from its first deployment to its removal.
 import { fileURLToPath } from "node:url";
 
+import { expect, test } from "vitest";
+
 import { SKEP } from "../../../deploy/lab/built-programs.js";
 import { commandLine, type CommandResult } from "../../setup/command-line.js";
-import { describeWithLab } from "../../setup/requirements.js";
-import { hostInventory } from "../cluster/leftovers.js";
-import { eventuallyPasses } from "../eventually.js";
-import { expect, test } from "vitest";
 import { patienceMs } from "../../setup/patience.js";
+import { describeWithLab } from "../../setup/requirements.js";
 import { useCalmLab } from "../cluster/labs.js";
+import { hostInventory } from "../cluster/leftovers.js";
 import { HOSTS } from "../cluster/test-cluster.js";
+import { eventuallyPasses } from "../eventually.js";
 
 const FILE = fileURLToPath(new URL("ten-services/compose.yaml", import.meta.url));
 const SERVICE_LABEL = "com.docker.swarm.service.name";

@@ -7,15 +7,16 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+
 import { SKEP } from "../../../deploy/lab/built-programs.js";
 import type { CommandLine } from "../../setup/command-line.js";
 import { describeWithLab } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../eventually.js";
-import { Terminal } from "../terminal.js";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { byTier, expectLatency } from "../../setup/tier.js";
 import { useCalmLab } from "../cluster/labs.js";
 import { WITH_NODE } from "../cluster/test-cluster.js";
+import { eventuallyPasses } from "../eventually.js";
+import { Terminal } from "../terminal.js";
 
 const CREATE = ["service", "create", "--detach", "--no-resolve-image", "--restart-delay", "100ms"];
 const ON_HOST2 = ["--constraint", "node.hostname==host2"];

@@ -2,11 +2,12 @@
 import { createReadStream, mkdtempSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 
+import { expect, test } from "vitest";
+
 import { digestOf } from "../../../cli/commands/volume/archive-digest.js";
 import { describeWithLab } from "../../setup/requirements.js";
-import { eventually, eventuallyPasses } from "../eventually.js";
-import { expect, test } from "vitest";
 import { useCalmLab } from "../cluster/labs.js";
+import { eventually, eventuallyPasses } from "../eventually.js";
 
 /** Fills an empty volume, as an image does that runs as its own user. */
 const FILL =

@@ -1,11 +1,12 @@
 // Containers that users start themselves on attachable networks, on any host, with the official
 // docker CLI.
 
-import { describeWithLab } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../eventually.js";
 import { beforeAll, expect, test } from "vitest";
+
+import { describeWithLab } from "../../setup/requirements.js";
 import { useFaultsLab } from "../cluster/labs.js";
 import { getPage } from "../cluster/test-cluster.js";
+import { eventuallyPasses } from "../eventually.js";
 
 const IMAGE = "skep/busybox:1";
 const SERVE = ["sh", "-c", "hostname > /index.html; exec httpd -f -p 80 -h /"];

@@ -1,14 +1,14 @@
 // Every view and action of the dashboard in Chromium, through `skep dashboard`, on three hosts.
 import type { Browser, Page } from "playwright-core";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 
 import { IMAGE } from "../../../deploy/provision/image.mjs";
 import { chromiumObstacle, launchChromium } from "../../browser/chromium.js";
 import { DESKTOP, reviewPage, storePicture } from "../../browser/review-page.js";
 import type { CommandLine, RunningCommand } from "../../setup/command-line.js";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
-import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../eventually.js";
-import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { useFaultsLab } from "../cluster/labs.js";
+import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../eventually.js";
 
 const MARKUP = "<img src=x onerror=alert(1)>";
 const PROGRAM = ["sh", "-c", `echo '${MARKUP}'; while echo "tick $((++n))"; do sleep 1; done`];

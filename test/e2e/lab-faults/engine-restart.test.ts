@@ -3,13 +3,14 @@
 // rules; replacements of others are programmed like any task. A killed daemon leaves no child
 // process behind.
 
+import { beforeAll, expect, onTestFinished, test } from "vitest";
+
 import { hasLiveRestore } from "../../../deploy/lab/daemons.js";
 import { describeWithLab } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../eventually.js";
-import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { byTier, expectLatency } from "../../setup/tier.js";
 import { LIVE_RESTORE, useFaultsLab } from "../cluster/labs.js";
 import { ADDRESS_OF, type Host, HOSTS, WITH_NODE } from "../cluster/test-cluster.js";
+import { eventuallyPasses } from "../eventually.js";
 
 const PORT = 8081;
 const RECOVERY_LIMIT_MS = 5_000;
@@ -130,7 +131,9 @@ describeWithLab("a host whose engine restarts", () => {
     const resolver = ["--constraint", "node.hostname==host1", "--network", "host"];
     const rule = "INPUT -p udp --dport 53 -j ACCEPT".split(" ");
     await cluster.run("host1", ["iptables", "-I", ...rule]);
-    onTestFinished(async () => void (await cluster.run("host1", ["iptables", "-D", ...rule])));
+    onTestFinished(async () => {
+      await cluster.run("host1", ["iptables", "-D", ...rule]);
+    });
     await cluster.serve(
       "resolver",
       [...resolver, ...WITH_NODE],

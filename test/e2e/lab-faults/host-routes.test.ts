@@ -1,12 +1,13 @@
 // The hosts' own routes, which no network may overlap, and a data path that differs from the
 // managers' network.
 
-import { type DockerCommand } from "../../setup/docker-command.js";
-import { describeWithLab } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../eventually.js";
 import { afterAll, beforeAll, expect, test } from "vitest";
+
+import type { DockerCommand } from "../../setup/docker-command.js";
+import { describeWithLab } from "../../setup/requirements.js";
 import { useFaultsLab } from "../cluster/labs.js";
 import { getPage, type Host } from "../cluster/test-cluster.js";
+import { eventuallyPasses } from "../eventually.js";
 
 const HOSTS = ["host1", "host2"] as const;
 const DATA = { host1: "10.77.0.1", host2: "10.77.0.2" } as const;

@@ -3,14 +3,15 @@
 // socket.
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { beforeAll, expect, test } from "vitest";
+
 import { hasLiveRestore } from "../../../deploy/lab/daemons.js";
 import { dropPackets } from "../../../deploy/lab/packet-loss.js";
 import { describeWithLab } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../eventually.js";
-import { beforeAll, expect, test } from "vitest";
 import { byTier } from "../../setup/tier.js";
 import { LIVE_RESTORE, useFaultsLab } from "../cluster/labs.js";
 import { type Host, HOSTS } from "../cluster/test-cluster.js";
+import { eventuallyPasses } from "../eventually.js";
 
 const IMAGE = "skep/busybox:1";
 /** Ids of the running containers, by host. */
@@ -106,6 +107,7 @@ describeWithLab("three hosts and a service of six", () => {
     ["the manager reaches no worker", { percent: 100 }, "the leader reaches no other node"],
   ] as const)("no task is replaced if %s", async (_what, loss, reason) => {
     const before = await balance();
+    await cluster.detectLostHosts();
     {
       await using _loss = await dropPackets(cluster.lab, loss);
       const status = [

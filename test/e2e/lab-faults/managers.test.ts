@@ -2,12 +2,13 @@
 // runtime. Tested with the official docker CLI on the managers' sockets.
 import { rm } from "node:fs/promises";
 
-import { describeWithLab } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../eventually.js";
 import { expect, test } from "vitest";
+
+import { describeWithLab } from "../../setup/requirements.js";
 import { byTier, expectLatency } from "../../setup/tier.js";
 import { useFaultsLab } from "../cluster/labs.js";
 import { type Host, HOSTS } from "../cluster/test-cluster.js";
+import { eventuallyPasses } from "../eventually.js";
 
 const SERVICE = ["service", "create", "--detach", "--no-resolve-image", "--stop-signal", "SIGKILL"];
 const SLEEP = ["skep/busybox:1", "sleep", "100000"];

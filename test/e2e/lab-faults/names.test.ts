@@ -4,14 +4,15 @@ import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 
-import { describeWithLab } from "../../setup/requirements.js";
-import { eventually, eventuallyPasses } from "../eventually.js";
-import { NameWatch } from "../cluster/name-watch.js";
 import { beforeAll, expect, test } from "vitest";
+
 import { patienceMs } from "../../setup/patience.js";
+import { describeWithLab } from "../../setup/requirements.js";
 import { byTier, expectLatency } from "../../setup/tier.js";
 import { useFaultsLab } from "../cluster/labs.js";
+import { NameWatch } from "../cluster/name-watch.js";
 import { type Container, type Host, HOSTS } from "../cluster/test-cluster.js";
+import { eventually, eventuallyPasses } from "../eventually.js";
 
 const REPLICAS = 3;
 /** The documented limit: names are correct within a second of a change. */

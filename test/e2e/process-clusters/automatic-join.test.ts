@@ -9,7 +9,7 @@ import { patienceMs } from "../../setup/patience.js";
 import { byTier } from "../../setup/tier.js";
 import { eventuallyPasses } from "../eventually.js";
 import { RELAXED_NODE_FLAGS } from "../failure-detection.js";
-import { expectManagers, nodesOf, readApi } from "../nodes.js";
+import { expectManagers, nodesOf } from "../nodes.js";
 import type { SkepdProcess } from "../skepd-process.js";
 import { useDaemons } from "./shared-daemons.js";
 
@@ -104,7 +104,7 @@ test(
       await expectMembers(["w2", "w3"]);
     }
     await eventuallyPasses(async () => {
-      const networks = await readApi<{ Name: string }[]>(managers[0]!, "/networks");
+      const networks = await managers[0]!.request<{ Name: string }[]>("/networks");
       expect(networks.map(({ Name }) => Name)).toEqual(expect.arrayContaining(written));
     });
   },

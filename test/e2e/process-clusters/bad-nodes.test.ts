@@ -5,7 +5,7 @@
 import { beforeAll, describe, expect, test } from "vitest";
 
 import type { Node } from "../../../shared/docker-api/node-spec.js";
-import { expectNodes, join, readApi, swarmOf } from "../nodes.js";
+import { expectNodes, join, swarmOf } from "../nodes.js";
 import type { SkepdProcess } from "../skepd-process.js";
 import { useDaemons } from "./shared-daemons.js";
 
@@ -72,11 +72,11 @@ describe("nodes and swarms", () => {
 
   /** Of nodes only what commands can change: their agents may report at any time. */
   async function state(): Promise<unknown> {
-    const nodes = await readApi<Node[]>(manager, "/nodes");
+    const nodes = await manager.request<Node[]>("/nodes");
     const specs = new Map(
       nodes.map(({ ID, Spec, ManagerStatus }) => [ID, { Spec, ManagerStatus }]),
     );
-    return [specs, await readApi(manager, "/swarm"), await swarmOf(outsider)];
+    return [specs, await manager.request("/swarm"), await swarmOf(outsider)];
   }
 
   describe.each(["docker", "skep"] as const)("%s", (program) => {

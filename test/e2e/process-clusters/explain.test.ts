@@ -6,7 +6,7 @@ import { beforeAll, expect, test } from "vitest";
 
 import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
 import { eventually, eventuallyPasses } from "../eventually.js";
-import { expectManagers, expectNodes, joinAsManager, readApi } from "../nodes.js";
+import { expectManagers, expectNodes, joinAsManager } from "../nodes.js";
 import type { SkepdProcess } from "../skepd-process.js";
 import { STEADY_LEADER, useDaemons } from "./shared-daemons.js";
 
@@ -24,7 +24,7 @@ beforeAll(async () => {
 
 async function running(name: string, replicas: number): Promise<void> {
   await eventuallyPasses(async () => {
-    expect(await readApi(skepd, "/services?status=true")).toContainEqual(
+    expect(await skepd.request("/services?status=true")).toContainEqual(
       expect.objectContaining({
         Spec: expect.objectContaining({ Name: name }),
         ServiceStatus: expect.objectContaining({ RunningTasks: replicas, DesiredTasks: replicas }),

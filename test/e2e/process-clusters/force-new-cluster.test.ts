@@ -15,7 +15,6 @@ import {
   join,
   joinAsManager,
   nodesOf,
-  readApi,
   swarmOf,
 } from "../nodes.js";
 import type { SkepdProcess } from "../skepd-process.js";
@@ -44,7 +43,7 @@ beforeAll(async () => {
 /** Waits until the manager lists `web` as its only service, with all of these replicas running. */
 async function expectReplicas(manager: SkepdProcess, replicas: number): Promise<void> {
   await eventuallyPasses(async () => {
-    expect(await readApi(manager, "/services?status=true")).toMatchObject([
+    expect(await manager.request("/services?status=true")).toMatchObject([
       { Spec: { Name: "web" }, ServiceStatus: { RunningTasks: replicas, DesiredTasks: replicas } },
     ]);
   });
@@ -58,7 +57,7 @@ test("managers that return with new addresses, one after the other, reconnect", 
     const address = `127.0.2.${i + 1}`;
     await manager.restartWith(["--listen-addr", `${address}:0`]);
     await eventuallyPasses(async () => {
-      const { ManagerStatus } = await readApi<Node>(other, `/nodes/${id}`);
+      const { ManagerStatus } = await other.request<Node>(`/nodes/${id}`);
       expect(ManagerStatus?.Addr).toContain(`${address}:`);
     });
     await expectManagers(managers);
@@ -93,7 +92,7 @@ test("the survivor of three becomes the only manager, with all state and its run
   const before = await expectSleepingTasks(survivor, 2);
   // The new cluster waits this long for the lost hosts. The survivor's read applies the change there.
   await a.skep.output(["swarm", "update", "--silence-limit=3s"]);
-  await readApi(survivor, "/swarm");
+  await survivor.request("/swarm");
   await Promise.all([a.kill(), b.kill()]);
 
   const beganMs = performance.now();

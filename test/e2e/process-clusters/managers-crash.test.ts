@@ -8,7 +8,7 @@ import { systemRandom } from "../../../shared/ports/system-random.js";
 import { patienceMs } from "../../setup/patience.js";
 import { byTier } from "../../setup/tier.js";
 import { eventually } from "../eventually.js";
-import { expectManagers, joinAsManager, readApi } from "../nodes.js";
+import { expectManagers, joinAsManager } from "../nodes.js";
 import { readServices, RecordedWriter } from "../recorded-writer.js";
 import type { StateMark } from "../replayed-state.js";
 import { SkepdProcess } from "../skepd-process.js";
@@ -107,9 +107,7 @@ async function expectNothingLost(
  */
 async function sameState(managers: Managers): Promise<StateMark> {
   const marks = await eventually("all managers have applied the same entries", async () => {
-    const seen = await Promise.all(
-      managers.map((one) => readApi<StateMark>(one, "/skep/v1/state")),
-    );
+    const seen = await Promise.all(managers.map((one) => one.request<StateMark>("/skep/v1/state")));
     return new Set(seen.map(({ sequence }) => sequence)).size === 1 ? seen : undefined;
   });
   expect(marks).toEqual(managers.map(() => marks[0]));

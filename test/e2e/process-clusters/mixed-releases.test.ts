@@ -6,7 +6,7 @@ import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
 import { describeIf } from "../../setup/requirements.js";
 import { eventually, eventuallyPasses } from "../eventually.js";
 import { buildFirstRelease, firstReleaseMissing } from "../first-release.js";
-import { expectManagers, expectNodes, join, joinAsManager, readApi } from "../nodes.js";
+import { expectManagers, expectNodes, join, joinAsManager } from "../nodes.js";
 import { SkepdProcess } from "../skepd-process.js";
 import { STEADY_LEADER } from "./shared-daemons.js";
 
@@ -34,7 +34,7 @@ describeIf("mixed releases", firstReleaseMissing(), () => {
   /** The same sequence number and the same hash on all. */
   async function expectSameState(managers: readonly SkepdProcess[]): Promise<void> {
     await eventuallyPasses(async () => {
-      const states = await Promise.all(managers.map((one) => readApi(one, "/skep/v1/state")));
+      const states = await Promise.all(managers.map((one) => one.request("/skep/v1/state")));
       for (const state of states) expect(state).toEqual(states[0]);
     });
   }
@@ -42,7 +42,7 @@ describeIf("mixed releases", firstReleaseMissing(), () => {
   /** Waits until this many tasks run, some on each of the three hosts. @returns their ids */
   async function expectRunning(manager: SkepdProcess, replicas: number): Promise<string[]> {
     return await eventually(`${replicas} tasks run on three hosts`, async () => {
-      const tasks = await readApi<ShownTask[]>(manager, "/tasks");
+      const tasks = await manager.request<ShownTask[]>("/tasks");
       const running = tasks.filter(({ Status }) => Status.State === "running");
       expect(running).toHaveLength(replicas);
       expect(new Set(running.map(({ NodeID }) => NodeID)).size).toBe(3);
@@ -91,9 +91,9 @@ describeIf("mixed releases", firstReleaseMissing(), () => {
     // A leader of the first release drops what it does not know of a description.
     await eventuallyPasses(async () => {
       const upgraded = { Description: { Release: { StateFormat: STATE_FORMAT } } };
-      expect(await readApi<Node[]>(a, "/nodes")).toMatchObject(all.map(() => upgraded));
+      expect(await a.request<Node[]>("/nodes")).toMatchObject(all.map(() => upgraded));
     });
     expect(await expectRunning(b, 6)).toEqual(before);
-    expect(await readApi(b, "/tasks")).toHaveLength(6);
+    expect(await b.request("/tasks")).toHaveLength(6);
   });
 });

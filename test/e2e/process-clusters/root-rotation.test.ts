@@ -9,14 +9,7 @@ import { describeIf } from "../../setup/requirements.js";
 import { byTier } from "../../setup/tier.js";
 import { eventually, eventuallyPasses } from "../eventually.js";
 import { RELAXED_ELECTION_TICKS } from "../failure-detection.js";
-import {
-  expectManagers,
-  expectSleepingTasks,
-  join,
-  joinAsManager,
-  nodesOf,
-  readApi,
-} from "../nodes.js";
+import { expectManagers, expectSleepingTasks, join, joinAsManager, nodesOf } from "../nodes.js";
 import type { SkepdProcess } from "../skepd-process.js";
 import { taskCommands, type TaskProcess } from "../task-processes.js";
 import { STEADY_LEADER, useDaemons } from "./shared-daemons.js";
@@ -125,7 +118,7 @@ describeIf("a rotation of the root certificate", obstacle, () => {
 });
 
 async function isRotating(manager: SkepdProcess): Promise<boolean> {
-  const swarm = await readApi<{ RootRotationInProgress: boolean }>(manager, "/swarm");
+  const swarm = await manager.request<{ RootRotationInProgress: boolean }>("/swarm");
   return swarm.RootRotationInProgress;
 }
 

@@ -2,7 +2,6 @@
 import { beforeAll, expect, test } from "vitest";
 
 import { eventuallyPasses } from "../eventually.js";
-import { readApi } from "../nodes.js";
 import type { SkepdProcess } from "../skepd-process.js";
 import { useDaemons } from "./shared-daemons.js";
 
@@ -44,7 +43,7 @@ test("the restart back-off can be changed at runtime and survives a restart", as
   await skepd.killAndStart();
   await eventuallyPasses(async () => {
     const Spec = { Orchestration: { RestartBackOff: set } };
-    expect(await readApi(skepd, "/swarm")).toMatchObject({ Spec });
+    expect(await skepd.request("/swarm")).toMatchObject({ Spec });
   });
   await expectBackOff("after");
 

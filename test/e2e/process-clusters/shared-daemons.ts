@@ -3,7 +3,7 @@ import { afterAll, beforeEach } from "vitest";
 
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import { byTier } from "../../setup/tier.js";
-import { expectNodes, expectSleepingTasks, readApi, swarmOf } from "../nodes.js";
+import { expectNodes, expectSleepingTasks, swarmOf } from "../nodes.js";
 import { SkepdProcess } from "../skepd-process.js";
 
 /** Flags for a test that never loses its leader: in the gate, only a stall of a minute deposes it. */
@@ -34,13 +34,13 @@ export function useDaemons(): (hostname: string, ...flags: string[]) => Promise<
 
 /** Leaves the manager `host-a` alone and without services, and the worker outside of any cluster. */
 export async function separate(manager: SkepdProcess, worker: SkepdProcess): Promise<void> {
-  for (const { ID } of await readApi<{ ID: string }[]>(manager, "/services")) {
+  for (const { ID } of await manager.request<{ ID: string }[]>("/services")) {
     await manager.call({ method: "DELETE", path: `/services/${ID}` });
   }
   if ((await swarmOf(worker)).LocalNodeState !== "inactive") {
     await worker.call({ method: "POST", path: "/swarm/leave?force=true" });
   }
-  for (const { ID, ManagerStatus } of await readApi<Node[]>(manager, "/nodes")) {
+  for (const { ID, ManagerStatus } of await manager.request<Node[]>("/nodes")) {
     if (ManagerStatus !== undefined) continue;
     await manager.call({ method: "DELETE", path: `/nodes/${ID}?force=true` });
   }

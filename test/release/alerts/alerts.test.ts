@@ -10,12 +10,12 @@ import { expect, onTestFinished, test } from "vitest";
 import { dashboardQueries } from "../../clients/dashboard.js";
 import { providePromtool } from "../../clients/prometheus.js";
 import { PrometheusServer, RULES } from "../../clients/prometheus-server.js";
-import { EngineProxy } from "../../engine-proxy.js";
-import { closedAddress } from "../../setup/closed-address.js";
-import { describeWithEngine } from "../../setup/requirements.js";
 import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
 import { join as joinAs, managerAddress } from "../../e2e/nodes.js";
 import { SkepdProcess, type SkepdSettings } from "../../e2e/skepd-process.js";
+import { EngineProxy } from "../../engine-proxy.js";
+import { closedAddress } from "../../setup/closed-address.js";
+import { describeWithEngine } from "../../setup/requirements.js";
 
 const SLEEP = ["busybox", "sleep", "1000"];
 const CREATE = ["service", "create", "--detach", "--name"];

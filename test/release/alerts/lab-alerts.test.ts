@@ -6,11 +6,11 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
 import { PrometheusServer } from "../../clients/prometheus-server.js";
+import { useOwnLab } from "../../e2e/cluster/labs.js";
+import { eventuallyPasses } from "../../e2e/eventually.js";
 import { callApi } from "../../setup/api-client.js";
 import { closedAddress } from "../../setup/closed-address.js";
 import { describeWithLab } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../../e2e/eventually.js";
-import { useOwnLab } from "../../e2e/cluster/labs.js";
 
 const HOST = "host1";
 const SERVICE = ["service", "create", "--no-resolve-image", "--stop-signal", "SIGKILL"];

@@ -9,10 +9,10 @@ import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 
 import { SKEP_AWS } from "../../../deploy/lab/built-programs.js";
 import { AwsServices } from "../../aws/aws-services.js";
-import { type CommandLine, commandLine } from "../../setup/command-line.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { nodesOf } from "../../e2e/nodes.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
+import { type CommandLine, commandLine } from "../../setup/command-line.js";
 
 const MANAGERS = ["i-0000000a", "i-0000000b"];
 const REGISTRY = "123456789012.dkr.ecr.eu-test-1.amazonaws.com";

@@ -7,8 +7,8 @@ import { fileURLToPath } from "node:url";
 
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
-import { describeWithEngine } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
+import { describeWithEngine } from "../../setup/requirements.js";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const STEPS = [

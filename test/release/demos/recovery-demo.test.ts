@@ -8,9 +8,9 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { chromiumObstacle, launchChromium } from "../../browser/chromium.js";
 import { reviewPage } from "../../browser/review-page.js";
+import { Terminal } from "../../e2e/terminal.js";
 import { commandLine } from "../../setup/command-line.js";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
-import { Terminal } from "../../e2e/terminal.js";
 
 const DEMO = fileURLToPath(new URL("../../../dist/deploy/demo/main.js", import.meta.url));
 

@@ -3,13 +3,13 @@ import { beforeAll, expect, test } from "vitest";
 
 import { Laboratory } from "../../../deploy/lab/laboratory.js";
 import { provideHostPrograms } from "../../../deploy/lab/provide-programs.js";
-import type { CommandLine } from "../../setup/command-line.js";
-import { describeWithLab } from "../../setup/requirements.js";
+import { upTestLab } from "../../e2e/cluster/labs.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { labFolder } from "../../e2e/lab-traces.js";
 import { PrivateRegistry, USER } from "../../e2e/private-registry.js";
 import { skepOn } from "../../e2e/skep-on.js";
-import { upTestLab } from "../../e2e/cluster/labs.js";
+import type { CommandLine } from "../../setup/command-line.js";
+import { describeWithLab } from "../../setup/requirements.js";
 
 /** Two gigabytes, of which other data has most: three images fit before the disk counts as filling up. */
 const DISK = { data: "ext4", dataSize: 2 } as const;

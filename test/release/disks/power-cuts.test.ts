@@ -10,11 +10,11 @@ import { expect, test } from "vitest";
 import { labUnsupportedReason } from "../../../deploy/lab/machine.js";
 import { type Random, seededRandom } from "../../../shared/ports/random.js";
 import { systemRandom } from "../../../shared/ports/system-random.js";
-import { describeIf } from "../../setup/requirements.js";
 import { type DiskImage, DiskImages } from "../../e2e/disk-images.js";
 import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
 import { readServices, RecordedWriter, type Services } from "../../e2e/recorded-writer.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
+import { describeIf } from "../../setup/requirements.js";
 
 const CUTS = Number(process.env["SKEP_E2E_CUTS"] ?? 3);
 const WRITERS = 4;

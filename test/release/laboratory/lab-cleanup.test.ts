@@ -6,11 +6,11 @@ import { fileURLToPath } from "node:url";
 import { afterEach, expect, test } from "vitest";
 
 import { Laboratory } from "../../../deploy/lab/laboratory.js";
+import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
+import { labFolder, NO_TRACES, processesBelow, survivors, tracesOf } from "../../e2e/lab-traces.js";
 import { type CommandLine, commandLine, type RunningCommand } from "../../setup/command-line.js";
 import { dockerCommand } from "../../setup/docker-command.js";
 import { describeWithLab } from "../../setup/requirements.js";
-import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
-import { labFolder, NO_TRACES, processesBelow, survivors, tracesOf } from "../../e2e/lab-traces.js";
 
 const MAIN = fileURLToPath(new URL("../../../dist/deploy/lab/main.js", import.meta.url));
 const LABORATORY = new URL("../../../dist/deploy/lab/laboratory.js", import.meta.url).href;

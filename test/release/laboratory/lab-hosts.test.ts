@@ -4,8 +4,8 @@ import { afterEach, expect, test, type TestContext } from "vitest";
 import type { HostSettings } from "../../../deploy/lab/host-settings.js";
 import { Laboratory } from "../../../deploy/lab/laboratory.js";
 import { provideHostPrograms } from "../../../deploy/lab/provide-programs.js";
-import { describeWithLab } from "../../setup/requirements.js";
 import { labFolder } from "../../e2e/lab-traces.js";
+import { describeWithLab } from "../../setup/requirements.js";
 
 /** For downloads of about 100 MB. */
 const WITH_DOWNLOADS = { timeout: 600_000 };

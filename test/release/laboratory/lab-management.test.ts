@@ -15,9 +15,9 @@ import {
   portainerSnapshot,
 } from "../../clients/portainer.js";
 import { PythonClients } from "../../clients/python-clients.js";
-import { describeWithLab } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../../e2e/eventually.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
+import { eventuallyPasses } from "../../e2e/eventually.js";
+import { describeWithLab } from "../../setup/requirements.js";
 
 describeWithLab("programs that manage a cluster", () => {
   const cluster = useOwnLab({ hosts: 1, managers: 1 });

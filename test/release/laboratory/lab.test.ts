@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 
 import { inspectLab } from "../../../deploy/lab/status.js";
-import { describeWithLab } from "../../setup/requirements.js";
-import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
+import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
+import { describeWithLab } from "../../setup/requirements.js";
 
 const IMAGE = "skep/busybox:1";
 const HOSTS = ["host1", "host2", "host3"] as const;

@@ -6,11 +6,11 @@ import { fileURLToPath } from "node:url";
 
 import { expect, onTestFinished, test } from "vitest";
 
+import { eventuallyPasses } from "../../e2e/eventually.js";
+import { SkepdProcess } from "../../e2e/skepd-process.js";
 import { describeIf, describeWithEngine, describeWithLab } from "../../setup/requirements.js";
 import type { EncryptedOverlayResult } from "../../virtual-machine/encrypted-overlay.js";
 import { machineObstacle, runInMachine } from "../../virtual-machine/virtual-machine.js";
-import { eventuallyPasses } from "../../e2e/eventually.js";
-import { SkepdProcess } from "../../e2e/skepd-process.js";
 
 const PROGRAM = fileURLToPath(
   new URL("../../virtual-machine/encrypted-overlay.ts", import.meta.url),

@@ -3,10 +3,10 @@
 import { expect, test } from "vitest";
 
 import { COOLDOWN_MS } from "../../../manager/allocator/core/cooldowns.js";
+import { useOwnLab } from "../../e2e/cluster/labs.js";
+import { eventually, eventuallyPasses, WAIT_TIMEOUT_MS } from "../../e2e/eventually.js";
 import { callApi } from "../../setup/api-client.js";
 import { describeWithLab } from "../../setup/requirements.js";
-import { eventually, eventuallyPasses, WAIT_TIMEOUT_MS } from "../../e2e/eventually.js";
-import { useOwnLab } from "../../e2e/cluster/labs.js";
 
 const SUBNET = "10.72.0.0/24";
 const ADDRESSES = 253;

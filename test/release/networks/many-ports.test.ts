@@ -7,11 +7,11 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { Laboratory } from "../../../deploy/lab/laboratory.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
-import { describeWithLab } from "../../setup/requirements.js";
-import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
-import { TestCluster } from "../../e2e/cluster/test-cluster.js";
-import { labFolder } from "../../e2e/lab-traces.js";
 import { upTestLab } from "../../e2e/cluster/labs.js";
+import { TestCluster } from "../../e2e/cluster/test-cluster.js";
+import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
+import { labFolder } from "../../e2e/lab-traces.js";
+import { describeWithLab } from "../../setup/requirements.js";
 
 const SERVICES = 300;
 const FIRST_PORT = 20_000;

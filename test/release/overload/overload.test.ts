@@ -7,8 +7,8 @@ import { connect, type NetConnectOpts, type Socket } from "node:net";
 
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 
-import { openRaw } from "../../setup/api-client.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
+import { openRaw } from "../../setup/api-client.js";
 
 const MIB = 1024 * 1024;
 const ANSWER_MS = 1_000;

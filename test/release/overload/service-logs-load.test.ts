@@ -4,10 +4,10 @@ import { readFileSync } from "node:fs";
 
 import { expect, test } from "vitest";
 
-import { type LogAnswer, openLogs } from "../../setup/log-client.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { join, managerAddress, nodesOf } from "../../e2e/nodes.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
+import { type LogAnswer, openLogs } from "../../setup/log-client.js";
 
 const TASKS = 30;
 const LINES_PER_SECOND = 34;

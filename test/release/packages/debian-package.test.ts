@@ -12,9 +12,9 @@ import { IMAGE } from "../../../deploy/provision/image.mjs";
 import { AwsServices } from "../../aws/aws-services.js";
 import { fillUserData } from "../../aws/cloud-init.js";
 import { prepareInstance } from "../../aws/instance.js";
-import { describeIf } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { PrivateSystem } from "../../e2e/private-system.js";
+import { describeIf } from "../../setup/requirements.js";
 
 /** On an idle core. */
 const HELP_MS_MAX = 150;

@@ -2,9 +2,9 @@
 // official docker CLI.
 import { expect, test } from "vitest";
 
-import { describeWithLab } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../../e2e/eventually.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
+import { eventuallyPasses } from "../../e2e/eventually.js";
+import { describeWithLab } from "../../setup/requirements.js";
 
 const HOSTS = ["host1", "host2", "host3", "host4", "host5"] as const;
 type Host = (typeof HOSTS)[number];

@@ -4,10 +4,10 @@
  */
 import { expect, test } from "vitest";
 
+import { useOwnLab } from "../../e2e/cluster/labs.js";
+import { eventuallyPasses } from "../../e2e/eventually.js";
 import type { CommandLine } from "../../setup/command-line.js";
 import { describeWithLab } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../../e2e/eventually.js";
-import { useOwnLab } from "../../e2e/cluster/labs.js";
 
 const IMAGE = "skep/busybox:1";
 const HOSTS = ["host1", "host2", "host3"] as const;

@@ -4,10 +4,10 @@
  */
 import { afterEach, describe, expect, test } from "vitest";
 
-import { describeWithLab } from "../../setup/requirements.js";
+import { useOwnLab } from "../../e2e/cluster/labs.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { HealthyContainers } from "../../e2e/healthy-containers.js";
-import { useOwnLab } from "../../e2e/cluster/labs.js";
+import { describeWithLab } from "../../setup/requirements.js";
 
 const HOSTS = ["host1", "host2", "host3"] as const;
 const SERVICE = "com.docker.swarm.service.name";

@@ -6,12 +6,12 @@ import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
+import { useOwnLab } from "../../e2e/cluster/labs.js";
+import { eventuallyPasses } from "../../e2e/eventually.js";
+import { skepOn } from "../../e2e/skep-on.js";
 import { requestCommand } from "../../network/requests.js";
 import type { CommandLine } from "../../setup/command-line.js";
 import { describeWithLab } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../../e2e/eventually.js";
-import { skepOn } from "../../e2e/skep-on.js";
-import { useOwnLab } from "../../e2e/cluster/labs.js";
 
 const HOSTS = ["host1", "host2", "host3"] as const;
 const MANAGER = "192.168.77.1";

@@ -6,13 +6,13 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { SKEPD } from "../../../deploy/lab/built-programs.js";
 import { Laboratory } from "../../../deploy/lab/laboratory.js";
-import { callApi } from "../../setup/api-client.js";
-import { describeIf, describeWithLab } from "../../setup/requirements.js";
+import { upTestLab } from "../../e2e/cluster/labs.js";
+import { ADDRESS_OF, TestCluster, WITH_NODE } from "../../e2e/cluster/test-cluster.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { buildFirstRelease, firstReleaseMissing } from "../../e2e/first-release.js";
-import { ADDRESS_OF, TestCluster, WITH_NODE } from "../../e2e/cluster/test-cluster.js";
 import { labFolder } from "../../e2e/lab-traces.js";
-import { upTestLab } from "../../e2e/cluster/labs.js";
+import { callApi } from "../../setup/api-client.js";
+import { describeIf, describeWithLab } from "../../setup/requirements.js";
 
 /** The managers, and with `SKEP_E2E_HOSTS=5` two workers. */
 const HOSTS = Number(process.env["SKEP_E2E_HOSTS"] ?? 3);
