@@ -36,9 +36,6 @@ const BUNDLE = `bundle${sep}`;
 /** Stores the fingerprint of the sources of the last successful build. */
 const STAMP = join(ROOT, "dist", ".built");
 
-/** Results of test runs. */
-export const SUMMARY_FOLDER = join(ROOT, "node_modules", ".cache", "skep");
-
 export class SetupError extends Error {}
 
 /**

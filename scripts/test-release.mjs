@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 
-import { SUMMARY_FOLDER } from "./bootstrap.mjs";
+import { ROOT } from "./bootstrap.mjs";
 import { runRelease } from "./release-progress.mjs";
 import { prepareCheckout, report } from "./test-runs.mjs";
 import { PARALLEL_SUBJECTS, releaseRuns } from "./tiers.mjs";
@@ -23,7 +23,7 @@ if (values.list === true) {
 } else {
   prepareCheckout();
   const runs = chosen.map((run) => ({ ...run, isAlone: !PARALLEL_SUBJECTS.includes(run.subject) }));
-  const file = join(SUMMARY_FOLDER, "release-progress.json");
+  const file = join(ROOT, "node_modules", ".cache", "skep", "release-progress.json");
   report(await runRelease(runs, { file, start: values.continue === true ? "continue" : "afresh" }));
 }
 

@@ -1,10 +1,11 @@
 /** Runs test programs, and reports their results together. */
 import { spawn } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 
-import { ensureBuilt, ensureInstalled, ROOT, SetupError, SUMMARY_FOLDER } from "./bootstrap.mjs";
+import { ensureBuilt, ensureInstalled, ROOT, SetupError } from "./bootstrap.mjs";
 
 /**
  * @typedef {object} TestRun
@@ -45,8 +46,8 @@ export function prepareCheckout() {
  * @returns {Promise<Summary>}
  */
 export async function runTests({ name, command: [program = "", ...args], env }, output) {
-  mkdirSync(SUMMARY_FOLDER, { recursive: true });
-  const file = join(SUMMARY_FOLDER, `${encodeURIComponent(name)}.${process.pid}.json`);
+  const folder = mkdtempSync(join(tmpdir(), "skep-summary-"));
+  const file = join(folder, "summary.json");
   const out = output === "alone" ? "inherit" : "pipe";
   const child = spawn(program, args, {
     cwd: ROOT,
@@ -64,7 +65,7 @@ export async function runTests({ name, command: [program = "", ...args], env }, 
   const summary = existsSync(file)
     ? JSON.parse(readFileSync(file, "utf8"))
     : { ...NOTHING, passed: status === "0" ? 1 : 0 };
-  rmSync(file, { force: true });
+  rmSync(folder, { recursive: true });
   // It can fail without a failed test, for example at its start.
   if (status === "0" || summary.failures.length > 0) return summary;
   return { ...summary, failures: [{ name, reason: `ended with ${status}` }] };

@@ -120,6 +120,7 @@ describeWithLab("three hosts and a service of six", () => {
       await eventuallyPasses(async () => {
         expect(await cluster.docker(status)).toMatch(new RegExp(`^disconnected .*${reason}`));
       });
+      await cluster.relaxFailureDetection();
     }
     await cluster.converged();
     expect(await containers()).toEqual(before);
