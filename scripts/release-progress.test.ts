@@ -2,13 +2,17 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 
 import { runRelease } from "./release-progress.mjs";
 
 function createRelease() {
   const folder = mkdtempSync(join(tmpdir(), "skep-release-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const printing = vi.spyOn(console, "log").mockReturnValue();
+  onTestFinished(() => {
+    printing.mockRestore();
+    rmSync(folder, { recursive: true });
+  });
   const log = join(folder, "log");
   /** A run fails while there is a file with its name. */
   const run = async (start: "afresh" | "continue", names = ["a", "b", "c"]) => {

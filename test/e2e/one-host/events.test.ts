@@ -3,8 +3,7 @@ import { expect, test } from "vitest";
 
 import type { RunningCommand } from "../../setup/command-line.js";
 import { describeWithEngine } from "../../setup/requirements.js";
-import { eventually } from "../eventually.js";
-import { join, nodesOf } from "../nodes.js";
+import { expectManagers, join } from "../nodes.js";
 import { SkepdProcess } from "../skepd-process.js";
 
 const CREATE = ["service", "create", "--detach", "--no-resolve-image"];
@@ -50,10 +49,7 @@ test("every manager reports why tasks move, and who leads", async () => {
   await using three = await start("three");
   for (const other of [two, three]) await join(other, one);
   await one.skep.output(["node", "promote", "two", "three"]);
-  await eventually("all are managers", async () => {
-    const nodes = await nodesOf(two).catch(() => []);
-    return nodes.filter((line) => /^(Leader|Reachable) /.test(line)).length === 3 || undefined;
-  });
+  await expectManagers([one, two, three]);
   const followed: RunningCommand = two.skep.start(["events", "--since", "1h"]);
   // Spreading would skip a node whose session is interrupted at that moment.
   await three.skep.output(["node", "update", "--availability", "pause", "one"]);
