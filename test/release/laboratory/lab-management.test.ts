@@ -58,7 +58,7 @@ describeWithLab("programs that manage a cluster", () => {
 
     const client = await GoDockerClient.connect(skepSocket, PORTAINER_CLIENT);
     expect(await portainerSnapshot(client)).toMatchObject({
-      ...{ clusterId: cluster, nodes: 1, cpus: cpus().length, services: 1, stacks: ["pages"] },
+      ...{ clusterId, nodes: 1, cpus: cpus().length, services: 1, stacks: ["pages"] },
       ...{ containers: { running: 1 }, images: 1 },
       volumes: expect.arrayContaining(["pages_data"]),
       networks: ["bridge", "host", "ingress", "none", "pages_default"],
