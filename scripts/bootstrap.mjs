@@ -38,6 +38,18 @@ const STAMP = join(ROOT, "dist", ".built");
 
 export class SetupError extends Error {}
 
+/** Installs packages and builds. Ends the process with the reason if that fails. */
+export function prepareCheckout() {
+  try {
+    ensureInstalled();
+    ensureBuilt();
+  } catch (error) {
+    if (!(error instanceof SetupError)) throw error;
+    console.error(error.message);
+    process.exit(1);
+  }
+}
+
 /**
  * Installs the packages of the lock file if any is missing or outdated.
  * @param {string} [folder] of the lock file

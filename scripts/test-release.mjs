@@ -6,9 +6,9 @@
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 
-import { ROOT } from "./bootstrap.mjs";
+import { prepareCheckout, ROOT } from "./bootstrap.mjs";
 import { runRelease } from "./release-progress.mjs";
-import { prepareCheckout, report } from "./test-runs.mjs";
+import { report } from "./test-runs.mjs";
 import { PARALLEL_SUBJECTS, releaseRuns } from "./tiers.mjs";
 
 const all = releaseRuns();

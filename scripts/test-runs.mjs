@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 
-import { ensureBuilt, ensureInstalled, ROOT, SetupError } from "./bootstrap.mjs";
+import { ROOT } from "./bootstrap.mjs";
 
 /**
  * @typedef {object} TestRun
@@ -27,18 +27,6 @@ const SLOWEST_SHOWN = 10;
 
 /** @type {Summary} */
 const NOTHING = { passed: 0, failures: [], skipped: [], files: [] };
-
-/** Installs packages and builds. Ends the process with the reason if that fails. */
-export function prepareCheckout() {
-  try {
-    ensureInstalled();
-    ensureBuilt();
-  } catch (error) {
-    if (!(error instanceof SetupError)) throw error;
-    console.error(error.message);
-    process.exit(1);
-  }
-}
 
 /**
  * @param {TestRun} run

@@ -2,7 +2,8 @@
  * `npm test`: prepares the checkout, then runs the unit tests and the end-to-end tests of the main
  * paths. With arguments, such as parts of paths, it runs these tests of any tier with vitest.
  */
-import { prepareCheckout, report, runTests } from "./test-runs.mjs";
+import { prepareCheckout } from "./bootstrap.mjs";
+import { report, runTests } from "./test-runs.mjs";
 import { mainRuns, vitest } from "./tiers.mjs";
 
 const args = process.argv.slice(2);
