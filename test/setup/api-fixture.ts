@@ -68,6 +68,8 @@ export class ApiFixture {
   readonly managerId: NodeId = newId<NodeId>(random);
   engineSocket: string | undefined;
   role: "manager" | "worker" | "none" = "none";
+  /** False during a change of the role, and while a manager waits for its state. */
+  isManagerRunning = true;
   /** Set on a locked manager. */
   lockedWith: string | undefined;
   /** Of objects. The store's sequence also counts audit entries, which are written a second late. */
@@ -311,7 +313,7 @@ export class ApiFixture {
       },
       manager: () => {
         if (this.lockedWith !== undefined) throw swarmLocked();
-        if (this.role === "manager") return manager;
+        if (this.role === "manager" && this.isManagerRunning) return manager;
         throw this.role === "none" ? notInSwarm() : notAManager([]);
       },
       get engineSocket(): string {

@@ -49,6 +49,15 @@ describe("on every host", () => {
     });
   });
 
+  test("info answers on a host with a manager's certificate whose manager does not run", async () => {
+    await using host = await ApiFixture.start();
+    host.isManagerRunning = false;
+    expect(await host.get("/info")).toMatchObject({
+      status: 200,
+      json: { Swarm: { LocalNodeState: "active", ControlAvailable: false } },
+    });
+  });
+
   test("info shows the swarm", async () => {
     const { json } = await api.get("/info");
     expect(checkShape(SystemInfo, json)).toMatchObject({ ok: true });

@@ -1,9 +1,10 @@
 /** `/_ping`, `/version`, `/info`: the requests that clients make first. Every host serves them. */
 import type { FastifyInstance, FastifyReply } from "fastify";
 
-import { UnavailableError } from "../../../shared/errors/cluster-error.js";
+import { NotAManagerError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { nodeHostname, nodeRole } from "../../../shared/model/node.js";
 import type { ApiContext } from "../api-context.js";
+import type { ApiHost, ApiManager } from "../api-host.js";
 import { getFromEngine, PING_TIMEOUT_MS } from "../engine/request-engine.js";
 import { showCluster } from "../swarm/core/show-cluster.js";
 import { showSwarmInfo, type SwarmState } from "./core/show-swarm-info.js";
@@ -57,7 +58,8 @@ async function setPingHeaders(reply: FastifyReply, { host, engine }: ApiContext)
 function swarmState({ host }: ApiContext): SwarmState {
   const status = host.swarm.status();
   if (status.state !== "active" || status.role !== "manager") return { status };
-  const manager = host.manager();
+  const manager = runningManager(host);
+  if (manager === undefined) return { status: { ...status, role: "worker" } };
   const view = manager.store.committed;
   const cluster = view.cluster();
   const nodes = view.nodes();
@@ -71,6 +73,16 @@ function swarmState({ host }: ApiContext): SwarmState {
     }),
     ...(cluster && { cluster: showCluster(cluster, manager.issuer.tlsInfo(cluster)) }),
   };
+}
+
+/** A host has a manager's certificate before its manager starts, and after it has stopped. */
+function runningManager(host: ApiHost): ApiManager | undefined {
+  try {
+    return host.manager();
+  } catch (error) {
+    if (error instanceof NotAManagerError) return undefined;
+    throw error;
+  }
 }
 
 function listOf(value: unknown): readonly unknown[] {
