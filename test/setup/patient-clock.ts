@@ -6,8 +6,10 @@ import type { Clock } from "../../shared/ports/clock.js";
 import { sleepOn } from "../../shared/ports/sleep-on.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { slowdown } from "./patience.js";
+import { byTier } from "./tier.js";
 
-const FACTOR = slowdown();
+/** The release tier asserts latencies, which depend on these limits. */
+const FACTOR = byTier({ gate: slowdown(), release: 1 });
 
 export const patientClock: Clock = {
   nowMs: () => systemClock.nowMs() / FACTOR,

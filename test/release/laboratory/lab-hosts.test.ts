@@ -4,6 +4,7 @@ import { afterEach, expect, test, type TestContext } from "vitest";
 import type { HostSettings } from "../../../deploy/lab/host-settings.js";
 import { Laboratory } from "../../../deploy/lab/laboratory.js";
 import { provideHostPrograms } from "../../../deploy/lab/provide-programs.js";
+import { eventuallyPasses } from "../../e2e/eventually.js";
 import { labFolder } from "../../e2e/lab-traces.js";
 import { describeWithLab } from "../../setup/requirements.js";
 
@@ -55,6 +56,14 @@ describeWithLab("the hosts of a laboratory", () => {
     const rules = await shell(lab, "iptables -S");
     expect(rules).toContain("-P INPUT DROP");
     expect(rules).toContain("-A ufw-user-input -p tcp -m tcp --dport 2377 -j ACCEPT");
+
+    // This nftables must accept the rules that answer names in a task's own namespace, too.
+    const create = "skep service create --detach --no-resolve-image --network front --name web";
+    await shell(lab, `skep network create front; ${create} skep/busybox:1 sleep 10000`);
+    const inTask = "nsenter --net --target $(docker inspect -f {{.State.Pid}} $(docker ps -q))";
+    await eventuallyPasses(async () => {
+      expect(await shell(lab, `${inTask} nft list table ip skep_dns`)).toContain("127.0.0.11");
+    });
   });
 
   test("take a firewall that forwards nothing and has no DOCKER-USER", async (context) => {

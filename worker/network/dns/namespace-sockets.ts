@@ -108,9 +108,9 @@ async function forgetQueries(): Promise<void> {
   await once(program, "exit").catch(() => undefined);
 }
 
+/** As an argument: a child's standard input is a socket in Node, which nftables 0.9.8 cannot open. */
 async function applyRules(text: string): Promise<void> {
-  const nft = spawn("nft", ["-f", "-"], { stdio: ["pipe", "ignore", "inherit"] });
-  nft.stdin.end(text);
+  const nft = spawn("nft", [text], { stdio: ["ignore", "ignore", "inherit"] });
   const [code] = (await once(nft, "exit")) as [number | null];
   if (code !== 0) throw new Error("nft refused the redirection of DNS queries");
 }
