@@ -55,6 +55,10 @@ describe("output", () => {
     const { status, stdout } = await skepEvents(...args);
     expect(status).toBe(0);
     if (cli.kind === "unavailable") return context.skip(cli.reason);
+    context.skip(
+      format === "json" && cli.version.startsWith("20."),
+      "docker 20.10 lacks this format",
+    );
     const result = await dockerCommand(daemon.socketPath)!.run(["events", ...args]);
     expect(stdout.split("\n")).toEqual(result.stdout.split("\n"));
   });

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { lstat, mkdtemp, readFile, rm } from "node:fs/promises";
+import { userInfo } from "node:os";
 import { join } from "node:path";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -47,7 +48,8 @@ describeIf("files in memory", NO_MEMORY, () => {
 
   test("are replaced as a whole", async () => {
     await files.write(TASK, [FILE]);
-    const folder = await files.write(TASK, [{ ...FILE, path: "c", mode: 0o400 }]);
+    const { gid, uid } = userInfo();
+    const folder = await files.write(TASK, [{ ...FILE, path: "c", mode: 0o400, uid, gid }]);
     expect(existsSync(join(folder, "a"))).toBe(false);
     expect((await lstat(join(folder, "c"))).mode & 0o777).toBe(0o400);
   });

@@ -51,6 +51,8 @@ describeStackCases("the stack file that is written for", (cases) => {
 
   test.for(deployed)("$name is deployed by docker", async ({ stack, specs, file }, context) => {
     if (cli.kind === "unavailable") return context.skip(cli.reason);
+    const hasJobs = specs.some(({ Mode }) => Mode?.ReplicatedJob ?? Mode?.GlobalJob);
+    context.skip(hasJobs && cli.version.startsWith("20."), "docker 20.10 has no jobs in stacks");
     const requested = await deployWithDocker(stack, file);
     for (const spec of specs) {
       const found = requested.find(({ Name: name }) => name === spec.Name) ?? {};
