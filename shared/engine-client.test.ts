@@ -142,6 +142,21 @@ test("the caller's signal ends a request with the signal's reason", async () => 
   expect((await failure(client.request(PING, off.signal))).message).toBe("called off");
 });
 
+test.each(["/containers/create", "/networks/create"])(
+  "%s is not aborted once it was sent, because the engine would complete it unnoticed",
+  async (path) => {
+    const off = new AbortController();
+    engine.answer = (_request, response) => {
+      off.abort(new Error("called off"));
+      reply(response, 201, { Id: "c1" });
+    };
+    const create = { method: "POST", path } as const;
+    expect(await client.request(create, off.signal)).toEqual({ Id: "c1" });
+    expect((await failure(client.request(create, off.signal))).message).toBe("called off");
+    expect(engine.requests).toHaveLength(1);
+  },
+);
+
 describe("a streamed response", () => {
   test("has no deadline once it has started, and ends with its signal", async () => {
     const clock = new ManualClock();

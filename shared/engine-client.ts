@@ -21,6 +21,8 @@ import { textLines } from "./text-lines.js";
 
 /** Far more than an engine under load needs; a longer request is considered lost. */
 const REQUEST_LIMIT_MS = 120_000;
+/** Never aborted once sent: the engine would complete them after the caller has cleaned up. */
+const CREATIONS = ["/containers/create", "/networks/create"];
 /** The newest API version that this client supports; used with newer engines too. */
 const NEWEST_API = { major: 1, minor: 50 } as const;
 /** API version of engines that send no `Api-Version` header. */
@@ -210,7 +212,10 @@ export class EngineClient {
   }
 
   async #send(prefix: string, request: EngineRequest, signal: AbortSignal): Promise<EngineReply> {
-    const deadline = this.#withDeadline(signal, request.limitMs);
+    signal.throwIfAborted();
+    // A signal of its own for each, because Node warns of more than ten listeners.
+    const until = CREATIONS.includes(request.path) ? new AbortController().signal : signal;
+    const deadline = this.#withDeadline(until, request.limitMs);
     try {
       const response = await this.#dial(prefix, request, deadline);
       const { statusCode: status = 500, headers } = response;
