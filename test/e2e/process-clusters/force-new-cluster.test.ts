@@ -90,8 +90,9 @@ test("the survivor of three becomes the only manager, with all state and its run
   await a.skep.output(["service", "scale", "--detach", "web=6"]);
   await expectReplicas(survivor, 6);
   const before = await expectSleepingTasks(survivor, 2);
-  // The new cluster waits this long for the lost hosts. The survivor's read applies the change there.
-  await a.skep.output(["swarm", "update", "--silence-limit=3s"]);
+  // The new cluster waits this long for the lost hosts; the second limit counts once its leader has
+  // noticed that it reaches no other node. The survivor's read applies the change there.
+  await a.skep.output(["swarm", "update", "--silence-limit=3s", "--session-limit=3s"]);
   await survivor.request("/swarm");
   await Promise.all([a.kill(), b.kill()]);
 
