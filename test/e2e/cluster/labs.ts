@@ -11,9 +11,10 @@ import { DAEMONS } from "../../../deploy/lab/daemons.js";
 import { formCluster } from "../../../deploy/lab/form-cluster.js";
 import { LabError } from "../../../deploy/lab/lab-error.js";
 import { type LabOptions, Laboratory } from "../../../deploy/lab/laboratory.js";
+import type { Node } from "../../../shared/docker-api/node-spec.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import type {} from "../../matrix/host-sets.js";
-import { requestApi } from "../../setup/api-client.js";
+import { callApi, requestApi } from "../../setup/api-client.js";
 import { watchLog } from "../../setup/bug-watch.js";
 import type { SharedLab } from "../../setup/provide-labs.js";
 import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../eventually.js";
@@ -68,6 +69,7 @@ export function useFaultsLab(size: { managers: number; hosts?: number }): TestCl
     inventory: async (lab) => [...(await hostInventory(lab)), ...(await volumeInventory(lab))],
     clear: async ({ lab }) => {
       await repair(lab);
+      await pauseNodes(lab);
       for (const host of HOSTS.toReversed()) {
         const leave = { method: "POST", path: "/swarm/leave?force=1" };
         if (await isInCluster(lab, host)) await requestApi(lab.host(host).skepSocket, leave);
@@ -169,6 +171,20 @@ async function form(cluster: TestCluster, size: { managers: number; hosts?: numb
   const wait = { clock: systemClock, signal, timeoutMs: WAIT_TIMEOUT_MS };
   await formCluster(cluster.lab.hosts.slice(0, size.hosts), size.managers, wait);
   await cluster.relaxFailureDetection();
+}
+
+/**
+ * Otherwise the tasks of each host that leaves would start on the next one, and a host that leaves
+ * while its tasks start can keep their containers. Does nothing unless host1 is a working manager.
+ */
+async function pauseNodes(lab: Laboratory): Promise<void> {
+  const { skepSocket } = lab.host("host1");
+  const { json, status } = await callApi(skepSocket, { path: "/nodes" });
+  if (status !== 200) return;
+  for (const { ID, Spec, Version } of json as Node[]) {
+    const path = `/nodes/${ID}/update?version=${Version.Index}`;
+    await requestApi(skepSocket, { path, body: { ...Spec, Availability: "pause" } });
+  }
 }
 
 /** Undoes all faults. */
