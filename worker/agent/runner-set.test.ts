@@ -86,7 +86,7 @@ class Simulation {
     const known = [...this.orders.keys()];
     const one = known[this.random.below(Math.max(1, known.length))];
     const choice = this.random.below(10);
-    if (choice < 3 || one === undefined) this.#newTask();
+    if (choice < 3 || one === undefined) this.newTask();
     else if (choice < 6) this.#changeOrder(one);
     else if (choice === 6) this.#disturb(one, () => this.engine.end(one, this.random.below(3)));
     else if (choice === 7) this.#disturb(one, () => this.engine.setHealth(one, "unhealthy"));
@@ -100,7 +100,7 @@ class Simulation {
     how();
   }
 
-  #newTask(): void {
+  newTask(): void {
     const taskId = `t${this.#created++}` as TaskId;
     this.#order(taskId, this.random.below(3) === 0 ? "ready" : "running");
   }
@@ -214,4 +214,13 @@ test("when the daemon stops, every task is left unchanged", async () => {
     simulation.engine.present().map((taskId) => simulation.engine.actualState(taskId)),
   ).toEqual(before);
   expect(simulation.engine.operations.length).toBe(acts);
+});
+
+test("a task whose assignment was still being stored when the daemon stopped is not started", async () => {
+  const simulation = new Simulation(1);
+  await simulation.heal();
+  await simulation.end();
+  simulation.newTask();
+  await simulation.clock.advance(QUIET_MS);
+  expect(simulation.engine.operations).toEqual([]);
 });

@@ -30,6 +30,8 @@ export class RunnerSet {
    */
   #onEngine: ReadonlySet<TaskId> | undefined;
   #launches: "allow" | "hold" = "hold";
+  /** An assignment that was still being stored can arrive after `run` has ended. */
+  #isStopped = false;
   #fail: (cause: unknown) => void = () => undefined;
   readonly #failed: Promise<never>;
 
@@ -54,6 +56,7 @@ export class RunnerSet {
     try {
       await Promise.race([aborted, this.#failed]);
     } finally {
+      this.#isStopped = true;
       for (const { stop } of this.#runners.values()) stop.abort(signal.reason);
       await Promise.all(this.#ended);
     }
@@ -117,6 +120,7 @@ export class RunnerSet {
       { assignment, observed: this.#onEngine?.has(taskId) === false ? ABSENT : undefined },
     );
     const stop = new AbortController();
+    if (this.#isStopped) stop.abort();
     const running = { runner, stop };
     this.#runners.set(taskId, running);
     const ended = this.#runToEnd(runner, stop.signal);
