@@ -17,12 +17,12 @@ import { LeaderClient } from "./leader-client.js";
 const MEMBERS = ["1", "2", "3", "4", "5"] as MemberId[];
 
 /** The first of five managers, which reaches the first `reachable` of them. */
-function managerList(clock: ManualClock, reachable: number): ManagerList {
+function managerList(clock: ManualClock, reachable: number, voters = MEMBERS): ManagerList {
   const nodes = MEMBERS.map((memberId) => ({
     ...sampleNode({ id: `host${memberId}` }),
     manager: { memberId, address: `10.0.0.${memberId}:2377` },
   }));
-  const membership = { ...NO_MEMBERS, voters: MEMBERS };
+  const membership = { ...NO_MEMBERS, voters };
   return new ManagerList({
     store: { committed: { nodes: () => nodes } } as unknown as StoreReader,
     self: MEMBERS[0]!,
@@ -81,5 +81,11 @@ test.each([
 test("with a majority within reach, the error names the election instead", () => {
   expect(managerList(new ManualClock(), 3).whyUnavailable().message).toBe(
     "The swarm does not have a leader. One is being elected; try again",
+  );
+});
+
+test("a manager that does not know the others yet says that it is joining", () => {
+  expect(managerList(new ManualClock(), 0, []).whyUnavailable().message).toBe(
+    "This manager is still joining the swarm; try again",
   );
 });

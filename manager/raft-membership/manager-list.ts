@@ -136,6 +136,8 @@ export class ManagerList {
     const up = voters.length - missing.length;
     const needed = majorityOf(voters.length);
     const lead = "The swarm does not have a leader.";
+    if (voters.length === 0)
+      return new NoLeaderError("This manager is still joining the swarm; try again");
     if (up >= needed) return new NoLeaderError(`${lead} One is being elected; try again`);
     return new NoLeaderError(
       `${lead} It's possible that too few managers are online: of ${voters.length} managers ${up} can be reached from here, ` +
