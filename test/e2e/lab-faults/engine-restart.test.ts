@@ -8,7 +8,7 @@ import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { hasLiveRestore } from "../../../deploy/lab/daemons.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { byTier, expectLatency } from "../../setup/tier.js";
-import { LIVE_RESTORE, useFaultsLab } from "../cluster/labs.js";
+import { LIVE_RESTORE, testHostSettings, useFaultsLab } from "../cluster/labs.js";
 import { ADDRESS_OF, type Host, HOSTS, WITH_NODE } from "../cluster/test-cluster.js";
 import { eventuallyPasses } from "../eventually.js";
 
@@ -34,9 +34,9 @@ const HOST_MONITORS = 3;
  * Child processes that skepd uses to access the kernel: monitors, and those that wait for commands.
  */
 const KERNEL_PROGRAMS = /^(?:\S*nft|ip|bridge) /;
-/** Answers every query with 192.0.2.7. */
+/** Answers every query with 192.0.2.7, at the address that is its argument. */
 const RESOLVER = `
-  const socket = dgram.createSocket("udp4").bind(53, "${ADDRESS_OF.host1}");
+  const socket = dgram.createSocket("udp4").bind(53, process.argv[1]);
   socket.on("message", (query, { address, port }) => {
     const question = query.subarray(12, query.indexOf(0, 12) + 5);
     const [header, answer] = ["81800001000100000000", "c00c00010001000000000004c0000207"];
@@ -128,16 +128,18 @@ describeWithLab("a host whose engine restarts", () => {
   });
 
   test("a task with only a published port resolves names with its engine and without", async () => {
-    const resolver = ["--constraint", "node.hostname==host1", "--network", "host"];
+    // A firewall that forwards nothing lets a container reach only its own host.
+    const host = testHostSettings().firewall === "drop" ? "host3" : "host1";
+    const resolver = ["--constraint", `node.hostname==${host}`, "--network", "host"];
     const rule = "INPUT -p udp --dport 53 -j ACCEPT".split(" ");
-    await cluster.run("host1", ["iptables", "-I", ...rule]);
+    await cluster.run(host, ["iptables", "-I", ...rule]);
     onTestFinished(async () => {
-      await cluster.run("host1", ["iptables", "-D", ...rule]);
+      await cluster.run(host, ["iptables", "-D", ...rule]);
     });
     await cluster.serve(
       "resolver",
       [...resolver, ...WITH_NODE],
-      [process.execPath, "-e", RESOLVER],
+      [process.execPath, "-e", RESOLVER, ADDRESS_OF[host]],
     );
     await cluster.serve("edge", [
       "--constraint",
@@ -145,7 +147,7 @@ describeWithLab("a host whose engine restarts", () => {
       "--publish",
       "8082:80",
       "--dns",
-      ADDRESS_OF.host1,
+      ADDRESS_OF[host],
     ]);
     await cluster.converged();
     const [edge] = await cluster.containersOf("edge", "ingress");
