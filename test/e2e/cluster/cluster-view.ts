@@ -25,16 +25,11 @@ export interface TaskView extends Task {
 
 export async function readView(socket: string): Promise<ClusterView> {
   const [nodes, services, tasks] = await Promise.all([
-    getJson<Node[]>(socket, "/nodes"),
-    getJson<Service[]>(socket, "/services"),
-    getJson<Task[]>(socket, "/tasks"),
+    requestApi<Node[]>(socket, { path: "/nodes" }),
+    requestApi<Service[]>(socket, { path: "/services" }),
+    requestApi<Task[]>(socket, { path: "/tasks" }),
   ]);
   return { nodes, services, tasks: tasks.map((task) => viewOf(task, nodes)) };
-}
-
-/** @throws Error with the message of a response that is no success */
-export function getJson<T>(socket: string, path: string): Promise<T> {
-  return requestApi<T>(socket, { path });
 }
 
 /** @param addresses each with the length of its prefix */

@@ -2,8 +2,9 @@
 import type { Laboratory } from "../../../deploy/lab/laboratory.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { ServiceExplanation } from "../../../shared/docker-api/plan-and-explain.js";
+import { requestApi } from "../../setup/api-client.js";
 import { patienceMs } from "../../setup/patience.js";
-import { type ClusterView, getJson, readView } from "./cluster-view.js";
+import { type ClusterView, readView } from "./cluster-view.js";
 import { networkDifferences, readHostNetwork } from "./host-networks.js";
 
 export interface Exceptions {
@@ -52,10 +53,10 @@ export async function disagreements(
 }
 
 async function unfinishedServices(socket: string, waiting: readonly string[]): Promise<string[]> {
-  const services = await getJson<{ ID: string }[]>(socket, "/services");
+  const services = await requestApi<{ ID: string }[]>(socket, { path: "/services" });
   return onEach(services, async ({ ID }) => {
     const path = `/skep/v1/services/${ID}/explain`;
-    const { Name, Next, Outlook, Waiting } = await getJson<ServiceExplanation>(socket, path);
+    const { Name, Next, Outlook, Waiting } = await requestApi<ServiceExplanation>(socket, { path });
     const isDone = Next.length === 0 && (Outlook === "rest" || waiting.includes(Name));
     return isDone ? [] : [`service ${Name} is not at rest: ${JSON.stringify({ Next, Waiting })}`];
   });
@@ -87,12 +88,12 @@ async function managerDifferences(lab: Laboratory, nodes: readonly Node[]): Prom
   const managers = nodes.filter(({ Spec }) => Spec.Role === "manager").map(hostOf);
   const states = await onEach(managers, async (host) => {
     const { skepSocket } = lab.host(host);
-    const reached = (await getJson<Node[]>(skepSocket, "/nodes"))
+    const reached = (await requestApi<Node[]>(skepSocket, { path: "/nodes" }))
       .filter(({ ManagerStatus }) => ManagerStatus?.Reachability === "reachable")
       .map(hostOf);
     if (String(reached.toSorted()) !== String(managers.toSorted()))
       throw new Error(`${host} reaches the managers ${String(reached)}, not ${String(managers)}`);
-    return [JSON.stringify(await getJson(skepSocket, "/skep/v1/state"))];
+    return [JSON.stringify(await requestApi(skepSocket, { path: "/skep/v1/state" }))];
   });
   return new Set(states).size === 1 ? [] : [`the managers' states differ: ${states.join(" ")}`];
 }
@@ -104,7 +105,9 @@ async function engineDifferences(
   host: string,
 ): Promise<string[]> {
   type Container = { Id: string; Names: string[]; Status: string; Labels: Record<string, string> };
-  const all = await getJson<Container[]>(lab.host(host).dockerSocket, "/containers/json");
+  const all = await requestApi<Container[]>(lab.host(host).dockerSocket, {
+    path: "/containers/json",
+  });
   const running = all.filter(({ Labels }) => "com.docker.swarm.task.id" in Labels);
   const due = tasks.filter((task) => task.host === host && task.isServing);
   const ids = due.map(({ Status }) => Status.ContainerStatus?.ContainerID);

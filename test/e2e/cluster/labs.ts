@@ -11,15 +11,13 @@ import { DAEMONS } from "../../../deploy/lab/daemons.js";
 import { formCluster } from "../../../deploy/lab/form-cluster.js";
 import { LabError } from "../../../deploy/lab/lab-error.js";
 import { type LabOptions, Laboratory } from "../../../deploy/lab/laboratory.js";
-import type { Node } from "../../../shared/docker-api/node-spec.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import type {} from "../../matrix/host-sets.js";
-import { callApi, requestApi } from "../../setup/api-client.js";
+import { requestApi } from "../../setup/api-client.js";
 import { watchLog } from "../../setup/bug-watch.js";
 import type { SharedLab } from "../../setup/provide-labs.js";
 import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../eventually.js";
 import { labFolder } from "../lab-traces.js";
-import { getJson } from "./cluster-view.js";
 import {
   clusterInventory,
   hostInventory,
@@ -69,7 +67,6 @@ export function useFaultsLab(size: { managers: number; hosts?: number }): TestCl
     inventory: async (lab) => [...(await hostInventory(lab)), ...(await volumeInventory(lab))],
     clear: async ({ lab }) => {
       await repair(lab);
-      await pauseNodes(lab);
       for (const host of HOSTS.toReversed()) {
         const leave = { method: "POST", path: "/swarm/leave?force=1" };
         if (await isInCluster(lab, host)) await requestApi(lab.host(host).skepSocket, leave);
@@ -173,20 +170,6 @@ async function form(cluster: TestCluster, size: { managers: number; hosts?: numb
   await cluster.relaxFailureDetection();
 }
 
-/**
- * Otherwise the tasks of each host that leaves would start on the next one, and a host that leaves
- * while its tasks start can keep their containers. Does nothing unless host1 is a working manager.
- */
-async function pauseNodes(lab: Laboratory): Promise<void> {
-  const { skepSocket } = lab.host("host1");
-  const { json, status } = await callApi(skepSocket, { path: "/nodes" });
-  if (status !== 200) return;
-  for (const { ID, Spec, Version } of json as Node[]) {
-    const path = `/nodes/${ID}/update?version=${Version.Index}`;
-    await requestApi(skepSocket, { path, body: { ...Spec, Availability: "pause" } });
-  }
-}
-
 /** Undoes all faults. */
 async function repair(lab: Laboratory): Promise<void> {
   for (const host of HOSTS) {
@@ -201,7 +184,7 @@ async function repair(lab: Laboratory): Promise<void> {
 
 async function isInCluster(lab: Laboratory, host: string): Promise<boolean> {
   type Info = { Swarm: { LocalNodeState: string } };
-  const { Swarm } = await getJson<Info>(lab.host(host).skepSocket, "/info");
+  const { Swarm } = await requestApi<Info>(lab.host(host).skepSocket, { path: "/info" });
   return Swarm.LocalNodeState !== "inactive";
 }
 

@@ -2,7 +2,6 @@
 import type { Laboratory } from "../../../deploy/lab/laboratory.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import { requestApi } from "../../setup/api-client.js";
-import { getJson } from "./cluster-view.js";
 
 /** In an order in which none is in use when it is removed. */
 const KINDS = ["services", "secrets", "configs", "networks"] as const;
@@ -30,7 +29,7 @@ export async function removeFromEngines(lab: Laboratory, prefix: string): Promis
 export async function removeFromCluster(socket: string, prefix: string): Promise<void> {
   for (const { path, name } of await clusterObjects(socket))
     if (name.startsWith(prefix)) await requestApi(socket, { method: "DELETE", path });
-  for (const { ID, Spec, Version } of await getJson<Node[]>(socket, "/nodes")) {
+  for (const { ID, Spec, Version } of await requestApi<Node[]>(socket, { path: "/nodes" })) {
     if (Spec.Availability === "active" && Object.keys(Spec.Labels ?? {}).length === 0) continue;
     const path = `/nodes/${ID}/update?version=${Version.Index}`;
     await requestApi(socket, { path, body: { ...Spec, Availability: "active", Labels: {} } });
@@ -63,7 +62,7 @@ async function linesOfHosts(lab: Laboratory, script: string): Promise<string[]> 
 async function clusterObjects(socket: string): Promise<{ path: string; name: string }[]> {
   type Listed = { ID?: string; Id?: string; Name?: string; Scope?: string; Spec?: Listed };
   const lists = KINDS.map(async (kind) =>
-    (await getJson<Listed[]>(socket, `/${kind}`))
+    (await requestApi<Listed[]>(socket, { path: `/${kind}` }))
       .filter(({ Name, Scope }) => Scope !== "local" && Name !== "ingress")
       .map(({ ID, Id, Name, Spec }) => ({
         path: `/${kind}/${ID ?? Id}`,

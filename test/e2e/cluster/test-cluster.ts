@@ -7,7 +7,7 @@ import { Laboratory } from "../../../deploy/lab/laboratory.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import { type Answers, requestCommand, type Requests } from "../../network/requests.js";
 import { ANSWER_LIMIT_MS } from "../../network/resolver-code.js";
-import { filtered } from "../../setup/api-client.js";
+import { filtered, requestApi } from "../../setup/api-client.js";
 import type { CommandLine } from "../../setup/command-line.js";
 import { dockerCommand } from "../../setup/docker-command.js";
 import { patienceMs } from "../../setup/patience.js";
@@ -15,7 +15,7 @@ import { byTier } from "../../setup/tier.js";
 import { eventually, eventuallyPasses } from "../eventually.js";
 import { RELAXED_ELECTION_TICKS, RELAXED_NODE_FLAGS } from "../failure-detection.js";
 import { skepOn } from "../skep-on.js";
-import { getJson, readView } from "./cluster-view.js";
+import { readView } from "./cluster-view.js";
 import { disagreements, type Exceptions } from "./convergence.js";
 import { networkDifferences, readHostNetwork } from "./host-networks.js";
 
@@ -90,7 +90,7 @@ export class TestCluster {
 
   /** Response of the manager's API. */
   get<T>(path: string): Promise<T> {
-    return getJson<T>(this.lab.host(this.manager).skepSocket, path);
+    return requestApi<T>(this.lab.host(this.manager).skepSocket, { path });
   }
 
   logOf(host: string): string {
@@ -142,7 +142,7 @@ export class TestCluster {
   leaderAmong(hosts: readonly Host[]): Promise<Host> {
     return eventually(`a leader among ${String(hosts)}`, async () => {
       const seen = hosts.map(async (host) => {
-        const nodes = await getJson<Node[]>(this.lab.host(host).skepSocket, "/nodes");
+        const nodes = await requestApi<Node[]>(this.lab.host(host).skepSocket, { path: "/nodes" });
         return nodes.find(({ ManagerStatus }) => ManagerStatus?.Leader)?.Description.Hostname;
       });
       const leaders = await Promise.all(seen);
@@ -200,7 +200,9 @@ export class TestCluster {
   async containersOf(service: string, network: string): Promise<Container[]> {
     const path = filtered("/containers/json", { label: [`${SWARM_LABEL}service.name=${service}`] });
     type Listed = { Id: string; Labels: Record<string, string> };
-    const lists = this.lab.hosts.map(({ dockerSocket }) => getJson<Listed[]>(dockerSocket, path));
+    const lists = this.lab.hosts.map(({ dockerSocket }) =>
+      requestApi<Listed[]>(dockerSocket, { path }),
+    );
     const running = (await Promise.all(lists)).flat();
     const { tasks } = await readView(this.lab.host(this.manager).skepSocket);
     return running.map(({ Id: id, Labels }) => {
