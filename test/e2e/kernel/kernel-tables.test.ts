@@ -1,15 +1,15 @@
 // Kernel tables that all containers of a host share.
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { Kernel } from "../../../worker/network/kernel/kernel.js";
 import { KernelTables } from "../../../worker/network/kernel/kernel-tables.js";
 import { Namespaces, PATH, runInside } from "../../network/namespaces.js";
 import { describeWithLab } from "../../setup/requirements.js";
-import { temporaryFolder } from "../../test-host.js";
 
 /** Entries for sixty tasks that all talk to each other. */
 const NEIGHBOURS = 60 * 59;
@@ -27,7 +27,8 @@ class KernelWithSettings extends Kernel {
 describeWithLab("the tables of a host's kernel", () => {
   test("have their limits raised, and never lowered", async () => {
     const kernel = new KernelWithSettings({ path: PATH });
-    kernel.folder = await temporaryFolder();
+    kernel.folder = mkdtempSync(join(tmpdir(), "skep-settings-"));
+    onTestFinished(() => rmSync(kernel.folder, { recursive: true }));
     const settings = join(kernel.folder, "ipv4/neigh/default");
     mkdirSync(settings, { recursive: true });
     const before = { gc_thresh1: "100000\n", gc_thresh3: "1024\n" };
