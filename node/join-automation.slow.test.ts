@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
 import type { NodeRole } from "../shared/model/node.js";
+import type { Clock } from "../shared/ports/clock.js";
 import type { LogFields, Logger } from "../shared/ports/logger.js";
 import { silentLogger } from "../shared/ports/logger.js";
 import { systemRandom } from "../shared/ports/system-random.js";
@@ -14,6 +15,12 @@ import { createHost, temporaryFolder } from "../test/test-host.js";
 import { JoinAutomation } from "./join-automation.js";
 import { openJoinSource } from "./join-source/join-source.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";
+
+/** The back-off grows to 10 s, and a few attempts in a row would use up the test's patience. */
+const shortBackOff: Clock = {
+  ...patientClock,
+  sleep: (delayMs, signal) => patientClock.sleep(delayMs / 10, signal),
+};
 
 interface Started {
   readonly host: NodeLifecycle;
@@ -31,7 +38,7 @@ async function start(folder: string, role: NodeRole, hostname: string): Promise<
   };
   const automation = new JoinAutomation({
     ...{ lifecycle: host, source: openJoinSource(folder), role, dataDir, hostname, logger },
-    ...{ clock: patientClock, random: systemRandom() },
+    ...{ clock: shortBackOff, random: systemRandom() },
     onFatal: (error) => {
       throw error;
     },
@@ -60,7 +67,8 @@ test("hosts that start together form one cluster", async () => {
   await writeFile(join(folder, "new-cluster"), "");
   await waitFor(() => {
     const clusters = hosts.map(clusterOf);
-    expect(clusters).not.toContain(undefined);
+    const reasons = hosts.flatMap((one) => (clusterOf(one) === undefined ? one.reasons : []));
+    expect(clusters, reasons.join("\n")).not.toContain(undefined);
     expect(new Set(clusters).size).toBe(1);
   });
   expect(hosts.map(({ host }) => host.status().role)).toEqual([

@@ -2,6 +2,12 @@
  * Hosts in the process of a test, on loopback, with plain processes as tasks. All are closed and
  * their folders removed when the test has finished.
  */
+// A host loads these late. Compiling them takes seconds, which must not count as a test's waiting.
+import "../node/cluster-node.js";
+import "../node/create-cluster.js";
+import "../node/join-cluster.js";
+import "../node/local-manager.js";
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
