@@ -4,7 +4,15 @@
  */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -46,13 +54,27 @@ const RELAXED_FLAGS = [...RELAXED_NODE_FLAGS, `--election-tick=${RELAXED_ELECTIO
 
 const LOG_TAIL_LINES = 60;
 
+const MEMORY_FOLDER = "/dev/shm";
+const MEMORY_BYTES_MIN = 2 ** 30;
+
+/**
+ * In the gate, clusters of processes keep their data in memory. While other tests import images, a
+ * sync of the disk takes up to a second, and a request that needs several exceeds its 5 s.
+ */
+function parentFolder({ engine, launcher }: SkepdSettings): string {
+  if (engine !== "process" || launcher !== undefined || !existsSync(MEMORY_FOLDER)) return tmpdir();
+  const { bavail, bsize } = statfsSync(MEMORY_FOLDER);
+  const gate = bavail * bsize >= MEMORY_BYTES_MIN ? MEMORY_FOLDER : tmpdir();
+  return byTier({ gate, release: tmpdir() });
+}
+
 export class SkepdProcess implements AsyncDisposable {
   readonly dataDir: string;
   readonly socketPath: string;
   /** `skep` on this daemon's socket. */
   readonly skep: CommandLine;
   #settings: SkepdSettings;
-  readonly #folder = mkdtempSync(join(tmpdir(), "skep-e2e-"));
+  readonly #folder: string;
   #child: ChildProcess | undefined;
   #log = "";
 
@@ -80,6 +102,7 @@ export class SkepdProcess implements AsyncDisposable {
 
   private constructor(settings: SkepdSettings) {
     this.#settings = settings;
+    this.#folder = mkdtempSync(join(parentFolder(settings), "skep-e2e-"));
     this.dataDir = join(this.#folder, "data");
     this.socketPath = join(this.#folder, "skep.sock");
     watchLog(this.#logPath);
