@@ -58,7 +58,6 @@ export class CheckedContainer {
   end(exitCode: number): void {
     const { observed } = this;
     if (observed.kind !== "running") return;
-    const { containerId, health } = observed;
-    this.#observed = { kind: "exited", containerId, exitCode, health };
+    this.#observed = { kind: "exited", containerId: observed.containerId, exitCode };
   }
 }

@@ -79,8 +79,7 @@ export class SimulatedEngine implements Engine {
   end(taskId: TaskId, exitCode: number): void {
     const now = this.actualState(taskId);
     if (now.kind !== "running") return;
-    const { containerId, health } = now;
-    this.#become(taskId, { kind: "exited", containerId, exitCode, health });
+    this.#become(taskId, { kind: "exited", containerId: now.containerId, exitCode });
   }
 
   setHealth(taskId: TaskId, health: Health): void {

@@ -139,11 +139,12 @@ export class TaskRunner {
     if (this.#events !== this.#eventsSeen) this.#observed = undefined;
     this.#eventsSeen = this.#events;
     this.#observed ??= await this.#ports.engine.observe(this.taskId, signal);
-    const { state, container } = this.#ports.status();
+    const { state, container, error } = this.#ports.status();
     return nextStep({
       desired: this.#desired,
       reported: state,
       isReportedUnhealthy: container?.isUnhealthy === true,
+      reportedError: error,
       observed: this.#observed,
       launches: this.#ports.launches(),
     });
@@ -216,7 +217,10 @@ export class TaskRunner {
     const { taskId } = this;
     if (change.error === undefined)
       logger.debug({ taskId, state: change.state }, "task state changed");
-    else logger.warn({ taskId, state: change.state, error: change.error }, "task failed");
+    else {
+      const message = isTerminal(change.state) ? "task failed" : "task is unhealthy";
+      logger.warn({ taskId, state: change.state, error: change.error }, message);
+    }
     report({ ...change, atMs: clock.wallMs() });
     if (isTerminal(change.state)) await engine.release?.(taskId);
   }

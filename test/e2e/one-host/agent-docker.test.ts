@@ -12,7 +12,7 @@ import type { TaskTemplate } from "../../../shared/model/assignment.js";
 import type { Fence } from "../../../shared/model/fence.js";
 import { newId, type NodeId, type ServiceId, type TaskId } from "../../../shared/model/ids.js";
 import type { Task } from "../../../shared/model/task.js";
-import type { DesiredState } from "../../../shared/model/task-state.js";
+import { type DesiredState, isTerminal } from "../../../shared/model/task-state.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { systemRandom } from "../../../shared/ports/system-random.js";
 import type { IdentitySource } from "../../../shared/rpc/tls-identity.js";
@@ -156,6 +156,34 @@ function containerIdOf(one: Task): string {
   return manager.statuses.get(one.id)?.container?.containerId ?? "";
 }
 
+const ON_SIGNAL = (action: string) => `trap '${action}' TERM; while sleep 0.2; do :; done`;
+/** A signal is repeated, because a task without a check counts as running before its trap is set. */
+const terminate = async (container: Docker.Container): Promise<void> => {
+  await until("an exit", () =>
+    container.kill({ signal: "TERM" }).then(
+      () => false,
+      () => true,
+    ),
+  );
+};
+const ENDS: readonly {
+  readonly script: string;
+  /** Once the task runs. */
+  readonly act?: (container: Docker.Container) => Promise<unknown>;
+  readonly result: string;
+}[] = [
+  { script: "true", result: "complete" },
+  { script: "exit 3", result: "task: non-zero exit (3)" },
+  { script: ON_SIGNAL("exit 0"), act: terminate, result: "complete" },
+  { script: ON_SIGNAL("exit 4"), act: terminate, result: "task: non-zero exit (4)" },
+  { script: "sleep 1000", act: (one) => one.kill(), result: "task: non-zero exit (137)" },
+  {
+    script: ON_SIGNAL("exec tail /dev/zero"),
+    act: terminate,
+    result: "task: non-zero exit (137): killed for lack of memory (OOM)",
+  },
+];
+
 describeWithEngine("an agent with Docker", () => {
   test("runs a task, stops it, and removes its container only when it is no longer assigned", async () => {
     const one = await assigned(SLEEP);
@@ -189,7 +217,7 @@ describeWithEngine("an agent with Docker", () => {
     const one = await assigned({
       Command: ["sh", "-c", "sleep 1; touch /tmp/well; sleep 1000"],
       Healthcheck: {
-        Test: ["CMD-SHELL", "test -e /tmp/well"],
+        Test: ["CMD-SHELL", "cat /tmp/well"],
         Interval: SECOND_NS,
         Retries: 1,
         StartPeriod: WAIT_TIMEOUT_MS * 1e6,
@@ -200,8 +228,39 @@ describeWithEngine("an agent with Docker", () => {
     await dockerCommand(socketPath)!.output(["exec", inspected.Id, "sh", "-c", "rm /tmp/well"]);
     await reported(one, "failed");
     expect(manager.statuses.get(one.id)?.error).toMatch(
-      /^task: non-zero exit \(1\d\d\): dockerexec: unhealthy container$/,
+      /^task: non-zero exit \(1\d\d\): dockerexec: unhealthy container: cat: can't open .* No such file/,
     );
+  });
+
+  test("reports how each task ended, with and without a health check", async () => {
+    const check = { Test: ["CMD", "true"], Interval: SECOND_NS };
+    const cases = ENDS.flatMap((end) => [
+      { ...end, check: undefined },
+      { ...end, check },
+    ]).map((one, index) => ({ ...one, task: { ...task(), slot: index + 1, revision: index + 1 } }));
+    const templates = cases.map(({ script, check: Healthcheck, task: { revision } }) => {
+      const base = template({ Command: ["sh", "-c", script], ...(Healthcheck && { Healthcheck }) });
+      const Resources = { Limits: { MemoryBytes: 32 * 2 ** 20 } };
+      return { ...base, revision, template: { ...base.template, Resources } };
+    });
+    startAgent();
+    await until("a session", () => manager.connected);
+    manager.complete(
+      cases.map((one) => one.task),
+      templates,
+    );
+    const ends = cases.map(async ({ act, task: one }) => {
+      if (act !== undefined) {
+        await reported(one, "running");
+        await act(docker.getContainer(containerIdOf(one)));
+      }
+      const { state, error } = await eventually("the end", async () => {
+        const status = manager.statuses.get(one.id);
+        return await Promise.resolve(status && isTerminal(status.state) ? status : undefined);
+      });
+      return error ?? state;
+    });
+    expect(await Promise.all(ends)).toEqual(cases.map(({ result }) => result));
   });
 
   test.each<[string, ContainerSpec, string, RegExp]>([

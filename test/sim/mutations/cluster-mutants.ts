@@ -285,7 +285,7 @@ const BUGS: readonly Bug[] = [
   [
     "an agent reports an unhealthy container only after stopping it",
     "worker/agent/core/task-machine.ts",
-    'if (reported !== "running" || isReportedUnhealthy) return { kind: "stop" };',
+    'if (isReportedUnhealthy) return { kind: "stop" };',
     'if (observed.health === "unhealthy") return { kind: "stop" };',
   ],
   // The orchestrator never relies on this check, so no seed can detect it.

@@ -21,15 +21,14 @@ import {
 const ABSENT: TaskObservation = { kind: "absent" };
 const CREATED: TaskObservation = { kind: "created", containerId: "c" };
 const RUNNING = runningWith("none");
+const UNHEALTHY = "dockerexec: unhealthy container";
 
 function runningWith(health: (typeof HEALTH_STATES)[number]): TaskObservation {
   return { kind: "running", containerId: "c", pid: 7, health, ports: [] };
 }
 
-function exitedWith(exitCode: number, more: { reason?: string; unhealthy?: true } = {}) {
-  const health = more.unhealthy === true ? ("unhealthy" as const) : ("none" as const);
-  const reason = more.reason === undefined ? {} : { reason: more.reason };
-  return { kind: "exited" as const, containerId: "c", exitCode, health, ...reason };
+function exitedWith(exitCode: number, more: { reason?: string } = {}) {
+  return { kind: "exited" as const, containerId: "c", exitCode, ...more };
 }
 
 /** Formats a step briefly, so that the table below reads as a task's lifecycle. */
@@ -59,8 +58,8 @@ describe("one step", () => {
     ["running", "starting", runningWith("starting"), "wait"],
     ["running", "starting", runningWith("healthy"), "report running"],
     ["running", "running", runningWith("starting"), "wait"],
-    ["running", "running", runningWith("unhealthy"), "report running"],
-    ["running", "starting", runningWith("unhealthy"), "stop"],
+    ["running", "running", runningWith("unhealthy"), `report running: ${UNHEALTHY}`],
+    ["running", "starting", runningWith("unhealthy"), `report starting: ${UNHEALTHY}`],
     // Ends without an order to stop.
     ["running", "running", exitedWith(0), "report complete"],
     ["running", "starting", exitedWith(0), "report complete"],
@@ -70,12 +69,6 @@ describe("one step", () => {
       "running",
       exitedWith(1, { reason: "out of memory" }),
       "report failed: task: non-zero exit (1): out of memory",
-    ],
-    [
-      "running",
-      "running",
-      exitedWith(0, { unhealthy: true }),
-      "report failed: task: non-zero exit (0): dockerexec: unhealthy container",
     ],
     ["running", "running", ABSENT, `report failed: ${goneText()}`],
     ["running", "ready", ABSENT, `report failed: ${goneText()}`],
@@ -112,7 +105,7 @@ describe("one step", () => {
     ["running", "ready", CREATED, "wait"],
     ["running", "starting", RUNNING, "report running"],
     ["shutdown", "running", RUNNING, "stop"],
-    ["running", "starting", runningWith("unhealthy"), "stop"],
+    ["running", "starting", runningWith("unhealthy"), `report starting: ${UNHEALTHY}`],
   ] satisfies Row[])("while launches are held: desired %s, %s, %o: %s", (...row) => {
     const [desired, reported, observed, expected] = row;
     const held = { ...situation(desired, reported, observed), launches: "hold" } as const;
@@ -134,6 +127,13 @@ describe("one step", () => {
     expect(nextStep({ ...starting, ...reported })).toEqual({ kind: "wait" });
   });
 
+  test("a task that was stopped for its health has failed, whatever its exit code", () => {
+    const reported = { isReportedUnhealthy: true, reportedError: `${UNHEALTHY}: no database` };
+    expect(say(nextStep({ ...situation("running", "starting", exitedWith(0)), ...reported }))).toBe(
+      `report failed: task: non-zero exit (0): ${UNHEALTHY}: no database`,
+    );
+  });
+
   test("reports the container and its exit code", () => {
     const step = nextStep(situation("running", "running", exitedWith(2)));
     expect(step).toMatchObject({
@@ -152,9 +152,7 @@ describe("for every situation", () => {
     fc.constant(ABSENT),
     fc.constant(CREATED),
     fc.constantFrom(...HEALTH_STATES).map(runningWith),
-    fc.tuple(fc.nat(255), fc.boolean()).map(([code, unhealthy]) => {
-      return exitedWith(code, unhealthy ? { unhealthy } : {});
-    }),
+    fc.nat(255).map((code) => exitedWith(code)),
   );
   const anySituation: fc.Arbitrary<TaskSituation> = fc.record({
     desired: fc.constantFrom<DesiredTaskState[]>(...DESIRED_STATES, "gone"),

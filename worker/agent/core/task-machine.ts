@@ -32,6 +32,8 @@ export interface TaskSituation {
   readonly reported: ObservedState;
   /** The last report said that the container runs but is unhealthy. */
   readonly isReportedUnhealthy: boolean;
+  /** The error of the last report. */
+  readonly reportedError?: string | undefined;
   readonly observed: TaskObservation;
   /**
    * `hold`: no complete assignment has arrived since the agent started, so no new task may start.
@@ -60,6 +62,7 @@ export type Step =
   | { readonly kind: "wait" };
 
 const WAIT: Step = { kind: "wait" };
+const UNHEALTHY = "dockerexec: unhealthy container";
 
 export function nextStep(situation: TaskSituation): Step {
   const { desired: desired, reported, observed } = situation;
@@ -95,7 +98,7 @@ function stepTowardsRunning(situation: TaskSituation): Step {
   const { observed } = situation;
   switch (observed.kind) {
     case "exited":
-      return report(exitStatus(observed));
+      return report(exitStatus(situation, observed));
     case "running":
       return whileRunning(situation, observed);
     case "created":
@@ -139,7 +142,7 @@ function whileCreated({ reported, desired: desired, launches, observed }: TaskSi
 /**
  * As in Docker, a task with a health check counts as running only once it is healthy. An unhealthy
  * task is reported before it is stopped, so that no traffic is routed to it during its grace
- * period.
+ * period, and so that the cause of its end is known afterwards.
  */
 function whileRunning(
   { reported, isReportedUnhealthy }: TaskSituation,
@@ -147,8 +150,13 @@ function whileRunning(
 ): Step {
   switch (observed.health) {
     case "unhealthy":
-      if (reported !== "running" || isReportedUnhealthy) return { kind: "stop" };
-      return report({ state: "running", message: "unhealthy", ...containerOf(observed) });
+      if (isReportedUnhealthy) return { kind: "stop" };
+      return report({
+        state: reported === "running" ? "running" : "starting",
+        message: "unhealthy",
+        error: withDetail(UNHEALTHY, observed.healthOutput),
+        ...containerOf(observed),
+      });
     case "starting":
       if (observedRank(reported) >= observedRank("starting")) return WAIT;
       return report({ state: "starting", message: "starting", ...containerOf(observed) });
@@ -162,21 +170,23 @@ function whileRunning(
 }
 
 /** The end of a task that was not ordered to stop, in Docker's wording. */
-function exitStatus(observed: TaskObservation & { kind: "exited" }): StatusChange {
-  if (observed.health === "unhealthy") {
-    const error = `${exitText(observed.exitCode)}: dockerexec: unhealthy container`;
+function exitStatus(
+  { isReportedUnhealthy, reportedError = UNHEALTHY }: TaskSituation,
+  observed: TaskObservation & { kind: "exited" },
+): StatusChange {
+  const exit = withDetail(`task: non-zero exit (${observed.exitCode})`, observed.reason);
+  if (isReportedUnhealthy) {
+    const error = withDetail(exit, reportedError);
     return { state: "failed", message: "unhealthy", error, ...containerOf(observed) };
   }
   if (observed.exitCode === 0) {
     return { state: "complete", message: "finished", ...containerOf(observed) };
   }
-  const why = observed.reason === undefined ? "" : `: ${observed.reason}`;
-  const error = `${exitText(observed.exitCode)}${why}`;
-  return { state: "failed", message: "started", error, ...containerOf(observed) };
+  return { state: "failed", message: "started", error: exit, ...containerOf(observed) };
 }
 
-function exitText(exitCode: number): string {
-  return `task: non-zero exit (${exitCode})`;
+function withDetail(text: string, detail: string | undefined): string {
+  return detail === undefined ? text : `${text}: ${detail}`;
 }
 
 /**

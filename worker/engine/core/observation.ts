@@ -13,15 +13,16 @@ export type TaskObservation =
       readonly containerId: string;
       readonly pid: number;
       readonly health: Health;
+      /** While it is unhealthy: the end of what its last check printed, as one line. */
+      readonly healthOutput?: string;
       readonly ports: readonly PublishedPort[];
     }
+  /** It has no health: engines call every exited container with a check unhealthy. */
   | {
       readonly kind: "exited";
       readonly containerId: string;
       /** As a shell reports it: 128 plus the signal number if a signal ended the process. */
       readonly exitCode: number;
-      /** The last health state before the exit. */
-      readonly health: Health;
       /** Details that the exit code does not contain, such as an OOM kill. */
       readonly reason?: string;
     };

@@ -58,13 +58,22 @@ test.each<[string, ContainerInspect, TaskObservation]>([
   [
     "exited",
     inspect({ Status: "exited", ExitCode: 3 }),
-    { kind: "exited", containerId: "c1", exitCode: 3, health: "none" },
+    { kind: "exited", containerId: "c1", exitCode: 3 },
   ],
   [
-    "exited while unhealthy",
-    inspect({ Status: "exited", ExitCode: 137, Health: { Status: "unhealthy" } }),
-    { kind: "exited", containerId: "c1", exitCode: 137, health: "unhealthy" },
+    "exited, which the engine calls unhealthy",
+    inspect({ Status: "exited", Health: { Status: "unhealthy" } }),
+    { kind: "exited", containerId: "c1", exitCode: 0 },
   ],
+  ...[
+    ["no\n  database\n", "no database"],
+    ["", "the check ended with status 1 and printed nothing"],
+    [`first ${"é".repeat(300)}`, `…${"é".repeat(300)}`],
+  ].map(([Output = "", healthOutput = ""]): [string, ContainerInspect, TaskObservation] => [
+    `unhealthy: ${healthOutput.slice(0, 20)}`,
+    inspect({ ...RUNNING, Health: { Status: "unhealthy", Log: [{ ExitCode: 1, Output }] } }),
+    { kind: "running", containerId: "c1", pid: 42, health: "unhealthy", healthOutput, ports: [] },
+  ]),
   [
     "killed for lack of memory",
     inspect({ Status: "exited", ExitCode: 137, OOMKilled: true }),
@@ -72,19 +81,18 @@ test.each<[string, ContainerInspect, TaskObservation]>([
       kind: "exited",
       containerId: "c1",
       exitCode: 137,
-      health: "none",
       reason: "killed for lack of memory (OOM)",
     },
   ],
   [
     "exited after another of its processes was killed for lack of memory",
     inspect({ Status: "exited", ExitCode: 1, OOMKilled: true }),
-    { kind: "exited", containerId: "c1", exitCode: 1, health: "none" },
+    { kind: "exited", containerId: "c1", exitCode: 1 },
   ],
   [
     "dead",
     inspect({ Status: "dead", ExitCode: 255, Error: "device busy" }),
-    { kind: "exited", containerId: "c1", exitCode: 255, health: "none", reason: "device busy" },
+    { kind: "exited", containerId: "c1", exitCode: 255, reason: "device busy" },
   ],
 ])("a container that is %s", (_what, inspected, expected) => {
   expect(observationOf(inspected)).toEqual(expected);
@@ -125,7 +133,7 @@ const LISTED: TaskObservation = {
   ports: [],
 };
 const HEALTHY: TaskObservation = { ...LISTED, health: "healthy" };
-const EXITED: TaskObservation = { kind: "exited", containerId: "c1", exitCode: 0, health: "none" };
+const EXITED: TaskObservation = { kind: "exited", containerId: "c1", exitCode: 0 };
 
 test.each<[string, string, TaskObservation, boolean]>([
   ["running", "Up 2 minutes", LISTED, false],

@@ -1,4 +1,5 @@
 /** Converts the engine's container state to a task observation: a pure function. */
+import { type ContainerHealth, failedCheck } from "../../../shared/model/container-health.js";
 import { PORT_PROTOCOLS, type PublishedPort } from "../../../shared/model/task.js";
 import { type Health, HEALTH_STATES, type TaskObservation } from "../core/observation.js";
 
@@ -16,7 +17,7 @@ export interface ContainerInspect {
     readonly ExitCode: number;
     readonly Error: string;
     readonly OOMKilled: boolean;
-    readonly Health?: { readonly Status: string } | null;
+    readonly Health?: ContainerHealth | null;
   };
   readonly NetworkSettings?: {
     readonly Ports?: Readonly<Record<string, readonly PortBinding[] | null>> | null;
@@ -32,9 +33,13 @@ const KILLED_EXIT_CODE = 137;
 
 export function observationOf(inspect: ContainerInspect): TaskObservation {
   const { Id: containerId, State: state } = inspect;
-  const health = healthOf(state.Health?.Status);
   if (state.Running) {
-    return { kind: "running", containerId, pid: state.Pid, health, ports: portsOf(inspect) };
+    const health = healthOf(state.Health?.Status);
+    const healthOutput = health === "unhealthy" ? failedCheck(state.Health) : undefined;
+    return {
+      ...{ kind: "running", containerId, pid: state.Pid, health, ports: portsOf(inspect) },
+      ...(healthOutput !== undefined && { healthOutput }),
+    };
   }
   // Also the status after a failed start: it can be retried, and then fails with the same message.
   if (state.Status === "created") return { kind: "created", containerId };
@@ -45,7 +50,6 @@ export function observationOf(inspect: ContainerInspect): TaskObservation {
     kind: "exited",
     containerId,
     exitCode: state.ExitCode,
-    health,
     ...(reason === "" ? {} : { reason }),
   };
 }

@@ -238,7 +238,7 @@ export class ProcessEngine implements Engine, LogSource, UsageSource {
     const containerId = taskId;
     const identity = await this.#identityOf(taskId, folder);
     const exitCode = await folder.readExitCode();
-    if (exitCode !== undefined) return { kind: "exited", containerId, exitCode, health: "none" };
+    if (exitCode !== undefined) return { kind: "exited", containerId, exitCode };
     if (identity === undefined) return { kind: "created", containerId };
     if (await isAlive(identity)) {
       if (!this.#children.has(taskId)) this.#adopted.add(taskId);
@@ -246,9 +246,9 @@ export class ProcessEngine implements Engine, LogSource, UsageSource {
     }
     // It may have ended between the two checks.
     const late = await folder.readExitCode();
-    if (late !== undefined) return { kind: "exited", containerId, exitCode: late, health: "none" };
+    if (late !== undefined) return { kind: "exited", containerId, exitCode: late };
     const reason = "no exit code: the process was killed, or the host was restarted";
-    return { kind: "exited", containerId, exitCode: KILLED_EXIT_CODE, health: "none", reason };
+    return { kind: "exited", containerId, exitCode: KILLED_EXIT_CODE, reason };
   }
 
   async #stop(taskId: TaskId, options: StopOptions, signal: AbortSignal): Promise<TaskObservation> {

@@ -1,0 +1,20 @@
+/** The results of a container's health check, as its engine reports them. */
+
+export interface ContainerHealth {
+  readonly Status: string;
+  /** The last checks, oldest first. */
+  readonly Log?: readonly { readonly ExitCode: number; readonly Output: string }[] | null;
+}
+
+/** It becomes part of a task's status. Programs print the cause of a failure last. */
+const OUTPUT_CHARACTERS_MAX = 300;
+
+/** What the last check printed, as one line; undefined unless it has failed. */
+export function failedCheck(health: ContainerHealth | null | undefined): string | undefined {
+  const last = health?.Log?.at(-1);
+  if (last === undefined || last.ExitCode === 0) return undefined;
+  const text = last.Output.replace(/\s+/g, " ").trim();
+  if (text === "") return `the check ended with status ${last.ExitCode} and printed nothing`;
+  if (text.length <= OUTPUT_CHARACTERS_MAX) return text;
+  return `…${Array.from(text).slice(-OUTPUT_CHARACTERS_MAX).join("")}`;
+}
