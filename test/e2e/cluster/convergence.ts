@@ -28,10 +28,12 @@ export async function disagreements(
   { without = [], waiting = [] }: Exceptions,
 ): Promise<string[]> {
   const socket = lab.host(manager).skepSocket;
-  // First, so that the view includes all that the leader had left to do.
+  const before = await readView(socket);
   const unfinished = await unfinishedServices(socket, waiting);
   if (unfinished.length > 0) return unfinished;
   const view = await readView(socket);
+  // Otherwise the leader had nothing left to do in another state than this one.
+  if (statesOf(before) !== statesOf(view)) return ["nodes or tasks have changed during the look"];
   const present = view.nodes.filter((node) => !without.includes(hostOf(node)));
   const hosts = present.map(hostOf);
   const stages = [
@@ -50,6 +52,13 @@ export async function disagreements(
     if (found.length > 0) return found;
   }
   return [];
+}
+
+function statesOf({ nodes, tasks }: ClusterView): string {
+  return JSON.stringify([
+    nodes.map(({ ID, Status }) => [ID, Status.State]),
+    tasks.map(({ DesiredState, ID, Status }) => [ID, DesiredState, Status.State]),
+  ]);
 }
 
 async function unfinishedServices(socket: string, waiting: readonly string[]): Promise<string[]> {
