@@ -58,10 +58,11 @@ export class Namespaces implements Disposable {
   addContainer(
     role: string,
     host: string,
-    { bridge, mac, address, prefix, gateway, mtu = 1450 }: ContainerLink,
+    { bridge, mac, address, prefix, gateway, mtu = 1450, ipv6 }: ContainerLink,
   ): string {
     const name = this.add(role);
     const veth = `v${role}`;
+    if (ipv6 === "off") script(name, "echo 1 > /proc/sys/net/ipv6/conf/default/disable_ipv6");
     run(["ip", "-n", host, "link", "add", veth, "type", "veth", "peer", "eth0", "netns", name]);
     script(host, `ip link set ${veth} mtu ${mtu} master ${bridge} up`);
     script(
@@ -84,6 +85,8 @@ export interface ContainerLink {
   readonly prefix: number;
   readonly gateway: string;
   readonly mtu?: number | undefined;
+  /** As in an engine's networks without IPv6: the container sends nothing by itself. */
+  readonly ipv6?: "off";
 }
 
 /** @param name of a namespace, or the path of its file */

@@ -5,6 +5,7 @@ import type { TaskId } from "../../../shared/model/ids.js";
 import type { NodeNetworks } from "../../../shared/model/node-networks.js";
 import { IngressReconciler } from "../../../worker/network/ingress/ingress-reconciler.js";
 import { Kernel } from "../../../worker/network/kernel/kernel.js";
+import { bridgeName } from "../../../worker/network/overlay/core/link-names.js";
 import { OverlayReconciler } from "../../../worker/network/overlay/overlay-reconciler.js";
 import { VipReconciler } from "../../../worker/network/vip/vip-reconciler.js";
 import { namespacePath, Namespaces, PATH, runInside } from "../../network/namespaces.js";
@@ -65,6 +66,28 @@ describeWithLab("in the kernel", () => {
         expect(answers, `${from} to ${host}`).toEqual({ ECONNREFUSED: 1 });
       }
     }
+  });
+
+  test("an address that was on another host is reached here before its new task has sent anything", async () => {
+    using spaces = new Namespaces();
+    const world = await createHosts(spaces, [NET]);
+    const address = "10.250.1.6";
+    const reached = { ECONNREFUSED: 1 };
+    expect(await answersTo(nameOf(world, "a"), { host: address, port: 9 })).toEqual(reached);
+
+    runInside(nameOf(world, "b"), ["ip", "link", "set", "eth0", "down"]);
+    const moved = TASKS.map((task) =>
+      task.address === address ? { ...task, nodeId: HOST1.nodeId } : task,
+    );
+    for (const { kernel, nodeId } of world.hosts) {
+      const reconciler = new OverlayReconciler(kernel);
+      await reconciler.apply(nodeNetworksFor(nodeId, [{ ...NET, tasks: moved }]));
+      reconciler.closeIdle();
+    }
+    const link = { bridge: bridgeName(NET), mac: macOf(address), address, prefix: 24 };
+    const gateway = gatewayOf(NET, HOST1.nodeId);
+    spaces.addContainer("new", world.hosts[0]!.name, { ...link, gateway, ipv6: "off" });
+    expect(await answersTo(nameOf(world, "c"), { host: address, port: 9 })).toEqual(reached);
   });
 
   test("a network that is removed and added again has all its devices and entries", async () => {

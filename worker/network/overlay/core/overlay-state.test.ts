@@ -135,7 +135,7 @@ test("a change leads from any state to any other with the minimum of commands", 
       const entries = new Map(
         [...after.tunnels.keys()].map((name) => [name, new Map(before.forwarding.get(name))]),
       );
-      for (const line of change.forwarding) {
+      for (const line of change.forwarding.filter((one) => one.includes(" self"))) {
         const [, verb, mac = "", , device = "", , host = ""] = line.split(" ");
         const on = entries.get(device);
         expect(on?.get(mac) === host).toBe(verb === "del");

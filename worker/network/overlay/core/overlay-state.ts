@@ -189,12 +189,18 @@ export function diffOverlay(present: OverlayState, wanted: OverlayState): Overla
   const kept = keptDevices(present, wanted);
   const forwarding = changeEntries(present.forwarding, wanted.forwarding, kept, {
     put: (device, mac, host) => `fdb replace ${mac} dev ${device} dst ${host} self static`,
-    drop: (device, mac, host) => `fdb del ${mac} dev ${device} dst ${host} self`,
+    // The bridge remembers for minutes that the address is behind the tunnel, where packets to its
+    // next owner on this host would get lost. The entry is written first, because it may not exist.
+    drop: (device, mac, host) => [
+      `fdb del ${mac} dev ${device} dst ${host} self`,
+      `fdb replace ${mac} dev ${device} master static`,
+      `fdb del ${mac} dev ${device} master`,
+    ],
   });
   const neighbours = changeEntries(present.neighbours, wanted.neighbours, kept, {
     put: (device, address, mac) =>
       `neigh replace ${address} lladdr ${mac} dev ${device} nud permanent`,
-    drop: (device, address) => `neigh del ${address} dev ${device}`,
+    drop: (device, address) => [`neigh del ${address} dev ${device}`],
   });
   return { links: changeLinks(present, wanted), forwarding, neighbours };
 }
@@ -210,7 +216,7 @@ function keptDevices(present: OverlayState, wanted: OverlayState): ReadonlySet<s
 
 interface EntryCommands {
   readonly put: (device: string, key: string, value: string) => string;
-  readonly drop: (device: string, key: string, value: string) => string;
+  readonly drop: (device: string, key: string, value: string) => readonly string[];
 }
 
 function changeEntries(
@@ -222,7 +228,8 @@ function changeEntries(
   const lines: string[] = [];
   for (const [device, entries] of wanted) {
     const there = (kept.has(device) ? present.get(device) : undefined) ?? NO_ENTRIES;
-    for (const [key, value] of there) if (!entries.has(key)) lines.push(drop(device, key, value));
+    for (const [key, value] of there)
+      if (!entries.has(key)) lines.push(...drop(device, key, value));
     for (const [key, value] of entries) {
       if (there.get(key) !== value) lines.push(put(device, key, value));
     }
