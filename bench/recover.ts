@@ -2,17 +2,18 @@
  * Recovery from a lost host: downtime of its tasks, and of writes if it was the leader. Hosts of a
  * laboratory are disconnected, and the engines' events show when the last replacement runs. Also
  * measures how long surplus tasks run after the host returns, and checks that no other task was
- * replaced.
+ * replaced. Last, how soon a failover reaches clients with open connections.
  */
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { Laboratory } from "../deploy/lab/laboratory.js";
 import type { Progress } from "./main.js";
+import { type ClientRound, loseServers } from "./recover/client-loss.js";
 import { LeaderLoss, type LeaderRound } from "./recover/leader-loss.js";
 import { loseSwarmHost } from "./recover/swarm-loss.js";
 import { WorkerLoss, type WorkerRound } from "./recover/worker-loss.js";
-import { median, type Report } from "./report.js";
+import { type Figure, median, type Report } from "./report.js";
 
 /** Enough hosts that none is lost often enough to count as flapping. */
 const HOSTS = 5;
@@ -25,24 +26,32 @@ interface Losses<Round> {
 }
 
 export async function benchRecover(progress: Progress): Promise<Report> {
-  const workers = await withLaboratory(1, progress, async (lab) => ({
+  const workers = await withLaboratory({ hosts: HOSTS, managers: 1 }, progress, async (lab) => ({
     rounds: await loseWorkers(lab, progress),
     swarmS: await loseSwarmHost(lab, 1, "host2"),
   }));
-  const leaders = await withLaboratory(MANAGERS, progress, async (lab) => ({
-    rounds: await loseLeaders(lab, progress),
-    swarmS: await loseSwarmHost(lab, MANAGERS, "host1"),
-  }));
-  return reportOf(workers, leaders);
+  const leaders = await withLaboratory(
+    { hosts: HOSTS, managers: MANAGERS },
+    progress,
+    async (lab) => ({
+      rounds: await loseLeaders(lab, progress),
+      swarmS: await loseSwarmHost(lab, MANAGERS, "host1"),
+    }),
+  );
+  // One more, because a client needs a host that stays.
+  const clients = await withLaboratory({ hosts: HOSTS + 1, managers: 1 }, progress, (lab) =>
+    loseServers(lab, ROUNDS, progress),
+  );
+  return { bench: "recover", figures: [...figuresOf(workers, leaders), ...clientFigures(clients)] };
 }
 
 async function withLaboratory<T>(
-  managers: number,
+  size: { readonly hosts: number; readonly managers: number },
   progress: Progress,
   act: (lab: Laboratory) => Promise<T>,
 ): Promise<T> {
   const folder = join(tmpdir(), `skep-recover-${process.pid}`);
-  const lab = await Laboratory.up({ dir: folder, hosts: HOSTS, managers, log: progress });
+  const lab = await Laboratory.up({ dir: folder, ...size, log: progress });
   try {
     return await act(lab);
   } finally {
@@ -77,34 +86,42 @@ async function loseLeaders(lab: Laboratory, progress: Progress): Promise<LeaderR
   return rounds;
 }
 
-function reportOf(workers: Losses<WorkerRound>, leaders: Losses<LeaderRound>): Report {
+function figuresOf(workers: Losses<WorkerRound>, leaders: Losses<LeaderRound>): Figure[] {
   const lost = workers.rounds.map(({ lostS }) => lostS);
   const surplus = workers.rounds.map(({ surplusS }) => surplusS);
   const write = leaders.rounds.map(({ writeS }) => writeS);
   const tasks = leaders.rounds.map(({ tasksS }) => tasksS);
   const worker = `Docker Swarm ${workers.swarmS.toFixed(1)} s`;
-  return {
-    bench: "recover",
-    figures: [
-      { name: "worker_lost_s_median", value: median(lost), unit: "s", target: 2, note: worker },
-      { name: "worker_lost_s_max", value: Math.max(...lost), unit: "s", target: 3 },
-      { name: "surplus_gone_s_median", value: median(surplus), unit: "s" },
-      { name: "surplus_gone_s_max", value: Math.max(...surplus), unit: "s", target: 10 },
-      {
-        name: "leader_lost_write_s_median",
-        value: median(write),
-        unit: "s",
-        target: 0.7,
-      },
-      { name: "leader_lost_write_s_max", value: Math.max(...write), unit: "s", target: 1.2 },
-      {
-        name: "leader_lost_tasks_s_median",
-        value: median(tasks),
-        unit: "s",
-        target: 3,
-        note: `Docker Swarm ${leaders.swarmS.toFixed(1)} s`,
-      },
-      { name: "leader_lost_tasks_s_max", value: Math.max(...tasks), unit: "s" },
-    ],
+  return [
+    { name: "worker_lost_s_median", value: median(lost), unit: "s", target: 2, note: worker },
+    { name: "worker_lost_s_max", value: Math.max(...lost), unit: "s", target: 3 },
+    { name: "surplus_gone_s_median", value: median(surplus), unit: "s" },
+    { name: "surplus_gone_s_max", value: Math.max(...surplus), unit: "s", target: 10 },
+    {
+      name: "leader_lost_write_s_median",
+      value: median(write),
+      unit: "s",
+      target: 0.7,
+    },
+    { name: "leader_lost_write_s_max", value: Math.max(...write), unit: "s", target: 1.2 },
+    {
+      name: "leader_lost_tasks_s_median",
+      value: median(tasks),
+      unit: "s",
+      target: 3,
+      note: `Docker Swarm ${leaders.swarmS.toFixed(1)} s`,
+    },
+    { name: "leader_lost_tasks_s_max", value: Math.max(...tasks), unit: "s" },
+  ];
+}
+
+function clientFigures(rounds: readonly ClientRound[]): Figure[] {
+  const delays = {
+    virtual_ip: rounds.map(({ virtualIpS }) => virtualIpS),
+    published_port: rounds.map(({ publishedS }) => publishedS),
   };
+  return Object.entries(delays).flatMap(([way, values]): Figure[] => [
+    { name: `client_${way}_s_median`, value: median(values), unit: "s", target: 1 },
+    { name: `client_${way}_s_max`, value: Math.max(...values), unit: "s", target: 1 },
+  ]);
 }

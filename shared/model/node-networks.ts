@@ -67,10 +67,12 @@ export interface Endpoint {
   readonly nodeId: NodeId;
   readonly mac: string;
   readonly addresses: readonly string[];
-  /** DNS names of the task itself while it is serving: task name, container name, aliases. */
+  /** DNS names of the task itself: task name, container id and host name. */
   readonly names: readonly string[];
-  /** `silent`: its names do not resolve, because the task is not running or not healthy. */
+  /** `silent`: not running or not healthy. It has at most its host name, unless another has that. */
   readonly state: "serving" | "silent";
+  /** Connections to it are reset. Absent while its node is not down. */
+  readonly node?: "down";
   /**
    * Set for containers that users attached; `taskId` is then the attachment's id. Absent for tasks.
    */

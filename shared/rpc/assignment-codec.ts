@@ -22,6 +22,7 @@ const NETWORK_RULES: ObjectRules = {
     fields: {
       serving: flag("state", "serving", "silent"),
       attached: flag("kind", "attachment", undefined),
+      lost: flag("node", "down", undefined),
     },
   },
   "skep.dispatcher.v1.IngressPort": { fields: { local: flag("spread", "local", "cluster") } },

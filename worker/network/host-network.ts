@@ -33,6 +33,7 @@ import type { NetworkPlane, TaskDnsConfig, TaskNetwork } from "./network-plane.j
 import { NetworkStateFile } from "./network-state-file.js";
 import { OverlayReconciler } from "./overlay/overlay-reconciler.js";
 import { reattachVeths } from "./overlay/reattach-veths.js";
+import { ConnectionResetter } from "./resets/connection-resetter.js";
 import { TaskFiles } from "./task-files.js";
 import { VipReconciler } from "./vip/vip-reconciler.js";
 import { waitForEvent } from "./wait-for-event.js";
@@ -73,6 +74,7 @@ export class HostNetwork implements NetworkPlane {
   readonly #ingress: IngressReconciler;
   readonly #addresses: VipReconciler;
   readonly #tasks: HostTasks;
+  readonly #resets: ConnectionResetter;
   readonly #routes: HostRoutes;
   readonly #tables: KernelTables;
   readonly #driftRepair: DriftRepairer;
@@ -104,6 +106,8 @@ export class HostNetwork implements NetworkPlane {
     });
     const files = new TaskFiles(join(folder, "tasks"), hostResolvConf, this.#logger);
     this.#tasks = new HostTasks(files, this.#overlay, this.#addresses);
+    const pids = (): Iterable<number> => this.#addresses.pids().values();
+    this.#resets = new ConnectionResetter({ ...options, logger: this.#logger, pids });
     this.#routes = new HostRoutes(options);
     this.#tables = new KernelTables(kernel);
     this.#checks = new DriftCheckSchedule(options.clock.nowMs());
@@ -184,6 +188,7 @@ export class HostNetwork implements NetworkPlane {
     }
     this.#retry?.cancel();
     this.#firewallTimer?.cancel();
+    this.#resets.stop();
     await watchingHost;
     this.#overlay.closeIdle();
     this.#ingress.closeIdle();
@@ -310,6 +315,7 @@ export class HostNetwork implements NetworkPlane {
     this.#applied = node;
     this.#onApplied.get(node)?.();
     this.#onApplied.delete(node);
+    this.#resets.observe(node);
     await this.#ingress.applyDeferred(node, [...this.#addresses.pids().values()]);
     for (const wake of [...this.#passWaiters]) wake();
     await this.#addresses.applyDeferred();

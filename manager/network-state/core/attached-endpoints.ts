@@ -19,7 +19,8 @@ export function attachedEndpoints(view: StoreView, networkId: NetworkId): readon
     const state = isNodeUp ? attachment.state : "silent";
     const names = state === "serving" ? namesOn(attachment, networkId) : [];
     const kind = "attachment";
-    return [{ taskId, nodeId, mac: macOf(addresses), addresses, names, state, kind }];
+    const node = isNodeUp ? {} : ({ node: "down" } as const);
+    return [{ taskId, nodeId, mac: macOf(addresses), addresses, names, state, kind, ...node }];
   });
 }
 

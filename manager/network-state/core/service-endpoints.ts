@@ -1,7 +1,7 @@
 /**
  * The endpoints of one service: on each network its tasks' addresses, its VIPs and the DNS names of
- * both, and its published ports. Only running, healthy tasks that are not about to stop have DNS
- * names and receive connections.
+ * both, and its published ports. Only running, healthy tasks that are not about to stop are found
+ * by a service's names and receive its connections.
  */
 import type { EndpointPortConfig } from "../../../shared/docker-api/endpoint.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
@@ -82,6 +82,7 @@ interface PlacedTask {
   readonly task: Task & Required<Pick<Task, "nodeId">>;
   readonly names: readonly string[];
   readonly state: Endpoint["state"];
+  readonly node?: "down";
 }
 
 function hasActiveEndpoint(task: Task): task is PlacedTask["task"] {
@@ -90,9 +91,14 @@ function hasActiveEndpoint(task: Task): task is PlacedTask["task"] {
 
 function toPlacedTask(view: StoreView): (task: PlacedTask["task"]) => PlacedTask {
   return (task) => {
-    const isNodeUp = view.node(task.nodeId)?.status.state !== "down";
-    // Tasks that receive no connections have no DNS names, which saves updates to the hosts.
-    if (!isNodeUp || !isServing(task)) return { task, names: [], state: "silent" };
+    if (view.node(task.nodeId)?.status.state === "down")
+      return { task, names: [], state: "silent", node: "down" };
+    if (!isServing(task)) {
+      // Members of a cluster such as etcd become healthy only once they have found each other.
+      const isStarting = shouldRun(task.desired) && task.desired !== "ready";
+      const hostname = isStarting ? hostnameOf(view, task) : undefined;
+      return { task, names: hostname === undefined ? [] : [hostname], state: "silent" };
+    }
     const containerId = task.status.container?.containerId.slice(0, SHORT_ID_LENGTH);
     const names = [taskName(view, task), containerId, hostnameOf(view, task)];
     return { task, names: names.filter((name) => name !== undefined), state: "serving" };
@@ -100,16 +106,16 @@ function toPlacedTask(view: StoreView): (task: PlacedTask["task"]) => PlacedTask
 }
 
 /** The host name that the service's spec gives the task's container, as its engine expands it. */
-function hostnameOf(view: StoreView, task: PlacedTask["task"]): string | undefined {
+export function hostnameOf(view: StoreView, task: Task): string | undefined {
   const { id: taskId, serviceId, slot, nodeId } = task;
   const { ContainerSpec } = view.revision(serviceId, task.revision)?.template ?? {};
   const frame = view.service(serviceId)?.frame;
-  const node = view.node(nodeId);
-  if (!ContainerSpec?.Hostname || frame === undefined || node === undefined) return undefined;
+  const node = nodeId && view.node(nodeId);
+  if (!ContainerSpec?.Hostname || frame === undefined || !node) return undefined;
   const template = { serviceName: serviceName(frame), serviceLabels: frame.Labels ?? {} };
   const values = placeholderValues(
     { taskId, serviceId, slot, template },
-    { nodeId, hostname: nodeHostname(node) },
+    { nodeId: node.id, hostname: nodeHostname(node) },
     node.description?.Platform ?? {},
   );
   try {
@@ -120,11 +126,11 @@ function hostnameOf(view: StoreView, task: PlacedTask["task"]): string | undefin
   }
 }
 
-function endpointOn(networkId: NetworkId, { task, names, state }: PlacedTask): readonly Endpoint[] {
+function endpointOn(networkId: NetworkId, { task, ...shown }: PlacedTask): readonly Endpoint[] {
   const { id: taskId, nodeId, addresses: all = [] } = task;
   const addresses = all.find((one) => one.networkId === networkId)?.addresses ?? [];
   if (addresses.length === 0) return [];
-  return [{ taskId, nodeId, mac: macOf(addresses), addresses, names, state }];
+  return [{ taskId, nodeId, mac: macOf(addresses), addresses, ...shown }];
 }
 
 /** The networks of the current spec; tasks of an older revision may be on others. */
@@ -146,17 +152,23 @@ function serviceOn(
 ): NetworkService | undefined {
   const service = view.service(serviceId);
   if (service === undefined) return undefined;
-  const { Networks: attachments = [] } = currentTemplate(view, serviceId) ?? {};
-  const aliases = attachments
-    .filter(({ Target: target }) => target === networkId)
-    .flatMap(({ Aliases: named = [] }) => named);
   return {
     serviceId,
     name: serviceName(service.frame),
-    aliases: [...new Set(aliases)],
+    aliases: aliasesOn(view, serviceId, networkId),
     vips: service.endpoint?.vips.find((vip) => vip.networkId === networkId)?.addresses ?? [],
     backends: servingAddresses(endpoints),
   };
+}
+
+export function aliasesOn(
+  view: StoreView,
+  serviceId: ServiceId,
+  networkId: NetworkId,
+): readonly string[] {
+  const { Networks: attachments = [] } = currentTemplate(view, serviceId) ?? {};
+  const own = attachments.filter(({ Target: target }) => target === networkId);
+  return [...new Set(own.flatMap(({ Aliases: aliases = [] }) => aliases))];
 }
 
 function servingAddresses(endpoints: readonly Endpoint[]): readonly string[] {

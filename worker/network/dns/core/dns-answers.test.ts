@@ -2,7 +2,11 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 
 import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
-import type { NodeNetworks } from "../../../../shared/model/node-networks.js";
+import type {
+  Endpoint,
+  NodeNetworks,
+  OverlayNetwork,
+} from "../../../../shared/model/node-networks.js";
 import {
   HOSTS,
   nodeNetworksFor,
@@ -10,7 +14,7 @@ import {
   type TestNetwork,
 } from "../../../../test/network/two-hosts.js";
 import { type DnsAnswer, NameIndex } from "./dns-answers.js";
-import { dnsState, parseDnsState, type TaskDns } from "./dns-state.js";
+import { dnsState, networkNames, parseDnsState, type TaskDns } from "./dns-state.js";
 
 const NODE = HOSTS[0].nodeId;
 const PROGRAMMED = { namespace: "programmed", resolvers: [] } as const;
@@ -162,13 +166,17 @@ test("queries are held until the client's namespace is programmed", () => {
   expect(index.answer(WEB, { name: "web", type: "A" }, 0)).toEqual({ kind: "wait" });
 });
 
-test("an endpoint that is not serving has no name", () => {
-  const networks = NETWORKS.networks.map((network) => ({
-    ...network,
-    endpoints: network.endpoints.map((one) => ({ ...one, state: "silent" as const })),
-  }));
-  const index = indexOf({ ...NETWORKS, networks }, [["web.1", PROGRAMMED]]);
-  expect(index.answer(WEB, { name: "db.1", type: "A" }, 0).kind).toBe("forward");
+test("an endpoint that is not serving has its own name, unless one that serves has it too", () => {
+  const addressesWith = (others: readonly Partial<Endpoint>[]): unknown => {
+    const [network] = NETWORKS.networks as [OverlayNetwork];
+    const starting = { names: ["etcd-1"], addresses: ["10.0.0.8"], state: "silent" as const };
+    const added = [starting, ...others].map((one) => ({ ...network.endpoints[0]!, ...one }));
+    const networks = [{ ...network, endpoints: [...network.endpoints, ...added] }];
+    return new Map(networkNames({ ...NETWORKS, networks })[0]?.names).get("etcd-1");
+  };
+  expect(addressesWith([])).toEqual(["10.0.0.8"]);
+  const serving = { names: ["etcd-1"], addresses: ["10.0.0.9"], state: "serving" } as const;
+  expect(addressesWith([serving])).toEqual(["10.0.0.9"]);
 });
 
 test("answers never contain addresses of networks that the client is not on", () => {

@@ -112,7 +112,7 @@ export function networkNames({ networks }: NodeNetworks): readonly NetworkNames[
   }));
 }
 
-/** Endpoints that are not serving are left out, so that names never resolve to them. */
+/** A name leads to endpoints that are not serving only if it is their own, and nothing else has it. */
 function namesOf({ services, endpoints }: OverlayNetwork): Map<string, readonly string[]> {
   const names = new Map<string, readonly string[]>();
   for (const { name, vips, backends } of services) {
@@ -131,11 +131,12 @@ function namesOf({ services, endpoints }: OverlayNetwork): Map<string, readonly 
       addShared(`tasks.${alias}`, backends);
     }
   }
-  for (const { names: own, addresses } of endpoints.filter(isServing)) {
-    for (const name of own) addShared(name, addresses);
-  }
   // A service's name has priority over equal aliases.
-  for (const [name, addresses] of shared) if (!names.has(name)) names.set(name, addresses);
+  for (const some of [endpoints.filter(isServing), endpoints.filter((one) => !isServing(one))]) {
+    for (const { names: own, addresses } of some)
+      for (const name of own) addShared(name, addresses);
+    for (const [name, addresses] of shared) if (!names.has(name)) names.set(name, addresses);
+  }
   return names;
 }
 

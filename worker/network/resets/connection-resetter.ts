@@ -1,0 +1,147 @@
+/**
+ * Ends the TCP connections to tasks that have ended or whose node is down. Otherwise a client waits
+ * for a quarter of an hour if it sends, and for ever if it only listens.
+ *
+ * - A client on this host has its socket destroyed (`ss --kill`).
+ * - A client of a published port gets a reset, with a sequence number that only it knows. So this
+ *   host opens a connection with the same addresses and ports. The client answers with the number
+ *   that it expects, and our kernel resets that (RFC 9293, 3.5.1).
+ */
+import { readFile } from "node:fs/promises";
+import { connect } from "node:net";
+
+import { isIpv6, type NodeNetworks } from "../../../shared/model/node-networks.js";
+import type { Clock, Timer } from "../../../shared/ports/clock.js";
+import type { Logger } from "../../../shared/ports/logger.js";
+import { Limiter } from "../../engine/limiter.js";
+import { type Kernel, namespaceOf } from "../kernel/kernel.js";
+import {
+  type Flow,
+  type GoneAddress,
+  goneAddresses,
+  hasConnections,
+  parseFlows,
+  socketFilter,
+} from "./core/dead-connections.js";
+
+/** Tasks that end within this time are handled together, after their own last packets. */
+const ENDED_DELAY_MS = 1_000;
+/** Longer than a round trip and one retransmission. */
+const ANSWER_LIMIT_MS = 3_000;
+/** Sockets to clients that are open at once. */
+const SOCKETS_MAX = 1_000;
+/** The kernel limits the size of a filter. */
+const CONDITIONS_PER_FILTER = 100;
+
+const NEVER = new AbortController().signal;
+
+export interface ResetterOptions {
+  readonly kernel: Kernel;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Of the processes whose network namespaces have clients. */
+  readonly pids: () => Iterable<number>;
+}
+
+export class ConnectionResetter {
+  readonly #options: ResetterOptions;
+  readonly #sockets = new Limiter(SOCKETS_MAX);
+  #state: NodeNetworks | undefined;
+  #gone: GoneAddress[] = [];
+  #timer: Timer | undefined;
+
+  constructor(options: ResetterOptions) {
+    this.#options = options;
+  }
+
+  /** Works in the background. @param state is in the kernel, so new connections avoid what is gone */
+  observe(state: NodeNetworks): void {
+    if (state === this.#state) return;
+    const gone = goneAddresses(this.#state, state);
+    this.#state = state;
+    this.#gone = [...this.#gone, ...gone];
+    if (gone.some(({ how }) => how === "down")) this.#resetGone();
+    else if (gone.length > 0)
+      this.#timer ??= this.#options.clock.after(ENDED_DELAY_MS, () => this.#resetGone());
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  #resetGone(): void {
+    this.stop();
+    const { networks = [], ports = [] } = this.#state ?? {};
+    const endpoints = networks
+      .flatMap((one) => one.endpoints)
+      .filter(({ node }) => node !== "down");
+    // The address of a task that has ended may have a new owner.
+    const alive = new Set(endpoints.flatMap(({ addresses }) => addresses));
+    const gone = this.#gone.splice(0).filter(({ address }) => !alive.has(address));
+    const ofClients = gone.filter(({ isIngress }) => !isIngress).map(({ address }) => address);
+    const isPublished = ports.some(({ protocol }) => protocol === "tcp");
+    const resets = [
+      ...gone
+        .filter(({ isIngress }) => isIngress && isPublished)
+        .map((one) => this.#resetPublished(one)),
+      ...(ofClients.length === 0 ? [] : [...this.#options.pids()]).map((pid) =>
+        this.#resetInside(pid, ofClients),
+      ),
+    ];
+    for (const reset of resets)
+      reset.catch((error: unknown) => {
+        this.#options.logger.warn({ error }, "cannot reset the connections to a task that is gone");
+      });
+  }
+
+  async #resetInside(pid: number, gone: readonly string[]): Promise<void> {
+    const snmp = await readFile(`/proc/${pid}/net/snmp`, "utf8").catch(() => undefined);
+    if (snmp === undefined || !hasConnections(snmp)) return;
+    const { kernel } = this.#options;
+    const namespace = namespaceOf(pid);
+    const families = new Set(gone.map((address) => (isIpv6(address) ? "ipv6" : "ipv4")));
+    const lists = [...families].map(async (family) => {
+      const list = ["conntrack", "-L", "-f", family, "-p", "tcp"] as const;
+      return parseFlows((await kernel.run(list, { namespace })).stdout);
+    });
+    const dead = new Set(gone);
+    const flows = (await Promise.all(lists)).flat().filter(({ backend }) => dead.has(backend));
+    for (let at = 0; at < Math.max(flows.length, gone.length); at += CONDITIONS_PER_FILTER) {
+      const end = at + CONDITIONS_PER_FILTER;
+      const filter = socketFilter(flows.slice(at, end), gone.slice(at, end));
+      const states = ["state", "established", "state", "syn-sent"];
+      await kernel.run(["ss", "--kill", "--tcp", "--numeric", ...states, filter], { namespace });
+    }
+    // Where the kernel cannot destroy sockets, the next packet reaches another task, which resets.
+    for (const backend of new Set(flows.map((flow) => flow.backend)))
+      await kernel.deleteConntrackEntries(["-p", "tcp", "--reply-src", backend], namespace);
+  }
+
+  async #resetPublished({ address }: GoneAddress): Promise<void> {
+    const remove = ["conntrack", "-D", "-p", "tcp", "--reply-src", address] as const;
+    const flows = parseFlows((await this.#options.kernel.run(remove)).stdout);
+    await Promise.all(
+      flows.map((flow) => this.#sockets.run(() => this.#provokeReset(flow), NEVER)),
+    );
+  }
+
+  /** The attempt itself always fails: the client has no server on that port. */
+  #provokeReset({ address, client, clientPort, port }: Flow): Promise<void> {
+    return new Promise((resolve) => {
+      const socket = connect({
+        host: client,
+        port: clientPort,
+        localAddress: address,
+        localPort: port,
+      });
+      const end = (): void => {
+        timer.cancel();
+        socket.destroy();
+        resolve();
+      };
+      const timer = this.#options.clock.after(ANSWER_LIMIT_MS, end);
+      socket.on("connect", end).on("error", end);
+    });
+  }
+}

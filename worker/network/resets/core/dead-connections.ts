@@ -1,0 +1,82 @@
+/** Which TCP connections lead to tasks that are gone, from the listings of `ss` and `conntrack`. */
+import { isIpv6, type NodeNetworks } from "../../../../shared/model/node-networks.js";
+
+export interface GoneAddress {
+  readonly address: string;
+  /** `ended`: its own kernel has usually closed its connections. `down`: nothing will. */
+  readonly how: "ended" | "down";
+  /** Published ports may lead to it. */
+  readonly isIngress: boolean;
+}
+
+/**
+ * A task that is stopping is still an endpoint, so it keeps its connections.
+ * @param before undefined after a restart: what is down may not have been reset yet
+ */
+export function goneAddresses(
+  before: NodeNetworks | undefined,
+  after: NodeNetworks,
+): GoneAddress[] {
+  return after.networks.flatMap(({ endpoints, kind, networkId }) => {
+    const former = before?.networks.find((one) => one.networkId === networkId)?.endpoints;
+    const now = new Map(endpoints.flatMap((one) => one.addresses.map((address) => [address, one])));
+    const alive = former?.filter(({ node }) => node !== "down") ?? (before ? [] : endpoints);
+    return alive
+      .flatMap(({ addresses }) => addresses)
+      .flatMap((address) => {
+        const endpoint = now.get(address);
+        if (endpoint !== undefined && endpoint.node !== "down") return [];
+        return {
+          address,
+          how: endpoint ? "down" : "ended",
+          isIngress: kind === "ingress",
+        } as const;
+      });
+  });
+}
+
+/** A connection whose destination was translated, as its client sees it. */
+export interface Flow {
+  readonly client: string;
+  readonly clientPort: number;
+  /** The virtual IP, or the host's address. */
+  readonly address: string;
+  readonly port: number;
+  /** The task that answers. */
+  readonly backend: string;
+}
+
+const FLOW = / src=(\S+) dst=(\S+) sport=(\d+) dport=(\d+) .*?src=(\S+) /;
+
+/** Closed connections are left out: their clients know already. */
+export function parseFlows(listing: string): Flow[] {
+  return listing.split("\n").flatMap((line) => {
+    const [, client = "", address = "", clientPort, port, backend] = FLOW.exec(line) ?? [];
+    if (backend === undefined || backend === address || !/ (ESTABLISHED|SYN_SENT) /.test(line))
+      return [];
+    return { client, clientPort: Number(clientPort), address, port: Number(port), backend };
+  });
+}
+
+/** For `ss`: the sockets of these flows, and all that are connected to one of these addresses. */
+export function socketFilter(flows: readonly Flow[], addresses: readonly string[]): string {
+  return [
+    ...flows.map(
+      (one) => `( dst ${host(one.address)}:${one.port} and sport = :${one.clientPort} )`,
+    ),
+    ...addresses.map((address) => `dst ${host(address)}`),
+  ].join(" or ");
+}
+
+function host(address: string): string {
+  return isIpv6(address) ? `[${address}]` : address;
+}
+
+/** @param snmp `/proc/PID/net/snmp`, which counts IPv4 and IPv6 together */
+export function hasConnections(snmp: string): boolean {
+  const [names = [], values = []] = snmp
+    .split("\n")
+    .filter((line) => line.startsWith("Tcp:"))
+    .map((line) => line.split(" "));
+  return values[names.indexOf("CurrEstab")] !== "0";
+}
