@@ -45,6 +45,7 @@ const ADDED = [
   "export",
   "import",
   "node drain",
+  "stack logs",
   "secret rotate",
   "config rotate",
   "registry login",

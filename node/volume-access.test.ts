@@ -122,7 +122,7 @@ test("the node's error arrives with its code", async () => {
 });
 
 test("a volume is written, and its content reported as incomplete if its source fails", async () => {
-  const order = { kind: "write", name: "data", slot: "db.1" } as const;
+  const order = { kind: "write", name: "data", slot: "db.1", restoredAt: "" } as const;
   await access.write(NODE, order, chunks(100), NEVER);
   expect(written).toMatchObject({ order, bytes: 100 * CHUNK.length, outcome: "complete" });
   const failure = new Error("the client has disconnected");
@@ -132,7 +132,7 @@ test("a volume is written, and its content reported as incomplete if its source 
 
 test("a node that refuses need not read the content", async () => {
   node.write = ({ name }) => Promise.reject(new AlreadyExistsError("volume", name));
-  const order = { kind: "write", name: "data", slot: "" } as const;
+  const order = { kind: "write", name: "data", slot: "", restoredAt: "" } as const;
   await expect(access.write(NODE, order, chunks(10_000), NEVER)).rejects.toMatchObject({
     code: "already-exists",
     message: "volume data already exists",

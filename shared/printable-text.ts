@@ -22,6 +22,13 @@ export function printableJson(json: string): string {
   return json.replace(CONTROLS_IN_LINES, (character) => `\\u${hex(character, 4)}`);
 }
 
+// oxlint-disable-next-line no-control-regex -- colours for terminals begin with ESC
+const COLOURS = /\u001b\[[\d;]*m/g;
+
+export function withoutColours(text: string): string {
+  return text.replace(COLOURS, "");
+}
+
 const SHORT: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
 
 function escaped(character: string): string {

@@ -16,6 +16,7 @@ import { defineCommand } from "../command.js";
 import { type CommandContext, printLine } from "../context.js";
 import { BadValueError, DaemonResponseError, UsageError } from "../errors.js";
 import { toggle } from "../flags/numbers.js";
+import { containerReference } from "./task-reference.js";
 
 const TAR = "application/x-tar";
 /** In the mode of Go's `os.FileMode`. */
@@ -55,10 +56,14 @@ export const cpCommand = defineCommand({
       links: flags["follow-link"] === true ? "follow" : "keep",
       owners: flags.archive === true ? "keep" : "default",
     };
+    const resolved = async ({ path, task }: RemotePath): Promise<RemotePath> => ({
+      task: await containerReference(context.client, task),
+      path,
+    });
     if (source !== undefined && destination === undefined)
-      await copyFromTask(context, source, to, options);
+      await copyFromTask(context, await resolved(source), to, options);
     else if (source === undefined && destination !== undefined)
-      await copyToTask(context, from, destination, options);
+      await copyToTask(context, from, await resolved(destination), options);
     else
       throw new UsageError(
         "one of the paths must be in a task, and the other one here: skep cp web.1:/etc/hosts .",

@@ -35,6 +35,16 @@ test("exec passes input, output and the exit status on", async () => {
   });
 });
 
+test("exec takes a service with one task, and names the tasks of one with several", async () => {
+  expect(await skep(["exec", "-i", "web", "cat"], "hello")).toMatchObject({ stdout: "HELLO" });
+  const status = { state: "running", atMs: 0, message: "started" } as const;
+  await containers.api.addTask("web", { slot: 2, nodeId: containers.nodeId, status });
+  expect(await skep(["exec", "web", "ls"])).toMatchObject({
+    status: 125,
+    stderr: expect.stringContaining("service web has 2 tasks: name one of web.1, web.2"),
+  });
+});
+
 test("exec has a status of its own if the command could not run", async () => {
   containers.nodes.stopAgent(containers.nodeId);
   expect(await skep(["exec", "web.1", "ls"])).toMatchObject({

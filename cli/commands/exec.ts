@@ -13,6 +13,7 @@ import { repeatable, text } from "../flags/flag.js";
 import { collectVariables, parseVariable } from "../flags/key-values.js";
 import { toggle } from "../flags/numbers.js";
 import { logFrames } from "../output/log-frames.js";
+import { containerReference } from "./task-reference.js";
 
 /** The engine reports the end of a command a moment after the end of its output. */
 const STATUS_ATTEMPTS = 20;
@@ -30,7 +31,7 @@ interface ExecState {
 export const execCommand = defineCommand({
   name: "exec",
   summary: "Run a command in the container of a task, on any host",
-  synopsis: "[OPTIONS] TASK [--] COMMAND [ARG...]",
+  synopsis: "[OPTIONS] TASK|SERVICE [--] COMMAND [ARG...]",
   arguments: { min: 2, max: Infinity },
   completion: { kind: "positions", sources: [namesOf("task")] },
   flags: {
@@ -51,7 +52,7 @@ export const execCommand = defineCommand({
     try {
       const { Id: id } = await client.call<{ readonly Id: string }>(
         "POST",
-        `/containers/${encodeURIComponent(task)}/exec`,
+        `/containers/${encodeURIComponent(await containerReference(client, task))}/exec`,
         {
           body: {
             ...{

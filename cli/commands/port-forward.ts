@@ -12,6 +12,7 @@ import { type CommandContext, printLine } from "../context.js";
 import { BadValueError, UsageError } from "../errors.js";
 import { single } from "../flags/flag.js";
 import { type ForwardedPort, parseForwardedPort } from "../flags/forwarded-port.js";
+import { containerReference } from "./task-reference.js";
 
 /** A UDP client that is silent for this time has ended: UDP has no end of its own. */
 const UDP_IDLE_MS = 60_000;
@@ -31,10 +32,11 @@ export const portForwardCommand = defineCommand({
   flags: {
     address: single("ip", "Local address to listen on (default 127.0.0.1)", parseAddress),
   },
-  async run(context, { flags, args: [task = "", ...ports] }) {
+  async run(context, { flags, args: [name = "", ...ports] }) {
     const { client, interrupted, stdout } = context;
     const { address = "127.0.0.1" } = flags;
     const forwarded = ports.map(parseForwardedPort);
+    const task = await containerReference(client, name);
     // Reports an unknown task now, not at the first connection.
     await client.call("GET", `/containers/${encodeURIComponent(task)}/json`);
     for (const port of forwarded) {
@@ -42,7 +44,7 @@ export const portForwardCommand = defineCommand({
       const listen = port.protocol === "tcp" ? forwardStreams : forwardDatagrams;
       const local = formatHostPort({ host: address, port: await listen(context, forwarding) });
       const suffix = port.protocol === "udp" ? "/udp" : "";
-      printLine(stdout, `Forwarding ${local}${suffix} to port ${port.remote} of ${task}`);
+      printLine(stdout, `Forwarding ${local}${suffix} to port ${port.remote} of ${name}`);
     }
     if (!interrupted.aborted) await once(interrupted, "abort");
     throw interrupted.reason as Error;

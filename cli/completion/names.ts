@@ -8,11 +8,11 @@ import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
 import type { ClusterVolume } from "../../shared/docker-api/volume.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
+import { STACK_LABEL } from "../../shared/model/stack.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { printable } from "../../shared/printable-text.js";
 import type { Client } from "../client.js";
 import { UsageError } from "../errors.js";
-import { STACK_LABEL } from "../stack/specs/stack-names.js";
 import type { NamedObject } from "./sources.js";
 
 /** A completion that takes longer is of no use at a prompt. */

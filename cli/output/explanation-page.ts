@@ -11,7 +11,11 @@ import { renderTable } from "./table.js";
 
 const TASK_HEADINGS = ["TASK", "NODE", "REVISION", "STANDING"];
 
-export function serviceExplanationPage(explained: ServiceExplanation): string {
+/** @param failure see `failureLines` */
+export function serviceExplanationPage(
+  explained: ServiceExplanation,
+  failure: readonly string[] = explained.Failure ? [explained.Failure.Words] : [],
+): string {
   const { Name: name, Wanted: wanted, Image: image, Revision: revision } = explained;
   const origin = image === "" ? `revision ${revision}` : `revision ${revision}, ${image}`;
   const { Running: running } = explained;
@@ -20,6 +24,7 @@ export function serviceExplanationPage(explained: ServiceExplanation): string {
     ...explained.Circumstances.map((one) => `  ${one}`),
     "",
     tasksText(explained.Tasks),
+    ...(failure.length === 0 ? [] : [...failure, ""]),
     ...explained.Waiting.flatMap((waiting) => [...waitingLines(waiting, "waits"), ""]),
     ...nextLines(explained, explained.Tasks),
   ]);
@@ -43,16 +48,25 @@ function nextLines(
     Next: next,
     Outlook: outlook,
     FromLeader: fromLeader,
-  }: Pick<ServiceExplanation, "Next" | "Outlook" | "FromLeader">,
+    Failure: failure,
+  }: Pick<ServiceExplanation, "Next" | "Outlook" | "FromLeader" | "Failure">,
   tasks: readonly ExplainedTask[],
 ): (string | undefined)[] {
+  const mayFail = tasks.some(
+    ({ Name: name, Revision: revision }) => name === failure?.Name && revision === failure.Revision,
+  );
+  const again = mayFail
+    ? `Nothing else is planned, but ${failure?.Name ?? ""} may fail again.`
+    : undefined;
   const outlookText = {
-    rest: "No further changes expected.",
+    rest: again ?? "No further changes expected.",
     waiting: "Further progress requires an external change.",
     more: "More steps follow.",
   }[outlook];
   const noStepsText =
-    outlook === "rest" ? "No changes expected." : "Progress requires an external change.";
+    outlook === "rest"
+      ? (again ?? "No changes expected.")
+      : "Progress requires an external change.";
   const starting = startingText(tasks);
   const steps = stepsText(next);
   return [

@@ -108,6 +108,7 @@ function taskView({ wallMs, full, indent }: TaskViewOptions): ListView<TaskRow> 
       CurrentState: {
         header: "CURRENT STATE",
         of: ({ task: { Status: status } }) => {
+          if (status.NodeDown === true) return "Lost";
           const ageMs = wallMs - Date.parse(status.Timestamp);
           return `${capitalized(status.State)} ${humanDuration(ageMs).toLowerCase()} ago`;
         },

@@ -1,8 +1,10 @@
 /** Creates the networks, secrets and configs of a stack, and removes what it no longer has. */
 import type { Config } from "../../shared/docker-api/config.js";
-import type { Network } from "../../shared/docker-api/network.js";
-import type { Secret, SecretSpec } from "../../shared/docker-api/secret.js";
+import type { Network, NetworkCreateRequest } from "../../shared/docker-api/network.js";
+import type { Secret } from "../../shared/docker-api/secret.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
+import type { FileStep } from "../../shared/docker-api/stack-plan.js";
+import type { Client } from "../client.js";
 import { type CommandContext, printLine } from "../context.js";
 import { DaemonResponseError, UsageError } from "../errors.js";
 import type { StackNetworks } from "./specs/networks.js";
@@ -22,12 +24,15 @@ async function unlessMissing<T>(answer: Promise<T>): Promise<T | undefined> {
   }
 }
 
-/** @throws UsageError if an external network does not exist, or only on this host */
-export async function createNetworks(
-  { client, stdout }: CommandContext,
+/**
+ * The networks that a deployment must create.
+ * @throws UsageError if an external network does not exist, or only on this host
+ */
+export async function missingNetworks(
+  client: Client,
   stack: string,
   { created, external }: StackNetworks,
-): Promise<void> {
+): Promise<NetworkCreateRequest[]> {
   for (const name of external) {
     const path = `/networks/${encodeURIComponent(name)}`;
     const network = await unlessMissing(client.call<Network>("GET", path));
@@ -39,30 +44,45 @@ export async function createNetworks(
     );
   }
   const existing = await findStackObjects(client, "networks", stack);
-  for (const network of created) {
-    if (existing.some(({ Name: name }) => name === network.Name)) continue;
+  return created.filter((network) => !existing.some(({ Name: name }) => name === network.Name));
+}
+
+export async function createNetworks(
+  { client, stdout }: CommandContext,
+  networks: readonly NetworkCreateRequest[],
+): Promise<void> {
+  for (const network of networks) {
     printLine(stdout, `Creating network ${network.Name ?? ""}`);
     await client.call("POST", "/networks/create", { body: network });
   }
 }
 
-/** Existing ones are sent again: the daemon refuses other data, and accepts other labels. */
-export async function createFileObjects(
+/** A rotation leaves out the services of the stack: each is updated once, in its turn. */
+export async function deployFiles(
   { client, stdout }: CommandContext,
+  stack: StackSpec,
   kind: "secret" | "config",
-  specs: readonly SecretSpec[],
+  steps: readonly FileStep[],
 ): Promise<void> {
-  for (const spec of specs) {
+  for (const spec of stack[`${kind}s`]) {
     const { Name: name = "" } = spec;
-    const path = `/${kind}s/${encodeURIComponent(name)}`;
-    const existing = await unlessMissing(client.call<Secret | Config>("GET", path));
-    if (existing === undefined) {
+    const step = steps.find((one) => one.Name === name)?.Do ?? "keep";
+    if (step === "keep") continue;
+    if (step === "create") {
       printLine(stdout, `Creating ${kind} ${name}`);
       await client.call("POST", `/${kind}s/create`, { body: spec });
-    } else {
-      const query = { version: existing.Version.Index };
-      await client.call("POST", `/${kind}s/${existing.ID}/update`, { query, body: spec });
+      continue;
     }
+    const path = `/${kind}s/${encodeURIComponent(name)}`;
+    if (step === "rotate") {
+      printLine(stdout, `Rotating ${kind} ${name}`);
+      const Except = stack.services.map((service) => service.spec.Name);
+      await client.call("POST", `/skep/v1${path}/rotate`, { body: { Data: spec.Data, Except } });
+    }
+    // For its labels.
+    const { ID: id, Version } = await client.call<Secret | Config>("GET", path);
+    const query = { version: Version.Index };
+    await client.call("POST", `/${kind}s/${id}/update`, { query, body: spec });
   }
 }
 

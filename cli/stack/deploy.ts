@@ -1,16 +1,17 @@
 /** Deploys the stack of a project: its networks, secrets and configs, then its services. */
 import type { SystemInfo } from "../../shared/docker-api/system.js";
+import { idsIn } from "../commands/service/resolve-references.js";
 import type { DeployFlags } from "../commands/stack/deploy-flags.js";
 import { type CommandContext, printLine } from "../context.js";
 import { UsageError } from "../errors.js";
-import { createFileObjects, createNetworks, unusedServices } from "./deploy-objects.js";
-import type { Project } from "./project.js";
+import { createNetworks, deployFiles, missingNetworks, unusedServices } from "./deploy-objects.js";
+import { planStack, stackPlanPage } from "./plan-stack.js";
 import { readProject } from "./read-project.js";
 import { removeObjects } from "./remove-objects.js";
 import { resolveServices } from "./resolve-services.js";
-import { rollOut } from "./roll-out.js";
+import { type DeployedService, rollOut } from "./roll-out.js";
 import { ServiceDeployer } from "./service-deployer.js";
-import { checkNetworkNames, type StackSpec, stackSpec } from "./specs/stack-spec.js";
+import { type ServiceRequest, type StackSpec, stackSpec } from "./specs/stack-spec.js";
 import { findStackObjects } from "./stack-objects.js";
 
 const NS_PER_MS = 1e6;
@@ -35,7 +36,7 @@ export async function deploy(
     readFile: (path) => context.readFile(path),
   });
   await checkManager(context);
-  await deployStack(context, { stack, project }, flags);
+  await deployStack(context, stack, flags);
 }
 
 /** Networks can be created on a host that is no manager, but then only for that host. */
@@ -49,34 +50,37 @@ async function checkManager({ client }: CommandContext): Promise<void> {
 
 async function deployStack(
   context: CommandContext,
-  { stack, project }: { readonly stack: StackSpec; readonly project: Project },
+  stack: StackSpec,
   flags: DeployFlags,
 ): Promise<void> {
-  const existing = await findStackObjects(context.client, "services", stack.name);
-  const unused = flags.prune === true ? unusedServices(stack, existing) : [];
+  const { client, stderr, stdout } = context;
+  const existing = await findStackObjects(client, "services", stack.name);
   const deployer = new ServiceDeployer(context, {
-    services: stack.services,
     existing,
     resolveImage: flags["resolve-image"] ?? "always",
     registryAuth: flags["with-registry-auth"] === true ? "sent" : "omitted",
   });
+  const unused = flags.prune === true ? unusedServices(stack, existing) : [];
+  const networks = await missingNetworks(client, stack.name, stack.networks);
+  const plan = await planStack(client, { stack, unused, networks }, deployer);
+  for (const warning of plan.Warnings) printLine(stderr, warning);
   if (flags.plan === true) {
-    checkNetworkNames(project);
-    const { printStackPlan } = await import("./plan-stack.js");
-    await printStackPlan(context, { stack, deployer, existing, unused });
+    stdout.write(stackPlanPage({ stack, unused, networks }, plan));
     return;
   }
   const removed = unused.map(({ ID: id, Spec: spec }) => ({ id, name: spec.Name ?? id }));
-  for (const failure of await removeObjects(context, "service", removed)) {
-    printLine(context.stderr, failure);
-  }
-  await createNetworks(context, stack.name, stack.networks);
-  checkNetworkNames(project);
-  await createFileObjects(context, "secret", stack.secrets);
-  await createFileObjects(context, "config", stack.configs);
-  const services = await resolveServices(context.client, stack.services);
+  for (const failure of await removeObjects(context, "service", removed))
+    printLine(stderr, failure);
+  await createNetworks(context, networks);
+  await deployFiles(context, stack, "secret", plan.Secrets);
+  await deployFiles(context, stack, "config", plan.Configs);
+  const services = await resolveServices(idsIn(client), stack.services);
+  const deployService = ({ spec }: ServiceRequest): Promise<DeployedService> => {
+    const step = plan.Services.find(({ Plan }) => Plan.Name === spec.Name);
+    return deployer.deploy(spec, step ?? { Do: "update", Forced: false });
+  };
   if (flags.detach === true) {
-    for (const service of services) await deployer.deploy(service);
+    for (const service of services) await deployService(service);
     return;
   }
   await rollOut(context, {
@@ -84,6 +88,6 @@ async function deployStack(
     services,
     progress: flags.quiet === true ? "quiet" : "shown",
     timeoutMs: flags.timeout === undefined ? TIMEOUT_MS : flags.timeout / NS_PER_MS,
-    deploy: (service) => deployer.deploy(service),
+    deploy: deployService,
   });
 }

@@ -1,6 +1,6 @@
 /** The environment of each service: its own variables, those of its `env_file`, and the caller's. */
 import { BadValueError } from "../errors.js";
-import { parseDotenv, parseRawEnvironment } from "./core/dotenv.js";
+import { type EnvironmentEntries, parseDotenv, parseRawEnvironment } from "./core/dotenv.js";
 import type { Variables } from "./core/interpolate.js";
 import type { Problems } from "./core/problems.js";
 import { isEnabled } from "./core/services.js";
@@ -22,6 +22,8 @@ export interface EnvironmentSources {
   readonly problems: Problems;
   /** The files of other services may not exist. */
   readonly profiles: readonly string[];
+  /** `docker stack` can deploy the same files. */
+  readonly isFormatV3: boolean;
 }
 
 /** Adds the variables of `env_file` to `environment`, and the caller's values. */
@@ -67,6 +69,9 @@ function variablesOfFiles(
         format === "raw"
           ? parseRawEnvironment(text)
           : parseDotenv(text, { ...sources, file: shownPath(path) });
+      if (sources.isFormatV3)
+        for (const name of readDifferently(found, text))
+          sources.problems.warn(at, difference(name, path));
       return [...found].map(([name, value]) => [name, scalar(value, { at })] as const);
     } catch (error) {
       if (!(error instanceof BadValueError)) throw error;
@@ -74,4 +79,15 @@ function variablesOfFiles(
       return [];
     }
   });
+}
+
+/** `docker stack` takes everything after `=` as the value. */
+function readDifferently(found: EnvironmentEntries, text: string): string[] {
+  const raw = parseRawEnvironment(text);
+  return [...found.keys()].filter((name) => raw.get(name) !== found.get(name));
+}
+
+/** Without the values, which may be passwords. */
+function difference(name: string, path: string): string {
+  return `${name} in ${shownPath(path)} has another value than with \`docker stack\`, which keeps quotes, comments and $ as they are (\`format: raw\` does the same)`;
 }

@@ -9,7 +9,7 @@ import { BadValueError } from "../errors.js";
 import { resolveExtends } from "./core/extends.js";
 import { addIncluded } from "./core/included.js";
 import { interpolateTree, type Variables } from "./core/interpolate.js";
-import { mergeFiles } from "./core/merge-files.js";
+import { hasFormatV3, mergeFiles } from "./core/merge-files.js";
 import { ComposeFileError, Problems } from "./core/problems.js";
 import type { Reading } from "./core/shape.js";
 import {
@@ -115,7 +115,7 @@ class FileLoader {
     const problems = this.#problems;
     const sources = {
       ...{ files: this.#files, profiles: this.#profiles },
-      ...{ variables: set.variables, problems },
+      ...{ variables: set.variables, problems, isFormatV3: documents.every(hasFormatV3) },
     };
     const merged = mergeFiles([first, ...later], {
       composeFile,

@@ -1,127 +1,84 @@
-/** `stack deploy --plan`: what a deployment would change, from a dry run of each service. */
-import { differences } from "../../shared/differences.js";
-import type { Config } from "../../shared/docker-api/config.js";
-import type { Network } from "../../shared/docker-api/network.js";
-import type { ServicePlan } from "../../shared/docker-api/plan-and-explain.js";
-import type { Secret } from "../../shared/docker-api/secret.js";
-import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
-import type { NetworkAttachmentConfig } from "../../shared/docker-api/task-spec.js";
+/** The plan of a deployment: all of it is checked before anything changes, and `--plan` prints it. */
+import { createHash } from "node:crypto";
+
+import type { NetworkCreateRequest } from "../../shared/docker-api/network.js";
+import type { SecretSpec } from "../../shared/docker-api/secret.js";
+import type { Service } from "../../shared/docker-api/service-spec.js";
+import type {
+  FileStep,
+  PlannedFile,
+  StackPlan,
+  StackPlanRequest,
+} from "../../shared/docker-api/stack-plan.js";
 import type { Client } from "../client.js";
-import { updateRequest } from "../commands/service/apply-update.js";
-import type { CommandContext } from "../context.js";
+import { DaemonResponseError, UsageError } from "../errors.js";
 import { planPage } from "../output/plan-page.js";
-import { comparableSpec } from "./comparable-spec.js";
-import { resolveServices } from "./resolve-services.js";
+import { NAMES_AS_IDS, resolveServices } from "./resolve-services.js";
 import type { ServiceDeployer } from "./service-deployer.js";
-import type { ServiceRequest, StackService, StackSpec } from "./specs/stack-spec.js";
+import { scopedName } from "./specs/stack-names.js";
+import type { StackSpec } from "./specs/stack-spec.js";
 
-export interface PlannedStack {
+export interface StackChanges {
   readonly stack: StackSpec;
-  readonly deployer: ServiceDeployer;
-  readonly existing: readonly Service[];
-  /** Services that the deployment would remove. */
+  /** Services that the deployment removes. */
   readonly unused: readonly Service[];
+  /** Those that do not exist yet. */
+  readonly networks: readonly NetworkCreateRequest[];
 }
 
-/** Names of the objects that exist, with the ids of the networks. */
-interface Present {
-  readonly networkIds: ReadonlyMap<string, string>;
-  readonly secrets: ReadonlySet<string>;
-  readonly configs: ReadonlySet<string>;
+/** @throws DaemonResponseError with the first change that the cluster would refuse */
+export async function planStack(
+  client: Client,
+  { networks, stack, unused }: StackChanges,
+  deployer: ServiceDeployer,
+): Promise<StackPlan> {
+  const Services = [];
+  for (const { dependencies, spec } of await resolveServices(NAMES_AS_IDS, stack.services)) {
+    const followed = dependencies.filter(({ restarts }) => restarts);
+    const RestartWith = followed.map(({ name }) => scopedName(stack.name, name));
+    Services.push({ Spec: await deployer.complete(spec), RestartWith });
+  }
+  const body: StackPlanRequest = {
+    Remove: unused.map(({ ID: id }) => id),
+    Networks: [...networks],
+    Secrets: stack.secrets.map(withoutData),
+    Configs: stack.configs.map(withoutData),
+    Services,
+  };
+  try {
+    return await client.call<StackPlan>("POST", "/skep/v1/stacks/plan", { body });
+  } catch (error) {
+    if (!(error instanceof DaemonResponseError && error.message.endsWith("page not found")))
+      throw error;
+    throw new UsageError(
+      "this manager cannot check a deployment: update its skepd, or use `docker stack deploy`",
+      { cause: error },
+    );
+  }
 }
 
-export async function printStackPlan(
-  context: CommandContext,
-  planned: PlannedStack,
-): Promise<void> {
-  const { client, stdout } = context;
-  const { stack, existing, unused } = planned;
-  const present = await presentObjects(client);
+function withoutData({ Data: data = "", ...Spec }: SecretSpec): PlannedFile {
+  const bytes = Buffer.from(data, "base64");
+  return { Spec, Sha256: createHash("sha256").update(bytes).digest("hex"), Bytes: bytes.length };
+}
+
+export function stackPlanPage({ networks, unused }: StackChanges, plan: StackPlan): string {
   const lines = [
     ...unused.map(({ Spec: spec }) => `remove service ${spec.Name ?? ""}`),
-    ...newNames(stack.networks.created, present.networkIds).map((name) => `create network ${name}`),
-    ...newNames(stack.secrets, present.secrets).map((name) => `create secret ${name}`),
-    ...newNames(stack.configs, present.configs).map((name) => `create config ${name}`),
+    ...networks.map(({ Name: name = "" }) => `create network ${name}`),
+    ...plan.Secrets.flatMap((step) => fileLines("secret", step)),
+    ...plan.Configs.flatMap((step) => fileLines("config", step)),
+    ...plan.Services.flatMap(({ Changes, Do, Plan }) => [
+      `${Do} service ${Plan.Name}`,
+      ...Changes.map((change) => `  ${change}`),
+    ]),
   ];
-  const pages: string[] = [];
-  const services = await resolveServices(
-    client,
-    stack.services.map((service) => withPresentObjects(service, present)),
-  );
-  for (const service of services) {
-    const before = existing.find(({ Spec: { Name: name } }) => name === service.spec.Name);
-    const { body, registryAuth } = await planned.deployer.request(service, before);
-    const wanted = stack.services.find(({ name }) => name === service.name) ?? service;
-    const changes = before === undefined ? [] : changedFields(before.Spec, body, wanted, present);
-    if (changes.some((change) => change.includes(" TaskTemplate."))) {
-      planned.deployer.tasksReplaced(service.name);
-    }
-    const verb = before === undefined ? "create" : changes.length === 0 ? "keep" : "update";
-    lines.push(`${verb} service ${body.Name ?? ""}`, ...changes.map((change) => `  ${change}`));
-    if (verb === "keep") continue;
-    const path =
-      before === undefined ? "/skep/v1/services/plan" : `/skep/v1/services/${before.ID}/plan`;
-    const request =
-      before === undefined ? { body } : updateRequest({ before, spec: body, registryAuth });
-    pages.push(planPage(await client.call<ServicePlan>("POST", path, request)));
-  }
-  stdout.write(`${["This deployment would:", "", ...lines].join("\n")}\n`);
-  for (const page of pages) stdout.write(`\n${page}`);
+  const pages = plan.Services.filter(({ Do }) => Do !== "keep").map(({ Plan }) => planPage(Plan));
+  return [`${["This deployment would:", "", ...lines].join("\n")}\n`, ...pages].join("\n");
 }
 
-async function presentObjects(client: Client): Promise<Present> {
-  const [networks, secrets, configs] = await Promise.all([
-    client.call<Network[]>("GET", "/networks"),
-    client.call<Secret[]>("GET", "/secrets"),
-    client.call<Config[]>("GET", "/configs"),
-  ]);
-  const names = (objects: readonly (Secret | Config)[]): Set<string> =>
-    new Set(objects.map(({ Spec: { Name: name = "" } }) => name));
-  return {
-    networkIds: new Map(networks.map(({ Name: name, Id: id }) => [name, id])),
-    secrets: names(secrets),
-    configs: names(configs),
-  };
-}
-
-function newNames(
-  specs: readonly { readonly Name?: string }[],
-  present: { has(name: string): boolean },
-): string[] {
-  return specs.map(({ Name: name = "" }) => name).filter((name) => !present.has(name));
-}
-
-/** The dry run refuses references to objects that only the deployment creates. */
-function withPresentObjects(service: StackService, present: Present): StackService {
-  const task = service.spec.TaskTemplate ?? {};
-  const attached = task.Networks?.filter(({ Target: name = "" }) => present.networkIds.has(name));
-  return {
-    ...service,
-    secrets: service.secrets.filter(({ name }) => present.secrets.has(name)),
-    configs: service.configs.filter(({ name }) => present.configs.has(name)),
-    spec: { ...service.spec, TaskTemplate: { ...task, Networks: attached ?? [] } },
-  };
-}
-
-/** @param wanted with the networks that do not exist yet */
-function changedFields(
-  before: ServiceSpec,
-  after: ServiceSpec,
-  wanted: ServiceRequest,
-  { networkIds }: Present,
-): string[] {
-  const names = new Map([...networkIds].map(([name, id]) => [id, name]));
-  const old = (before.TaskTemplate?.Networks ?? []).map((network) => ({
-    ...network,
-    Target: names.get(network.Target ?? "") ?? network.Target ?? "",
-  }));
-  const networks = wanted.spec.TaskTemplate?.Networks ?? [];
-  return differences(
-    comparableSpec(withNetworks(before, old)),
-    comparableSpec(withNetworks(after, networks)),
-  );
-}
-
-function withNetworks(spec: ServiceSpec, networks: NetworkAttachmentConfig[]): ServiceSpec {
-  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Networks: networks } };
+function fileLines(kind: "secret" | "config", { Do, Name, Others }: FileStep): string[] {
+  if (Do === "keep") return [];
+  const others = Others.map((name) => `  and update service ${name}, which uses it`);
+  return [`${Do} ${kind} ${Name}`, ...others];
 }

@@ -1,9 +1,12 @@
 /** Reads the Compose files that the flags of a command select. */
 import type { FileFlags } from "../commands/stack/file-flags.js";
 import { type CommandContext, printLine } from "../context.js";
-import { UsageError } from "../errors.js";
+import { BadValueError, UsageError } from "../errors.js";
 import type { FileSource } from "./load-files.js";
 import { loadProject, type Project } from "./project.js";
+
+/** In the order in which Compose looks for them. */
+const DEFAULT_FILES = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 
 /** Prints the warnings. @throws UsageError without a file, ComposeFileError */
 export function readProject(
@@ -11,8 +14,7 @@ export function readProject(
   flags: FileFlags,
   { stackName, interpolation }: Pick<FileSource, "stackName" | "interpolation">,
 ): Project {
-  const files = flags["compose-file"] ?? [];
-  if (files.length === 0) throw new UsageError("specify a Compose file (with --compose-file)");
+  const files = flags["compose-file"] ?? [defaultFile(context)];
   const project = loadProject(
     {
       files,
@@ -25,4 +27,27 @@ export function readProject(
   );
   for (const warning of project.warnings) printLine(context.stderr, warning);
   return project;
+}
+
+/** Compose would add the override file, which usually has settings for development. */
+function defaultFile(context: CommandContext): string {
+  const file = DEFAULT_FILES.find((path) => exists(context, path));
+  if (file === undefined)
+    throw new UsageError("this folder has no compose.yaml: specify a Compose file with -c");
+  const override = file.replace(".", ".override.");
+  if (exists(context, override))
+    printLine(context.stderr, `${override} is not read: to add it, use -c ${file} -c ${override}`);
+  return file;
+}
+
+/** One that cannot be read exists: its error follows when it is read. */
+function exists(context: CommandContext, path: string): boolean {
+  try {
+    context.readFile(path);
+    return true;
+  } catch (error) {
+    if (!(error instanceof BadValueError)) throw error;
+    const { code = "ENOENT" } = (error.cause ?? {}) as NodeJS.ErrnoException;
+    return code !== "ENOENT";
+  }
 }

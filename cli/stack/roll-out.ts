@@ -9,6 +9,7 @@ import type { Client } from "../client.js";
 import type { CommandContext } from "../context.js";
 import { PartialFailureError } from "../errors.js";
 import { filterQuery } from "../flags/filter.js";
+import { failureDetails } from "../output/failure-details.js";
 import { goDuration } from "../output/human.js";
 import type { Observation } from "../output/progress/core/count-tasks.js";
 import type { ProgressRow } from "../output/progress/core/rows.js";
@@ -21,6 +22,7 @@ import {
   observed,
   progressMade,
   type ServiceState,
+  withoutCrashing,
 } from "./core/rollout.js";
 import type { ServiceRequest } from "./specs/stack-spec.js";
 import { stackQuery } from "./stack-objects.js";
@@ -95,8 +97,8 @@ class Rollout {
       }
       this.#show(rows);
       if (verdict === "converged") return;
-      if (verdict === "failed") throw this.#failure([]);
-      this.#checkTimeout();
+      if (verdict === "failed") throw await this.#failure([]);
+      await this.#checkTimeout();
       await this.#poller.wait();
       await this.#observe();
     }
@@ -135,9 +137,10 @@ class Rollout {
           : observed(state, observation, clock.nowMs());
       this.#states.set(name, next);
     }
+    for (const [name, state] of withoutCrashing(this.#states)) this.#states.set(name, state);
   }
 
-  #checkTimeout(): void {
+  async #checkTimeout(): Promise<void> {
     const { clock } = this.#context;
     const { timeoutMs } = this.#options;
     const progress = progressMade(this.#states);
@@ -146,13 +149,19 @@ class Rollout {
       this.#progressAtMs = clock.nowMs();
     }
     if (clock.nowMs() - this.#progressAtMs < timeoutMs) return;
-    throw this.#failure([`no progress for ${goDuration(timeoutMs * NS_PER_MS)}`]);
+    throw await this.#failure([`no progress for ${goDuration(timeoutMs * NS_PER_MS)}`]);
   }
 
-  #failure(reasons: readonly string[]): PartialFailureError {
+  async #failure(reasons: readonly string[]): Promise<PartialFailureError> {
     const isDone = ({ id }: ProgressRow): boolean => this.#states.get(id)?.kind === "converged";
-    const lines = this.#rows.filter((row) => !isDone(row)).map(({ id, text }) => `${id}: ${text}`);
-    return new PartialFailureError([...reasons, ...lines]);
+    const lines = this.#rows
+      .filter((row) => !isDone(row))
+      .map(async ({ id: name, text }) => {
+        const id = this.#ids.get(name);
+        const details = id === undefined ? [] : await failureDetails(this.#context.client, id);
+        return [`${name}: ${text}`, ...details];
+      });
+    return new PartialFailureError([...reasons, ...(await Promise.all(lines)).flat()]);
   }
 }
 

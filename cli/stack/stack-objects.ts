@@ -3,9 +3,9 @@ import type { Config } from "../../shared/docker-api/config.js";
 import type { Network } from "../../shared/docker-api/network.js";
 import type { Secret } from "../../shared/docker-api/secret.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
+import { STACK_LABEL } from "../../shared/model/stack.js";
 import type { Client } from "../client.js";
 import { filterQuery, type Filters, withFilter } from "../flags/filter.js";
-import { STACK_LABEL } from "./specs/stack-names.js";
 
 interface StackObjects {
   readonly services: Service;

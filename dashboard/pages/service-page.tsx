@@ -5,6 +5,7 @@ import type { ServiceSummary } from "../../shared/docker-api/overview.js";
 import type { ServiceExplanation } from "../../shared/docker-api/plan-and-explain.js";
 import { ServiceActions } from "../actions/service-actions.js";
 import { usePolled } from "../api/use-api.js";
+import { Failure } from "../parts/failure.js";
 import { shortImage } from "../parts/format.js";
 import { Logs } from "../parts/logs.js";
 import { TaskList } from "../parts/object-lists.js";
@@ -29,6 +30,10 @@ interface ServicePageProps extends ClusterProps {
 export function ServicePage({ cluster, service, tab }: ServicePageProps): VNode {
   const { Desired, ID, Image, Mode, Name, Revision, Running } = service;
   const health = serviceHealth(service);
+  // A task that crashes is running for a moment each time.
+  const needsExplanation =
+    health.tone !== "good" ||
+    cluster.tasksOf(ID).some(({ State }) => State === "failed" || State === "rejected");
   return (
     <>
       <div class="row title">
@@ -44,7 +49,7 @@ export function ServicePage({ cluster, service, tab }: ServicePageProps): VNode 
         <UsagePlots query={`service=${ID}`} />
       </div>
       <Tabs label="Views of the service" base={["services", Name]} tabs={TABS} current={tab} />
-      {tab === "" && health.tone !== "good" && <Explanation {...service} />}
+      {tab === "" && needsExplanation && <Explanation {...service} />}
       {tab === "" && <TaskList cluster={cluster} tasks={cluster.tasksOf(ID)} />}
       {tab === "update" && <Waterfall cluster={cluster} service={service} />}
       {tab === "revisions" && <Revisions cluster={cluster} service={service} />}
@@ -68,6 +73,7 @@ function Explanation({ ID, Version }: ServiceSummary): VNode {
       {value?.Waiting.map((waiting) => (
         <Waiting {...waiting} />
       ))}
+      {value?.Failure && <Failure failure={value.Failure} />}
     </>
   );
 }

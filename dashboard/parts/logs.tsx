@@ -2,6 +2,7 @@
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
+import { withoutColours } from "../../shared/printable-text.js";
 import { useStream } from "../api/use-api.js";
 import type { Cluster, ClusterProps } from "../state/cluster.js";
 import { formatTime } from "./format.js";
@@ -12,8 +13,6 @@ const LINES_KEPT = 1_000;
 const DRAW_MS = 100;
 const QUERY = "follow=1&stdout=1&stderr=1&timestamps=1&details=1&tail=100";
 const LINE = /^(\S+) \S*swarm\.task\.id=(\w+)\S* (.*)$/s;
-// oxlint-disable-next-line no-control-regex -- colours for terminals begin with ESC
-const COLOURS = /\u001b\[[\d;]*m/g;
 
 interface LogLine {
   /** RFC 3339 with a fixed length, so that it sorts as text. */
@@ -72,7 +71,7 @@ function parseLine(line: string, key: number, cluster: Cluster): LogLine {
   const [, time = new Date(Date.now()).toISOString(), taskId = "", output = line] =
     LINE.exec(line) ?? [];
   const name = cluster.tasks.get(taskId)?.Name ?? taskId;
-  const text = output.replace(COLOURS, "");
+  const text = withoutColours(output);
   const element = (
     <div key={key}>
       <span class="muted">{formatTime(Date.parse(time) || 0)}</span> <b>{name}</b> {text}

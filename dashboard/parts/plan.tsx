@@ -18,6 +18,9 @@ export function Plan({ plan }: { readonly plan: ServicePlan }): VNode {
         <b>{`Tasks: ${Created} created, ${Stopped} stopped, ${Kept} kept.`}</b>
         {plan.Outlook === "more" && " More steps follow than are listed."}
       </p>
+      {plan.Warnings.map((text) => (
+        <p class="notice busy">{text}</p>
+      ))}
       {plan.Waiting.map((waiting) => (
         <Waiting {...waiting} />
       ))}

@@ -60,6 +60,7 @@ import { serveSecretsAndConfigs } from "./secrets/file-routes.js";
 import { serveServiceHistory } from "./services/service-history-routes.js";
 import { serveServiceRebalance } from "./services/service-rebalance-routes.js";
 import { serveServices } from "./services/service-routes.js";
+import { serveStackPlan } from "./stacks/stack-plan.js";
 import { serveRaft } from "./swarm/raft-routes.js";
 import { serveState } from "./swarm/state-routes.js";
 import { serveSwarm } from "./swarm/swarm-routes.js";
@@ -245,6 +246,7 @@ function createRoutes(
   serveServiceRebalance(app, context);
   serveRegistries(app, context);
   serveExplain(app, context);
+  serveStackPlan(app, context);
   serveState(app, context);
   serveRaft(app, context);
   serveTasks(app, context);

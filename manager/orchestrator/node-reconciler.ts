@@ -4,7 +4,9 @@
  * orchestrator: runs on the leader, with new timers each term.
  */
 import type { NodeId, ServiceId } from "../../shared/model/ids.js";
+import { localVolumes } from "../../shared/model/local-volumes.js";
 import { isGlobal } from "../../shared/model/service.js";
+import type { Task } from "../../shared/model/task.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
@@ -96,12 +98,26 @@ export interface NodeReconcilerOptions {
 }
 
 /**
- * Services with tasks on the node, global services, and with automatic rebalancing all services,
- * which could move tasks there.
+ * Services with tasks on the node, global services, those that wait for volumes, and with automatic
+ * rebalancing all services, which could move tasks there.
  */
 function affectedServices(view: StoreView, nodeId: NodeId): ReadonlySet<ServiceId> {
-  const present = view.tasksOfNode(nodeId).map((task) => task.serviceId);
+  const tasks = [...view.tasksOfNode(nodeId), ...waitingForVolumes(view, nodeId)];
   const spreads = rebalanceSettings(view).when === "on-return";
   const candidates = view.services().filter((service) => spreads || isGlobal(service));
-  return new Set([...present, ...candidates.map((service) => service.id)]);
+  return new Set([...tasks.map((task) => task.serviceId), ...candidates.map(({ id }) => id)]);
+}
+
+/** Tasks without a place, and those of lost nodes if this node may have a restored copy for them. */
+function waitingForVolumes(view: StoreView, nodeId: NodeId): readonly Task[] {
+  const hasRestored = view.node(nodeId)?.description?.RestoredVolumes !== undefined;
+  const lost = hasRestored ? view.nodes().filter(({ status }) => status.state === "down") : [];
+  return [
+    ...view.tasksInState("new"),
+    ...view.tasksInState("pending"),
+    ...lost.flatMap(({ id }) => view.tasksOfNode(id)),
+  ].filter(
+    ({ serviceId, revision }) =>
+      localVolumes(view.revision(serviceId, revision)?.template ?? {}).length > 0,
+  );
 }

@@ -14,7 +14,7 @@ const CONTAINER_ACTIONS: Actions = {
   PUT: ["archive"],
 };
 /** Additions to Docker's API, under `/skep/v1`. */
-const OWN_ACTIONS: Actions = { POST: ["connect"] };
+const OWN_ACTIONS: Actions = { POST: ["connect", "probe"] };
 const EXEC_ACTIONS: Actions = { GET: ["json"], POST: ["resize", "start"] };
 
 export interface ContainerRoute {
@@ -48,9 +48,32 @@ export function parseContainerRoute(
 }
 
 export function formatContainerRoute({ kind, id, action, query }: ContainerRoute): string {
-  const prefix = OWN_ACTIONS["POST"]?.includes(action) === true ? OWN_PREFIX : "";
+  const prefix = isOwnAction(action) ? OWN_PREFIX : "";
   return `${prefix}/${kind}/${encodeURIComponent(id)}/${action}${query}`;
 }
+
+/** Only the nodes of tasks know it; no engine does. */
+export function isOwnAction(action: string): boolean {
+  return OWN_ACTIONS["POST"]?.includes(action) === true;
+}
+
+/** Of `POST /skep/v1/containers/{id}/probe?port=80&addresses=A,B&vip=A`. */
+export interface ProbeResponse {
+  /** Of `vip` in the container's rules; empty if it is refused, and absent without a rule. */
+  readonly Backends?: readonly string[];
+  /** TCP connections from the container, in the order of `addresses`. */
+  readonly Connections: readonly ProbedConnection[];
+}
+
+export interface ProbedConnection {
+  /** `connected`, `timeout`, or the error's code. */
+  readonly Outcome: string;
+  readonly Ms: number;
+  /** The source address; empty without a connection. */
+  readonly From: string;
+}
+
+export const PROBED_ADDRESSES_MAX = 100;
 
 function decode(text: string): string | undefined {
   try {

@@ -1,9 +1,13 @@
 /** Rotation of a secret or config: an extension to Docker's API. */
 import { type Static, Type } from "@sinclair/typebox";
 
-import { Base64, Flag, reply, struct, Text } from "./schema.js";
+import { Base64, Flag, reply, struct, Text, TextList } from "./schema.js";
 
-export const FileRotateRequest = struct({ Data: Base64 });
+export const FileRotateRequest = struct({
+  Data: Base64,
+  /** Names of services that the client updates itself. */
+  Except: TextList,
+});
 export type FileRotateRequest = Static<typeof FileRotateRequest>;
 
 const RotatedService = reply(

@@ -101,8 +101,12 @@ export const NodeDescription = struct({
    * created for (`db.1`), or an empty text. Absent: not known.
    */
   Volumes: TextMap,
+  /** Extension: those of `Volumes` that replace earlier copies, each with the time of its restore. */
+  RestoredVolumes: TextMap,
 });
 export type NodeDescription = Static<typeof NodeDescription>;
+export type ReportedVolumes = Required<Pick<NodeDescription, "Volumes">> &
+  Pick<NodeDescription, "RestoredVolumes">;
 
 export const NodeState = choice("unknown", "down", "ready", "disconnected");
 export type NodeState = Static<typeof NodeState>;

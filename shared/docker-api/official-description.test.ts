@@ -147,6 +147,7 @@ const ADDED: Readonly<Record<string, string>> = {
   "NetworkAttachment.Network.Version": "the cluster's own form",
   "NodeDescription.Disk": "ours: why the node takes no new tasks",
   "NodeDescription.Volumes": "ours: where tasks find the content of their volumes",
+  "NodeDescription.RestoredVolumes": "ours: which copy of a volume replaces the others",
   "NodeDescription.Network": "ours: host routes and the address for overlay traffic",
   "NodeDescription.Release": "ours: the release of Skep and the state format that it reads",
   "ManagerStatus.Locked": "ours: skep node ls shows which managers wait for skep swarm unlock",
@@ -167,6 +168,7 @@ const ADDED: Readonly<Record<string, string>> = {
   "SwarmInitRequest.AutoLockManagers": "docker swarm init --autolock sends it",
   "SwarmInitRequest.Availability": "docker swarm init --availability sends it",
   "SwarmJoinRequest.Availability": "docker swarm join --availability sends it",
+  "TaskStatus.NodeDown": "ours: the state is only the last one that was reported",
   "TaskSpec.ContainerSpec.Healthcheck": "the engine and its clients use this spelling",
 };
 

@@ -124,6 +124,24 @@ export const ExplainedTask = reply(
 );
 export type ExplainedTask = Static<typeof ExplainedTask>;
 
+/** The last task that failed. Its output is at `/tasks/{ID}/logs`. */
+export const TaskFailure = reply(
+  {
+    ID: Text,
+    Name: Text,
+    Revision: Int64,
+    /** One sentence with node, exit code or signal, and the error: `web.1 failed on host2: …` */
+    Words: Text,
+  },
+  {
+    /** Absent if its container never ran. */
+    ExitCode: Int64,
+    /** `SIGSEGV`, if the exit code stands for a signal. */
+    Signal: Text,
+  },
+);
+export type TaskFailure = Static<typeof TaskFailure>;
+
 export const ServiceExplanation = reply(
   {
     ID: Text,
@@ -148,7 +166,10 @@ export const ServiceExplanation = reply(
      */
     FromLeader: Type.Boolean(),
   },
-  {},
+  {
+    /** While its slot has not recovered, or if it was the cause of an automatic rollback. */
+    Failure: TaskFailure,
+  },
 );
 export type ServiceExplanation = Static<typeof ServiceExplanation>;
 

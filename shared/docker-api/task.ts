@@ -5,7 +5,17 @@ import { EndpointPortConfig } from "./endpoint.js";
 import { AttachedNetwork } from "./network.js";
 import { JobIteration, OBJECT_FIELDS } from "./object-version.js";
 import { GenericResources } from "./resources.js";
-import { choice, Int64, reply, struct, Text, TextList, TextMap, Timestamp } from "./schema.js";
+import {
+  choice,
+  Flag,
+  Int64,
+  reply,
+  struct,
+  Text,
+  TextList,
+  TextMap,
+  Timestamp,
+} from "./schema.js";
 import { TaskSpec } from "./task-spec.js";
 
 export const TaskState = choice(
@@ -36,7 +46,11 @@ export type PortStatus = Static<typeof PortStatus>;
 
 export const TaskStatus = reply(
   { Timestamp, State: TaskState },
-  { Message: Text, Err: Text, ContainerStatus, PortStatus },
+  {
+    ...{ Message: Text, Err: Text, ContainerStatus, PortStatus },
+    /** Extension: its node is down, so `State` is only the last one that was reported. */
+    NodeDown: Flag,
+  },
 );
 export type TaskStatus = Static<typeof TaskStatus>;
 

@@ -1,7 +1,7 @@
 /** `GET /skep/v1/volumes`: the volumes of all nodes. An extension to Docker's API. */
 import { type Static, Type } from "@sinclair/typebox";
 
-import { reply, Text, TextList } from "./schema.js";
+import { reply, Text, TextList, Timestamp } from "./schema.js";
 
 export const ClusterVolume = reply(
   {
@@ -16,8 +16,20 @@ export const ClusterVolume = reply(
   {
     /** None of `Tasks` should run any more. */
     Stopping: Type.Boolean(),
+    /** Names of the tasks that can run on this node only, because of it; also those that wait. */
+    Bound: TextList,
+    /** When it was restored to replace all earlier copies. */
+    RestoredAt: Timestamp,
   },
 );
 export type ClusterVolume = Static<typeof ClusterVolume>;
 
 export const ClusterVolumes = Type.Array(ClusterVolume);
+
+/** `POST /skep/v1/volumes/{name}/content` */
+export interface VolumeCreateResponse {
+  readonly NodeID: string;
+  readonly Hostname: string;
+  /** What this copy means for the tasks, if other nodes have one too. */
+  readonly Warnings?: readonly string[];
+}

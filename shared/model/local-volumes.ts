@@ -10,6 +10,9 @@ export const VOLUMES_STAY_LABEL = "skep.volumes.stay";
 /** Label of volumes that were created for a task: `db.1`, its service and slot. */
 export const VOLUME_SLOT_LABEL = "skep.slot";
 
+/** Label of volumes that were restored to replace all earlier copies: the time, in RFC 3339. */
+export const VOLUME_RESTORED_LABEL = "skep.restored";
+
 /** The name contains the task's id: each task has a volume of its own. */
 const PER_TASK = /\{\{[^{}]*\.Task\.(?:ID|Name)\b/;
 

@@ -1,10 +1,10 @@
 /**
  * A revision: one version of a service's task template, stored once. A service's revisions are its
- * history. Scaling or relabelling a service creates none: a task is up to date if its revision's
- * hash equals that of its service's revision.
+ * history. Scaling or relabelling a service creates none.
  */
 import type { EndpointPortConfig } from "../docker-api/endpoint.js";
 import type { TaskSpec } from "../docker-api/task-spec.js";
+import { comparableSpec } from "./comparable-spec.js";
 import type { ServiceId } from "./ids.js";
 import { formatHash, stableHash } from "./stable-hash.js";
 
@@ -26,7 +26,7 @@ export interface Revision {
   readonly by?: string;
   /** The earlier revision whose template a rollback restored. */
   readonly rollbackOf?: number;
-  /** `revisionHash`, 16 hexadecimal digits: identifies everything that affects the tasks. */
+  /** `revisionHash`, 16 hexadecimal digits. Revisions with different ones can be the same. */
   readonly hash: string;
 }
 
@@ -47,10 +47,28 @@ export function revisionHash(
   return formatHash(stableHash(hashed));
 }
 
-/** Like `revisionHash`, but ignores the placement. */
+/** The same for revisions that differ at most in their placement. */
 export function hashWithoutPlacement({ template, hostPorts, mesh }: Revision): string {
   const { Placement: _, ...rest } = template;
-  return revisionHash(rest, hostPorts, mesh);
+  return comparableHash({ rest, hostPorts, mesh });
+}
+
+export type RevisionDifference = "none" | "placement" | "container";
+
+/** The one meaning of "unchanged": by their effect, however a client has spelled them. */
+export function compareRevisions(
+  one: Revision | undefined,
+  other: Revision | undefined,
+): RevisionDifference {
+  if (one?.hash === other?.hash) return "none";
+  if (one === undefined || other === undefined) return "container";
+  if (hashWithoutPlacement(one) !== hashWithoutPlacement(other)) return "container";
+  const [a, b] = [one, other].map(({ template: { Placement } }) => comparableHash({ Placement }));
+  return a === b ? "none" : "placement";
+}
+
+function comparableHash(value: object): string {
+  return formatHash(stableHash(comparableSpec(value)));
 }
 
 /** Number of unused revisions kept: enough to roll back to last month's, few enough to list. */

@@ -51,6 +51,14 @@ export function isPlaced(task: Task): boolean {
   return task.nodeId !== undefined && observedRank(task.status.state) >= observedRank("assigned");
 }
 
+/** The message of a new task that is neither allocated nor placed. Its error says what it waits for. */
+export const HELD_BACK = "waiting for its volumes";
+
+/** The orchestrator replaces such a task once it knows where its volumes are. */
+export function isHeldBack({ status }: Task): boolean {
+  return status.state === "new" && status.message === HELD_BACK;
+}
+
 export interface TaskStatus {
   readonly state: ObservedState;
   /** Wall clock of the observing host; for display, never compared. */

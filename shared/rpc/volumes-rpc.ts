@@ -4,11 +4,18 @@ import { isSet, messageType } from "./protos.js";
 import { ANY_NODE, type Codec, type StreamMethod, type UnaryMethod } from "./rpc-method.js";
 import type { ConnectAgentRequest } from "./stream-target.js";
 
+export interface NewVolume {
+  readonly name: string;
+  /** What the volume belongs to, `db.1`; empty: nothing. */
+  readonly slot: string;
+  /** See `VOLUME_RESTORED_LABEL`; empty: none. */
+  readonly restoredAt: string;
+}
+
 export type VolumeRequest =
   /** `unused`: refuse if a container uses the volume. */
   | { readonly kind: "read"; readonly name: string; readonly unused: boolean }
-  /** `slot`: what the volume belongs to, `db.1`; empty: nothing. */
-  | { readonly kind: "write"; readonly name: string; readonly slot: string }
+  | ({ readonly kind: "write" } & NewVolume)
   | { readonly kind: "remove"; readonly name: string };
 
 export type VolumeOrder =
@@ -91,7 +98,7 @@ function replyFromWire({ hello, content, done }: WireReply): VolumeReply {
 
 interface WireOrder {
   read?: { name: string; unused: boolean } | null;
-  write?: { name: string; slot: string } | null;
+  write?: NewVolume | null;
   remove?: { name: string } | null;
   content?: Uint8Array | null;
   end?: object | null;
@@ -110,7 +117,7 @@ function orderToWire(order: VolumeOrder): WireOrder {
     case "read":
       return { read: { name: order.name, unused: order.unused } };
     case "write":
-      return { write: { name: order.name, slot: order.slot } };
+      return { write: { name: order.name, slot: order.slot, restoredAt: order.restoredAt } };
     case "remove":
       return { remove: { name: order.name } };
     case "content":
@@ -122,7 +129,8 @@ function orderToWire(order: VolumeOrder): WireOrder {
 
 function orderFromWire({ read, write, remove, content, end }: WireOrder): VolumeOrder {
   if (isSet(read)) return { kind: "read", name: read.name, unused: read.unused };
-  if (isSet(write)) return { kind: "write", name: write.name, slot: write.slot };
+  if (isSet(write))
+    return { kind: "write", name: write.name, slot: write.slot, restoredAt: write.restoredAt };
   if (isSet(remove)) return { kind: "remove", name: remove.name };
   if (isSet(end)) return { kind: "end" };
   if (isSet(content)) return { kind: "content", bytes: content };

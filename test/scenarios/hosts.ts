@@ -157,7 +157,8 @@ export class SimulatedHosts {
   }
 
   #specOf({ serviceId, revision }: Task): ContainerSpec {
-    return this.#store.committed.revision(serviceId, revision)?.template.ContainerSpec ?? {};
+    const spec = this.#store.committed.revision(serviceId, revision)?.template.ContainerSpec;
+    return { ...spec, Image: spec?.Image?.replace(/:latest$/, "") ?? "" };
   }
 }
 

@@ -46,8 +46,7 @@ export class World {
   readonly store: StoreAccess;
   readonly log: MemoryLog;
   readonly hosts: SimulatedHosts;
-  #orchestrator: Orchestrator | undefined;
-  #term: { readonly stop: AbortController; readonly ended: Promise<unknown> } | undefined;
+  #term: Term | undefined;
 
   private constructor(seed: string) {
     this.random = seededRandom(seed);
@@ -77,7 +76,7 @@ export class World {
 
   /** Timers that the leader has observed and the store does not hold. */
   get observations(): LeaderObservations {
-    return this.#orchestrator?.observations ?? NO_OBSERVATIONS;
+    return this.#term?.orchestrator.observations ?? NO_OBSERVATIONS;
   }
 
   /** Advances the simulated time. */
@@ -237,17 +236,25 @@ export class World {
   }
 
   #lead(term: string): void {
-    const { store, clock } = this;
-    const stop = new AbortController();
-    const options = { store, clock, logger: testLogger };
-    const random = this.random.fork(`orchestrator ${term}`);
-    this.#orchestrator = new Orchestrator({ ...options, random });
-    const loops = [
-      this.#orchestrator,
-      new Allocator({ ...options, recentlyReleased: new RecentlyReleased() }),
-      new Scheduler(options),
-    ];
-    const ended = Promise.all(loops.map((loop) => loop.run({ signal: stop.signal })));
-    this.#term = { stop, ended };
+    this.#term = lead(this.store, this.clock, this.random.fork(`orchestrator ${term}`));
   }
+}
+
+export interface Term {
+  readonly orchestrator: Orchestrator;
+  readonly stop: AbortController;
+  readonly ended: Promise<unknown>;
+}
+
+export function lead(store: StoreAccess, clock: ManualClock, random: Random): Term {
+  const stop = new AbortController();
+  const options = { store, clock, logger: testLogger };
+  const orchestrator = new Orchestrator({ ...options, random });
+  const loops = [
+    orchestrator,
+    new Allocator({ ...options, recentlyReleased: new RecentlyReleased() }),
+    new Scheduler(options),
+  ];
+  const ended = Promise.all(loops.map((loop) => loop.run({ signal: stop.signal })));
+  return { orchestrator, stop, ended };
 }

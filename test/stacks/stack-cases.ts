@@ -44,6 +44,9 @@ export const NEWER_FORMAT: readonly string[] = [
   "58-version-2",
 ];
 
+/** Has `restart: "no"`, which `docker stack` ignores. */
+export const RUNS_ONCE = "45-ignored-keys-fixed";
+
 export class StackCase {
   readonly name: string;
   /** `shop` of `07-shop` is the stack `case07`. */

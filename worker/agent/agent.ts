@@ -12,6 +12,7 @@ import type {
   DiskDescription,
   NodeDescription,
   ReleaseDescription,
+  ReportedVolumes,
 } from "../../shared/docker-api/node-spec.js";
 import type { GenericResource } from "../../shared/docker-api/resources.js";
 import type { TLSInfo } from "../../shared/docker-api/tls-info.js";
@@ -47,7 +48,7 @@ export interface AgentOptions extends ManagerSessionsOptions {
   /** Undefined while there is space; see `hostChanged`. */
   readonly disk?: () => DiskDescription | undefined;
   /** The host's local volumes, with their slots; undefined if not known. See `hostChanged`. */
-  readonly volumes?: () => Readonly<Record<string, string>> | undefined;
+  readonly volumes?: () => ReportedVolumes | undefined;
   /** Of this host's certificate. See `hostChanged`. */
   readonly tls?: () => TLSInfo;
   /**

@@ -20,12 +20,14 @@ import {
   localEngine,
   responseOn,
   sendError,
+  sendJson,
 } from "../../shared/http-proxy.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { taskOf } from "../engine/docker/container-labels.js";
 import type { ContainerInspect } from "../engine/docker/container-state.js";
 import type { EngineIdentity } from "../engine/engine.js";
 import type { ContainerRequests } from "./container-api.js";
+import { probeNamespace } from "./namespace-probe.js";
 import { connectToPort, parsePort } from "./port-connection.js";
 
 export interface DockerRequestsOptions {
@@ -62,13 +64,15 @@ export class DockerRequests implements ContainerRequests {
   }
 
   handle(request: IncomingMessage, response: ServerResponse, target: VersionedPath): void {
-    this.#check(request, target).then(
-      ({ path, route }) => {
-        if (route.action !== "connect") this.#proxy.forward(request, response, { ...target, path });
-        else sendError(response, { status: 400, message: "this request must upgrade to tcp" });
-      },
-      (error: unknown) => sendError(response, this.#toReply(error)),
-    );
+    this.#check(request, target)
+      .then(async ({ container, path, route }) => {
+        if (route.action === "probe")
+          sendJson(response, 200, await probeNamespace(container.State.Pid, route.query));
+        else if (route.action === "connect")
+          sendError(response, { status: 400, message: "this request must upgrade to tcp" });
+        else this.#proxy.forward(request, response, { ...target, path });
+      })
+      .catch((error: unknown) => sendError(response, this.#toReply(error)));
   }
 
   upgrade(request: IncomingMessage, client: HijackedConnection, target: VersionedPath): void {

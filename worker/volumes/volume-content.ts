@@ -16,7 +16,8 @@ import {
   FailedPreconditionError,
   NotFoundError,
 } from "../../shared/errors/cluster-error.js";
-import { VOLUME_SLOT_LABEL } from "../../shared/model/local-volumes.js";
+import { VOLUME_RESTORED_LABEL, VOLUME_SLOT_LABEL } from "../../shared/model/local-volumes.js";
+import type { NewVolume } from "../../shared/rpc/volumes-rpc.js";
 import {
   checkedArchive,
   VOLUME_ARCHIVE_TYPE,
@@ -81,20 +82,19 @@ export class VolumeContent {
 
   /**
    * Creates a volume with this content, or none if it fails.
-   * @param slot see `VOLUME_SLOT_LABEL`; empty: none
    * @throws AlreadyExistsError, what `content` throws, and as `read`
    */
   async write(
-    { name, slot }: { readonly name: string; readonly slot: string },
+    { name, restoredAt, slot }: NewVolume,
     content: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<void> {
     if (await this.#exists(name, signal)) throw new AlreadyExistsError("volume", name);
-    const container = await this.#createContainer(
-      name,
-      { unfinished: true, ...(slot !== "" && { slot }) },
-      signal,
-    );
+    const labels = {
+      ...(slot !== "" && { [VOLUME_SLOT_LABEL]: slot }),
+      ...(restoredAt !== "" && { [VOLUME_RESTORED_LABEL]: restoredAt }),
+    };
+    const container = await this.#createContainer(name, { unfinished: true, labels }, signal);
     try {
       await this.#upload(container, checkedArchive(content), signal);
     } catch (error) {
@@ -162,11 +162,10 @@ export class VolumeContent {
   /** Creates the volume if it is missing. */
   async #createContainer(
     name: string,
-    volume: { readonly unfinished?: true; readonly slot?: string },
+    volume: { readonly unfinished?: true; readonly labels?: Readonly<Record<string, string>> },
     signal: AbortSignal,
   ): Promise<string> {
-    const { slot, unfinished } = volume;
-    const Labels = slot === undefined ? {} : { [VOLUME_SLOT_LABEL]: slot };
+    const { labels: Labels = {}, unfinished } = volume;
     const body = {
       Image: EMPTY_IMAGE,
       Cmd: ["never started"],

@@ -34,17 +34,21 @@ test("reports local volumes with a name, and nothing that is elsewhere or unfini
     { Name: "remote", Driver: "rexray" },
     { Name: "a".repeat(64), Driver: "local" },
     { Name: "half", Driver: "local" },
+    { Name: "back", Driver: "local", Labels: { "skep.restored": "2026-01-01T00:00:00Z" } },
   );
   containers = [{ Labels: { "skep.volume.unfinished": "half" } }];
   expect(list.reported).toBeUndefined();
   await list.refresh(NEVER);
-  expect(list.reported).toEqual({ "by-hand": "", data: "db.1" });
+  expect(list.reported).toEqual({
+    Volumes: { "by-hand": "", data: "db.1", back: "" },
+    RestoredVolumes: { back: "2026-01-01T00:00:00Z" },
+  });
 });
 
 test("an engine without volumes reports none, which differs from not knowing them", async () => {
   volumes = [];
   await list.refresh(NEVER);
-  expect(list.reported).toEqual({});
+  expect(list.reported).toEqual({ Volumes: {} });
   expect(changes).toBe(1);
 });
 
@@ -57,7 +61,7 @@ test("changes are announced once, and the volumes of a new task at once", async 
   expect(changes).toBe(1);
   await list.include(["data", "logs"], NEVER);
   expect(changes).toBe(2);
-  expect(list.reported).toHaveProperty("logs");
+  expect(list.reported?.Volumes).toHaveProperty("logs");
 });
 
 test("of too many volumes those of tasks are reported", async () => {
@@ -65,6 +69,6 @@ test("of too many volumes those of tasks are reported", async () => {
     ...Array.from({ length: 2_000 }, (_, i) => ({ Name: `by-hand-${i}`, Driver: "local" })),
   );
   await list.refresh(NEVER);
-  expect(Object.keys(list.reported ?? {})).toHaveLength(1_000);
-  expect(list.reported).toHaveProperty("data", "db.1");
+  expect(Object.keys(list.reported?.Volumes ?? {})).toHaveLength(1_000);
+  expect(list.reported?.Volumes).toHaveProperty("data", "db.1");
 });

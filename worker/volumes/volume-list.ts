@@ -2,8 +2,13 @@
  * The volumes whose content exists on this host only, as the managers get to know them. They place
  * tasks by this list, so it is complete before a new task's status is reported.
  */
+import type { ReportedVolumes } from "../../shared/docker-api/node-spec.js";
 import type { EngineClient } from "../../shared/engine-client.js";
-import { isLocalVolume, VOLUME_SLOT_LABEL } from "../../shared/model/local-volumes.js";
+import {
+  isLocalVolume,
+  VOLUME_RESTORED_LABEL,
+  VOLUME_SLOT_LABEL,
+} from "../../shared/model/local-volumes.js";
 import { canonicalText } from "../../shared/model/stable-hash.js";
 import type { Logger } from "../../shared/ports/logger.js";
 
@@ -27,14 +32,11 @@ interface EngineContainer {
   readonly Labels?: Readonly<Record<string, string>> | null;
 }
 
-/** Names, each with the slot that the volume was created for, or an empty text. */
-export type VolumeSlots = Readonly<Record<string, string>>;
-
 export class VolumeList {
   readonly #client: EngineClient;
   readonly #onChange: () => void;
   readonly #logger: Logger;
-  #reported: VolumeSlots | undefined;
+  #reported: ReportedVolumes | undefined;
 
   constructor(options: {
     readonly client: EngineClient;
@@ -47,7 +49,7 @@ export class VolumeList {
   }
 
   /** Undefined until the engine has answered. */
-  get reported(): VolumeSlots | undefined {
+  get reported(): ReportedVolumes | undefined {
     return this.#reported;
   }
 
@@ -66,7 +68,7 @@ export class VolumeList {
     const unfinished = writers.map(({ Labels }) => Labels?.[UNFINISHED_VOLUME_LABEL] ?? "");
     const found = reportedVolumes(Volumes ?? [], new Set(unfinished));
     if (canonicalText(found) === canonicalText(this.#reported)) return;
-    if (Object.keys(found).length === VOLUMES_MAX)
+    if (Object.keys(found.Volumes).length === VOLUMES_MAX)
       this.#logger.warn({ limit: VOLUMES_MAX }, "too many volumes: the managers only know some");
     this.#reported = found;
     this.#onChange();
@@ -74,7 +76,7 @@ export class VolumeList {
 
   /** A task was created with these volumes. @throws EngineUnavailableError */
   async include(names: readonly string[], signal: AbortSignal): Promise<void> {
-    const { reported = {} } = this;
+    const reported = this.#reported?.Volumes ?? {};
     if (names.some((name) => !Object.hasOwn(reported, name))) await this.refresh(signal);
   }
 }
@@ -85,7 +87,7 @@ const UNFINISHED = JSON.stringify({ label: [UNFINISHED_VOLUME_LABEL] });
 function reportedVolumes(
   volumes: readonly EngineVolume[],
   unfinished: ReadonlySet<string>,
-): VolumeSlots {
+): ReportedVolumes {
   const local = volumes.filter(
     ({ Driver: Name, Name: name, Options }) =>
       isLocalVolume({ Name, ...(Options && { Options }) }) &&
@@ -97,5 +99,10 @@ function reportedVolumes(
     .sort(([a, slotA], [b, slotB]) =>
       (slotA === "") === (slotB === "") ? (a < b ? -1 : 1) : slotA === "" ? 1 : -1,
     );
-  return Object.fromEntries(entries.slice(0, VOLUMES_MAX));
+  const Volumes = Object.fromEntries(entries.slice(0, VOLUMES_MAX));
+  const restored = local.flatMap(({ Name, Labels }) => {
+    const time = Labels?.[VOLUME_RESTORED_LABEL];
+    return time !== undefined && Object.hasOwn(Volumes, Name) ? [[Name, time] as const] : [];
+  });
+  return { Volumes, ...(restored.length > 0 && { RestoredVolumes: Object.fromEntries(restored) }) };
 }

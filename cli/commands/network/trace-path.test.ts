@@ -1,10 +1,14 @@
 import { expect, test } from "vitest";
 
 import { describePath, findTarget, type TracedNetwork } from "./trace-path.js";
-import { backendsIn } from "./trace-probe.js";
 
 function task(name: string, address: string, Host: string): object {
-  return { Name: name, EndpointID: name, EndpointIP: address, Info: { Host, State: "running" } };
+  return {
+    Name: name,
+    EndpointID: name,
+    EndpointIP: address,
+    Info: { Host, State: "running", Hostname: `${Host}-${name[0]}` },
+  };
 }
 
 const FRONT = {
@@ -13,6 +17,7 @@ const FRONT = {
   services: {
     web: {
       VIP: "10.240.1.2",
+      Aliases: ["site", "db"],
       Tasks: [task("web.1.a", "10.240.1.5", "host1"), task("web.2.b", "10.240.1.6", "host2")],
     },
     db: { VIP: "", Tasks: [task("db.1.c", "10.240.1.7", "host3")] },
@@ -24,6 +29,9 @@ test.each([
   ["web", "10.240.1.2 is the virtual address of service web on front", 2],
   ["WEB.front", "10.240.1.2 is the virtual address of service web on front", 2],
   ["10.240.1.2", "10.240.1.2 is the virtual address of service web on front", 2],
+  ["site", "10.240.1.2 is the virtual address of service web on front", 2],
+  ["tasks.site", "tasks.site is each task of service web on front", 2],
+  ["host3-d", "host3-d is task db.1.c on front", 1],
   ["tasks.web", "tasks.web is each task of service web on front", 2],
   ["db", "db is each task of service db on front", 1],
   ["web.2.b", "web.2.b is task web.2.b on front", 1],
@@ -72,22 +80,4 @@ test("the path: over the bridge, and over the VXLAN device to other hosts", () =
   expect(describePath(unreachable!, "host1", FRONT)).toBe(
     "host3 is not a peer of this network: unreachable",
   );
-});
-
-test("the backends of a virtual address, from the output of nft", () => {
-  const elements = (vip: string, backends: readonly string[]): unknown[] =>
-    backends.map((backend, at) => [{ concat: [vip, at] }, backend]);
-  const verdict = ["10.240.1.2", { goto: { target: "n2" } }];
-  const listing = {
-    nftables: [
-      { metainfo: {} },
-      { map: { name: "services", elem: [verdict] } },
-      { map: { name: "m2", elem: elements("10.240.1.2", ["10.240.1.5", "10.240.1.6"]) } },
-      { map: { name: "m1", elem: elements("10.240.1.9", ["10.240.1.7"]) } },
-      { set: { name: "refused", elem: ["10.240.1.8"] } },
-    ],
-  };
-  expect(backendsIn(listing, "10.240.1.2")).toEqual(["10.240.1.5", "10.240.1.6"]);
-  expect(backendsIn(listing, "10.240.1.8")).toEqual([]);
-  expect(backendsIn(listing, "10.240.1.1")).toBeUndefined();
 });

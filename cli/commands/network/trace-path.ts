@@ -10,6 +10,8 @@ export interface TaskEndpoint {
   readonly host: string;
   readonly address: string;
   readonly state: string;
+  /** Of its container, if its service gives it one. */
+  readonly hostname?: string | undefined;
 }
 
 /** A network of the traced task; `services` and `peers` as in `network inspect --verbose`. */
@@ -40,7 +42,12 @@ export function findTarget(
   const name = host.toLowerCase();
   for (const network of networks) {
     const bare = name.endsWith(`.${network.name}`) ? name.slice(0, -network.name.length - 1) : name;
-    for (const [service, info] of Object.entries(network.services)) {
+    // As in DNS, the name of a service counts before an equal alias.
+    const isNamed = ([service]: [string, unknown]): number =>
+      Number(service.toLowerCase() === bare);
+    for (const [service, info] of Object.entries(network.services).sort(
+      (a, b) => isNamed(b) - isNamed(a),
+    )) {
       const found = targetInService(network, service, info, bare);
       if (found !== undefined) return found;
     }
@@ -56,25 +63,24 @@ function targetInService(
 ): TraceTarget | undefined {
   // Version 0.1.0 sends all addresses in one field.
   const vips = info.VirtualIPs ?? (info.VIP ?? "").split(" ").filter((vip) => vip !== "");
-  const own = service.toLowerCase();
-  const vip = vips.find((one) => one === name) ?? (name === own ? vips[0] : undefined);
+  const own = [service, ...(info.Aliases ?? [])].map((one) => one.toLowerCase());
+  const vip = vips.find((one) => one === name) ?? (own.includes(name) ? vips[0] : undefined);
   const stopsIn = (family: string): TaskEndpoint[] =>
     (info.Tasks ?? []).map((task) => stopOf(task, (address) => isIpv6(address) === isIpv6(family)));
   if (vip !== undefined) {
     const description = `${vip} is the virtual address of service ${service} on ${network.name}`;
     return { network, description, vip, endpoints: stopsIn(vip) };
   }
-  if (name === own || name === `tasks.${own}`) {
+  if (own.some((one) => name === one || name === `tasks.${one}`)) {
     const description = `${name} is each task of service ${service} on ${network.name}`;
     return { network, description, endpoints: stopsIn(ANY_IPV4) };
   }
-  const stop = stopsIn(name).find((one) => one.name.toLowerCase() === name || one.address === name);
-  if (stop === undefined) return undefined;
-  return {
-    network,
-    description: `${name} is task ${stop.name} on ${network.name}`,
-    endpoints: [stop],
-  };
+  const endpoints = stopsIn(name).filter((one) =>
+    [one.name, one.hostname, one.address].some((known) => known?.toLowerCase() === name),
+  );
+  if (endpoints.length === 0) return undefined;
+  const tasks = endpoints.map((one) => one.name).join(", ");
+  return { network, description: `${name} is task ${tasks} on ${network.name}`, endpoints };
 }
 
 /** Any IPv4 address: selects the address family. */
@@ -90,7 +96,8 @@ function stopOf(
 ): TaskEndpoint {
   const { Name: name = "", EndpointIP: first = "", Info: info = {} } = task;
   const address = (task.EndpointIPs ?? first.split(" ")).find(isRequested) ?? first;
-  return { name, address, host: info["Host"] ?? "", state: info["State"] ?? "" };
+  const { Host: host = "", Hostname: hostname, State: state = "" } = info;
+  return { name, address, host, state, hostname };
 }
 
 /** Devices and host on the path from a task on `fromHost`. */

@@ -1,17 +1,23 @@
 /**
- * `skep network trace`: the path from a task to a name and port. The cluster's view is available on
- * every host; kernel rules and test connections only on the host of the task.
+ * `skep network trace`: the path from a task to a name and port, as the cluster knows it, and as the
+ * task's host finds it in the kernel and with test connections.
  */
+import {
+  PROBED_ADDRESSES_MAX,
+  type ProbedConnection,
+  type ProbeResponse,
+} from "../../../shared/docker-api/container-routes.js";
 import type { NetworkInspect } from "../../../shared/docker-api/network.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
+import type { TaskExplanation } from "../../../shared/docker-api/plan-and-explain.js";
 import type { Task } from "../../../shared/docker-api/task.js";
 import type { Client } from "../../client.js";
 import { defineCommand } from "../../command.js";
 import { namesOf } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
 import { BadValueError, PartialFailureError } from "../../errors.js";
+import { runningTasks } from "../task-reference.js";
 import { describePath, findTarget, type TracedNetwork, type TraceTarget } from "./trace-path.js";
-import { NamespaceProbe, type Probe } from "./trace-probe.js";
 
 const PORT_MAX = 65_535;
 const VXLANS_OPTION = "com.docker.network.driver.overlay.vxlanid_list";
@@ -48,15 +54,7 @@ export const traceCommand = defineCommand({
         stdout,
         `task     ${stop.name}, ${stop.address}, ${stop.state}: ${describePath(stop, fromHost, target.network)}`,
       );
-    const pid = await pidHere(client, task);
-    if (pid === undefined) {
-      printLine(
-        stdout,
-        `packets  not tested: run this command on ${fromHost}, where ${task.Name ?? task.ID} runs`,
-      );
-      return;
-    }
-    const lines = await runProbes(new NamespaceProbe(pid), target, port);
+    const lines = await runProbes(client, task, target, port);
     for (const { text } of lines) printLine(stdout, text);
     const lost = lines.filter(({ isLost }) => isLost);
     if (lost.length > 0)
@@ -74,16 +72,16 @@ function targetOf(text: string): { readonly host: string; readonly port: number 
   return { host: text.slice(0, at), port };
 }
 
-/** For a service: a running task of this host if there is one, else any running task. */
+/** For a service: its first running task. */
 async function taskOf(client: Client, reference: string): Promise<Task> {
-  const here = await tasksHere(client);
-  const running = { "desired-state": { running: true } };
-  const ofService = JSON.stringify({ service: { [reference]: true }, ...running });
-  const tasks = await client.call<Task[]>("GET", "/tasks", { query: { filters: ofService } });
-  const [first, ...others] = tasks.filter(({ Status }) => Status.State === "running");
-  const chosen =
-    [first, ...others].find((task) => task !== undefined && here.has(task.ID)) ?? first;
-  return chosen ?? (await client.call<Task>("GET", `/tasks/${encodeURIComponent(reference)}`));
+  const tasks = await runningTasks(client, reference);
+  if (tasks?.[0] !== undefined) return tasks[0];
+  if (tasks !== undefined) throw new BadValueError(`service ${reference} has no running task`);
+  // This route also knows the names of slots.
+  const path = `/skep/v1/tasks/${encodeURIComponent(reference)}/explain`;
+  const { ID: id, Name: name, NodeID: node } = await client.call<TaskExplanation>("GET", path);
+  if (node === undefined) throw new BadValueError(`${name} has no node yet`);
+  return await client.call<Task>("GET", `/tasks/${id}`);
 }
 
 async function networksOf(client: Client, task: Task): Promise<readonly TracedNetwork[]> {
@@ -101,50 +99,31 @@ async function networksOf(client: Client, task: Task): Promise<readonly TracedNe
     }));
 }
 
-const TASK_LABEL = "com.docker.swarm.task.id";
-
-/** Ids of the tasks whose containers run on this host. */
-async function tasksHere(client: Client): Promise<ReadonlySet<string>> {
-  const query = { filters: JSON.stringify({ label: { [TASK_LABEL]: true } }) };
-  const found = await client.call<Container[]>("GET", "/containers/json", { query });
-  return new Set(found.flatMap(({ Labels }) => Labels?.[TASK_LABEL] ?? []));
-}
-
-interface Container {
-  readonly Id: string;
-  readonly Labels?: Readonly<Record<string, string>>;
-  readonly State?: { readonly Pid?: number };
-}
-
-/** Undefined if the task does not run on this host. */
-async function pidHere(client: Client, { ID: id }: Task): Promise<number | undefined> {
-  const filters = JSON.stringify({ label: { [`${TASK_LABEL}=${id}`]: true } });
-  const query = { filters };
-  const [found] = await client.call<Container[]>("GET", "/containers/json", { query });
-  if (found === undefined) return undefined;
-  const { State } = await client.call<Container>("GET", `/containers/${found.Id}/json`);
-  return State?.Pid === 0 ? undefined : State?.Pid;
-}
-
 interface ProbeLine {
   readonly text: string;
   readonly isLost: boolean;
 }
 
 async function runProbes(
-  probe: NamespaceProbe,
+  client: Client,
+  task: Task,
   { vip, endpoints }: TraceTarget,
   port: number,
 ): Promise<readonly ProbeLine[]> {
-  const rules = vip === undefined ? [] : [ruleLine(vip, await probe.backendsOf(vip))];
-  const addresses = [
-    ...(vip === undefined ? [] : [vip]),
-    ...endpoints.map(({ address }) => address),
+  const all = [...(vip === undefined ? [] : [vip]), ...endpoints.map(({ address }) => address)];
+  const addresses = all.slice(0, PROBED_ADDRESSES_MAX);
+  const query = { port, vip, addresses: addresses.join() };
+  const path = `/skep/v1/containers/${task.ID}/probe`;
+  const { Backends, Connections } = await client.call<ProbeResponse>("POST", path, { query });
+  const untested = {
+    text: `packets  to ${all.length - addresses.length} more tasks not tested`,
+    isLost: false,
+  };
+  return [
+    ...(vip === undefined ? [] : [ruleLine(vip, Backends)]),
+    ...Connections.map((one, index) => packetLine(`${addresses[index] ?? ""}:${port}`, one)),
+    ...(all.length > addresses.length ? [untested] : []),
   ];
-  const packets = addresses.map(async (address) =>
-    packetLine(`${address}:${port}`, await probe.connect(address, port)),
-  );
-  return [...rules, ...(await Promise.all(packets))];
 }
 
 function ruleLine(vip: string, backends: readonly string[] | undefined): ProbeLine {
@@ -155,7 +134,10 @@ function ruleLine(vip: string, backends: readonly string[] | undefined): ProbeLi
   return { text: `${head} to ${backends.join(", ")}, chosen at random`, isLost: false };
 }
 
-function packetLine(to: string, { outcome, ms, from }: Probe): ProbeLine {
+function packetLine(
+  to: string,
+  { Outcome: outcome, Ms: ms, From: from }: ProbedConnection,
+): ProbeLine {
   const reply = REPLIES.get(outcome);
   const result = reply ?? `no reply (${outcome})`;
   const source = from === "" ? "" : `, sent from ${from}`;

@@ -5,6 +5,7 @@ import { printLine } from "../../context.js";
 import { positiveDuration } from "../../flags/amounts.js";
 import { omitUndefined } from "../../omit-undefined.js";
 import { forEachReference } from "../for-each.js";
+import { volumeEffects } from "./volume-effects.js";
 
 export const drainCommand = defineCommand({
   name: "drain",
@@ -17,10 +18,12 @@ export const drainCommand = defineCommand({
       "Stop remaining tasks after this time, even if their replacements are not running yet (ns|us|ms|s|m|h)",
     ),
   },
-  async run({ client, stdout }, { flags, args }) {
+  async run({ client, stderr, stdout }, { flags, args }) {
     await forEachReference(args, async (reference) => {
       const path = `/skep/v1/nodes/${encodeURIComponent(reference)}/drain`;
+      const effects = await volumeEffects(client, reference, "drain");
       await client.call("POST", path, { body: omitUndefined({ Within: flags.deadline }) });
+      for (const effect of effects) printLine(stderr, effect);
       printLine(stdout, reference);
     });
   },

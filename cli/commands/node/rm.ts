@@ -2,9 +2,11 @@
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { namesOf } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
+import { UsageError } from "../../errors.js";
 import type { FlagSet } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { forEachReference } from "../for-each.js";
+import { volumeEffects } from "./volume-effects.js";
 
 const FLAGS = {
   force: toggle("Force remove a node from the swarm", { short: "f" }),
@@ -18,9 +20,16 @@ export const removeCommand = defineCommand({
   arguments: AT_LEAST_ONE_ARGUMENT,
   completion: namesOf("node"),
   flags: FLAGS,
-  async run({ client, stdout }, { flags, args }) {
+  async run(context, { flags, args }) {
+    const { client, input, stderr, stdout } = context;
     const query = { force: flags.force === true ? true : undefined };
     await forEachReference(args, async (reference) => {
+      const effects = await volumeEffects(client, reference, "remove");
+      for (const effect of effects) printLine(stderr, effect);
+      if (effects.length > 0 && input.isTerminal) {
+        const answer = await context.ask(`Remove ${reference}? [y/N]`, "shown");
+        if (!/^y(es)?$/i.test(answer.trim())) throw new UsageError(`${reference} was not removed`);
+      }
       await client.call("DELETE", `/nodes/${encodeURIComponent(reference)}`, { query });
       printLine(stdout, reference);
     });

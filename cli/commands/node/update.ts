@@ -9,6 +9,7 @@ import { parseLabel, toMap } from "../../flags/key-values.js";
 import { omitUndefined } from "../../omit-undefined.js";
 import { AVAILABILITIES } from "../swarm/availability.js";
 import { updateNode } from "./update-node.js";
+import { volumeEffects } from "./volume-effects.js";
 
 const FLAGS = {
   availability: text('Availability of the node ("active", "pause", "drain")', {
@@ -26,8 +27,10 @@ export const updateCommand = defineCommand({
   arguments: ONE_ARGUMENT,
   completion: namesOf("node"),
   flags: FLAGS,
-  async run({ client, stdout }, { flags, args }) {
+  async run({ client, stderr, stdout }, { flags, args }) {
     const [reference = ""] = args;
+    const isDrain = flags.availability === "drain";
+    const effects = isDrain ? await volumeEffects(client, reference, "drain") : [];
     await updateNode(client, reference, ({ Spec: spec }) => ({
       ...spec,
       ...omitUndefined({
@@ -37,6 +40,7 @@ export const updateCommand = defineCommand({
       }),
       Labels: editedLabels(spec.Labels ?? {}, flags),
     }));
+    for (const effect of effects) printLine(stderr, effect);
     printLine(stdout, reference);
   },
 });

@@ -14,6 +14,7 @@ import { CREATE_FLAGS, type CreateFlags } from "./create-flags.js";
 import { registryAuthFor } from "./registry-auth.js";
 import { pinImage, withDefaultTag } from "./resolve-image.js";
 import {
+  idsIn,
   resolveConfigs,
   resolveNetworks,
   resolveSecrets,
@@ -85,15 +86,19 @@ async function resolvedTask(client: Client, task: TaskSpec, flags: CreateFlags):
   const credentials = flags["credential-spec"];
   const container: ContainerSpec = {
     ...task.ContainerSpec,
-    ...(flags.secret === undefined ? {} : { Secrets: await resolveSecrets(client, flags.secret) }),
-    ...(flags.config === undefined ? {} : { Configs: await resolveConfigs(client, flags.config) }),
+    ...(flags.secret === undefined
+      ? {}
+      : { Secrets: await resolveSecrets(idsIn(client), flags.secret) }),
+    ...(flags.config === undefined
+      ? {}
+      : { Configs: await resolveConfigs(idsIn(client), flags.config) }),
   };
   return {
     ...task,
     ContainerSpec:
       credentials === undefined
         ? container
-        : await withCredentialSpec(client, container, credentials),
+        : await withCredentialSpec(idsIn(client), container, credentials),
     ...(flags.network === undefined
       ? {}
       : { Networks: await resolveNetworks(client, flags.network) }),

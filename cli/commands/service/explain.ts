@@ -22,7 +22,9 @@ export const explainCommand = defineCommand({
         (await import("../../../shared/docker-api/plan-and-explain.js")).ServiceExplanation,
       renderPage: async () => {
         const { serviceExplanationPage } = await import("../../output/explanation-page.js");
-        return serviceExplanationPage(parseResponse(body) as ServiceExplanation);
+        const { failureLines } = await import("../../output/failure-details.js");
+        const explained = parseResponse(body) as ServiceExplanation;
+        return serviceExplanationPage(explained, await failureLines(client, explained));
       },
     });
   },

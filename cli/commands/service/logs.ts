@@ -4,8 +4,9 @@ import type { Task } from "../../../shared/docker-api/task.js";
 import type { Client } from "../../client.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { namesOf } from "../../completion/sources.js";
+import type { CommandContext } from "../../context.js";
 import { DaemonResponseError, PartialFailureError, UsageError } from "../../errors.js";
-import { text } from "../../flags/flag.js";
+import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { unixTime } from "../../flags/unix-time.js";
 import { logFrames } from "../../output/log-frames.js";
@@ -19,70 +20,79 @@ interface LogTarget {
   readonly lastSlot: number;
 }
 
+export const LOG_FLAGS = {
+  details: toggle("Show extra details provided to logs"),
+  follow: toggle("Follow log output", { short: "f" }),
+  "no-resolve": toggle("Do not map IDs to Names in output"),
+  "no-task-ids": toggle("Do not include task IDs in output"),
+  "no-trunc": toggle("Do not truncate output"),
+  raw: toggle("Do not neatly format logs"),
+  since: text('Show logs since timestamp (e.g. "2026-01-02T13:23:37Z") or relative (e.g. "42m")'),
+  tail: text('Number of lines to show from the end of the logs (default "all")', { short: "n" }),
+  timestamps: toggle("Show timestamps", { short: "t" }),
+} satisfies FlagSet;
+
 export const logsCommand = defineCommand({
   name: "logs",
   summary: "Fetch the logs of a service or task",
   synopsis: "[OPTIONS] SERVICE|TASK",
   arguments: ONE_ARGUMENT,
   completion: namesOf("service"),
-  flags: {
-    details: toggle("Show extra details provided to logs"),
-    follow: toggle("Follow log output", { short: "f" }),
-    "no-resolve": toggle("Do not map IDs to Names in output"),
-    "no-task-ids": toggle("Do not include task IDs in output"),
-    "no-trunc": toggle("Do not truncate output"),
-    raw: toggle("Do not neatly format logs"),
-    since: text('Show logs since timestamp (e.g. "2026-01-02T13:23:37Z") or relative (e.g. "42m")'),
-    tail: text('Number of lines to show from the end of the logs (default "all")', { short: "n" }),
-    timestamps: toggle("Show timestamps", { short: "t" }),
-  },
-  async run({ client, clock, stdout, stderr }, { flags, args: [reference = ""] }) {
-    const { details = false, follow, raw = false, since, tail, timestamps = false } = flags;
-    const { path, hasTerminal, lastSlot } = await findTarget(client, reference);
-    if (hasTerminal && !raw) throw new UsageError("tty service logs only supported with --raw");
-    const { content } = await client.download(`${path}/logs`, {
-      stdout: true,
-      stderr: true,
-      follow,
-      timestamps,
-      tail,
-      since: since === undefined ? undefined : unixTime("since", since, clock.wallMs()),
-      // The formatted output takes the names from them.
-      details: details || !raw,
-    });
-    if (hasTerminal) {
-      for await (const chunk of content) stdout.write(chunk);
-      return;
-    }
-    const formatter = new LogLineFormatter({
-      client,
-      names: flags["no-resolve"] === true ? IDS_AS_NAMES : createNameResolver(client),
-      timestamps,
-      details,
-      taskIds:
-        flags["no-task-ids"] === true ? "none" : flags["no-trunc"] === true ? "full" : "short",
-      slotWidth: String(lastSlot).length,
-    });
-    for await (const { stream, text: line } of logFrames(content)) {
-      if (stream === "error")
-        throw new PartialFailureError([`error from daemon in stream: ${line.toString().trim()}`]);
-      (stream === "stdout" ? stdout : stderr).write(raw ? line : await formatter.format(line));
-    }
+  flags: LOG_FLAGS,
+  async run(context, { flags, args: [reference = ""] }) {
+    await printLogs(context, await findTarget(context.client, reference), flags);
   },
 });
+
+export async function printLogs(
+  { client, clock, stdout, stderr }: CommandContext,
+  { path, hasTerminal, lastSlot }: LogTarget,
+  flags: FlagValues<typeof LOG_FLAGS>,
+): Promise<void> {
+  const { details = false, follow, raw = false, since, tail, timestamps = false } = flags;
+  if (hasTerminal && !raw) throw new UsageError("tty service logs only supported with --raw");
+  const { content } = await client.download(`${path}/logs`, {
+    stdout: true,
+    stderr: true,
+    follow,
+    timestamps,
+    tail,
+    since: since === undefined ? undefined : unixTime("since", since, clock.wallMs()),
+    // The formatted output takes the names from them.
+    details: details || !raw,
+  });
+  if (hasTerminal) {
+    for await (const chunk of content) stdout.write(chunk);
+    return;
+  }
+  const formatter = new LogLineFormatter({
+    client,
+    names: flags["no-resolve"] === true ? IDS_AS_NAMES : createNameResolver(client),
+    timestamps,
+    details,
+    taskIds: flags["no-task-ids"] === true ? "none" : flags["no-trunc"] === true ? "full" : "short",
+    slotWidth: String(lastSlot).length,
+  });
+  for await (const { stream, text: line } of logFrames(content)) {
+    if (stream === "error")
+      throw new PartialFailureError([`error from daemon in stream: ${line.toString().trim()}`]);
+    (stream === "stdout" ? stdout : stderr).write(raw ? line : await formatter.format(line));
+  }
+}
+
+export function logTargetOf({ ID: id, Spec: spec }: Service): LogTarget {
+  return {
+    path: `/services/${id}`,
+    hasTerminal: spec.TaskTemplate?.ContainerSpec?.TTY === true,
+    lastSlot: spec.Mode?.Replicated?.Replicas ?? 0,
+  };
+}
 
 /** @throws UsageError neither a service nor a task has this name */
 async function findTarget(client: Client, reference: string): Promise<LogTarget> {
   const name = encodeURIComponent(reference);
   const service = await ifFound(client.call<Service>("GET", `/services/${name}`));
-  if (service !== undefined) {
-    const { Mode, TaskTemplate } = service.Spec;
-    return {
-      path: `/services/${name}`,
-      hasTerminal: TaskTemplate?.ContainerSpec?.TTY === true,
-      lastSlot: Mode?.Replicated?.Replicas ?? 0,
-    };
-  }
+  if (service !== undefined) return { ...logTargetOf(service), path: `/services/${name}` };
   const task = await ifFound(client.call<Task>("GET", `/tasks/${name}`));
   if (task === undefined) throw new UsageError(`no such task or service: ${reference}`);
   return {

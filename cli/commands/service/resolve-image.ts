@@ -22,30 +22,55 @@ export function withDefaultTag(image: string): string {
   return image === "" || /[:@]/.test(name) ? image : `${image}:latest`;
 }
 
-/** Pins the image; prints a warning and leaves it unchanged if the registry lookup fails. */
+/**
+ * Pins the image. If the registry lookup fails, the same image keeps its digest: otherwise an outage
+ * of the registry would replace the tasks by ones that cannot pull it.
+ * @param before the template that `task` replaces
+ */
 export async function pinImage(
   context: CommandContext,
   task: TaskSpec,
   registryAuth: string | undefined,
+  before?: TaskSpec,
 ): Promise<TaskSpec> {
   const image = task.ContainerSpec?.Image ?? "";
   if (image === "" || image.includes("@")) return task;
   const found = await lookUp(context, image, registryAuth);
+  if (found === "no-engine") return task;
   const digest = found?.Descriptor?.digest;
-  if (found === undefined || digest === undefined) return task;
-  const platforms = (found.Platforms ?? []).map(platformOf);
+  if (digest !== undefined)
+    return pinned(task, `${image}@${digest}`, (found?.Platforms ?? []).map(platformOf));
+  const kept = withFormerDigest(task, before);
+  context.stderr.write(
+    kept === task
+      ? `image ${image} could not be accessed on a registry to record its digest. Each node will access ` +
+          `it independently, possibly leading to different nodes running different versions of it.\n`
+      : `image ${image} could not be accessed on a registry. It keeps the digest that it has.\n`,
+  );
+  return kept;
+}
+
+/** With the digest and platforms of `before`, if that has the same image; otherwise `task` itself. */
+export function withFormerDigest(task: TaskSpec, before: TaskSpec | undefined): TaskSpec {
+  const former = before?.ContainerSpec?.Image ?? "";
+  if (!former.startsWith(`${task.ContainerSpec?.Image ?? ""}@`)) return task;
+  return pinned(task, former, before?.Placement?.Platforms ?? []);
+}
+
+function pinned(task: TaskSpec, image: string, platforms: Platform[]): TaskSpec {
   return {
     ...task,
-    ContainerSpec: { ...task.ContainerSpec, Image: `${image}@${digest}` },
+    ContainerSpec: { ...task.ContainerSpec, Image: image },
     ...(platforms.length === 0 ? {} : { Placement: { ...task.Placement, Platforms: platforms } }),
   };
 }
 
+/** `no-engine`: the host has no container engine, so the image name is not used. */
 async function lookUp(
-  { client, clock, stderr }: CommandContext,
+  { client, clock }: CommandContext,
   image: string,
   registryAuth: string | undefined,
-): Promise<Distribution | undefined> {
+): Promise<Distribution | "no-engine" | undefined> {
   const timeout = new AbortController();
   const timer = clock.after(LOOKUP_TIMEOUT_MS, () => {
     timeout.abort(new DaemonResponseError(504, "the registry did not answer in time"));
@@ -57,14 +82,7 @@ async function lookUp(
     });
   } catch (error) {
     if (!(error instanceof DaemonResponseError)) throw error;
-    // 501: the host has no container engine, so the image name is not used.
-    if (error.httpStatus !== HTTP_NOT_IMPLEMENTED) {
-      stderr.write(
-        `image ${image} could not be accessed on a registry to record its digest. Each node will access ` +
-          `it independently, possibly leading to different nodes running different versions of it.\n`,
-      );
-    }
-    return undefined;
+    return error.httpStatus === HTTP_NOT_IMPLEMENTED ? "no-engine" : undefined;
   } finally {
     timer.cancel();
   }

@@ -36,12 +36,11 @@ export async function resolveNetworks(
 
 /** @throws UsageError if one does not exist, or two have the same target file */
 export async function resolveSecrets(
-  client: Client,
+  findIds: FindIds,
   references: readonly FileReference[],
 ): Promise<SecretReference[]> {
   checkTargets("secret", references);
-  const ids = await idsByName(
-    client,
+  const ids = await findIds(
     "secret",
     references.map(({ name }) => name),
   );
@@ -54,12 +53,11 @@ export async function resolveSecrets(
 
 /** @throws UsageError if one does not exist, or two have the same target file */
 export async function resolveConfigs(
-  client: Client,
+  findIds: FindIds,
   references: readonly FileReference[],
 ): Promise<ConfigFileReference[]> {
   checkTargets("config", references);
-  const ids = await idsByName(
-    client,
+  const ids = await findIds(
     "config",
     references.map(({ name }) => name),
   );
@@ -75,7 +73,7 @@ export async function resolveConfigs(
  * is added to the container's configs with `Runtime` instead of a target file.
  */
 export async function withCredentialSpec(
-  client: Client,
+  findIds: FindIds,
   container: ContainerSpec,
   credentials: CredentialSpec,
 ): Promise<ContainerSpec> {
@@ -84,7 +82,7 @@ export async function withCredentialSpec(
   if (name === undefined) {
     return { ...container, Configs: configs, Privileges: { CredentialSpec: credentials } };
   }
-  const id = idOf(await idsByName(client, "config", [name]), "config", name);
+  const id = idOf(await findIds("config", [name]), "config", name);
   return {
     ...container,
     Configs: [...configs, { ConfigID: id, ConfigName: name, Runtime: {} }],
@@ -92,15 +90,19 @@ export async function withCredentialSpec(
   };
 }
 
-async function idsByName(
-  client: Client,
+/** The ids of the secrets or configs with these names that exist. */
+export type FindIds = (
   kind: "secret" | "config",
   names: readonly string[],
-): Promise<ReadonlyMap<string, string>> {
-  if (names.length === 0) return new Map();
-  const query = { filters: filterQuery({ name: names }) };
-  const found = await client.call<(Secret | Config)[]>("GET", `/${kind}s`, { query });
-  return new Map(found.map(({ ID: id, Spec: spec }) => [spec.Name ?? "", id]));
+) => Promise<ReadonlyMap<string, string>>;
+
+export function idsIn(client: Client): FindIds {
+  return async (kind, names) => {
+    if (names.length === 0) return new Map();
+    const query = { filters: filterQuery({ name: names }) };
+    const found = await client.call<(Secret | Config)[]>("GET", `/${kind}s`, { query });
+    return new Map(found.map(({ ID: id, Spec: spec }) => [spec.Name ?? "", id]));
+  };
 }
 
 function idOf(ids: ReadonlyMap<string, string>, kind: string, name: string): string {

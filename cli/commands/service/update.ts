@@ -12,6 +12,7 @@ import { editedSpec } from "./edit-spec.js";
 import { registryAuthFor } from "./registry-auth.js";
 import { pinImage, withDefaultTag } from "./resolve-image.js";
 import {
+  idsIn,
   networkId,
   resolveConfigs,
   resolveNetworks,
@@ -76,7 +77,9 @@ async function updateFrom(
       : undefined;
   // Without `--image`, the image keeps its digest.
   const isResolved = flags.image !== undefined && flags["no-resolve-image"] !== true;
-  const pinned = isResolved ? await pinImage(context, task, registryAuth) : task;
+  const pinned = isResolved
+    ? await pinImage(context, task, registryAuth, before.Spec.TaskTemplate)
+    : task;
   return { before, spec: { ...spec, TaskTemplate: pinned }, registryAuth };
 }
 
@@ -91,7 +94,7 @@ async function withReferences(
     const kept = (container.Secrets ?? []).filter(
       ({ SecretName: name = "" }) => !removedSecrets.includes(name),
     );
-    container.Secrets = [...kept, ...(await resolveSecrets(client, addedSecrets))];
+    container.Secrets = [...kept, ...(await resolveSecrets(idsIn(client), addedSecrets))];
   }
   const { "config-add": addedConfigs = [], "config-rm": removedConfigs = [] } = flags;
   if (addedConfigs.length + removedConfigs.length > 0) {
@@ -99,7 +102,7 @@ async function withReferences(
       ({ ConfigName: name = "", Runtime: runtime }) =>
         runtime !== undefined || !removedConfigs.includes(name),
     );
-    container.Configs = [...kept, ...(await resolveConfigs(client, addedConfigs))];
+    container.Configs = [...kept, ...(await resolveConfigs(idsIn(client), addedConfigs))];
   }
   const credentials = flags["credential-spec"];
   return {
@@ -107,7 +110,7 @@ async function withReferences(
     ContainerSpec:
       credentials === undefined
         ? container
-        : await withCredentialSpec(client, container, credentials),
+        : await withCredentialSpec(idsIn(client), container, credentials),
     ...(await withNetworks(client, task, flags)),
   };
 }

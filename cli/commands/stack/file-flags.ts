@@ -5,7 +5,8 @@ import { type Flag, type FlagSet, type FlagValues, list } from "../../flags/flag
 const composeFiles: Flag<string[]> = {
   short: "c",
   valueType: "stringSlice",
-  summary: 'Path to a Compose file, or "-" to read from stdin; repeatable, later files override',
+  summary:
+    'Path to a Compose file, or "-" to read from stdin; repeatable, later files override (default compose.yaml)',
   completion: { kind: "files" },
   parse: (input, before = []) => [...before, ...csvFields(input)],
 };

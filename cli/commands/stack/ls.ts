@@ -1,10 +1,10 @@
 /** `skep stack ls`: lists the stacks with their number of services. */
 import type { Service } from "../../../shared/docker-api/service-spec.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { filterQuery } from "../../flags/filter.js";
 import { compareNaturally } from "../../output/human.js";
 import { LIST_FORMAT_FLAG, type ListView, printList } from "../../output/list-format.js";
-import { STACK_LABEL } from "../../stack/specs/stack-names.js";
 
 interface StackRow {
   readonly name: string;

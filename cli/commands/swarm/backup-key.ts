@@ -12,8 +12,11 @@ import {
 import type { Random } from "../../../shared/ports/random.js";
 import type { CommandContext } from "../../context.js";
 import { UsageError } from "../../errors.js";
+import { STANDARD_STREAM } from "../../file-streams.js";
 
 const FILE_MODE = 0o600;
+
+type KeySource = Pick<CommandContext, "readText">;
 
 export function defaultKeyFile(backup: string): string {
   return `${backup}.key`;
@@ -24,25 +27,30 @@ export function defaultKeyFile(backup: string): string {
  * existing file is never replaced: it may be the only key of other backups.
  * @throws UsageError
  */
-export async function keyForBackup(path: string, random: Random): Promise<EncryptionKey> {
+export async function keyForBackup(
+  context: KeySource,
+  path: string,
+  random: Random,
+): Promise<EncryptionKey> {
   try {
-    return await createKeyFile(path, random);
+    if (path !== STANDARD_STREAM) return await createKeyFile(path, random);
   } catch (error) {
     if (codeOf(error) !== "EEXIST") throw unusable(path, error);
   }
-  const newest = (await readKeys(path)).at(-1);
+  const newest = (await readKeys(context, path)).at(-1);
   if (newest === undefined) throw new UsageError(`${path} contains no key`);
   return newest;
 }
 
 /** @throws UsageError */
 export async function keyOfBackup(
+  context: KeySource,
   backup: string,
   id: string,
   path: string,
 ): Promise<EncryptionKey> {
   const needed = `${backup} is encrypted with key ${id}`;
-  const keys = await readKeys(path).catch((error: unknown) => {
+  const keys = await readKeys(context, path).catch((error: unknown) => {
     if (!(error instanceof UsageError)) throw error;
     throw new UsageError(`${needed}, but ${error.message}: name its key file with --key-file`);
   });
@@ -70,7 +78,8 @@ export function readPassphrase(
   return passphrase;
 }
 
-async function readKeys(path: string): Promise<readonly EncryptionKey[]> {
+async function readKeys(context: KeySource, path: string): Promise<readonly EncryptionKey[]> {
+  if (path === STANDARD_STREAM) return decodeKeyFile("the standard input", context.readText(path));
   const text = await readFile(path, "utf8").catch((error: unknown) => {
     throw unusable(path, error);
   });

@@ -1,8 +1,6 @@
 /**
  * `skep swarm restore FILE`: restores a swarm from a backup, with this host as its only manager.
  */
-import { createReadStream } from "node:fs";
-import { open, stat } from "node:fs/promises";
 import { Readable } from "node:stream";
 
 import { BACKUP_TYPE } from "../../../shared/docker-api/raft-report.js";
@@ -16,6 +14,7 @@ import { systemRandom } from "../../../shared/ports/system-random.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
+import { inputFile, STANDARD_STREAM } from "../../file-streams.js";
 import { listenAddress } from "../../flags/addresses.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
 import { defaultKeyFile, keyOfBackup, readPassphrase } from "./backup-key.js";
@@ -35,12 +34,13 @@ const FLAGS = {
 export const restoreCommand = defineCommand({
   name: "restore",
   summary: "Restore a swarm from a backup, with this host as its only manager",
-  synopsis: "[OPTIONS] FILE",
+  synopsis: "[OPTIONS] FILE|-",
   arguments: ONE_ARGUMENT,
   flags: FLAGS,
   async run(context, { flags, args: [file = ""] }) {
     const { client, stdout } = context;
-    await checkReadable(file);
+    if (file === STANDARD_STREAM && [flags["key-file"], flags["passphrase-file"]].includes(file))
+      throw new UsageError("the backup and its key cannot both come from the standard input");
     const content = await openBackup(file, flags, context);
     const { NodeID: nodeId } = await client.upload<{ NodeID: string }>(
       "/skep/v1/swarm/restore",
@@ -63,17 +63,20 @@ async function openBackup(
   flags: FlagValues<typeof FLAGS>,
   context: CommandContext,
 ): Promise<Readable> {
-  const needed = keyOfStream(await readStart(file));
-  if (needed === undefined) return createReadStream(file);
+  const { start, content } = await withStart(await inputFile(context, file));
+  const needed = keyOfStream(start);
+  if (needed === undefined) return Readable.from(content);
+  if (needed.scrypt === undefined && file === STANDARD_STREAM && flags["key-file"] === undefined)
+    throw new UsageError("the backup is encrypted: name its key file with --key-file");
   const { id, scrypt } = needed;
   if (scrypt === undefined && flags["passphrase-file"] !== undefined)
     throw new UsageError(`${file} is encrypted with a key file, not with a passphrase`);
   const key =
     scrypt === undefined
-      ? await keyOfBackup(file, id, flags["key-file"] ?? defaultKeyFile(file))
+      ? await keyOfBackup(context, file, id, flags["key-file"] ?? defaultKeyFile(file))
       : await keyOfPassphrase(await passphraseOf(file, flags["passphrase-file"], context), scrypt);
   if (key.id !== id) throw new UsageError(`this is not the passphrase of ${file}`);
-  return Readable.from(decryptStream(createReadStream(file), key, systemRandom()));
+  return Readable.from(decryptStream(content, key, systemRandom()));
 }
 
 async function passphraseOf(
@@ -88,19 +91,20 @@ async function passphraseOf(
   );
 }
 
-async function readStart(file: string): Promise<Uint8Array> {
-  const handle = await open(file);
-  try {
-    const start = Buffer.alloc(STREAM_START_BYTES);
-    const { bytesRead } = await handle.read(start, 0, start.length, 0);
-    return start.subarray(0, bytesRead);
-  } finally {
-    await handle.close();
+/** A pipe can be read only once. */
+async function withStart(
+  input: Readable,
+): Promise<{ readonly start: Uint8Array; readonly content: AsyncIterable<Uint8Array> }> {
+  const chunks = input[Symbol.asyncIterator]() as AsyncIterableIterator<Buffer>;
+  let read = Buffer.alloc(0);
+  while (read.length < STREAM_START_BYTES) {
+    const next = await chunks.next();
+    if (next.done === true) break;
+    read = Buffer.concat([read, next.value]);
   }
-}
-
-async function checkReadable(file: string): Promise<void> {
-  const found = await stat(file).catch(() => undefined);
-  if (found === undefined) throw new UsageError(`${file}: no such file`);
-  if (!found.isFile()) throw new UsageError(`${file} is not a file`);
+  async function* content(): AsyncIterable<Uint8Array> {
+    yield read;
+    yield* chunks;
+  }
+  return { start: read.subarray(0, STREAM_START_BYTES), content: content() };
 }

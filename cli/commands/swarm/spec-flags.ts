@@ -167,7 +167,7 @@ function parseExternalCa(input: string): ExternalCA {
 export function readPem(path: string): string {
   let bytes: Uint8Array;
   try {
-    bytes = readFileSync(path);
+    bytes = readFileSync(path === "-" ? 0 : path);
   } catch (cause) {
     throw new BadValueError(`cannot read ${path}`, { cause });
   }

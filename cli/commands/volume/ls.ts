@@ -9,6 +9,7 @@ const VIEW: ListView<ClusterVolume> = {
     Name: { header: "VOLUME", of: ({ Name }) => Name },
     Node: { header: "NODE", of: ({ Hostname }) => Hostname },
     Slot: { header: "CREATED FOR", of: ({ Slot }) => Slot },
+    RestoredAt: { header: "RESTORED", of: ({ RestoredAt = "" }) => RestoredAt },
     Tasks: { header: "USED BY", of: ({ Tasks }) => Tasks.join(", ") },
   },
   columns: ["Name", "Node", "Slot", "Tasks"],

@@ -108,7 +108,11 @@ async function moveVolume(client: Client, { volume, target }: Move): Promise<num
   const copy = { node: target.id };
   const content = Readable.from(await read(original), { objectMode: false });
   const archive = { type: VOLUME_ARCHIVE_TYPE, content };
-  await client.upload(`${path}/content`, archive, { ...copy, slot: volume.Slot });
+  await client.upload(`${path}/content`, archive, {
+    ...copy,
+    slot: volume.Slot,
+    restoredAt: volume.RestoredAt,
+  });
   try {
     // The original is read again, because it may have changed since.
     const digests = await Promise.all([original, copy].map((query) => read(query).then(digestOf)));

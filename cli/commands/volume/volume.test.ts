@@ -1,8 +1,17 @@
 /** The commands and their routes, with nodes whose volumes are in memory. */
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
@@ -101,6 +110,26 @@ test("a volume is saved and restored; an unfinished file is not kept", async () 
   const other = join(folder, "other.tar");
   expect((await skep("backup", "broken", other)).stderr).toContain("incomplete");
   expect([existsSync(other), existsSync(`${other}.part`)]).toEqual([false, false]);
+});
+
+test("a backup goes to the standard output, through a link, and into a device", async () => {
+  const archive = archiveOf("hello");
+  await setVolume(ONE, "data", archive);
+  expect(await skep("backup", "data", "-")).toEqual({
+    ...{ status: 0, stdout: archive.toString() },
+    stderr: "standard output: 10KiB written.\n",
+  });
+  const options = { socketPath: api.socketPath, input: archive };
+  await runSkep(["volume", "restore", "--node", "host2", "copy", "-"], options);
+  expect(stored.get(`${TWO}/copy`)).toEqual(archive);
+
+  for (const target of ["target.tar", "/dev/null"]) {
+    const link = join(folder, `to-${basename(target)}`);
+    symlinkSync(target, link);
+    expect((await skep("backup", "data", link)).status).toBe(0);
+    expect(readlinkSync(link)).toBe(target);
+  }
+  expect(readFileSync(join(folder, "target.tar"))).toEqual(archive);
 });
 
 test("volumes that do not exist, or not only once, are named", async () => {

@@ -9,9 +9,10 @@ import type {
   ResourceRequirements,
   RestartPolicy,
 } from "../../../shared/docker-api/task-spec.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
 import { goDuration } from "../../output/human.js";
-import { IMAGE_LABEL, STACK_LABEL } from "../../stack/specs/stack-names.js";
+import { IMAGE_LABEL } from "../../stack/specs/stack-names.js";
 import type { ComposeSection } from "./compose-service.js";
 
 const NANO_CPUS = 1e9;

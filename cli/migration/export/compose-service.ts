@@ -11,9 +11,10 @@ import type {
 import type { EndpointPortConfig } from "../../../shared/docker-api/endpoint.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { NetworkAttachmentConfig } from "../../../shared/docker-api/task-spec.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
 import { goDuration } from "../../output/human.js";
-import { scopedName, STACK_LABEL } from "../../stack/specs/stack-names.js";
+import { scopedName } from "../../stack/specs/stack-names.js";
 import { composeDeploy } from "./compose-deploy.js";
 import { composeVolume } from "./compose-volumes.js";
 import type { ObjectKeys, StackKeys } from "./object-keys.js";

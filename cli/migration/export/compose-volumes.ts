@@ -1,7 +1,7 @@
 /** Mounts as the volumes of a service, and the definitions of named volumes that they need. */
 import type { Mount } from "../../../shared/docker-api/mount.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
-import { STACK_LABEL } from "../../stack/specs/stack-names.js";
 import type { ComposeSection } from "./compose-service.js";
 import type { ObjectKeys, StackKeys } from "./object-keys.js";
 

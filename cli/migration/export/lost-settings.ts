@@ -3,11 +3,13 @@
  * compares the result with the services.
  */
 import { differences } from "../../../shared/differences.js";
+import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import { comparableSpec } from "../../stack/comparable-spec.js";
+import { comparableSpec } from "../../../shared/model/comparable-spec.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { loadProject } from "../../stack/project.js";
 import { requestedImage } from "../../stack/specs/image-name.js";
-import { IMAGE_LABEL, scopedName, STACK_LABEL } from "../../stack/specs/stack-names.js";
+import { IMAGE_LABEL, scopedName } from "../../stack/specs/stack-names.js";
 import { type StackService, stackSpec } from "../../stack/specs/stack-spec.js";
 import { serviceKey } from "./stack-file.js";
 
@@ -66,7 +68,7 @@ export function ownSettings(stack: string, spec: ServiceSpec = {}): unknown {
   const { ContainerSpec: container = {} } = task;
   const networks = task.Networks ?? [];
   const isDefault = networks.every(({ Target: target }) => target === scopedName(stack, "default"));
-  return comparableSpec({
+  const own = completeServiceSpec({
     ...spec,
     Name: name,
     Labels: withoutStack(spec.Labels),
@@ -92,6 +94,7 @@ export function ownSettings(stack: string, spec: ServiceSpec = {}): unknown {
       },
     },
   });
+  return comparableSpec(own);
 }
 
 function withoutStack(labels: Readonly<Record<string, string>> = {}): Record<string, string> {

@@ -6,9 +6,10 @@ import {
 } from "../../../shared/docker-api/defaults.js";
 import type { NetworkCreateRequest } from "../../../shared/docker-api/network.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
 import { yamlText } from "../../stack/print-yaml.js";
-import { scopedName, STACK_LABEL } from "../../stack/specs/stack-names.js";
+import { scopedName } from "../../stack/specs/stack-names.js";
 import type { ClusterObjects } from "../cluster-objects.js";
 import { type ComposeSection, composeService } from "./compose-service.js";
 import { composeVolumes } from "./compose-volumes.js";

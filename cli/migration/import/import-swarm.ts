@@ -2,11 +2,11 @@
 import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { isJob } from "../../../shared/model/service.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
 import type { Client } from "../../client.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { DaemonResponseError, PartialFailureError, UsageError } from "../../errors.js";
 import { renderTable } from "../../output/table.js";
-import { STACK_LABEL } from "../../stack/specs/stack-names.js";
 import { type ClusterObjects, readCluster } from "../cluster-objects.js";
 import { applyImport } from "./apply-import.js";
 import { handOver, type HandOverOptions, planHandOvers } from "./hand-over.js";

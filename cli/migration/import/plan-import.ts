@@ -4,12 +4,13 @@
  */
 import { differences } from "../../../shared/differences.js";
 import type { Config } from "../../../shared/docker-api/config.js";
+import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { NetworkCreateRequest } from "../../../shared/docker-api/network.js";
 import type { Node, NodeSpec } from "../../../shared/docker-api/node-spec.js";
 import type { Secret } from "../../../shared/docker-api/secret.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { comparableSpec } from "../../../shared/model/comparable-spec.js";
 import { isJob } from "../../../shared/model/service.js";
-import { comparableSpec } from "../../stack/comparable-spec.js";
 import { withChosenSubnets, withoutChosenSubnets } from "../chosen-subnets.js";
 import type { ClusterObjects, NamedService } from "../cluster-objects.js";
 import { isHandedOver, isRunning, isWaiting, replicasOf, waiting } from "./hand-over-marks.js";
@@ -232,5 +233,6 @@ export function referencesOf({ TaskTemplate: task = {} }: ServiceSpec): string[]
 function comparable(spec: ServiceSpec): unknown {
   const { ForceUpdate: _, ...task } = spec.TaskTemplate ?? {};
   const isReplicated = !isWaiting(spec) && !isJob(spec) && spec.Mode?.Global === undefined;
-  return comparableSpec({ ...spec, TaskTemplate: task, ...(isReplicated && { Mode: {} }) });
+  const own = { ...spec, TaskTemplate: task, ...(isReplicated && { Mode: {} }) };
+  return comparableSpec(completeServiceSpec(own));
 }

@@ -6,6 +6,7 @@ import type { Client } from "../../client.js";
 import type { CommandContext } from "../../context.js";
 import { PartialFailureError } from "../../errors.js";
 import { filterQuery } from "../../flags/filter.js";
+import { failureDetails } from "../failure-details.js";
 import {
   checkConvergence,
   type Convergence,
@@ -88,7 +89,10 @@ class ServiceWatch {
       case "converged":
         return "done";
       case "failed":
-        throw new PartialFailureError([verdict.reason]);
+        throw new PartialFailureError([
+          verdict.reason,
+          ...(await failureDetails(client, this.#serviceId)),
+        ]);
       case "waiting":
         return verdict.untilMs;
     }

@@ -34,7 +34,7 @@ export function mergeFiles(
 }
 
 /** `!reset` and `!override` are of today's specification. */
-function hasFormatV3(file: MapNode): boolean {
+export function hasFormatV3(file: MapNode): boolean {
   return /^3(\.|$)/.test(textOf(entryOf(file, "version")) ?? "") && !hasMergeTag(file);
 }
 

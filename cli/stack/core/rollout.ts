@@ -25,6 +25,10 @@ export type ServiceState =
       readonly runningMax: number;
       /** Of the latest task that failed: after a rollback, the cluster no longer lists it here. */
       readonly lastError: string;
+      /** Ids of failed tasks that do not count for `crashes`; undefined before the first look. */
+      readonly earlierFailures: ReadonlySet<string> | undefined;
+      /** The most failures in one slot since then, while no task runs. */
+      readonly crashes: number;
     }
   | {
       readonly kind: "converged";
@@ -38,6 +42,9 @@ export type ServiceStates = ReadonlyMap<string, ServiceState>;
 
 const WAITING: ServiceState = { kind: "waiting" };
 
+/** One or two can be bad luck. With the default restart delay, three take about 15 s. */
+const CRASHES_MAX = 3;
+
 /** @param before the service before its update; undefined for a new one */
 export function justDeployed(before: Service | undefined): ServiceState {
   return {
@@ -47,6 +54,8 @@ export function justDeployed(before: Service | undefined): ServiceState {
     progress: "deployed",
     runningMax: 0,
     lastError: "",
+    earlierFailures: before === undefined ? new Set() : undefined,
+    crashes: 0,
   };
 }
 
@@ -74,10 +83,54 @@ export function observed(
     case "failed":
       return { kind: "failed", reason: joined(verdict.reason, lastError) };
     case "converged":
-      return { kind: "converged", met, progress: `${progress}, stable`, runningMax };
+      return {
+        ...{ kind: "converged", progress: `${progress}, stable`, runningMax },
+        met: observation.tasks.length === 0 ? ALL_CONDITIONS : met,
+      };
     case "waiting":
-      return { kind: "deployed", convergence: next, met, progress, runningMax, lastError };
+      return {
+        ...{ kind: "deployed", convergence: next, met, progress, runningMax, lastError },
+        ...countCrashes(observation, state.earlierFailures),
+      };
   }
+}
+
+/** A service without tasks holds up no other. */
+const ALL_CONDITIONS = [
+  "service_started",
+  "service_healthy",
+  "service_completed_successfully",
+] as const;
+
+function countCrashes(
+  { tasks }: Observation,
+  earlier: ReadonlySet<string> | undefined,
+): { readonly earlierFailures: ReadonlySet<string>; readonly crashes: number } {
+  const failed = tasks.filter(({ Status }) => ["failed", "rejected"].includes(Status.State));
+  const earlierFailures = earlier ?? new Set(failed.map(({ ID: id }) => id));
+  const counts = new Map<unknown, number>();
+  for (const task of failed.filter(({ ID: id }) => !earlierFailures.has(id)))
+    counts.set(placeOf(task), (counts.get(placeOf(task)) ?? 0) + 1);
+  const runs = tasks.some(({ Status }) => Status.State === "running");
+  return { earlierFailures, crashes: runs ? 0 : Math.max(0, ...new Set(counts.values())) };
+}
+
+/**
+ * Gives up on services that only crash. One may crash until another is ready, such as its database,
+ * so the count begins again while any other is on its way.
+ */
+export function withoutCrashing(states: ServiceStates): ServiceStates {
+  const open = [...states.values()].filter((state) => state.kind === "deployed");
+  const isOtherStarting = open.some(({ lastError }) => lastError === "");
+  return new Map(
+    [...states].map(([name, state]): [string, ServiceState] => {
+      if (state.kind !== "deployed" || state.lastError === "") return [name, state];
+      if (isOtherStarting) return [name, { ...state, earlierFailures: undefined }];
+      if (state.crashes < CRASHES_MAX) return [name, state];
+      const reason = joined(`its task has failed ${state.crashes} times in a row`, state.lastError);
+      return [name, { kind: "failed", reason }];
+    }),
+  );
 }
 
 function isRunning({ Status: { State: state } }: Task): boolean {
@@ -101,7 +154,8 @@ function placeOf({ Slot: slot, NodeID: node }: Task): number | string | undefine
 
 /** A task is `running` only when it is healthy, and `starting` until then. */
 function metConditions(observation: Observation): Condition[] {
-  const isComplete = countTasks(observation, "forward").complete;
+  // The tasks of a global service may not have been created yet.
+  const isComplete = observation.tasks.length > 0 && countTasks(observation, "forward").complete;
   const isJob = observation.service.JobStatus !== undefined;
   const hasStarted = isComplete || haveReached(observation, ["starting", "running", "complete"]);
   const hasEnded = isJob ? isComplete : haveReached(observation, ["complete"]);

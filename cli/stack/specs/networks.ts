@@ -18,10 +18,7 @@ export interface StackNetworks {
   readonly external: readonly string[];
 }
 
-/**
- * Only those that a service uses. As with Docker, this includes names without a definition: the
- * services that use them are refused afterwards.
- */
+/** Only those that a service uses. */
 export function stackNetworks(stack: string, model: ComposeFile): StackNetworks {
   const services = [...(model.services?.values() ?? [])];
   const used = [...new Set(services.flatMap((service) => networksOf(service)))].toSorted();

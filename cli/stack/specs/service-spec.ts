@@ -206,7 +206,7 @@ function restartPolicy(service: ComposeService, lifetime: Lifetime): RestartPoli
       Window: nanoseconds(policy.window),
     });
   }
-  const { restart = "no" } = service;
+  const { restart = "" } = service;
   const [, attempts] = /^on-failure(?::(\d+))?$/.exec(restart) ?? [];
   if (restart.startsWith("on-failure")) {
     return omitUndefined({
@@ -221,6 +221,6 @@ function restartPolicy(service: ComposeService, lifetime: Lifetime): RestartPoli
       "restart",
     );
   }
-  // As with Docker, the tasks of a service are restarted even so; those of a job are not.
-  return lifetime === "until-complete" ? { Condition: "none" } : undefined;
+  // Without the key, the tasks of a service are restarted as with Docker; those of a job are not.
+  return restart === "no" || lifetime === "until-complete" ? { Condition: "none" } : undefined;
 }

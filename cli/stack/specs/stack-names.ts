@@ -1,5 +1,6 @@
 /** Names and labels by which the objects of a stack are found again, as `docker stack` sets them. */
-export const STACK_LABEL = "com.docker.stack.namespace";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
+
 /** The image as in the Compose file, without the digest that is added to it. */
 export const IMAGE_LABEL = "com.docker.stack.image";
 

@@ -4,7 +4,12 @@ import { expect, test } from "vitest";
 import type { ContainerSpec } from "../../../shared/docker-api/container-spec.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import { describeStackCases, NEWER_FORMAT, readFile } from "../../../test/stacks/stack-cases.js";
+import {
+  describeStackCases,
+  NEWER_FORMAT,
+  readFile,
+  RUNS_ONCE,
+} from "../../../test/stacks/stack-cases.js";
 import type { FileReference } from "../../flags/attachments.js";
 import { requestedImage } from "./image-name.js";
 import { type StackService, type StackSpec, stackSpec } from "./stack-spec.js";
@@ -20,7 +25,7 @@ interface Golden {
 
 describeStackCases("the objects of", (cases) => {
   const deployed = cases
-    .filter(({ name }) => !NEWER_FORMAT.includes(name))
+    .filter(({ name }) => !NEWER_FORMAT.includes(name) && name !== RUNS_ONCE)
     .map((one) => ({ one, name: one.name, ...(JSON.parse(one.text("golden.json")) as Golden) }))
     .flatMap(({ state, ...rest }) => (state === undefined ? [] : [{ ...rest, state }]));
 

@@ -2,6 +2,7 @@
 import type { CredentialSpec } from "../../../shared/docker-api/container-spec.js";
 import type { SecretSpec } from "../../../shared/docker-api/secret.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { localVolumes } from "../../../shared/model/local-volumes.js";
 import { BadValueError } from "../../errors.js";
 import type { FileReference } from "../../flags/attachments.js";
 import { omitUndefined } from "../../omit-undefined.js";
@@ -62,8 +63,9 @@ export function stackSpec(stack: string, project: Project, sources: DataSources)
     networks: stackNetworks(stack, model),
     secrets: fileObjects("secrets"),
     configs: fileObjects("configs"),
-    services: inStartOrder(services, problems),
+    services: inStartOrder(constrainedFirst(services), problems),
   };
+  checkNetworkNames(project, problems);
   problems.throwErrors();
   return spec;
 }
@@ -130,19 +132,18 @@ function credentialSpec(
   return omitUndefined({ Config: name, File: file, Registry: registry });
 }
 
-/**
- * As with Docker, a deployment fails on them only after it has created the networks: `rm` removes
- * those.
- *
- * @throws ComposeFileError if a service uses a network that the files do not define
- */
-export function checkNetworkNames({ root, model }: Project): void {
-  const problems = new Problems();
+function checkNetworkNames({ root, model }: Project, problems: Problems): void {
   for (const [name, service] of model.services ?? []) {
     for (const key of networksOf(service).filter((used) => !isDefined(used, model))) {
       const path = ["services", name, "networks", key];
       problems.error(positionOf(root, path), `${path.join(".")} is not defined under networks`);
     }
   }
-  problems.throwErrors();
+}
+
+/** A service that shares a volume follows the first one to its node, so the constrained one is first. */
+function constrainedFirst(services: readonly StackService[]): StackService[] {
+  const isFirst = ({ spec: { TaskTemplate: task = {} } }: StackService): number =>
+    Number(localVolumes(task).length > 0 && task.Placement?.Constraints !== undefined);
+  return services.toSorted((a, b) => isFirst(b) - isFirst(a));
 }

@@ -20,7 +20,7 @@ import { portKey } from "../../../shared/model/port-key.js";
 import type { Revision } from "../../../shared/model/revision.js";
 import type { Service } from "../../../shared/model/service.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
-import type { Task } from "../../../shared/model/task.js";
+import { isHeldBack, type Task } from "../../../shared/model/task.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
 import type { Change } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -99,7 +99,7 @@ function allocateService(allocation: AllocationContext, id: ServiceId): Allocati
 function allocateTask(allocation: AllocationContext, id: TaskId): AllocationDecision {
   const { view } = allocation;
   const task = view.task(id);
-  if (task?.status.state !== "new" || !shouldRun(task.desired)) return SETTLED;
+  if (task?.status.state !== "new" || !shouldRun(task.desired) || isHeldBack(task)) return SETTLED;
   const revision = view.revision(task.serviceId, task.revision);
   if (revision === undefined) return SETTLED;
   const missing = overlayTargets(revision.template).find(

@@ -1,9 +1,10 @@
 /** Applies the filters of list requests for services, tasks and nodes. */
 import type { ServiceFrame } from "../../../shared/docker-api/service-spec.js";
 import { type Node, nodeHostname, nodeRole } from "../../../shared/model/node.js";
-import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
+import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
 import { DESIRED_STATES, OBSERVED_STATES } from "../../../shared/model/task-state.js";
+import { ServiceContext } from "../../orchestrator/core/service-context.js";
 import { taskName } from "../../store/core/task-name.js";
 import type { StoreView } from "../../store/core/view.js";
 import { checkKeywords, type Filters, passes, passesKeyword, passesLabels } from "./filters.js";
@@ -52,6 +53,7 @@ export function selectTasks(view: StoreView, filters: Filters): readonly Task[] 
   const services = filters.get("service")?.map((named) => findService(view, named).id);
   const nodes = filters.get("node")?.map((named) => findNode(view, named).id);
   const upToDate = ["_up-to-date", "up-to-date"].some((key) => (filters.get(key) ?? []).length > 0);
+  const isUpToDate = upToDateIn(view);
   return candidates(view, services, nodes).filter(
     (task) =>
       (nodes === undefined ||
@@ -63,7 +65,7 @@ export function selectTasks(view: StoreView, filters: Filters): readonly Task[] 
       passesLabels(filters, "label", view.service(task.serviceId)?.frame.Labels) &&
       passesKeyword(filters, "desired-state", task.desired) &&
       passes(filters, "runtime", (value) => value === RUNTIME || value === "") &&
-      (!upToDate || isUpToDate(view, task)),
+      (!upToDate || isUpToDate(task)),
   );
 }
 
@@ -78,20 +80,19 @@ function candidates(
   return view.tasks();
 }
 
-/**
- * A task is up to date if its revision has the same hash as that of its service; a task of a job,
- * if it belongs to the current run.
- */
-function isUpToDate(view: StoreView, task: Task): boolean {
-  const service = view.service(task.serviceId);
-  if (service === undefined) return false;
-  if (service.revision === task.revision) return true;
-  if (isJob(service.frame)) return false;
-  const currentHash = view.revision(service.id, service.revision)?.hash;
-  return (
-    currentHash !== undefined && view.revision(service.id, task.revision)?.hash === currentHash
-  );
+/** Up to date is what the orchestrator does not replace: clients wait for such tasks. */
+function upToDateIn(view: StoreView): (task: Task) => boolean {
+  const contexts = new Map<Service, ServiceContext>();
+  return (task) => {
+    const service = view.service(task.serviceId);
+    if (service === undefined) return false;
+    const context = contexts.get(service) ?? new ServiceContext(view, service, NO_TIME, new Map());
+    contexts.set(service, context);
+    return context.isCurrent(task);
+  };
 }
+
+const NO_TIME = { nowMs: 0, atMs: 0 };
 
 const MEMBERSHIPS = ["pending", "accepted"] as const;
 

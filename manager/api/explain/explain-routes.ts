@@ -60,8 +60,7 @@ async function plan(
 ): Promise<ServicePlan> {
   return await readCommitted(context, (_view, manager) => {
     const input = dryRunInput(context, manager);
-    const servicePlan = dryRunChange(input, (view) => changeOf(view, input.time.atMs));
-    return { ...servicePlan, Warnings: [] };
+    return dryRunChange(input, (view) => changeOf(view, input.time.atMs));
   });
 }
 
@@ -96,7 +95,10 @@ async function explainOnLeader(
   );
 }
 
-function dryRunInput({ clock }: ApiContext, { store, knowledge }: ApiManager): ExplainContext {
+export function dryRunInput(
+  { clock }: ApiContext,
+  { store, knowledge }: ApiManager,
+): ExplainContext {
   return {
     copyState: () => store.fork(),
     time: { nowMs: clock.nowMs(), atMs: clock.wallMs() },

@@ -103,17 +103,15 @@ function serveWrites(app: FastifyInstance, context: ApiContext, kind: FileKind):
 
 /** An extension to Docker's API. */
 function serveRotation(app: FastifyInstance, context: ApiContext, kind: FileKind): void {
-  app.post(
-    `/skep/v1/${kind.kind}s/:id/rotate`,
-    async (request): Promise<FileRotateResponse> =>
-      await rotate(context, kind, {
-        reference: pathId(request),
-        data: readData(readBody(request, kind, FileRotateRequest).Data),
-        by: userAgentOf(request),
-        client: clientOf(request),
-        writer: writerFor(request, context),
-      }),
-  );
+  app.post(`/skep/v1/${kind.kind}s/:id/rotate`, async (request): Promise<FileRotateResponse> => {
+    const { Data, Except: except = [] } = readBody(request, kind, FileRotateRequest);
+    return await rotate(context, kind, {
+      ...{ reference: pathId(request), data: readData(Data), except },
+      by: userAgentOf(request),
+      client: clientOf(request),
+      writer: writerFor(request, context),
+    });
+  });
 }
 
 /** A config has no driver; the field is ignored there, as by Docker. */

@@ -21,6 +21,8 @@ import { planCleanup, planNewVersion, planServiceRotation, usersOf } from "./cor
 export interface RotationRequest {
   readonly reference: string;
   readonly data: FileData;
+  /** Names of services that are not updated. */
+  readonly except: readonly string[];
   /** The client's `User-Agent`. */
   readonly by: string | undefined;
   readonly client: ApiClient;
@@ -34,7 +36,7 @@ const NEVER = new AbortController().signal;
 export async function rotate(
   context: ApiContext,
   kind: FileKind,
-  { client, reference, data, by, writer }: RotationRequest,
+  { client, reference, data, except, by, writer }: RotationRequest,
 ): Promise<FileRotateResponse> {
   checkSize(kind, data);
   const { store } = context.host.manager();
@@ -43,12 +45,12 @@ export async function rotate(
     const current = findFile(kind.kind, kind.all(tx.view), reference);
     checkIsCurrent(kind, current);
     // Now, because the services are updated by later commands.
-    for (const service of usersOf(kind, tx.view, current.spec.Name ?? "").services)
+    for (const service of usersOf(kind, tx.view, current.spec.Name ?? "", except).services)
       checkService(tx.view, service, client);
     for (const change of planNewVersion(kind, tx.view, current, next)) tx.apply(change);
     return current.spec.Name ?? "";
   });
-  const { services, outdatedJobs } = usersOf(kind, store.committed, name);
+  const { services, outdatedJobs } = usersOf(kind, store.committed, name, except);
   const updated = new Set<ServiceId>();
   const update = (tx: Transaction, id: ServiceId): void => {
     const change = planServiceRotation(kind, tx.view, { id, name }, { atMs: tx.atMs, by });
@@ -73,7 +75,7 @@ export async function rotate(
   };
 }
 
-function checkIsCurrent({ kind }: FileKind, { spec }: StoredFile): void {
+export function checkIsCurrent({ kind }: FileKind, { spec }: StoredFile): void {
   const current = spec.Labels?.[VERSION_OF_LABEL];
   if (current === undefined) return;
   throw new InvalidArgumentError(

@@ -7,6 +7,7 @@ import type { FastifyRequest } from "fastify";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
+import { isJob, type Service } from "../../../shared/model/service.js";
 import {
   type NextCredential,
   planServiceCredential,
@@ -19,11 +20,13 @@ import { MalformedRequestError } from "../core/malformed-request.js";
 import { withNetworkIds } from "../networks/core/network-changes.js";
 import { readRegistryAuth } from "../registries/registry-auth.js";
 import { pathId, queryText, queryVersion, readJson, userAgentOf } from "../request-input.js";
+import { withCurrentFiles } from "../secrets/core/rotation.js";
 import { checkEngines } from "./core/check-engines.js";
 import { checkService } from "./core/check-service.js";
 import { randomServiceName } from "./core/random-service-name.js";
 import {
   type AcceptedSpec,
+  type PlannedUpdate,
   planRollbackToRevision,
   planServiceCreate,
   planServiceRollback,
@@ -53,10 +56,7 @@ export function readServiceCreate(
   const auth = readRegistryAuth(request) ?? "";
   return {
     id,
-    changeOf: (view, atMs) => {
-      checkEngines(view, spec.template);
-      return planServiceCreate(view, id, onNetworks(view, spec), { atMs, by });
-    },
+    changeOf: (view, atMs) => createChange(view, id, spec, { atMs, by }),
     credentialChanges: (view) => planServiceCredential(view, id, { auth }),
   };
 }
@@ -79,15 +79,8 @@ export function readServiceUpdate(request: FastifyRequest, context: ApiContext):
   }
   const spec = acceptSpec(sent, context);
   return {
-    changeOf: (view, atMs) => {
-      const service = findService(view, id);
-      checkEngines(view, spec.template, view.revision(service.id, service.revision)?.template);
-      return planServiceUpdate(view, service, onNetworks(view, spec), {
-        expectedVersion,
-        atMs,
-        by,
-      });
-    },
+    changeOf: (view, atMs) =>
+      updateChange(view, findService(view, id), spec, { expectedVersion, atMs, by }),
     credentialChanges: (view) => {
       const service = findService(view, id);
       if (credential === "previous") previousOf(service);
@@ -96,7 +89,35 @@ export function readServiceUpdate(request: FastifyRequest, context: ApiContext):
   };
 }
 
-function acceptSpec(sent: ServiceSpec, context: ApiContext): AcceptedSpec {
+/** @throws ClusterError the service conflicts with the state. */
+export function createChange(
+  view: StoreView,
+  id: ServiceId,
+  spec: AcceptedSpec,
+  authorship: Omit<PlannedUpdate, "expectedVersion">,
+): Change {
+  checkEngines(view, spec.template);
+  return planServiceCreate(view, id, onNetworks(view, spec), authorship);
+}
+
+/** @throws as `createChange` */
+export function updateChange(
+  view: StoreView,
+  service: Service,
+  spec: AcceptedSpec,
+  planned: PlannedUpdate,
+): Change {
+  checkEngines(view, spec.template, view.revision(service.id, service.revision)?.template);
+  const { frame, template } = onNetworks(view, spec);
+  const change = planServiceUpdate(view, service, { frame, template }, planned);
+  if (!isJob(frame) || change.newRevision === undefined) return change;
+  // A rotation leaves a job alone, until it runs again.
+  const current = { frame, template: withCurrentFiles(view, template) };
+  return planServiceUpdate(view, service, current, planned);
+}
+
+/** @throws InvalidArgumentError */
+export function acceptSpec(sent: ServiceSpec, context: Pick<ApiContext, "random">): AcceptedSpec {
   const spec = completeServiceSpec({
     ...withNetworksInTemplate(sent),
     Name: sent.Name || randomServiceName(context.random),

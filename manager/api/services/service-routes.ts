@@ -11,12 +11,15 @@ import { findService } from "../core/find-object.js";
 import { selectServices, SERVICE_FILTERS } from "../core/select-objects.js";
 import { idempotent, pathId, queryBoolean, queryText } from "../request-input.js";
 import { serializeServices } from "./core/serialize-services.js";
+import { changedService } from "./core/service-changes.js";
 import { countTasks, showService } from "./core/show-service.js";
+import { volumeWarnings } from "./core/volume-warnings.js";
 import { ServiceList } from "./service-list.js";
 import { readServiceCreate, readServiceUpdate, type ServiceRequest } from "./service-request.js";
 
 /** Response to a repeated request, which has no content. */
 const replay = (): void => undefined;
+const NO_WARNINGS: { readonly Warnings: string[] | null } = { Warnings: null };
 
 export function serveServices(app: FastifyInstance, context: ApiContext): void {
   const list = new ServiceList();
@@ -35,14 +38,11 @@ export function serveServices(app: FastifyInstance, context: ApiContext): void {
   app.post("/services/create", async (request, reply) => {
     const store = writerFor(request, context);
     const accepted = readServiceCreate(request, context);
-    const ID = await store.update<string>(
-      (tx) => {
-        applyRequest(tx, accepted);
-        return accepted.id;
-      },
-      idempotent(request, "create-service", (outcome) => outcome.objectId ?? ""),
+    const created = await store.update(
+      (tx) => ({ ID: accepted.id as string, Warnings: applyRequest(tx, accepted) }),
+      idempotent(request, "create-service", ({ objectId: ID = "" }) => ({ ID, ...NO_WARNINGS })),
     );
-    return await reply.code(201).send({ ID, Warnings: null });
+    return await reply.code(201).send(created);
   });
 
   app.get("/services/:id", async (request) => {
@@ -59,13 +59,10 @@ export function serveServices(app: FastifyInstance, context: ApiContext): void {
   app.post("/services/:id/update", async (request) => {
     const store = writerFor(request, context);
     const accepted = readServiceUpdate(request, context);
-    await store.update(
-      (tx) => {
-        applyRequest(tx, accepted);
-      },
-      idempotent(request, "update-service", replay),
+    return await store.update(
+      (tx) => ({ Warnings: applyRequest(tx, accepted) }),
+      idempotent(request, "update-service", () => NO_WARNINGS),
     );
-    return { Warnings: null };
   });
 
   app.delete("/services/:id", async (request, reply) => {
@@ -81,8 +78,14 @@ export function serveServices(app: FastifyInstance, context: ApiContext): void {
   });
 }
 
-function applyRequest(tx: Transaction, { changeOf, credentialChanges }: ServiceRequest): void {
+/** @returns the warnings; null for none, as in Docker */
+function applyRequest(
+  tx: Transaction,
+  { changeOf, credentialChanges }: ServiceRequest,
+): string[] | null {
   const ofCredential = credentialChanges(tx.view);
-  tx.apply(changeOf(tx.view, tx.atMs));
-  for (const change of ofCredential) tx.apply(change);
+  const change = changeOf(tx.view, tx.atMs);
+  for (const one of [change, ...ofCredential]) tx.apply(one);
+  const warnings = volumeWarnings(tx.view, changedService(change));
+  return warnings.length === 0 ? null : warnings;
 }

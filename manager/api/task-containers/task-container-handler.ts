@@ -8,6 +8,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import {
   type ContainerRoute,
   formatContainerRoute,
+  isOwnAction,
   parseContainerRoute,
 } from "../../../shared/docker-api/container-routes.js";
 import type { VersionedPath } from "../../../shared/docker-api/core/versioned-path.js";
@@ -95,7 +96,7 @@ export class TaskContainerHandler {
     const isExec = route.kind === "exec";
     const tasks = isExec ? [] : findContainerTasks(manager.store.committed, route.id);
     // Only tasks have ports to connect to: an unknown one is an error, not the engine's.
-    const isTask = tasks.length > 0 || route.action === "connect";
+    const isTask = tasks.length > 0 || isOwnAction(route.action);
     const isRemote = isExec ? parseExecId(route.id) !== undefined : isTask;
     return isRemote ? { access, manager, route, tasks, version } : undefined;
   }
@@ -150,7 +151,7 @@ export class TaskContainerHandler {
       const path = formatContainerRoute({ ...route, id: exec.id });
       return { access, manager, nodeId: exec.nodeId, route, target: { version, path } };
     }
-    const mayBeLocal = access === "all" && route.action !== "connect";
+    const mayBeLocal = access === "all" && !isOwnAction(route.action);
     if (mayBeLocal && (await this.#isOnThisHost(route.id))) return "this-host";
     const view = manager.store.committed;
     const task = onlyTask(view, route.id, tasks);

@@ -3,17 +3,21 @@ import { Readable } from "node:stream";
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
+import type { VolumeCreateResponse } from "../../../shared/docker-api/volume.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import type { Node } from "../../../shared/model/node.js";
 import { nodeHostname } from "../../../shared/model/node.js";
+import type { NewVolume } from "../../../shared/rpc/volumes-rpc.js";
 import { VOLUME_ARCHIVE_TYPE } from "../../../shared/tar/volume-archive.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
 import { findNode } from "../core/find-object.js";
+import { formatTime } from "../core/format-time.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import { pathId, queryFlag, queryText } from "../request-input.js";
 import { listVolumes, nodeOfVolume } from "./core/list-volumes.js";
+import { planRestore } from "./core/plan-restore.js";
 
 interface Target {
   readonly node: Node;
@@ -45,10 +49,12 @@ export function serveVolumes(app: FastifyInstance, context: ApiContext): void {
     }
     const own = context.host.swarm.status().nodeId;
     const { node, volumes } = await findTarget(request, (view) => findNode(view, own));
-    const volume = { name: pathId(request), slot: queryText(request, "slot") ?? "" };
+    const name = pathId(request);
+    const { warnings, ...volume } = await newVolume(context, request, node);
     const content = request.body as Readable;
-    await volumes.write(node.id, { kind: "write", ...volume }, content, disconnection(reply));
-    return await reply.send({ NodeID: node.id, Hostname: nodeHostname(node) });
+    await volumes.write(node.id, { kind: "write", name, ...volume }, content, disconnection(reply));
+    const created = { NodeID: node.id, Hostname: nodeHostname(node), Warnings: warnings };
+    return await reply.send(created satisfies VolumeCreateResponse);
   });
 
   app.delete("/skep/v1/volumes/:id", async (request, reply) => {
@@ -78,6 +84,20 @@ export function serveVolumes(app: FastifyInstance, context: ApiContext): void {
     }
     return target;
   }
+}
+
+/** A move names the labels of its original. Everything else is a restore. */
+async function newVolume(
+  context: ApiContext,
+  request: FastifyRequest,
+  node: Node,
+): Promise<Omit<NewVolume, "name"> & { readonly warnings: readonly string[] }> {
+  const slot = queryText(request, "slot");
+  if (slot !== undefined)
+    return { slot, restoredAt: queryText(request, "restoredAt") ?? "", warnings: [] };
+  const plan = await readCommitted(context, (view) => planRestore(view, node, pathId(request)));
+  const restoredAt = plan.replacesCopies ? formatTime(context.clock.wallMs()) : "";
+  return { slot: plan.slot, restoredAt, warnings: plan.warnings };
 }
 
 /** Aborted when the client disconnects before the end of the answer. */

@@ -4,6 +4,7 @@
  *
  * - `pending`: no node accepts the task, or there is no address for it; `error` says why.
  * - `moved`: placed on another node than the slot's previous task; `reason` says why.
+ * - `empty-volume`: placed on a node that does not have its `volumes` yet, so they begin empty.
  * - `started`, and if the service defines a health check also `healthy`; later `unhealthy`, `healthy`.
  * - `failed`, `completed`, `stopped` (as ordered), `orphaned` (its node was lost).
  * - `exec`, `copy`, `kill`, `restart`: what a user did to its container, with the client in `by`.
@@ -14,6 +15,7 @@ import { type Service, serviceName } from "../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
 import type { ObservedState } from "../../../shared/model/task-state.js";
 import { creationReason, previousTask } from "../../explain/core/task-timeline.js";
+import { volumeNamesOn } from "../../scheduler/core/slot-volumes.js";
 import { NO_SLOT } from "../../store/core/slot-index.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Attributes, Change, ClusterEvent, EventContext } from "./cluster-event.js";
@@ -42,6 +44,7 @@ export function taskEvents(
   const service = context.service(after.serviceId);
   const outcomes = [
     ...placementOutcomes(before, after, service, view),
+    ...volumeOutcomes(before, after, service, view),
     ...runOutcomes(before, after, view),
   ];
   return outcomes.map((outcome) => taskEvent(after, outcome, context, after.updatedAtMs));
@@ -103,6 +106,24 @@ function placementOutcomes(
   const reason = creationReason(after, { service, view });
   const nodes = { "node.old": hostname(from, view), "node.new": hostname(after.nodeId, view) };
   return [{ action: "moved", attributes: { ...nodes, reason }, from }];
+}
+
+function volumeOutcomes(
+  before: Task | undefined,
+  after: Task,
+  service: Service | undefined,
+  view: StoreView,
+): readonly Outcome[] {
+  if (!service || !after.nodeId || !isPlaced(after) || (before && isPlaced(before))) return [];
+  const node = view.node(after.nodeId);
+  const reported = node?.description?.Volumes;
+  const template = view.revision(service.id, after.revision)?.template;
+  if (node === undefined || reported === undefined || template === undefined) return [];
+  const missing = volumeNamesOn(node, { service, slot: after.slot, template }).filter(
+    (name) => !Object.hasOwn(reported, name),
+  );
+  if (missing.length === 0) return [];
+  return [{ action: "empty-volume", attributes: { volumes: missing.join(",") } }];
 }
 
 function runOutcomes(before: Task | undefined, after: Task, view: StoreView): readonly Outcome[] {

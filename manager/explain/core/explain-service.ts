@@ -6,11 +6,13 @@ import type { ServiceId } from "../../../shared/model/ids.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
+import { isOnDownNode } from "../../orchestrator/core/node-eligibility.js";
 import { type PlanTime, ServiceContext } from "../../orchestrator/core/service-context.js";
 import { groupBySlot } from "../../orchestrator/core/slot.js";
 import type { State } from "../../store/core/state.js";
 import { describeMode } from "./describe-mode.js";
 import { dryRun, type DryRunResult } from "./dry-run.js";
+import { lastFailure } from "./last-failure.js";
 import type { LeaderObservations } from "./leader-observations.js";
 import { serviceConditions } from "./service-conditions.js";
 import { SimulatedState } from "./simulated-state.js";
@@ -26,6 +28,7 @@ export interface ServiceExplanation {
   readonly conditions: readonly string[];
   /** At the time of the request, not after the dry run. */
   readonly waiting: readonly WaitingTasks[];
+  readonly failure: Task | undefined;
   readonly dryRun: DryRunResult;
 }
 
@@ -47,13 +50,14 @@ export function explainService(
   return {
     service,
     modeDescription: describeMode(service),
-    running: tasks.filter(isRunning).length,
+    running: tasks.filter((task) => isRunning(task) && !isOnDownNode(simulation.view, task)).length,
     tasks: shownTasks(tasks).map((task) => ({
       task,
       standing: summarizeTask(task, context, observations),
     })),
     conditions: serviceConditions(simulation, context),
     waiting: waitingTasks(simulation, service.id).filter(findsNoNode),
+    failure: lastFailure(context),
     // The dry run changes `simulation`, so it comes last. One instance is used for both because
     // building the node loads is expensive.
     dryRun: dryRun(simulation, service.id, observations),

@@ -9,7 +9,6 @@ import {
   nodeAvailability,
   nodeHostname,
 } from "../../../shared/model/node.js";
-import type { Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import { type LivenessLimits, livenessLimits } from "../../dispatcher/core/liveness-limits.js";
 import type { ServiceContext } from "../../orchestrator/core/service-context.js";
@@ -20,18 +19,29 @@ import {
 } from "../../orchestrator/core/updater/update-settings.js";
 import { avoidanceSettings } from "../../scheduler/core/failure-log.js";
 import { formatDuration } from "./format-duration.js";
+import { hasFailed, rollbackCause, wasRolledBack } from "./last-failure.js";
 import type { SimulatedState } from "./simulated-state.js";
+import { taskName } from "./task-name.js";
 
 export function serviceConditions(
   simulation: SimulatedState,
   context: ServiceContext,
 ): readonly string[] {
   return [
+    ...describeRollback(context),
     ...describeUpdate(context),
     ...describeRebalance(context),
     ...describeNodes(context),
     ...describeAvoidedNodes(simulation, context),
   ];
+}
+
+function describeRollback(context: ServiceContext): string[] {
+  if (!wasRolledBack(context.service)) return [];
+  const task = rollbackCause(context);
+  if (task === undefined) return ["the last update was rolled back automatically: a task failed"];
+  const name = taskName(context.view, task);
+  return [`the update to revision ${task.revision} was rolled back automatically: ${name} failed`];
 }
 
 function describeUpdate(context: ServiceContext): string[] {
@@ -91,10 +101,6 @@ function describeNode(node: Node, atMs: number, { closedMs }: LivenessLimits): s
       return [`${name} is drained; ${deadline}`];
     }
   }
-}
-
-function hasFailed({ status: { state } }: Task): boolean {
-  return state === "failed" || state === "rejected";
 }
 
 function describeAvoidedNodes(

@@ -28,9 +28,9 @@ export function summarizeTask(
   const move = describeMove(task, context);
   if (move !== undefined && node.status.state === "ready") return `${state}; ${move}`;
   const absence = describeAbsence(context.view, task);
-  if (absence !== undefined) return `${state}; ${absence}`;
+  if (absence !== undefined) return `last reported ${state}; ${absence}`;
   if (node.status.state !== "ready")
-    return `${state}; ${nodeHostname(node)} is ${node.status.state}${statusMessage(node)}`;
+    return `last reported ${state}; ${nodeHostname(node)} is ${node.status.state}${statusMessage(node)}`;
   if (task.desired === "ready") return `${state}; ${startCondition(task, context)}`;
   const deadlineInMs = context.drainDeadlineInMs(task);
   const until =

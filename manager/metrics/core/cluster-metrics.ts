@@ -7,6 +7,7 @@ import { NODE_STATES } from "../../../shared/model/node.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
 import { OBSERVED_STATES } from "../../../shared/model/task-state.js";
 import { countTasks } from "../../api/services/core/show-service.js";
+import { isOnDownNode } from "../../orchestrator/core/node-eligibility.js";
 import type { WaitingReason } from "../../scheduler/core/count-waiting.js";
 import type { StoreView } from "../../store/core/view.js";
 
@@ -27,7 +28,11 @@ export function clusterMetrics(figures: LeaderFigures | undefined): readonly Met
   return [
     gauge("skep_nodes", "Nodes by state.", view ? nodeSamples(view) : []),
     gauge("skep_sessions", "Nodes that are connected to the leader.", oneSample(figures?.sessions)),
-    gauge("skep_tasks", "Tasks by state, ended ones included.", view ? taskSamples(view) : []),
+    gauge(
+      "skep_tasks",
+      "Tasks by state, ended ones included; lost: their node is down.",
+      view ? taskSamples(view) : [],
+    ),
     gauge(
       "skep_scheduler_pending_tasks",
       "Tasks that wait for a node, by the filter that rejects most nodes; ready: they are down, paused or drained.",
@@ -62,10 +67,17 @@ function nodeSamples(view: StoreView): readonly Sample[] {
 }
 
 function taskSamples(view: StoreView): readonly Sample[] {
-  return OBSERVED_STATES.map((state) => ({
-    value: view.tasksInState(state).length,
+  const lost = view
+    .nodes()
+    .filter(({ status }) => status.state === "down")
+    .flatMap(({ id }) => view.tasksOfNode(id))
+    .filter((task) => isOnDownNode(view, task));
+  const samples = OBSERVED_STATES.map((state) => ({
+    value:
+      view.tasksInState(state).length - lost.filter(({ status }) => status.state === state).length,
     labels: { state },
   }));
+  return [...samples, { value: lost.length, labels: { state: "lost" } }];
 }
 
 function ofService(

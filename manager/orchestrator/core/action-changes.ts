@@ -5,7 +5,7 @@
  */
 import type { ServiceId, TaskId } from "../../../shared/model/ids.js";
 import type { Service, UpdateProgress } from "../../../shared/model/service.js";
-import { isPlaced, type Task, type TaskStatus } from "../../../shared/model/task.js";
+import { HELD_BACK, isPlaced, type Task, type TaskStatus } from "../../../shared/model/task.js";
 import {
   desiredRank,
   type DesiredState,
@@ -21,7 +21,7 @@ import type { Action, NewTask } from "./action.js";
 import { hasStopped, type SlotKey, slotKey, tasksOfSlot } from "./slot.js";
 import { restoreRevision } from "./updater/restore-revision.js";
 import { planServiceCredential } from "./updater/service-credential.js";
-import { volumeNode } from "./volume-node.js";
+import { volumePlace } from "./volume-node.js";
 
 export interface CommandContext {
   readonly serviceId: ServiceId;
@@ -144,9 +144,9 @@ function create(
       updatedAtMs: atMs,
       serviceId,
       revision: task.revision,
-      ...placementOf(view, serviceId, task),
       desired: task.desired,
       status: initialStatus(view, serviceId, task.revision, atMs),
+      ...placementOf(view, { serviceId, atMs }, task),
       ...(restartsAtMs.length === 0 ? {} : { restartsAtMs }),
     },
   };
@@ -167,12 +167,13 @@ function initialStatus(
 
 function placementOf(
   view: StoreView,
-  serviceId: ServiceId,
+  { atMs, serviceId }: Omit<CommandContext, "newTaskId">,
   { slot, move, revision }: NewTask,
-): Pick<Task, "slot" | "nodeId" | "relieves"> {
+): Pick<Task, "slot" | "nodeId" | "relieves"> & Partial<Pick<Task, "status">> {
   if (typeof slot !== "number") return { slot: NO_SLOT, nodeId: slot };
   if (move !== undefined) return { slot, nodeId: move.to, relieves: move.from };
   const service = view.service(serviceId);
-  const nodeId = service && volumeNode(view, service, slot, revision);
-  return nodeId === undefined ? { slot } : { slot, nodeId };
+  const { nodeId, wait } = service === undefined ? {} : volumePlace(view, service, slot, revision);
+  if (wait === undefined) return nodeId === undefined ? { slot } : { slot, nodeId };
+  return { slot, status: { state: "new", atMs, message: HELD_BACK, error: wait.reason } };
 }

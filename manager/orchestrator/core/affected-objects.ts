@@ -4,7 +4,7 @@
  */
 import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
 import { type Node, nodeAvailability } from "../../../shared/model/node.js";
-import { isPlaced, type Task } from "../../../shared/model/task.js";
+import { isHeldBack, isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -68,7 +68,7 @@ function affectedByTask(
   const { state } = after.status;
   const isRelevant =
     before === undefined
-      ? after.desired === "ready" // starts its restart delay
+      ? after.desired === "ready" || isHeldBack(after) // starts its restart delay, or its wait
       : before.desired !== after.desired ||
         (isTerminal(state) && !isTerminal(before.status.state)) ||
         (state === "running" &&

@@ -15,7 +15,7 @@ import {
   subtractResources,
 } from "../../../shared/model/resources.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
-import { shouldRun } from "../../../shared/model/task-state.js";
+import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import { GenericResourcePool } from "../../scheduler/core/generic-resource-pool.js";
 import type { StoreView } from "../../store/core/view.js";
 
@@ -41,6 +41,12 @@ export function nodeEligibility(
     case "active":
       return matchesNode(constraints, node) ? "eligible" : "leaving";
   }
+}
+
+/** Its state is only the last one that was reported, and it does not count as running. */
+export function isOnDownNode(view: StoreView, task: Task): boolean {
+  if (task.nodeId === undefined || !isPlaced(task) || isTerminal(task.status.state)) return false;
+  return view.node(task.nodeId)?.status.state === "down";
 }
 
 /** Whether a node's change can affect its tasks' eligibility, or which tasks it may get. */

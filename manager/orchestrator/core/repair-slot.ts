@@ -3,7 +3,7 @@
  * node is lost or no longer eligible, starts a prepared task when its delay is over, and finishes
  * start-first replacements.
  */
-import { isPlaced, type Task } from "../../../shared/model/task.js";
+import { isHeldBack, isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import type { Action, NewTask, RestartHistory } from "./action.js";
 import { tasksBeyondCapacity } from "./node-eligibility.js";
@@ -11,7 +11,7 @@ import { stopTimeoutMs } from "./orchestration-settings.js";
 import { neverRestarts, restartDelayMs, startDelayMs } from "./restart.js";
 import type { ServiceContext } from "./service-context.js";
 import { hasStopped, type Slot, slotKey } from "./slot.js";
-import { staysOnNode, volumeNode } from "./volume-node.js";
+import { staysOnNode, type VolumePlace, volumePlace } from "./volume-node.js";
 
 export interface Repair {
   readonly actions: readonly Action[];
@@ -21,6 +21,9 @@ export interface Repair {
 
 /** Nothing to do. */
 export const NO_REPAIR: Repair = { actions: [] };
+
+/** The placement of another service's task causes no event for this one. */
+const PEER_WAIT_MS = 100;
 
 export function repairSlot(slot: Slot, context: ServiceContext): Repair {
   const newest = slot.active.at(-1);
@@ -79,11 +82,14 @@ function exceedsCapacity(old: Task, { view }: ServiceContext): boolean {
 function repairTask(task: Task, slot: Slot, context: ServiceContext): Repair {
   if (context.isCompleted(task)) return NO_REPAIR;
   if (isTerminal(task.status.state)) return restartOrFinish(task, slot, context);
-  if (isBoundWrongly(task, context)) {
+  const place = placeIfWaiting(task, context);
+  if (place !== undefined && isBoundWrongly(task, place)) {
     const restarts: RestartHistory = { earlierMs: task.restartsAtMs ?? [], counts: "not" };
     const desired = task.desired === "ready" ? "ready" : context.goal;
     return replace(task, "stop-first", successor(task, desired, restarts, context));
   }
+  if (place?.wait?.for === "peer" && isHeldBack(task))
+    return { actions: [], wakeInMs: PEER_WAIT_MS };
   switch (context.eligibilityOf(task)) {
     case "lost":
     case "leaving":
@@ -93,15 +99,19 @@ function repairTask(task: Task, slot: Slot, context: ServiceContext): Repair {
   }
 }
 
+function placeIfWaiting(task: Task, context: ServiceContext): VolumePlace | undefined {
+  if (isPlaced(task) || task.relieves !== undefined || typeof slotKey(task) !== "number")
+    return undefined;
+  return volumePlace(context.view, context.service, task.slot, context.revisionAfter(task));
+}
+
 /**
- * While the task waited for the node with its volumes, they were moved or removed, or the service's
- * label has changed.
+ * While the task waited, its volumes were created, moved or removed, or the service's label has
+ * changed. Of two peers, the one that is on its way does not begin to wait for the other.
  */
-function isBoundWrongly(task: Task, context: ServiceContext): boolean {
-  const slot = slotKey(task);
-  if (isPlaced(task) || task.relieves !== undefined || typeof slot !== "number") return false;
-  const { service, view } = context;
-  return task.nodeId !== volumeNode(view, service, slot, context.revisionAfter(task));
+function isBoundWrongly(task: Task, { nodeId, wait }: VolumePlace): boolean {
+  if (isHeldBack(task)) return wait?.reason !== task.status.error;
+  return wait?.for === "user" || task.nodeId !== nodeId;
 }
 
 /** The task ended by itself. */

@@ -14,7 +14,7 @@ import type { TaskId } from "../../../shared/model/ids.js";
 import { localVolumes } from "../../../shared/model/local-volumes.js";
 import { drainDeadlineMs, type Node } from "../../../shared/model/node.js";
 import { matchesPlatform } from "../../../shared/model/platform.js";
-import { hashWithoutPlacement } from "../../../shared/model/revision.js";
+import { compareRevisions, type RevisionDifference } from "../../../shared/model/revision.js";
 import { isJob, type Service } from "../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -38,7 +38,6 @@ interface RevisionFacts {
   readonly constraints: readonly Constraint[];
   readonly platforms: readonly Platform[];
   readonly stopGraceMs: number;
-  readonly hash: string | undefined;
 }
 
 const NS_PER_MS = 1e6;
@@ -49,9 +48,8 @@ export class ServiceContext {
   readonly time: PlanTime;
   readonly #readySince: ReadonlyMap<TaskId, number>;
   readonly #revisions = new Map<number, RevisionFacts>();
-  /** By revision: whether it differs from the current one in its placement only. */
-  readonly #sameExceptPlacement = new Map<number, boolean>();
-  readonly #currentHash: string | undefined;
+  /** Of each revision from the current one. */
+  readonly #differences = new Map<number, RevisionDifference>();
   readonly #isJob: boolean;
   #backOff: BackOff | undefined;
 
@@ -67,7 +65,6 @@ export class ServiceContext {
     this.time = time;
     this.#readySince = readySince;
     this.#isJob = isJob(service.frame);
-    this.#currentHash = this.#factsOf(service.revision).hash;
   }
 
   /**
@@ -77,17 +74,13 @@ export class ServiceContext {
    * only affect new tasks.)
    */
   isCurrent(task: Task): boolean {
-    if (this.#isJob) return task.revision === this.service.revision;
-    if (this.#factsOf(task.revision).hash === this.#currentHash) return true;
+    if (task.revision === this.service.revision) return true;
+    if (this.#isJob) return false;
+    const difference = this.#differenceOf(task.revision);
+    if (difference !== "placement") return difference === "none";
     // A waiting task may be bound to a node that its own revision excludes.
     const node = task.nodeId && isPlaced(task) ? this.view.node(task.nodeId) : undefined;
-    if (
-      node === undefined ||
-      !this.acceptsNode(node) ||
-      !this.#differsInPlacementOnly(task.revision)
-    ) {
-      return false;
-    }
+    if (node === undefined || !this.acceptsNode(node)) return false;
     return matchesPlatform(node, this.#factsOf(this.service.revision).platforms);
   }
 
@@ -97,8 +90,8 @@ export class ServiceContext {
    * with its own, the successor could land on a node that the current constraints exclude.
    */
   revisionAfter(task: Task): number {
-    const sameHash = this.#factsOf(task.revision).hash === this.#currentHash;
-    return !sameHash && this.isCurrent(task) ? this.service.revision : task.revision;
+    const isMoved = this.isCurrent(task) && this.#differenceOf(task.revision) === "placement";
+    return isMoved ? this.service.revision : task.revision;
   }
 
   /** The desired state of the service's tasks. */
@@ -185,36 +178,30 @@ export class ServiceContext {
     return this.service.frame.UpdateConfig ?? {};
   }
 
-  /** Whether the revision differs from the current one in its placement only. */
-  #differsInPlacementOnly(number: number): boolean {
-    let same = this.#sameExceptPlacement.get(number);
-    if (same === undefined) {
-      const [other, current] = [number, this.service.revision].map((each) => {
-        const revision = this.view.revision(this.service.id, each);
-        return revision === undefined ? undefined : hashWithoutPlacement(revision);
-      });
-      same = other !== undefined && other === current;
-      this.#sameExceptPlacement.set(number, same);
-    }
-    return same;
+  #differenceOf(number: number): RevisionDifference {
+    const { id, revision } = this.service;
+    const difference =
+      this.#differences.get(number) ??
+      compareRevisions(this.view.revision(id, number), this.view.revision(id, revision));
+    this.#differences.set(number, difference);
+    return difference;
   }
 
   #factsOf(number: number): RevisionFacts {
     const known = this.#revisions.get(number);
     if (known !== undefined) return known;
     const revision = this.view.revision(this.service.id, number);
-    const facts = factsOf(revision?.template ?? {}, revision?.hash);
+    const facts = factsOf(revision?.template ?? {});
     this.#revisions.set(number, facts);
     return facts;
   }
 }
 
-function factsOf(template: TaskSpec, hash: string | undefined): RevisionFacts {
+function factsOf(template: TaskSpec): RevisionFacts {
   return {
     policy: template.RestartPolicy ?? {},
     constraints: parseConstraints(template.Placement?.Constraints ?? []),
     platforms: template.Placement?.Platforms ?? [],
     stopGraceMs: (template.ContainerSpec?.StopGracePeriod ?? 0) / NS_PER_MS,
-    hash,
   };
 }

@@ -6,9 +6,9 @@
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { localVolumes, volumesStay } from "../../../shared/model/local-volumes.js";
-import { type Node, nodeAvailability } from "../../../shared/model/node.js";
+import type { Node } from "../../../shared/model/node.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
-import { isPlaced, type Task } from "../../../shared/model/task.js";
+import { isHeldBack, isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import { describeNodeState } from "../../scheduler/core/filter-failure.js";
 import {
@@ -17,18 +17,34 @@ import {
   volumeNamesOn,
 } from "../../scheduler/core/slot-volumes.js";
 import type { StoreView } from "../../store/core/view.js";
+import { hasOneCopy, volumePeers } from "./shared-volumes.js";
 import { type SlotKey, slotKey } from "./slot.js";
+import { copiesOf, copyOn, currentCopies, describeCopies, lastRestored } from "./volume-copies.js";
 
-/** @returns undefined if the slot's tasks may start on any node */
-export function volumeNode(
+export interface VolumePlace {
+  /** Absent if the slot's tasks may start on any node, or must wait. */
+  readonly nodeId?: NodeId;
+  /** `user`: to choose among copies. `peer`: a service with the same volume is about to be placed. */
+  readonly wait?: { readonly for: "user" | "peer"; readonly reason: string };
+}
+
+const ANYWHERE: VolumePlace = {};
+
+export function volumePlace(
   view: StoreView,
   service: Service,
   slot: SlotKey,
   revision: number,
-): NodeId | undefined {
+): VolumePlace {
   const volumes = slotVolumes(view, service, slot, revision);
-  if (volumes === undefined) return undefined;
-  return nodeOfTasks(view, volumes) ?? nodeWithUnusedVolume(view, volumes);
+  if (volumes === undefined) return ANYWHERE;
+  const last = nodeOfTasks(view, volumes);
+  if (last !== undefined) return { nodeId: last };
+  const copies = currentCopies(view, copiesOf(view, volumes), volumes);
+  const [only] = copies;
+  if (only === undefined) return placeOfPeers(view, volumes);
+  if (copies.length === 1) return { nodeId: only.node.id };
+  return { wait: { for: "user", reason: describeCopies(copies) } };
 }
 
 /** Whether the task must stay on its node, because the volumes of its slot are there. */
@@ -36,7 +52,7 @@ export function staysOnNode(view: StoreView, task: Task, revision = task.revisio
   if (!isPlaced(task) || isTerminal(task.status.state)) return false;
   const service = view.service(task.serviceId);
   if (service === undefined) return false;
-  return task.nodeId === volumeNode(view, service, slotKey(task), revision);
+  return task.nodeId === volumePlace(view, service, slotKey(task), revision).nodeId;
 }
 
 /** Why the task is not replaced while its node is down; undefined for others. */
@@ -62,16 +78,31 @@ function slotVolumes(
   return volumesStay(service.frame.Labels) === false ? undefined : { service, slot, template };
 }
 
-/** The last node of the slot's tasks that still has a volume of theirs. */
+/** The last node of the slot's tasks that still has a volume of theirs, unless it was replaced. */
 function nodeOfTasks(view: StoreView, volumes: SlotVolumes): NodeId | undefined {
   const tasks = view.tasksOfSlot(volumes.service.id, volumes.slot);
   const newestFirst = [...tasks].sort(
     (a, b) => b.version - a.version || b.createdAtMs - a.createdAtMs || (a.id < b.id ? -1 : 1),
   );
-  return newestFirst.find((task) => {
+  for (const task of newestFirst) {
     const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
-    return node !== undefined && hasVolumeOf(task, node, volumes);
-  })?.nodeId;
+    if (node !== undefined && hasVolumeOf(task, node, volumes))
+      return (replacingNode(view, { task, node }, volumes) ?? node).id;
+  }
+  return undefined;
+}
+
+/** The node with a copy that was restored after this task's last known use of its own. */
+function replacingNode(
+  view: StoreView,
+  { node, task }: { readonly node: Node; readonly task: Task },
+  volumes: SlotVolumes,
+): Node | undefined {
+  const hasEnded = isTerminal(task.status.state);
+  if (isPlaced(task) && !hasEnded && node.status.state !== "down") return undefined;
+  const usedMs = Math.max(copyOn(node, volumes).restoredMs ?? 0, hasEnded ? task.updatedAtMs : 0);
+  const [restored] = lastRestored(copiesOf(view, volumes), volumes);
+  return (restored?.restoredMs ?? 0) > usedMs ? restored?.node : undefined;
 }
 
 function hasVolumeOf(task: Task, node: Node, volumes: SlotVolumes): boolean {
@@ -82,34 +113,23 @@ function hasVolumeOf(task: Task, node: Node, volumes: SlotVolumes): boolean {
   return task.ranAtMs !== undefined || (!isPlaced(task) && task.relieves === undefined);
 }
 
-/**
- * For a slot without tasks, as after a scale-up or in a service that was created again: a node with
- * a volume that was created for this slot, otherwise one that no other slot uses.
- */
-function nodeWithUnusedVolume(view: StoreView, volumes: SlotVolumes): NodeId | undefined {
-  const { service, slot, template } = volumes;
-  const prefix = `${serviceName(service.frame)}.`;
-  const constraints = parseConstraints(template.Placement?.Constraints ?? []);
-  const found = view.nodes().flatMap((node) => {
-    const { Volumes: reported = {} } = node.description ?? {};
-    const owners = volumeNamesOn(node, volumes).flatMap((name) =>
-      Object.hasOwn(reported, name) ? [reported[name] ?? ""] : [],
-    );
-    if (owners.length === 0 || !matchesNode(constraints, node)) return [];
-    if (owners.includes(`${prefix}${slot}`)) return [{ node, rank: 0 }];
-    if (owners.every((owner) => owner.startsWith(prefix)) || isUsed(view, node, volumes)) return [];
-    return [{ node, rank: isAvailable(node) ? 1 : 2 }];
-  });
-  return found.sort((a, b) => a.rank - b.rank || (a.node.id < b.node.id ? -1 : 1))[0]?.node.id;
-}
-
-/** Another slot of the service has its task there. */
-function isUsed(view: StoreView, node: Node, { service, slot }: SlotVolumes): boolean {
-  return view
-    .tasksOfNode(node.id)
-    .some((task) => task.serviceId === service.id && task.slot !== slot && shouldRun(task.desired));
-}
-
-function isAvailable(node: Node): boolean {
-  return node.status.state === "ready" && nodeAvailability(node) === "active";
+/** No node has reported the volumes yet. A service that shares one may be on its way to create it. */
+function placeOfPeers(view: StoreView, volumes: SlotVolumes): VolumePlace {
+  if (!hasOneCopy(volumes.service)) return ANYWHERE;
+  const constraints = parseConstraints(volumes.template.Placement?.Constraints ?? []);
+  let place = ANYWHERE;
+  for (const peer of volumePeers(view, volumes).filter(({ service }) => hasOneCopy(service))) {
+    for (const task of view.tasksOfService(peer.service.id)) {
+      if (isTerminal(task.status.state) || !shouldRun(task.desired)) continue;
+      const node = task.nodeId && isPlaced(task) ? view.node(task.nodeId) : undefined;
+      if (node !== undefined && node.status.state !== "down" && matchesNode(constraints, node))
+        return { nodeId: node.id };
+      // A task with an error has found no node, or no address.
+      if (isPlaced(task) || isHeldBack(task) || task.status.error !== undefined) continue;
+      const name = serviceName(peer.service.frame);
+      const reason = `waits for the node of ${name}, with which it shares a volume`;
+      place = { wait: { for: "peer", reason } };
+    }
+  }
+  return place;
 }

@@ -89,4 +89,18 @@ describeWithLab("a stack of ten services", () => {
     const named = new Set(volumes.flatMap((list) => list.split("\n")).filter(Boolean));
     expect([...named].sort()).toEqual(["ten_data", "ten_metrics"]);
   });
+
+  test("a file that both command lines deploy in turn keeps its task", async () => {
+    const web = "{ image: skep/busybox:1, command: sleep 1000, stop_signal: SIGKILL }";
+    const file = `version: "3.8"\nservices: { web: ${web} }`;
+    const line = "stack deploy --detach --resolve-image never -c - ten_both".split(" ");
+    const [docker, skep] = [cluster.dockerOn("host1"), cluster.skepOn("host1")];
+    const tasks = new Set<string>();
+    for (const program of [docker, skep, docker]) {
+      expect(await program.run(line, file)).toMatchObject({ code: 0 });
+      await cluster.converged();
+      tasks.add(await cluster.docker(["service", "ps", "--quiet", "ten_both_web"]));
+    }
+    expect([...tasks]).toEqual([expect.stringMatching(/^\w+$/)]);
+  });
 });

@@ -13,10 +13,18 @@ import {
   prepareCluster,
   saveResult,
 } from "../../stacks/deploy-case.js";
-import { describeStackCases, NEWER_FORMAT, ownStackCases } from "../../stacks/stack-cases.js";
+import {
+  describeStackCases,
+  NEWER_FORMAT,
+  ownStackCases,
+  RUNS_ONCE,
+} from "../../stacks/stack-cases.js";
 
 /** The socket of an empty Docker Swarm, from which the results of new cases are recorded. */
 const SWARM_SOCKET = process.env["SKEP_RECORD_STACKS"];
+
+/** Changes the file of a config, which `docker stack` refuses. */
+const ROTATED = "39-changed-config";
 
 if (SWARM_SOCKET !== undefined) {
   describe("recording", () => {
@@ -44,11 +52,14 @@ describeWithEngine("stack files", (engineSocket) => {
       expect(comparable(result, "compared")).toEqual(comparable(expectedResult(one), "compared"));
     });
 
-    const sameFormat = cases.filter(({ name }) => !NEWER_FORMAT.includes(name));
+    const different = [...NEWER_FORMAT, RUNS_ONCE, ROTATED];
+    const sameFormat = cases.filter(({ name }) => !different.includes(name));
     test.each(sameFormat)("skep stack: $name", async (one) => {
       const program = [process.execPath, SKEP];
       const result = await deployCase({ socket: skepd.socketPath, program }, one);
-      expect(comparable(result, "ignored")).toEqual(comparable(expectedResult(one), "ignored"));
+      // Skep checks everything first, so a refused deployment leaves nothing.
+      const due = { ...expectedResult(one), left: [] };
+      expect(comparable(result, "ignored")).toEqual(comparable(due, "ignored"));
     });
   });
 });

@@ -6,6 +6,7 @@ import type {
   DiskDescription,
   NodeDescription,
   ReleaseDescription,
+  ReportedVolumes,
 } from "../../../shared/docker-api/node-spec.js";
 import type { GenericResource } from "../../../shared/docker-api/resources.js";
 import type { TLSInfo } from "../../../shared/docker-api/tls-info.js";
@@ -19,8 +20,7 @@ export interface DescriptionOverrides {
   readonly release?: ReleaseDescription;
   /** Undefined while there is space. */
   readonly disk?: DiskDescription | undefined;
-  /** See `NodeDescription.Volumes`. */
-  readonly volumes?: Readonly<Record<string, string>> | undefined;
+  readonly volumes?: ReportedVolumes | undefined;
   /** Of this host's certificate. */
   readonly tls?: TLSInfo | undefined;
 }
@@ -34,7 +34,7 @@ export function overrideDescription(
     ...(hostname !== undefined && { Hostname: hostname }),
     ...(release !== undefined && { Release: release }),
     ...(disk !== undefined && { Disk: disk }),
-    ...(volumes !== undefined && { Volumes: volumes }),
+    ...volumes,
     ...(tls !== undefined && { TLSInfo: tls }),
   };
 }

@@ -251,8 +251,9 @@ describe("an update", () => {
 describe("a global service", () => {
   const mode = { Global: {} };
 
-  test("waits for its first tasks", () => {
-    expect(rowsOf(lastOf([{ mode }]))).toEqual(["overall progress: waiting for new tasks"]);
+  test("without tasks waits for the monitor period, in which they appear if a node is eligible", () => {
+    const { rows, verdict } = lastOf([{ mode }]);
+    expect([rows[0]?.text, verdict.kind]).toEqual(["0 out of 0 tasks", "waiting"]);
   });
 
   test("has a row for each node", () => {

@@ -73,7 +73,9 @@ export function checkConvergence(
   }
   if (failedTask !== undefined) return failed(lossMessage(service, failedTask), shownRows, before);
   if (!complete) return incomplete(shownRows, before);
-  if (service.JobStatus !== undefined) return jobComplete(shownRows, before);
+  // A global job without tasks has no eligible node, or has only just been created.
+  const isEmpty = service.Spec.Mode?.GlobalJob !== undefined && observation.tasks.length === 0;
+  if (service.JobStatus !== undefined && !isEmpty) return jobComplete(shownRows, before);
   return stable(service, { rows: shownRows, status, before, nowMs });
 }
 

@@ -89,19 +89,24 @@ function numberedRows(tasks: readonly Task[], total: number): ProgressRow[] {
   });
 }
 
+/** Complete also without tasks: no node may be eligible. The monitor period covers their creation. */
 function countGlobal(observation: Observation, direction: "forward" | "back"): TaskProgress {
-  const byNode = newestBy((task) => task.NodeID ?? "", observation.tasks);
-  if (byNode.size === 0) {
-    return { rows: [{ id: "overall progress", text: "waiting for new tasks" }], complete: false };
-  }
-  const tasks = [...byNode.values()].toSorted(byNodeId);
-  const running = tasks.filter(
-    (task) => isRunning(task) && observation.liveNodes.has(task.NodeID ?? ""),
-  ).length;
+  const tasks = [...newestBy((task) => task.NodeID ?? "", onLiveNodes(observation)).values()]
+    .filter(isNeeded)
+    .toSorted(byNodeId);
+  // The nodes that an update has not reached yet have no task here.
+  const { State: update = "" } = observation.service.UpdateStatus ?? {};
+  const isUpdating = update === "updating" || update === "rollback_started";
+  const running = tasks.filter(isRunning).length;
   return {
-    rows: [overall(running, byNode.size, direction), ...nodeRows(tasks, RUNNING_STEP)],
-    complete: running === byNode.size,
+    rows: [overall(running, tasks.length, direction), ...nodeRows(tasks, RUNNING_STEP)],
+    complete: running === tasks.length && !isUpdating,
   };
+}
+
+/** False for the task of a node that is drained, or no longer meets the constraints. */
+function isNeeded({ DesiredState: desired, Status: { State: state } }: Task): boolean {
+  return stepOf(desired) <= COMPLETE_STEP || ["complete", "failed", "rejected"].includes(state);
 }
 
 function countReplicatedJob(
@@ -152,9 +157,6 @@ function isSettled({ Status: { State: state }, DesiredState: desired }: Task): b
 function countGlobalJob(observation: Observation): TaskProgress {
   const run = ofThisRun(observation);
   const byNode = earliestBy((task) => task.NodeID ?? "", run);
-  if (byNode.size === 0 && observation.liveNodes.size > 0) {
-    return { rows: [{ id: "job progress", text: "waiting for tasks" }], complete: false };
-  }
   const tasks = [...byNode.values()].toSorted(byNodeId);
   const completed = tasks.filter(isComplete).length;
   return {

@@ -14,15 +14,21 @@ import { SimulatedState } from "../../../explain/core/simulated-state.js";
 import { waitingTasks } from "../../../explain/core/waiting-tasks.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { changedService } from "../../services/core/service-changes.js";
+import { volumeWarnings } from "../../services/core/volume-warnings.js";
 import { showSteps, showWaiting } from "./show-steps.js";
 
-/** @throws ClusterError the same errors as the change itself */
+/**
+ * @param simulation with earlier changes, which this one joins
+ * @throws ClusterError the same errors as the change itself
+ */
 export function dryRunChange(
   input: ExplainContext,
   change: (view: StoreView) => Change,
-): Omit<ServicePlan, "Warnings"> {
-  const simulation = new SimulatedState(input.copyState(), input.time);
+  simulation = new SimulatedState(input.copyState(), input.time),
+): ServicePlan {
   const { serviceId, before } = applyChange(simulation, change);
+  const Warnings = volumeWarnings(simulation.view, serviceId);
   const activeTasks = simulation.view
     .tasksOfService(serviceId)
     .filter(({ desired, status }) => shouldRun(desired) && !isTerminal(status.state));
@@ -41,6 +47,7 @@ export function dryRunChange(
     Outlook: outlook,
     Totals: totalsOf(steps, activeTasks.length),
     Unchanged: canonicalText(plannedSteps) === canonicalText(unchangedSteps),
+    Warnings,
   };
 }
 
@@ -54,18 +61,12 @@ function applyChange(simulation: SimulatedState, plan: (view: StoreView) => Chan
   const result: { applied?: AppliedChange } = {};
   simulation.update(({ view, apply }) => {
     const change = plan(view);
-    const serviceId = serviceOf(change);
+    const serviceId = changedService(change);
     result.applied = { serviceId, before: view.service(serviceId) };
     apply(change);
   });
   assert(result.applied !== undefined, "the change was not applied");
   return result.applied;
-}
-
-function serviceOf(change: Change): ServiceId {
-  if (change.kind === "create-service") return change.service.id;
-  assert(change.kind === "update-service", `${change.kind} does not change a service`);
-  return change.serviceId;
 }
 
 /** The steps that would happen without the change. */

@@ -6,12 +6,14 @@ import type {
   ExplainedTask,
   ServiceExplanation as ShownService,
   TaskExplanation as ShownTask,
+  TaskFailure,
 } from "../../../../shared/docker-api/plan-and-explain.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import type { ServiceExplanation } from "../../../explain/core/explain-service.js";
 import type { TaskExplanation } from "../../../explain/core/explain-task.js";
+import { signalOf } from "../../../explain/core/last-failure.js";
 import { taskName } from "../../../explain/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { formatTime } from "../../core/format-time.js";
@@ -38,7 +40,23 @@ export function showServiceExplanation(
     Waiting: explained.waiting.map((one) => showWaiting(view, one)),
     Next: showSteps(view, service.id, dryRun.steps),
     Outlook: dryRun.outlook,
+    ...(explained.failure && { Failure: showFailure(view, explained.failure) }),
     ...from,
+  };
+}
+
+function showFailure(view: StoreView, task: Task): TaskFailure {
+  const { container, error = "", state } = task.status;
+  const ExitCode = container?.exitCode;
+  const Signal = signalOf(ExitCode);
+  const Name = taskName(view, task);
+  const exit = `exit code $1${Signal === undefined ? "" : ` (${Signal})`}`;
+  const cause = error.replace(/^task: non-zero exit \((\d+)\)/, exit).replace("dockerexec: ", "");
+  const where = `${state === "failed" ? "failed" : "was rejected"} on ${nodeOf(view, task).Node ?? ""}`;
+  return {
+    ...{ ID: task.id, Name, Revision: task.revision, Words: `${Name} ${where}: ${cause}` },
+    ...(ExitCode !== undefined && { ExitCode }),
+    ...(Signal !== undefined && { Signal }),
   };
 }
 

@@ -11,6 +11,8 @@ import { portKey } from "../../../../shared/model/port-key.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
+import { aliasesOn, hostnameOf } from "../../../network-state/core/service-endpoints.js";
+import { isOnDownNode } from "../../../orchestrator/core/node-eligibility.js";
 import { taskName } from "../../../store/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
 
@@ -54,9 +56,11 @@ function serviceOn(
         !isTerminal(task.status.state) && addressesOn(task.addresses, network.id).length > 0,
     );
   if (VIP === "" && tasks.length === 0) return undefined;
+  const aliases = aliasesOn(view, id, network.id);
   const published = isIngress(network) ? (endpoint?.ports ?? []) : [];
   return {
     VIP,
+    ...(aliases.length > 0 && { Aliases: [...aliases] }),
     ...(vips.length > 1 && { VirtualIPs: [...vips] }),
     Ports: published.map(
       ({ TargetPort: target = 0, PublishedPort, Protocol }) =>
@@ -74,12 +78,17 @@ function shownTask(
 ): NonNullable<NetworkServiceInfo["Tasks"]>[number] {
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
   const addresses = addressesOn(task.addresses, id);
+  const hostname = hostnameOf(view, task);
   return {
     Name: taskName(view, task),
     EndpointID: task.id,
     EndpointIP: firstOf(addresses),
     ...(addresses.length > 1 && { EndpointIPs: [...addresses] }),
-    Info: { Host: node?.description?.Hostname ?? "", State: task.status.state },
+    Info: {
+      Host: node?.description?.Hostname ?? "",
+      State: isOnDownNode(view, task) ? "lost" : task.status.state,
+      ...(hostname !== undefined && { Hostname: hostname }),
+    },
   };
 }
 

@@ -6,12 +6,12 @@
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { VERSION_OF_LABEL } from "../../../../shared/model/secret.js";
-import { isJob, type Service } from "../../../../shared/model/service.js";
+import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { type PlannedUpdate, planServiceUpdate } from "../../services/core/service-changes.js";
-import type { FileKind, FileReference, StoredFile } from "./file-kind.js";
+import { CONFIG, type FileKind, type FileReference, SECRET, type StoredFile } from "./file-kind.js";
 
 /** @returns no changes if the current version has this data */
 export function planNewVersion(
@@ -60,12 +60,20 @@ export interface Users {
   readonly outdatedJobs: readonly Service[];
 }
 
-/** The services that refer to `name`, whichever version they have. */
-export function usersOf(kind: FileKind, view: StoreView, name: string): Users {
+/**
+ * The services that refer to `name`, whichever version they have.
+ * @param except names of services
+ */
+export function usersOf(
+  kind: FileKind,
+  view: StoreView,
+  name: string,
+  except: readonly string[],
+): Users {
   const current = kind.byName(view, name);
   const users = view.services().flatMap((service) => {
     const used = referencesTo(kind, currentTemplate(view, service), name);
-    return used.length === 0
+    return used.length === 0 || except.includes(serviceName(service.frame))
       ? []
       : [{ service, isOutdated: used.some(({ id }) => id !== current?.id) }];
   });
@@ -98,6 +106,23 @@ export function planServiceRotation(
   };
   const planned = { ...authorship, expectedVersion: service.version };
   return planServiceUpdate(view, service, { frame: service.frame, template }, planned);
+}
+
+/** Each reference leads to the secret or config that has its name now, if there is one. */
+export function withCurrentFiles(view: StoreView, template: TaskSpec): TaskSpec {
+  const { ContainerSpec: container } = template;
+  if (container === undefined) return template;
+  const ContainerSpec = [SECRET, CONFIG]
+    .filter((kind) => kind.references(container).length > 0)
+    .reduce(
+      (mapped, kind) =>
+        kind.mapReferences(mapped, ({ name }) => {
+          const id = kind.byName(view, name)?.id;
+          return id === undefined ? undefined : { id, name };
+        }),
+      container,
+    );
+  return { ...template, ContainerSpec };
 }
 
 function currentTemplate(view: StoreView, { id, revision }: Service): TaskSpec {

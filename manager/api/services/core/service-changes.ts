@@ -2,6 +2,7 @@
 import type { EndpointPortConfig } from "../../../../shared/docker-api/endpoint.js";
 import type { ServiceFrame, ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { assert } from "../../../../shared/errors/assert.js";
 import {
   FailedPreconditionError,
   InvalidArgumentError,
@@ -10,7 +11,11 @@ import {
   UnimplementedError,
 } from "../../../../shared/errors/cluster-error.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
-import { type Revision, revisionHash } from "../../../../shared/model/revision.js";
+import {
+  compareRevisions,
+  type Revision,
+  revisionHash,
+} from "../../../../shared/model/revision.js";
 import {
   isJob,
   type PreviousService,
@@ -94,7 +99,7 @@ export function planServiceUpdate(
     frame,
     template,
   });
-  const isUnchanged = current?.hash === next.hash;
+  const isUnchanged = compareRevisions(current, next) === "none";
   return {
     kind: "update-service",
     serviceId: service.id,
@@ -163,6 +168,12 @@ export function planRollbackToRevision(
     newRevision: { ...newRevision, rollbackOf: target },
     ...rollbackStarted(service, planned.atMs),
   };
+}
+
+export function changedService(change: Change): ServiceId {
+  if (change.kind === "create-service") return change.service.id;
+  assert(change.kind === "update-service", `${change.kind} does not change a service`);
+  return change.serviceId;
 }
 
 function checkFilesExist(view: StoreView, template: TaskSpec): void {

@@ -7,6 +7,7 @@ import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { genericResources } from "../../../../shared/model/generic-resources.js";
 import { isJob } from "../../../../shared/model/service.js";
 import type { ContainerStatus, Task, TaskStatus } from "../../../../shared/model/task.js";
+import { isOnDownNode } from "../../../orchestrator/core/node-eligibility.js";
 import { backOffSettings } from "../../../orchestrator/core/orchestration-settings.js";
 import { describeBackOff } from "../../../orchestrator/core/restart.js";
 import { describeAbsence } from "../../../orchestrator/core/volume-node.js";
@@ -36,7 +37,10 @@ export function showTask(view: StoreView, task: Task): ShownTask {
     ...(task.generics === undefined
       ? {}
       : { AssignedGenericResources: genericResources(task.generics) }),
-    Status: showStatus(withWait(view, task, revision?.template)),
+    Status: {
+      ...showStatus(withWait(view, task, revision?.template)),
+      ...(isOnDownNode(view, task) && { NodeDown: true }),
+    },
     DesiredState: task.desired,
     ...(task.addresses === undefined
       ? {}
@@ -51,14 +55,15 @@ function jobIterationOf(view: StoreView, task: Task): Pick<ShownTask, "JobIterat
   return { JobIteration: { Index: task.revision } };
 }
 
-/** Reports as the task's error what it waits for: its restart back-off, or the node of its volumes. */
+/** Reports as the task's error what it waits for: its restart back-off, or its node. */
 function withWait(view: StoreView, task: Task, template: TaskSpec = {}): TaskStatus {
   const { status } = task;
   const policy = template.RestartPolicy ?? {};
   const error =
     describeBackOff(task, policy, backOffSettings(view)) ??
     describeAbsence(view, task) ??
-    status.error;
+    status.error ??
+    (isOnDownNode(view, task) ? "its node is down" : undefined);
   return error === undefined ? status : { ...status, error };
 }
 

@@ -7,6 +7,7 @@ import { serviceName } from "../../../../shared/model/service.js";
 import { isPlaced } from "../../../../shared/model/task.js";
 import { type DesiredState, isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import { slotKey } from "../../../orchestrator/core/slot.js";
+import { volumePlace } from "../../../orchestrator/core/volume-node.js";
 import { volumeNamesOn } from "../../../scheduler/core/slot-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
 
@@ -16,14 +17,18 @@ export function listVolumes(view: StoreView): ClusterVolume[] {
   return view
     .nodes()
     .flatMap((node) => {
-      const { Volumes: reported = {} } = node.description ?? {};
+      const { Volumes: reported = {}, RestoredVolumes: restored = {} } = node.description ?? {};
       return Object.entries(reported).map(([Name, Slot]) => {
-        const tasks = users.get(`${node.id}/${Name}`) ?? [];
+        const all = users.get(`${node.id}/${Name}`) ?? [];
+        const tasks = all.filter(({ isPlaced }) => isPlaced);
+        const bound = new Set(all.filter(({ isBound }) => isBound).map(({ name }) => name));
         const isStopping = tasks.length > 0 && !tasks.some(({ desired }) => shouldRun(desired));
         return {
           ...{ Name, NodeID: node.id, Hostname: nodeHostname(node), Slot },
           Tasks: tasks.map(({ name }) => name).sort(),
           ...(isStopping && { Stopping: true }),
+          ...(bound.size > 0 && { Bound: [...bound].sort() }),
+          ...(Object.hasOwn(restored, Name) && { RestoredAt: restored[Name] ?? "" }),
         };
       });
     })
@@ -33,6 +38,8 @@ export function listVolumes(view: StoreView): ClusterVolume[] {
 interface VolumeUser {
   readonly name: string;
   readonly desired: DesiredState;
+  readonly isPlaced: boolean;
+  readonly isBound: boolean;
 }
 
 /** Tasks by `NODE/VOLUME`. */
@@ -46,11 +53,16 @@ function volumeUsers(view: StoreView): ReadonlyMap<string, VolumeUser[]> {
     for (const task of view.tasksOfService(service.id)) {
       const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
       const template = templates.get(task.revision);
-      if (!node || !template || !isPlaced(task) || isTerminal(task.status.state)) continue;
+      if (!node || !template || isTerminal(task.status.state)) continue;
+      const { desired } = task;
+      const { nodeId } = volumePlace(view, service, slotKey(task), task.revision);
+      const user = {
+        ...{ name: `${serviceName(service.frame)}.${slotKey(task)}`, desired },
+        ...{ isPlaced: isPlaced(task), isBound: shouldRun(desired) && nodeId === node.id },
+      };
       for (const name of volumeNamesOn(node, { service, slot: task.slot, template })) {
         const key = `${node.id}/${name}`;
-        const taskName = `${serviceName(service.frame)}.${slotKey(task)}`;
-        users.set(key, [...(users.get(key) ?? []), { name: taskName, desired: task.desired }]);
+        users.set(key, [...(users.get(key) ?? []), user]);
       }
     }
   }

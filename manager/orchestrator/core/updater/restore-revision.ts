@@ -3,7 +3,7 @@
  * the rollback can be distinguished from older ones, and the history shows when it happened.
  */
 import type { ServiceId } from "../../../../shared/model/ids.js";
-import type { Revision } from "../../../../shared/model/revision.js";
+import { compareRevisions, type Revision } from "../../../../shared/model/revision.js";
 import { isJob, type PreviousService, type Service } from "../../../../shared/model/service.js";
 import type { StoreView } from "../../../store/core/view.js";
 
@@ -27,7 +27,8 @@ export function restoreRevision(
   const past = view.revision(service.id, target);
   const present = view.revision(service.id, service.revision);
   if (past === undefined) return { revision: target };
-  if (!isJob(service.frame) && past.hash === present?.hash) return { revision: service.revision };
+  if (!isJob(service.frame) && compareRevisions(past, present) === "none")
+    return { revision: service.revision };
   const number = nextRevision(view, service.id, service.revision);
   const { by: _, ...same } = past;
   return { revision: number, newRevision: { ...same, ...metadata, number, rollbackOf: target } };

@@ -21,6 +21,7 @@ services:
     <<: *server
     command: sh -c 'cp /run/secrets/password /srv/data/; exec httpd -f -p 80 -h /srv'
     volumes: ["data:/srv/data"]
+    deploy: &stop-first { <<: *deploy, update_config: { <<: *update, order: stop-first } }
     secrets: [password]
     networks: [back]
 
@@ -68,6 +69,7 @@ services:
 
   metrics:
     <<: *server
+    deploy: *stop-first
     healthcheck: { <<: *healthy, test: wget -q -O /dev/null http://tasks.agent/ }
     volumes: ["metrics:/metrics"]
     networks: [monitoring]

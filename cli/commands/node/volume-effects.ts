@@ -1,0 +1,59 @@
+/** What happens to the services with local volumes on a node that is drained or removed. */
+import type { Node } from "../../../shared/docker-api/node-spec.js";
+import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
+import type { Client } from "../../client.js";
+import { DaemonResponseError } from "../../errors.js";
+
+/** One sentence per volume; none for a node that the request itself will report as unknown. */
+export async function volumeEffects(
+  client: Client,
+  reference: string,
+  change: "drain" | "remove",
+): Promise<string[]> {
+  try {
+    const all = await client.call<ClusterVolume[]>("GET", "/skep/v1/volumes");
+    if (all.length === 0) return [];
+    const { ID } = await client.call<Node>("GET", `/nodes/${encodeURIComponent(reference)}`);
+    return all
+      .filter(({ NodeID }) => NodeID === ID)
+      .flatMap(change === "drain" ? ofDrain : ofRemoval);
+  } catch (error) {
+    // Also the answer of a daemon without volumes.
+    if (error instanceof DaemonResponseError && error.code === "not-found") return [];
+    throw error;
+  }
+}
+
+function ofDrain(volume: ClusterVolume): string[] {
+  const { Bound: bound = [], Hostname: host, Name: name } = volume;
+  if (bound.length === 0) return startsEmpty(unbound(volume), volume);
+  return [
+    `${bound.join(", ")} will stop until ${host} is active again, because volume "${name}" is there. To go on elsewhere: skep volume move --node ${host} --to NODE ${name}`,
+    ...startsEmpty(unbound(volume), volume),
+  ];
+}
+
+function ofRemoval(volume: ClusterVolume): string[] {
+  const { Bound: bound = [], Hostname: host, Name: name, Slot: slot, Tasks: tasks } = volume;
+  if (bound.length + tasks.length > 0 || slot === "")
+    return startsEmpty([...bound, ...unbound(volume)], volume);
+  return [`The cluster loses volume "${name}" on ${host}, which was created for ${slot}.`];
+}
+
+/** Tasks that move without their volume. Those of global services end with a node's id, and do not move. */
+function unbound({
+  Bound: bound = [],
+  Stopping: isStopping,
+  Tasks: tasks,
+}: ClusterVolume): string[] {
+  return isStopping === true
+    ? []
+    : tasks.filter((one) => /\.\d+$/.test(one) && !bound.includes(one));
+}
+
+function startsEmpty(tasks: readonly string[], { Hostname, Name }: ClusterVolume): string[] {
+  if (tasks.length === 0) return [];
+  return [
+    `${tasks.join(", ")} will start on another node without the content of volume "${Name}" on ${Hostname}.`,
+  ];
+}

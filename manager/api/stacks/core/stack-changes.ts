@@ -1,0 +1,45 @@
+/** What a deployment changes in a service, beyond what its file says. */
+import { comparableSpec } from "../../../../shared/model/comparable-spec.js";
+import type { NetworkId } from "../../../../shared/model/ids.js";
+import { networkName } from "../../../../shared/model/network.js";
+import type { Service } from "../../../../shared/model/service.js";
+import { isTerminal } from "../../../../shared/model/task-state.js";
+import { groupBySlot } from "../../../orchestrator/core/slot.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { CONFIG, SECRET } from "../../secrets/core/file-kind.js";
+
+/** Nothing of it runs or will run, and not all of it has completed: a deployment runs it again. */
+export function hasFailedForGood(view: StoreView, { id }: Service): boolean {
+  const slots = groupBySlot(view.tasksOfService(id));
+  const isUnfinished = slots.some(({ active }) =>
+    active.some(({ status }) => status.state !== "complete"),
+  );
+  return (
+    !isUnfinished &&
+    slots.some(({ active, key, past }) => {
+      const state = active.length === 0 ? past.at(-1)?.status.state : undefined;
+      if (state === undefined || state === "complete") return false;
+      // The task of a global service is also stopped if its node is not meant to have one.
+      return typeof key === "number" ? isTerminal(state) : ["failed", "rejected"].includes(state);
+    })
+  );
+}
+
+/** For a comparison that people read: with names in place of ids. */
+export function namedSpec(view: StoreView, { frame, id, revision }: Service): unknown {
+  const { ContainerSpec: container = {}, ...template } =
+    view.revision(id, revision)?.template ?? {};
+  const Networks = template.Networks?.map((one) => {
+    const network = view.network(one.Target as NetworkId);
+    return network === undefined ? one : { ...one, Target: networkName(network.spec) };
+  });
+  const ContainerSpec = [SECRET, CONFIG].reduce(
+    (mapped, kind) =>
+      kind.mapReferences(mapped, (one) => {
+        const name = kind.all(view).find((file) => file.id === one.id)?.spec.Name;
+        return { id: "", name: name ?? one.name };
+      }),
+    container,
+  );
+  return comparableSpec({ ...frame, TaskTemplate: { ...template, ContainerSpec, Networks } });
+}

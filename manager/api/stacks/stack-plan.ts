@@ -1,0 +1,190 @@
+/**
+ * `POST /skep/v1/stacks/plan`: makes all changes of a deployment on a copy of the state, with the
+ * code of the routes that make them for real. A deployment asks first, and then does what it says.
+ */
+import { createHash } from "node:crypto";
+
+import type { FastifyInstance } from "fastify";
+
+import { differences } from "../../../shared/differences.js";
+import type { NetworkCreateRequest } from "../../../shared/docker-api/network.js";
+import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import {
+  type FileStep,
+  type PlannedFile,
+  type ServiceStep,
+  type StackPlan,
+  StackPlanRequest,
+} from "../../../shared/docker-api/stack-plan.js";
+import {
+  ClusterError,
+  type ErrorCode,
+  InvalidArgumentError,
+} from "../../../shared/errors/cluster-error.js";
+import { type NetworkId, newId, type SecretId, type ServiceId } from "../../../shared/model/ids.js";
+import { serviceName } from "../../../shared/model/service.js";
+import { canonicalText } from "../../../shared/model/stable-hash.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
+import { shouldRun } from "../../../shared/model/task-state.js";
+import type { Random } from "../../../shared/ports/random.js";
+import type { ExplainContext } from "../../explain/core/explain-service.js";
+import { SimulatedState } from "../../explain/core/simulated-state.js";
+import { isUpdatePaused } from "../../orchestrator/core/updater/update-settings.js";
+import type { Change } from "../../store/core/change.js";
+import { type ApiClient, clientOf } from "../access/api-client.js";
+import { checkService } from "../access/core/check-service-changes.js";
+import { type ApiContext, readCommitted } from "../api-context.js";
+import { findService } from "../core/find-object.js";
+import { dryRunChange } from "../explain/core/dry-run-change.js";
+import { dryRunInput } from "../explain/explain-routes.js";
+import { planNetwork } from "../networks/core/network-changes.js";
+import { hostRanges } from "../networks/host-ranges.js";
+import { readJson } from "../request-input.js";
+import { checkFileSpec } from "../secrets/core/file-changes.js";
+import { CONFIG, type FileKind, SECRET } from "../secrets/core/file-kind.js";
+import { planNewVersion, usersOf, withCurrentFiles } from "../secrets/core/rotation.js";
+import { checkIsCurrent } from "../secrets/rotate.js";
+import { acceptSpec, createChange, updateChange } from "../services/service-request.js";
+import { hasFailedForGood, namedSpec } from "./core/stack-changes.js";
+
+export function serveStackPlan(app: FastifyInstance, context: ApiContext): void {
+  app.post("/skep/v1/stacks/plan", async (request) => {
+    const sent = readJson(request, StackPlanRequest);
+    return await readCommitted(context, (_view, manager) =>
+      new StackDryRun(dryRunInput(context, manager), context.random, clientOf(request)).run(sent),
+    );
+  });
+}
+
+class StackDryRun {
+  readonly #input: ExplainContext;
+  readonly #random: Random;
+  readonly #client: ApiClient;
+  readonly #state: SimulatedState;
+  /** Names of the services that get new tasks in place of their old ones. */
+  readonly #replaced = new Set<string>();
+
+  constructor(input: ExplainContext, random: Random, client: ApiClient) {
+    this.#input = input;
+    this.#random = random;
+    this.#client = client;
+    this.#state = new SimulatedState(input.copyState(), input.time);
+  }
+
+  /** @throws ClusterError the error of the first change that is refused, with its object's name */
+  run({ Remove, Networks, Secrets, Configs, Services = [] }: StackPlanRequest): StackPlan {
+    for (const id of Remove ?? []) this.#removeService(id);
+    for (const one of Networks ?? []) about("network", one.Name, () => this.#createNetwork(one));
+    const own = Services.map(({ Spec }) => Spec?.Name ?? "");
+    const filesOf = (kind: FileKind, files: readonly PlannedFile[] = []): FileStep[] =>
+      files.map((file) => about(kind.kind, file.Spec?.Name, () => this.#putFile(kind, file, own)));
+    const files = { Secrets: filesOf(SECRET, Secrets), Configs: filesOf(CONFIG, Configs) };
+    const steps = Services.map(({ Spec = {}, RestartWith = [] }) =>
+      about("service", Spec.Name, () => this.#putService(Spec, RestartWith)),
+    );
+    const Warnings = [...new Set(steps.flatMap(({ Plan }) => Plan.Warnings))];
+    return { ...files, Services: steps, Warnings };
+  }
+
+  #removeService(reference: string): void {
+    const { view } = this.#state;
+    const { id: serviceId } = findService(view, reference);
+    const tasks = view.tasksOfService(serviceId).filter(({ desired }) => shouldRun(desired));
+    this.#apply([
+      { kind: "remove-service", serviceId },
+      ...tasks.map(({ id: taskId }) => ({ kind: "want-task", taskId, desired: "remove" }) as const),
+    ]);
+  }
+
+  #createNetwork(request: NetworkCreateRequest): void {
+    const { time, view } = this.#state;
+    const id = newId<NetworkId>(this.#random);
+    this.#apply([planNetwork(view, id, time.atMs, request, hostRanges(view.nodes()))]);
+  }
+
+  /** @param own names of the stack's services */
+  #putFile(kind: FileKind, file: PlannedFile, own: readonly string[]): FileStep {
+    const { time, view } = this.#state;
+    const { Spec: sent = {}, Sha256: digest = "", Bytes: bytes = 0 } = file;
+    const spec = checkFileSpec(kind, sent, { base64: "", bytes });
+    const { Name = "" } = spec;
+    // The digest stands for the data, which no dry run reads.
+    const next = { id: newId<SecretId>(this.#random), data: btoa(digest) };
+    const current = kind.byName(view, Name);
+    if (current === undefined) {
+      const times = { createdAtMs: time.atMs, updatedAtMs: time.atMs };
+      this.#apply([kind.create({ ...next, ...times, version: 0, spec })]);
+      return { Name, Do: "create", Others: [] };
+    }
+    const stored = current.spec;
+    if (stored.Name !== Name) throw new InvalidArgumentError(`it exists as ${stored.Name ?? ""}`);
+    if (stored.Templating?.Name !== spec.Templating?.Name)
+      throw new InvalidArgumentError("its template driver cannot change: give it another name");
+    if (createHash("sha256").update(current.data, "base64").digest("hex") === digest) {
+      const isSame = canonicalText(stored.Labels ?? {}) === canonicalText(spec.Labels);
+      return { Name, Do: isSame ? "keep" : "label", Others: [] };
+    }
+    checkIsCurrent(kind, current);
+    if (stored.Labels?.[STACK_LABEL] !== spec.Labels?.[STACK_LABEL]) {
+      throw new InvalidArgumentError(
+        `it exists with other data, and is not of this stack: give it another name, or run \`skep ${kind.kind} rotate\``,
+      );
+    }
+    const others = usersOf(kind, view, Name, own).services;
+    for (const service of others) checkService(view, service, this.#client);
+    this.#apply(planNewVersion(kind, view, current, next));
+    return { Name, Do: "rotate", Others: others.map(({ frame }) => serviceName(frame)) };
+  }
+
+  #putService(sent: ServiceSpec, restartWith: readonly string[]): ServiceStep {
+    const { view } = this.#state;
+    const { frame, template } = acceptSpec(sent, { random: this.#random });
+    const before = view.serviceByName(serviceName(frame));
+    if (before !== undefined && before.frame.Labels?.[STACK_LABEL] !== frame.Labels?.[STACK_LABEL])
+      throw new InvalidArgumentError("it exists, and is not of this stack");
+    const Forced =
+      before !== undefined &&
+      (restartWith.some((name) => this.#replaced.has(name)) || hasFailedForGood(view, before));
+    const ForceUpdate = (template.ForceUpdate ?? 0) + (Forced ? 1 : 0);
+    const spec = { frame, template: withCurrentFiles(view, { ...template, ForceUpdate }) };
+    const { atMs } = this.#state.time;
+    const id = before?.id ?? newId<ServiceId>(this.#random);
+    const change =
+      before === undefined
+        ? createChange(view, id, spec, { atMs })
+        : updateChange(view, before, spec, { expectedVersion: before.version, atMs });
+    const old = before && namedSpec(view, before);
+    const Plan = dryRunChange(this.#input, () => change, this.#state);
+    const after = findService(view, id);
+    checkService(view, after, this.#client);
+    if (before === undefined) return { Do: "create", Changes: [], Forced, Plan };
+    const isNewRevision = after.revision !== before.revision;
+    if (isNewRevision && Plan.Totals.Created > 0) this.#replaced.add(Plan.Name);
+    const Changes = differences(old, namedSpec(view, after));
+    // The same spec continues an update that is paused.
+    const isKept = !isNewRevision && Changes.length === 0 && !isUpdatePaused(before.update);
+    return { Do: isKept ? "keep" : "update", Changes, Forced, Plan };
+  }
+
+  #apply(changes: readonly Change[]): void {
+    this.#state.update(({ apply }) => changes.forEach(apply));
+  }
+}
+
+class RefusedChangeError extends ClusterError {
+  readonly code: ErrorCode;
+
+  constructor(object: string, cause: ClusterError) {
+    super(`${object}: ${cause.message}`, { cause });
+    this.code = cause.code;
+  }
+}
+
+function about<T>(kind: string, name: string | undefined, act: () => T): T {
+  try {
+    return act();
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    throw new RefusedChangeError(`${kind} ${name ?? ""}`, error);
+  }
+}

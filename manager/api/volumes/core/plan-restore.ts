@@ -1,0 +1,50 @@
+/**
+ * What a restored volume stands for. It replaces all other copies, unless a task that runs is using
+ * one: then it is only a second copy.
+ */
+import { localVolumes } from "../../../../shared/model/local-volumes.js";
+import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { isGlobal, type Service, serviceName } from "../../../../shared/model/service.js";
+import { volumeNamesOn } from "../../../scheduler/core/slot-volumes.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { listVolumes } from "./list-volumes.js";
+
+/** More than have volumes in practice; each name with placeholders is computed. */
+const SLOTS_MAX = 1_000;
+
+export interface RestorePlan {
+  /** `db.3`, where a service has several slots and it is clear which is meant; otherwise empty. */
+  readonly slot: string;
+  readonly replacesCopies: boolean;
+  readonly warnings: readonly string[];
+}
+
+export function planRestore(view: StoreView, target: Node, name: string): RestorePlan {
+  const others = listVolumes(view).filter((one) => one.Name === name && one.NodeID !== target.id);
+  const isUp = ({ NodeID }: { NodeID: string }): boolean =>
+    view.nodes().some(({ id, status }) => id === NodeID && status.state !== "down");
+  const slots = view.services().flatMap((service) => slotsWith(view, service, target, name));
+  const lacking = slots.filter((one) => !others.some((copy) => copy.Slot === one && isUp(copy)));
+  const [slot = ""] = [slots, lacking].find(({ length }) => length === 1) ?? [];
+  // In a service with several slots, the copies of the other slots are not its own.
+  const rivals = slots.length === 0 ? others : others.filter(({ Slot }) => Slot === slot);
+  const used = rivals.find((copy) => isUp(copy) && copy.Tasks.length > 0 && copy.Stopping !== true);
+  if (used !== undefined) {
+    const warning = `${used.Tasks.join(", ")} goes on using the copy on ${used.Hostname}. Remove one of the two with \`skep volume rm --node\`.`;
+    return { slot, replacesCopies: false, warnings: [warning] };
+  }
+  const hosts = rivals.map(({ Hostname }) => Hostname).join(", ");
+  const warning = `It replaces the copy on ${hosts}: tasks start on ${nodeHostname(target)} from now on.`;
+  return { slot, replacesCopies: true, warnings: rivals.length === 0 ? [] : [warning] };
+}
+
+/** Of a service with several slots; one that is scaled to 0 counts with those that it had before. */
+function slotsWith(view: StoreView, service: Service, node: Node, name: string): string[] {
+  const template = view.revision(service.id, service.revision)?.template ?? {};
+  if (isGlobal(service) || localVolumes(template).length === 0) return [];
+  const counts = [service, service.previous].map((one) => one?.frame.Mode?.Replicated?.Replicas);
+  const count = Math.min(SLOTS_MAX, counts.find((replicas = 0) => replicas > 0) ?? 0);
+  return Array.from({ length: count > 1 ? count : 0 }, (_, index) => index + 1)
+    .filter((slot) => volumeNamesOn(node, { service, slot, template }).includes(name))
+    .map((slot) => `${serviceName(service.frame)}.${slot}`);
+}

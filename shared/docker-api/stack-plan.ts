@@ -1,0 +1,68 @@
+/** `POST /skep/v1/stacks/plan`: a dry run of a whole deployment. An extension to Docker's API. */
+import { type Static, Type } from "@sinclair/typebox";
+
+import { NetworkCreateRequest } from "./network.js";
+import { ServicePlan } from "./plan-and-explain.js";
+import { choice, Flag, Int64, reply, struct, Text, TextList } from "./schema.js";
+import { SecretSpec } from "./secret.js";
+import { ServiceSpec } from "./service-spec.js";
+
+/** A secret or config, with the digest of its data in place of the data. */
+const PlannedFile = struct({ Spec: SecretSpec, Sha256: Text, Bytes: Int64 });
+export type PlannedFile = Static<typeof PlannedFile>;
+
+const PlannedService = struct({
+  /** Networks, secrets and configs are found by their names. */
+  Spec: ServiceSpec,
+  /** Names of earlier services: if their tasks are replaced, so are those of this one. */
+  RestartWith: TextList,
+});
+
+/** In the order of the changes. */
+export const StackPlanRequest = struct({
+  /** Ids of services. */
+  Remove: TextList,
+  /** Only those that do not exist yet. */
+  Networks: Type.Array(NetworkCreateRequest),
+  Secrets: Type.Array(PlannedFile),
+  Configs: Type.Array(PlannedFile),
+  Services: Type.Array(PlannedService),
+});
+export type StackPlanRequest = Static<typeof StackPlanRequest>;
+
+const FileStep = reply(
+  {
+    Name: Text,
+    /** `label`: only its labels change. */
+    Do: choice("create", "rotate", "label", "keep"),
+    /** Names of the services outside the stack that its rotation updates. */
+    Others: TextList,
+  },
+  {},
+);
+export type FileStep = Static<typeof FileStep>;
+
+const ServiceStep = reply(
+  {
+    Do: choice("create", "update", "keep"),
+    /** One line per changed field: `~ TaskTemplate.ContainerSpec.Image: a → b`. */
+    Changes: TextList,
+    /** Its `ForceUpdate` must be raised: it has failed for good, or follows another service. */
+    Forced: Flag,
+    Plan: ServicePlan,
+  },
+  {},
+);
+export type ServiceStep = Static<typeof ServiceStep>;
+
+/** Each list has the order of the request. */
+export const StackPlan = reply(
+  {
+    Secrets: Type.Array(FileStep),
+    Configs: Type.Array(FileStep),
+    Services: Type.Array(ServiceStep),
+    Warnings: TextList,
+  },
+  {},
+);
+export type StackPlan = Static<typeof StackPlan>;
