@@ -36,7 +36,7 @@ export function appImage(version: string): string {
   return `shop/app:${version}`;
 }
 
-function publicName(kind: ImageKind): string {
+export function publicName(kind: ImageKind): string {
   if (kind === "node")
     return /^FROM (\S+)/.exec(readFileSync(join(APP_FOLDER, "Dockerfile"), "utf8"))![1]!;
   type ComposeFile = { services: Record<typeof kind, { image: string }> };

@@ -62,7 +62,6 @@ services:
     <<: *app
     command: [node, migrate.js]
     restart: "no"
-    healthcheck: { disable: true } # The image's check is for the server.
     networks: [back]
     depends_on:
       db: { condition: service_healthy }
@@ -85,7 +84,6 @@ services:
     image: valkey/valkey:9
     networks: [back]
 
-  # It has no health check: a check needs a quorum, and only healthy tasks are found by their names.
   etcd:
     image: gcr.io/etcd-development/etcd:v3.6.5
     hostname: "etcd-{{.Task.Slot}}"
@@ -101,6 +99,11 @@ services:
       ETCD_ELECTION_TIMEOUT: 4000
     volumes: ["etcd:/data"]
     networks: [back]
+    healthcheck:
+      # It needs a quorum. The members find each other by their host names before they are healthy.
+      test: [CMD, etcdctl, endpoint, health, --command-timeout=20s]
+      interval: 10s
+      start_period: 2m
     deploy:
       replicas: 3
       placement: { max_replicas_per_node: 1 }

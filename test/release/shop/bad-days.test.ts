@@ -1,0 +1,110 @@
+// What goes wrong when a small company runs the example shop, under steady requests: no request
+// fails, no row is lost, and no task is replaced that the plan did not name.
+import { beforeAll, expect, test } from "vitest";
+
+import { readView } from "../../e2e/cluster/cluster-view.js";
+import { useCalmLab } from "../../e2e/cluster/labs.js";
+import { HOSTS } from "../../e2e/cluster/test-cluster.js";
+import type { CommandResult } from "../../setup/command-line.js";
+import { describeIf, describeWithLab } from "../../setup/requirements.js";
+import { archivesObstacle } from "../../shop/archives.js";
+import { appImage } from "../../shop/images.js";
+import {
+  deploy,
+  expectSuccess,
+  openShop,
+  query,
+  SET_UP_TIMEOUT_MS,
+  type ShopChange,
+  whileOrdering,
+} from "../../shop/running-shop.js";
+
+/** What each version adds to the Dockerfile of version 2. */
+const VERSIONS = {
+  crashing: 'CMD ["node", "missing.js"]',
+  sick: "HEALTHCHECK --interval=2s --start-period=5s CMD echo the database is not migrated; false",
+  // Its migration breaks a constraint that the test adds.
+  "3": "",
+};
+
+describeWithLab("the shop on bad days", () => {
+  describeIf("with images made from packages", archivesObstacle(), () => {
+    const cluster = useCalmLab("shop");
+
+    beforeAll(async () => {
+      await openShop(cluster);
+      for (const [version, line] of Object.entries(VERSIONS)) {
+        const build = ["build", "--quiet", `--tag=${appImage(version)}`, "-"];
+        const dockerfile = `FROM ${appImage("2")}\nENV VERSION=${version}\n${line}`;
+        for (const host of HOSTS)
+          expectSuccess(await cluster.engineOn(host).run(build, dockerfile));
+      }
+    }, SET_UP_TIMEOUT_MS);
+
+    async function serving(): Promise<string[]> {
+      const { tasks } = await readView(cluster.lab.host("host1").skepSocket);
+      return tasks.filter(({ isServing }) => isServing).map(({ Name = "" }) => Name);
+    }
+
+    /** @param served the version that answers afterwards */
+    async function deployUnderLoad(version: string, served: string, change: ShopChange = {}) {
+      const before = await serving();
+      const plan = await deploy(cluster, version, { ...change, flags: ["--plan"] });
+      expectSuccess(plan);
+      let result!: CommandResult;
+      await whileOrdering(cluster, served, async () => {
+        result = await deploy(cluster, version, change);
+      });
+      const after = await serving();
+      const replaced = before.filter((name) => !after.includes(name));
+      const slots = replaced.map((name) => name.replace(/\.\w+$/, "")).toSorted();
+      for (const slot of slots) expect(plan.stdout).toMatch(new RegExp(` ${slot} +replaced`));
+      return { ...result, plan: plan.stdout, replaced: slots };
+    }
+
+    const ALL_OF_WEB = ["shop_web.1", "shop_web.2", "shop_web.3"];
+
+    test("a new version, and the same again", async () => {
+      expect(await deployUnderLoad("2", "2")).toMatchObject({ code: 0, replaced: ALL_OF_WEB });
+      expect(await deployUnderLoad("2", "2")).toMatchObject({ code: 0, replaced: [] });
+    });
+
+    test.each([
+      ["crashing", /failed on host\d: exit code 1\n(.*\n)*.*\| .*MODULE_NOT_FOUND/],
+      ["sick", /unhealthy.*the database is not migrated.*\n.*\| version sick listens/],
+    ])("a %s version is rolled back, with its cause", async (version, cause) => {
+      const { code, replaced, stderr } = await deployUnderLoad(version, "2");
+      expect([code, replaced, stderr]).toEqual([1, [], expect.stringMatching(cause)]);
+      const explained = await cluster.skepOn("host1").output(["service", "explain", "shop_web"]);
+      expect(explained).toMatch(cause);
+      expect(explained).toContain("rolled back");
+    });
+
+    test("a migration that has failed holds the version back, and runs again", async () => {
+      await query(cluster, "alter table versions add constraint not_3 check (version <> '3')");
+      const { code, replaced, stderr } = await deployUnderLoad("3", "2");
+      expect([code, replaced]).toEqual([1, []]);
+      expect(stderr).toMatch(/shop_migrate\S* failed on host\d: exit code 1\n(.*\n)*.*\| .*not_3/);
+      await query(cluster, "alter table versions drop constraint not_3");
+      expect(await deployUnderLoad("3", "3")).toMatchObject({ code: 0, replaced: ALL_OF_WEB });
+    });
+
+    test("a changed config is rotated", async () => {
+      expectSuccess(await deployUnderLoad("3", "3", { config: "open" }));
+      const { code, plan, replaced } = await deployUnderLoad("3", "3", { config: "closed" });
+      expect([code, replaced]).toEqual([0, ALL_OF_WEB]);
+      expect(plan).toContain("rotate config shop_site\n");
+      const read = ["exec", "shop_web.1", "cat", "/site"];
+      expect(await cluster.skepOn("host1").output(read)).toBe("closed");
+    });
+
+    test("the two command lines take turns", async () => {
+      const update = ["service", "update", "--no-resolve-image", `--image=${appImage("2")}`];
+      await whileOrdering(cluster, "2", async () => {
+        await cluster.docker([...update, "shop_web"]);
+      });
+      const same = await deployUnderLoad("2", "2", { config: "closed" });
+      expect(same).toMatchObject({ code: 0, replaced: [] });
+    });
+  });
+});
