@@ -57,6 +57,7 @@ export class SimulatedEngine implements Engine {
   readonly #random: Random;
   readonly #tasks = new Map<TaskId, TaskObservation>();
   readonly #lives = new Map<TaskId, ContainerBehaviour>();
+  readonly #ill = new Set<TaskId>();
   readonly #delayedEvents: EngineEvent[] = [];
   readonly #listeners = new Set<(event: EngineEvent | "gone") => void>();
 
@@ -69,6 +70,11 @@ export class SimulatedEngine implements Engine {
   /** The actual state of the container. */
   actualState(taskId: TaskId): TaskObservation {
     return this.#tasks.get(taskId) ?? ABSENT;
+  }
+
+  /** Also after its end, which no longer shows it. */
+  hasBecomeUnhealthy(taskId: TaskId): boolean {
+    return this.#ill.has(taskId);
   }
 
   present(): TaskId[] {
@@ -88,6 +94,7 @@ export class SimulatedEngine implements Engine {
     // An engine does not reset an unhealthy container.
     if (now.health === "unhealthy") return;
     if (health === "healthy") this.onHealthy(taskId);
+    if (health === "unhealthy") this.#ill.add(taskId);
     this.#become(taskId, { ...now, health });
   }
 

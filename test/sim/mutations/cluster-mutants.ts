@@ -216,13 +216,13 @@ const BUGS: readonly Bug[] = [
   [
     "a restart uses the newest template",
     "manager/orchestrator/core/service-context.ts",
-    "return !sameHash && this.isCurrent(task) ? this.service.revision : task.revision;",
+    "return isMoved ? this.service.revision : task.revision;",
     "return this.service.revision;",
   ],
   [
     "the successor of a task that an update did not replace has outdated constraints",
     "manager/orchestrator/core/service-context.ts",
-    "return !sameHash && this.isCurrent(task) ? this.service.revision : task.revision;",
+    "return isMoved ? this.service.revision : task.revision;",
     "return task.revision;",
     "test/scenarios/update-constraint.txt",
   ],

@@ -93,7 +93,7 @@ export class AssignmentCheck {
     const received = this.#received.get(worker)!;
     if (received.isToLeave || received.toStop.has(taskId)) return;
     const truth = worker.engine.actualState(taskId);
-    const isIll = "health" in truth && truth.health === "unhealthy";
+    const isIll = worker.engine.hasBecomeUnhealthy(taskId);
     const task = this.#context.tasks.get(taskId)?.task;
     const hasEnded = task !== undefined && isTerminal(task.status.state);
     if (isIll || hasEnded || truth.kind === "absent") return;
