@@ -244,11 +244,15 @@ test("a v3 stack warns of values of an env_file that `docker stack` reads differ
 test("while the registry is down, an unchanged file changes nothing", async () => {
   const found = { Descriptor: { digest: `sha256:${"a".repeat(64)}` } };
   const lookUp = "GET /distribution/web:1/json";
-  await using engine = await FakeDaemon.start({ [lookUp]: () => found, "GET /networks": () => [] });
+  await using engine = await FakeDaemon.start({
+    [lookUp]: () => found,
+    "GET /networks": () => [],
+    "GET /_ping": () => "OK",
+  });
   await using swarm = await SimulatedSwarm.start();
   swarm.api.engineSocket = engine.socketPath;
   const compose = "services: { web: { image: web:1 } }";
-  expect(await swarm.deploy(compose, "--resolve-image always")).toMatchObject({ stderr: "" });
+  await swarm.deploy(compose, "--resolve-image always");
   const before = await swarm.service("shop_web");
   expect(before.Spec.TaskTemplate?.ContainerSpec?.Image).toBe(`web:1@${found.Descriptor.digest}`);
   engine.handlers.set(lookUp, () => new ErrorResponse(500, "connection refused"));

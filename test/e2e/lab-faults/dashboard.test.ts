@@ -174,6 +174,20 @@ describeIf("in Chromium", chromiumObstacle(), () =>
       await reviewPage(page, "logs");
     });
 
+    test("says how a task has failed, as `service explain` does", async () => {
+      const program = ["sh", "-c", `echo '${MARKUP} is missing' >&2; exit 139`];
+      await docker.output([...CREATE, "--name=broken", "--restart-delay=1h", IMAGE, ...program]);
+      await open("services/broken");
+      const failure =
+        /broken\.1 failed on host\d: exit code 139 \(SIGSEGV\)[\s|]+<img .* is missing/;
+      await see(failure);
+      await reviewPage(page, "failure");
+      expect(await cluster.skepOn("host1").output(["service", "explain", "broken"])).toMatch(
+        failure,
+      );
+      await docker.output(["service", "rm", "broken"]);
+    });
+
     test.each(["host1", "host2"])("opens a shell in a task on %s", async (host) => {
       await open("");
       await page.getByRole("link", { name: `monitor.${host}` }).click();
