@@ -143,7 +143,9 @@ function stackCommand({ socket, program }: Target, { folder }: StackCase): Stack
 async function deployStack(run: StackCommand, stack: string, deployment: Deployment) {
   const flags = ["--detach=true", "--resolve-image", "never", ...fileFlags(deployment)];
   if (deployment.prune === true) flags.push("--prune");
-  return sortedLines(await run(["deploy", ...flags, stack], deployment.env));
+  const { err, ...output } = sortedLines(await run(["deploy", ...flags, stack], deployment.env));
+  // Docker Swarm has no warnings about volumes.
+  return { ...output, err: err.filter((line) => !line.includes("can corrupt a database")) };
 }
 
 async function createExternal(socket: string, { description }: StackCase): Promise<void> {

@@ -1,11 +1,14 @@
 // Deploys the stack cases with both command lines, and compares the objects in the cluster with those
 // that a Docker Swarm made of the same files.
+import { isDeepStrictEqual } from "node:util";
+
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
 import { SKEP } from "../../../deploy/lab/built-programs.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
 import { describeWithEngine } from "../../setup/requirements.js";
 import {
+  type CaseResult,
   comparable,
   deployCase,
   dockerPath,
@@ -57,9 +60,17 @@ describeWithEngine("stack files", (engineSocket) => {
     test.each(sameFormat)("skep stack: $name", async (one) => {
       const program = [process.execPath, SKEP];
       const result = await deployCase({ socket: skepd.socketPath, program }, one);
-      // Skep checks everything first, so a refused deployment leaves nothing.
-      const due = { ...expectedResult(one), left: [] };
+      const due = withOwnDeployment(expectedResult(one));
       expect(comparable(result, "ignored")).toEqual(comparable(due, "ignored"));
     });
   });
 });
+
+/** With `skep stack`, a refused deployment leaves nothing, and an unchanged service is not updated. */
+function withOwnDeployment(recorded: CaseResult): CaseResult {
+  type State = { services: Record<string, { Spec: unknown; PreviousSpec?: unknown }> };
+  const { changed, state } = recorded as { changed?: State; state?: State };
+  for (const [name, service] of Object.entries(changed?.services ?? {}))
+    if (isDeepStrictEqual(service.Spec, state?.services[name]?.Spec)) delete service.PreviousSpec;
+  return { ...recorded, left: [] };
+}
