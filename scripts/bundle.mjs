@@ -43,7 +43,8 @@ const PROGRAMS = ["cli", "node", "worker", AWS_FOLDER].flatMap((folder) => progr
 
 /**
  * Libraries of libraries, for what Skep does not use: gRPC's channelz, schemas of fastify's routes and
- * versions of its plugins, traces in metrics, and pino's transports.
+ * versions of its plugins, cookies of forwarded requests, traces and summaries in metrics, and pino's
+ * transports and redaction.
  */
 const OMITTED = [
   "@grpc/proto-loader",
@@ -51,6 +52,10 @@ const OMITTED = [
   "@fastify/ajv-compiler",
   "@fastify/fast-json-stringify-compiler",
   "semver",
+  "tdigest",
+  "@pinojs/redact",
+  "cookie",
+  "set-cookie-parser",
   "thread-stream",
 ];
 /** gRPC's load balancers other than the default one: a client has one address. */
@@ -73,6 +78,11 @@ const bundle = await rolldown({
       load: (id) => (OMITTED.includes(id.slice(1)) ? "module.exports = {};" : undefined),
     },
     {
+      // It checks the regular expressions of routes, and ours have none.
+      name: "omit safe-regex2",
+      load: (id) => (id.includes("safe-regex2") ? "module.exports = () => true;" : undefined),
+    },
+    {
       name: "omit balancers",
       load: (id) => (OMITTED_BALANCERS.test(id) ? "exports.setup = () => {};" : undefined),
     },
@@ -92,7 +102,7 @@ const { output } = await bundle.write({
   // As deep as the programs, because paths of other files are relative to the chunk. What only
   // `skep-aws` needs is not in the npm package.
   chunkFileNames: ({ moduleIds }) =>
-    `${moduleIds.some((id) => FOR_AWS.test(id)) ? "aws" : "chunks"}/[name]-[hash].js`,
+    `${moduleIds.some((id) => FOR_AWS.test(id)) ? "aws" : "chunks"}/[hash].js`,
   comments: false, // the notices are in LICENSES.txt
   minify: {
     compress: true,
