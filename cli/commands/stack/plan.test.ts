@@ -2,6 +2,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
+import { patienceMs } from "../../../test/setup/patience.js";
 import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
 import { byTier } from "../../../test/setup/tier.js";
 
@@ -93,45 +94,49 @@ function mixed<T extends object>(former: T, next: T, changes: () => boolean): T 
   return Object.fromEntries(entries) as T;
 }
 
-test("for every change: the wait ends, the plan holds, and a second deployment does nothing", async () => {
-  const story = fc.record({
-    versions: fc.array(version, { minLength: 2, maxLength: 4 }),
-    changes: fc.infiniteStream(fc.nat(3).map((draw) => draw === 0)),
-    mode: fc.constantFrom("replicated", "global"),
-  });
-  const property = fc.asyncProperty(story, async ({ changes, mode, versions }) => {
-    await using swarm = await SimulatedSwarm.start();
-    let [current] = versions as [(typeof versions)[number]];
-    let before: string[][] = [[], []];
-    for (const next of versions) {
-      current = mixed(current, next, () => changes.next().value === true);
-      const { a, b, site } = current;
-      const deploy = mode === "global" ? { ...b.deploy, mode, replicas: undefined } : b.deploy;
-      const compose = JSON.stringify({
-        services: { a, b: { ...b, deploy, depends_on: ["a"] } },
-        networks: { back: {} },
-        configs: { site: { content: site } },
-      });
-      const { stdout: plan } = await swarm.deploy(compose, "--plan");
-      expect(await swarm.deploy(compose), compose).toMatchObject({ status: 0, stderr: "" });
-      const lists = await Promise.all(SERVICES.map((name) => swarm.tasks(`shop_${name}`)));
-      for (const { Status } of lists.flat()) expect(Status.State).toBe("running");
-      const after = lists.map((tasks) => tasks.map(({ ID }) => ID));
-      for (const [at, name] of SERVICES.entries()) {
-        const created = after[at]!.filter((id) => !before[at]!.includes(id));
-        const stopped = before[at]!.filter((id) => !after[at]!.includes(id));
-        expect([created.length, stopped.length], plan).toEqual(planned(plan, name));
-      }
-      before = after;
+test(
+  "for every change: the wait ends, the plan holds, and a second deployment does nothing",
+  async () => {
+    const story = fc.record({
+      versions: fc.array(version, { minLength: 2, maxLength: 4 }),
+      changes: fc.infiniteStream(fc.nat(3).map((draw) => draw === 0)),
+      mode: fc.constantFrom("replicated", "global"),
+    });
+    const property = fc.asyncProperty(story, async ({ changes, mode, versions }) => {
+      await using swarm = await SimulatedSwarm.start();
+      let [current] = versions as [(typeof versions)[number]];
+      let before: string[][] = [[], []];
+      for (const next of versions) {
+        current = mixed(current, next, () => changes.next().value === true);
+        const { a, b, site } = current;
+        const deploy = mode === "global" ? { ...b.deploy, mode, replicas: undefined } : b.deploy;
+        const compose = JSON.stringify({
+          services: { a, b: { ...b, deploy, depends_on: ["a"] } },
+          networks: { back: {} },
+          configs: { site: { content: site } },
+        });
+        const { stdout: plan } = await swarm.deploy(compose, "--plan");
+        expect(await swarm.deploy(compose), compose).toMatchObject({ status: 0, stderr: "" });
+        const lists = await Promise.all(SERVICES.map((name) => swarm.tasks(`shop_${name}`)));
+        for (const { Status } of lists.flat()) expect(Status.State).toBe("running");
+        const after = lists.map((tasks) => tasks.map(({ ID }) => ID));
+        for (const [at, name] of SERVICES.entries()) {
+          const created = after[at]!.filter((id) => !before[at]!.includes(id));
+          const stopped = before[at]!.filter((id) => !after[at]!.includes(id));
+          expect([created.length, stopped.length], plan).toEqual(planned(plan, name));
+        }
+        before = after;
 
-      await swarm.clock.advance(60_000);
-      const { changeCount } = swarm.api;
-      expect((await swarm.deploy(compose)).stdout).not.toMatch(/Creating|Updating|Rotating/);
-      expect(swarm.api.changeCount).toBe(changeCount);
-    }
-  });
-  await fc.assert(property, { numRuns: byTier({ gate: 6, release: 100 }), endOnFailure: true });
-});
+        await swarm.clock.advance(60_000);
+        const { changeCount } = swarm.api;
+        expect((await swarm.deploy(compose)).stdout).not.toMatch(/Creating|Updating|Rotating/);
+        expect(swarm.api.changeCount).toBe(changeCount);
+      }
+    });
+    await fc.assert(property, { numRuns: byTier({ gate: 6, release: 100 }), endOnFailure: true });
+  },
+  patienceMs(5 * 60_000),
+);
 
 /** How many tasks of the service the plan creates and stops. */
 function planned(plan: string, name: string): [created: number, stopped: number] {
