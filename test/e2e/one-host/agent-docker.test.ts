@@ -1,8 +1,10 @@
 // An agent with a real Docker engine: external changes to containers, and outages of the engine or
 // the agent.
+import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Readable } from "node:stream";
 
 import Docker from "dockerode";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, inject, test } from "vitest";
@@ -166,6 +168,14 @@ const terminate = async (container: Docker.Container): Promise<void> => {
     ),
   );
 };
+/** An engine can miss the kernel's report if the container ends in the same moment. */
+const killAfterOom = async (container: Docker.Container): Promise<void> => {
+  const filters = { container: [container.id], event: ["oom"] };
+  const events = (await docker.getEvents({ since: 1, filters })) as Readable;
+  await once(events, "data");
+  events.destroy();
+  await container.kill();
+};
 const ENDS: readonly {
   readonly script: string;
   /** Once the task runs. */
@@ -178,8 +188,8 @@ const ENDS: readonly {
   { script: ON_SIGNAL("exit 4"), act: terminate, result: "task: non-zero exit (4)" },
   { script: "sleep 1000", act: (one) => one.kill(), result: "task: non-zero exit (137)" },
   {
-    script: ON_SIGNAL("exec tail /dev/zero"),
-    act: terminate,
+    script: "while sleep 2; do tail /dev/zero; done",
+    act: killAfterOom,
     result: "task: non-zero exit (137): killed for lack of memory (OOM)",
   },
 ];
