@@ -10,6 +10,7 @@ import {
 import type { NetworkInspect } from "../../../shared/docker-api/network.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { TaskExplanation } from "../../../shared/docker-api/plan-and-explain.js";
+import type { SystemInfo } from "../../../shared/docker-api/system.js";
 import type { Task } from "../../../shared/docker-api/task.js";
 import type { Client } from "../../client.js";
 import { defineCommand } from "../../command.js";
@@ -72,10 +73,13 @@ function targetOf(text: string): { readonly host: string; readonly port: number 
   return { host: text.slice(0, at), port };
 }
 
-/** For a service: its first running task. */
+/** For a service: its running task on the daemon's own host, or else its first. */
 async function taskOf(client: Client, reference: string): Promise<Task> {
   const tasks = await runningTasks(client, reference);
-  if (tasks?.[0] !== undefined) return tasks[0];
+  if (tasks?.[0] !== undefined) {
+    const { Swarm } = await client.call<SystemInfo>("GET", "/info");
+    return tasks.find(({ NodeID }) => NodeID === Swarm?.NodeID) ?? tasks[0];
+  }
   if (tasks !== undefined) throw new BadValueError(`service ${reference} has no running task`);
   // This route also knows the names of slots.
   const path = `/skep/v1/tasks/${encodeURIComponent(reference)}/explain`;
