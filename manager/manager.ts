@@ -249,6 +249,10 @@ export class Manager implements ApiManager {
     throw this.whyUnavailable();
   }
 
+  get hasLeader(): boolean {
+    return this.#leader !== undefined;
+  }
+
   whyUnavailable(): ClusterError {
     return this.#consensus.managers.whyUnavailable();
   }

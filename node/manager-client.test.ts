@@ -48,14 +48,24 @@ test("a node's second call reaches a manager that always needs 7 s", async () =>
   await expect(call()).resolves.toEqual({});
 });
 
-test("a follower's second call reaches a leader that always needs 7 s", async () => {
+test("a follower's first call reaches a leader that always needs 7 s", async () => {
   const { address, clock, identity } = await slowManager();
   const whyUnavailable = (): NoLeaderError => new NoLeaderError("no leader");
   const client = new LeaderClient({ identity, clock, leader: () => ({ address }), whyUnavailable });
   onTestFinished(() => client.close());
   const handleLocally = (): Promise<never> => Promise.reject(whyUnavailable());
-  const call = (): Promise<unknown> =>
-    client.call({ method: LEAVE, request: {}, handleLocally, idempotent: "no" });
-  await expect(call()).rejects.toThrow("no answer within 5000 ms");
-  await expect(call()).resolves.toEqual({});
+  const call = client.call({ method: LEAVE, request: {}, handleLocally, idempotent: "no" });
+  await expect(call).resolves.toEqual({});
+});
+
+test("a follower gives that call up after 5 s if it has lost its leader", async () => {
+  const { address, clock, identity } = await slowManager();
+  const whyUnavailable = (): NoLeaderError => new NoLeaderError("no leader");
+  const startMs = clock.nowMs();
+  const leader = () => (clock.nowMs() === startMs ? { address } : undefined);
+  const client = new LeaderClient({ identity, clock, leader, whyUnavailable });
+  onTestFinished(() => client.close());
+  const handleLocally = (): Promise<never> => Promise.reject(whyUnavailable());
+  const call = client.call({ method: LEAVE, request: {}, handleLocally, idempotent: "yes" });
+  await expect(call).rejects.toMatchObject({ code: "outcome-unknown" });
 });

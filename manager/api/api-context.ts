@@ -3,6 +3,7 @@ import type { EngineClient } from "../../shared/engine-client.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
+import { LEADER_TIMEOUT_MS, SLOW_LEADER_MS } from "../forward/leader-timeout.js";
 import type { StoreView } from "../store/core/view.js";
 import type { ApiHost, ApiManager } from "./api-host.js";
 
@@ -15,9 +16,6 @@ export interface ApiContext {
   readonly engine: EngineClient;
 }
 
-/** Without a quorum a read never completes; after this time it fails. */
-const READ_TIMEOUT_MS = 5_000;
-
 /**
  * Runs `read` on committed state that includes every write acknowledged before this request.
  * @throws NotAManagerError, NoLeaderError, and what `read` throws.
@@ -28,8 +26,10 @@ export async function readCommitted<T>(
 ): Promise<T> {
   const manager = context.host.manager();
   const timeout = new AbortController();
-  const timer = context.clock.after(READ_TIMEOUT_MS, () => {
-    timeout.abort(manager.whyUnavailable());
+  const giveUp = (): void => timeout.abort(manager.whyUnavailable());
+  let timer = context.clock.after(LEADER_TIMEOUT_MS, () => {
+    if (manager.hasLeader) timer = context.clock.after(SLOW_LEADER_MS, giveUp);
+    else giveUp();
   });
   try {
     await manager.readIndex(timeout.signal);

@@ -131,6 +131,8 @@ export interface ApiManager {
    * @throws NoLeaderError, UnavailableError
    */
   readIndex(signal: AbortSignal): Promise<void>;
+  /** A leader is known. It may be slow, but it has a quorum. */
+  readonly hasLeader: boolean;
   /** The reason for the missing quorum or leader, with the unreachable managers. */
   whyUnavailable(): ClusterError;
   /**

@@ -9,12 +9,11 @@ import {
   OutcomeUnknownError,
   UnavailableError,
 } from "../../shared/errors/cluster-error.js";
-import { GrowingTimeout } from "../../shared/growing-timeout.js";
 import type { Clock } from "../../shared/ports/clock.js";
-import { CallTimeoutError, RpcClient } from "../../shared/rpc/rpc-client.js";
+import { RpcClient } from "../../shared/rpc/rpc-client.js";
 import type { UnaryMethod } from "../../shared/rpc/rpc-method.js";
 import type { IdentitySource } from "../../shared/rpc/tls-identity.js";
-import { LEADER_TIMEOUT_MS } from "./leader-timeout.js";
+import { LEADER_TIMEOUT_MS, SLOW_LEADER_MS } from "./leader-timeout.js";
 
 /** `host:port` of the leader; undefined while none is known. */
 export type LeaderLocation = "here" | { readonly address: string } | undefined;
@@ -34,15 +33,12 @@ export interface LeaderRequest<Request, Response> {
   readonly handleLocally: () => Promise<Response>;
   /** `yes`: the request is idempotent, and is sent again even if it may have been executed. */
   readonly idempotent: "yes" | "no";
-  /** Default: 5 s. A call gets longer after the leader has answered an earlier one too late. */
+  /** Default: 5 s. A call that the leader has received gets longer, as long as it leads. */
   readonly timeoutMs?: number;
 }
 
 /** Interval of checks for a new leader: an election takes some tenths of a second. */
 const POLL_MS = 25;
-
-/** Clients of the API may give up after half a minute. */
-const CALL_TIMEOUT = { firstMs: LEADER_TIMEOUT_MS, limitMs: 20_000 };
 
 /** The called manager was not the leader, and has not executed the request. */
 const NOT_EXECUTED: readonly ErrorCode[] = ["no-leader", "proposal-dropped"];
@@ -51,7 +47,6 @@ const MAYBE_EXECUTED: readonly ErrorCode[] = ["unavailable", "outcome-unknown"];
 export class LeaderClient {
   readonly #options: LeaderClientOptions;
   readonly #closing = new AbortController();
-  #timeout = new GrowingTimeout(CALL_TIMEOUT);
   #client: RpcClient | undefined;
 
   constructor(options: LeaderClientOptions) {
@@ -101,38 +96,28 @@ export class LeaderClient {
     const { clock } = this.#options;
     const client = this.#clientFor(location.address);
     const lost = new AbortController();
-    const watch = this.#watchLeader(location.address, lost);
-    const [timeout, startedMs] = [this.#timeout, clock.nowMs()];
-    const allowedMs = timeout.ms;
-    const timeoutMs = Math.max(1, endMs - startedMs) + allowedMs - CALL_TIMEOUT.firstMs;
+    const watch = this.#watchLeader(location.address, endMs, lost);
+    const timeoutMs = Math.max(0, endMs - clock.nowMs()) + SLOW_LEADER_MS;
     try {
       const signal = AbortSignal.any([lost.signal, this.#closing.signal]);
-      const response = await client.call(method, request, { signal, timeoutMs });
-      timeout.succeeded(clock.nowMs() - startedMs);
-      return response;
-    } catch (error) {
-      // Without a leader a longer wait is of no use. Concurrent calls count as one failure.
-      const isSlow = error instanceof CallTimeoutError && this.#options.leader() !== undefined;
-      if (isSlow && timeout.ms === allowedMs) timeout.grow();
-      throw error;
+      return await client.call(method, request, { signal, timeoutMs });
     } finally {
       watch.stop();
     }
   }
 
   /**
-   * Aborts the call once there is another leader: one behind a network partition would never
-   * answer. It may have executed the request.
+   * Aborts the call once there is another leader, or none at `endMs`: one behind a network partition
+   * would never answer. It may have executed the request.
    */
-  #watchLeader(address: string, lost: AbortController): { stop: () => void } {
+  #watchLeader(address: string, endMs: number, lost: AbortController): { stop: () => void } {
     const { clock, leader } = this.#options;
     const poll = (): ReturnType<Clock["after"]> =>
       clock.after(POLL_MS, () => {
         const location = leader();
-        if (location !== "here" && (location === undefined || location.address === address)) {
-          timer = poll();
-        } else
-          lost.abort(new UnavailableError(`the manager at ${address} is no longer the leader`));
+        const isSame = location !== "here" && location?.address === address;
+        if (isSame || (location === undefined && clock.nowMs() < endMs)) timer = poll();
+        else lost.abort(new UnavailableError(`the manager at ${address} is no longer the leader`));
       });
     let timer = poll();
     return { stop: () => timer.cancel() };
@@ -141,7 +126,6 @@ export class LeaderClient {
   #clientFor(address: string): RpcClient {
     if (this.#client?.address === address) return this.#client;
     this.#client?.close();
-    this.#timeout = new GrowingTimeout(CALL_TIMEOUT);
     const { clock, identity } = this.#options;
     this.#client = new RpcClient({ address, trust: { kind: "member", identity }, clock });
     return this.#client;

@@ -17,7 +17,12 @@ import { LeaderClient } from "./leader-client.js";
 const MEMBERS = ["1", "2", "3", "4", "5"] as MemberId[];
 
 /** The first of five managers, which reaches the first `reachable` of them. */
-function managerList(clock: ManualClock, reachable: number, voters = MEMBERS): ManagerList {
+function managerList(
+  clock: ManualClock,
+  reachable: number,
+  voters = MEMBERS,
+  leader?: MemberId,
+): ManagerList {
   const nodes = MEMBERS.map((memberId) => ({
     ...sampleNode({ id: `host${memberId}` }),
     manager: { memberId, address: `10.0.0.${memberId}:2377` },
@@ -27,7 +32,7 @@ function managerList(clock: ManualClock, reachable: number, voters = MEMBERS): M
     store: { committed: { nodes: () => nodes } } as unknown as StoreReader,
     self: MEMBERS[0]!,
     others: [],
-    status: () => ({ membership }) as unknown as RaftStatus,
+    status: () => ({ membership, leader }) as unknown as RaftStatus,
     linkState: (member) => (MEMBERS.indexOf(member) < reachable ? "up" : undefined),
     catchUp: () => Promise.resolve(false),
     clock,
@@ -37,6 +42,7 @@ function managerList(clock: ManualClock, reachable: number, voters = MEMBERS): M
 function read(clock: ManualClock, managers: ManagerList): Promise<unknown> {
   const manager = {
     whyUnavailable: () => managers.whyUnavailable(),
+    hasLeader: managers.whyUnavailable().message.startsWith("The leader"),
     readIndex: (signal: AbortSignal) => clock.sleep(60_000, signal),
   };
   const context = { clock, host: { manager: () => manager } } as unknown as ApiContext;
@@ -87,5 +93,18 @@ test("with a majority within reach, the error names the election instead", () =>
 test("a manager that does not know the others yet says that it is joining", () => {
   expect(managerList(new ManualClock(), 0, []).whyUnavailable().message).toBe(
     "This manager is still joining the swarm; try again",
+  );
+});
+
+test("a read waits 20 s for a leader that is slow, and the error names it", async () => {
+  const clock = new ManualClock();
+  let outcome: unknown = "waiting";
+  const settle = (result: unknown): void => void (outcome = result);
+  read(clock, managerList(clock, 3, MEMBERS, MEMBERS[1])).then(settle, settle);
+  await clock.advance(19_900);
+  expect(outcome).toBe("waiting");
+  await clock.advance(100);
+  expect((outcome as Error).message).toBe(
+    "The leader of the swarm, host2 (10.0.0.2:2377), has not answered in time; try again",
   );
 });

@@ -138,6 +138,13 @@ export class ManagerList {
     const lead = "The swarm does not have a leader.";
     if (voters.length === 0)
       return new NoLeaderError("This manager is still joining the swarm; try again");
+    const leader = this.#options.status()?.leader;
+    if (up >= needed && leader !== undefined && this.isReachable(leader)) {
+      const name = this.#nameOf(leader);
+      return new NoLeaderError(
+        `The leader of the swarm, ${name}, has not answered in time; try again`,
+      );
+    }
     if (up >= needed) return new NoLeaderError(`${lead} One is being elected; try again`);
     return new NoLeaderError(
       `${lead} It's possible that too few managers are online: of ${voters.length} managers ${up} can be reached from here, ` +

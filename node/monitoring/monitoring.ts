@@ -112,10 +112,9 @@ export class Monitoring implements MonitoringHandler {
     const { membership } = this.#options;
     const worker = membership.node?.worker;
     const manager = membership.node?.manager;
-    const hasLeader = manager?.raftStatus().members.some(({ role }) => role === "leader") ?? true;
     return obstacles({
       swarm: membership.status(),
-      ...(!hasLeader && manager && { leaderProblem: manager.whyUnavailable().message }),
+      ...(manager?.hasLeader === false && { leaderProblem: manager.whyUnavailable().message }),
       ...(worker && { session: worker.session }),
       ...(worker?.engineHealth && { engine: worker.engineHealth }),
     });

@@ -250,6 +250,7 @@ export class ApiFixture {
       usage: new UsageReader(this.#tunnels, this.#clock),
       volumes: this.#volumes,
       readIndex: () => Promise.resolve(),
+      hasLeader: false,
       whyUnavailable: () => new NoLeaderError("The swarm does not have a leader."),
       forward: () => Promise.reject(new NoLeaderError("The swarm does not have a leader.")),
       isOnlyManager: true,
