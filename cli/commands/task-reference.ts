@@ -2,8 +2,9 @@
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
 import type { Client } from "../client.js";
-import { DaemonResponseError, UsageError } from "../errors.js";
+import { UsageError } from "../errors.js";
 import { filterQuery } from "../flags/filter.js";
+import { unless } from "../optional-answer.js";
 
 /** So many are named in the message about a service with several. */
 const TASKS_SHOWN = 5;
@@ -17,7 +18,7 @@ export async function containerReference(client: Client, reference: string): Pro
   const tasks = await runningTasks(client, reference);
   if (tasks === undefined) return reference;
   const local = client.call("GET", `/containers/${encodeURIComponent(reference)}/json`);
-  if ((await unlessRefused(local)) !== undefined) return reference;
+  if ((await unless("refused", local)) !== undefined) return reference;
   const [only, ...others] = tasks;
   if (only === undefined) throw new UsageError(`service ${reference} has no running task`);
   if (others.length === 0) return only.ID;
@@ -31,7 +32,8 @@ export async function containerReference(client: Client, reference: string): Pro
 /** Ordered by slot. Undefined if no service has this name, or the host is no manager. */
 export async function runningTasks(client: Client, name: string): Promise<Task[] | undefined> {
   if (name.includes(".")) return undefined; // only names of tasks have one
-  const service = await unlessRefused(
+  const service = await unless(
+    "refused",
     client.call<Service>("GET", `/services/${encodeURIComponent(name)}`),
   );
   if (service === undefined || (service.Spec.Name !== name && service.ID !== name))
@@ -41,13 +43,4 @@ export async function runningTasks(client: Client, name: string): Promise<Task[]
     .filter(({ Status }) => Status.State === "running" && Status.NodeDown !== true)
     .filter(({ DesiredState: desired }) => desired === "running" || desired === "complete")
     .sort((a, b) => (a.Slot ?? 0) - (b.Slot ?? 0));
-}
-
-async function unlessRefused<T>(answer: Promise<T>): Promise<T | undefined> {
-  try {
-    return await answer;
-  } catch (error) {
-    if (error instanceof DaemonResponseError) return undefined;
-    throw error;
-  }
 }

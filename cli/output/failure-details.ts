@@ -1,19 +1,19 @@
 /** Why the tasks of a service do not run: how the last one ended, its last output, and its health. */
 import type { ServiceExplanation } from "../../shared/docker-api/plan-and-explain.js";
 import type { Task } from "../../shared/docker-api/task.js";
-import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { type ContainerHealth, failedCheck } from "../../shared/model/container-health.js";
 import { printable, withoutColours } from "../../shared/printable-text.js";
 import type { Client } from "../client.js";
+import { unless } from "../optional-answer.js";
 import { logFrames } from "./log-frames.js";
 
 const LOG_LINES = 10;
 const LINE_CHARACTERS_MAX = 400;
 
-/** Indented, to follow a line about the service. Empty if nothing is known. */
+/** Indented, to follow a line about the service. Empty if nothing is known: a failed request must not hide the failure that it is about. */
 export async function failureDetails(client: Client, serviceId: string): Promise<string[]> {
   const path = `/skep/v1/services/${serviceId}/explain`;
-  const explained = await ifAvailable(client.call<ServiceExplanation>("GET", path));
+  const explained = await unless("failed", client.call<ServiceExplanation>("GET", path));
   const lines = explained === undefined ? [] : await failureLines(client, explained);
   return lines.map((line) => `  ${line}`);
 }
@@ -27,7 +27,8 @@ export async function failureLines(
   const starting = tasks.find(({ State: state }) => state === "starting");
   if (starting === undefined) return [];
   const path = `/containers/${starting.ID}/json`;
-  const found = await ifAvailable(
+  const found = await unless(
+    "failed",
     client.call<{ State: { Health?: ContainerHealth } }>("GET", path),
   );
   const output = failedCheck(found?.State.Health);
@@ -37,7 +38,7 @@ export async function failureLines(
 }
 
 async function logLines(client: Client, taskId: string): Promise<string[]> {
-  const lines = (await ifAvailable(readLog(client, taskId))) ?? [];
+  const lines = (await unless("failed", readLog(client, taskId))) ?? [];
   return lines.map(
     (line) => `  | ${printable(withoutColours(line).slice(0, LINE_CHARACTERS_MAX))}`,
   );
@@ -54,14 +55,4 @@ async function readLog(client: Client, taskId: string): Promise<string[]> {
       if (stream !== "error") chunks.push(text);
   const lines = Buffer.concat(chunks).toString().replaceAll("\t", "  ").split(/\r?\n/);
   return lines.filter((line) => line.trim() !== "");
-}
-
-/** Details must not hide the failure that they are about. */
-async function ifAvailable<T>(answer: Promise<T>): Promise<T | undefined> {
-  try {
-    return await answer;
-  } catch (error) {
-    if (error instanceof ClusterError) return undefined;
-    throw error;
-  }
 }

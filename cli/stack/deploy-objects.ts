@@ -6,23 +6,11 @@ import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { FileStep } from "../../shared/docker-api/stack-plan.js";
 import type { Client } from "../client.js";
 import { type CommandContext, printLine } from "../context.js";
-import { DaemonResponseError, UsageError } from "../errors.js";
+import { UsageError } from "../errors.js";
+import { unless } from "../optional-answer.js";
 import type { StackNetworks } from "./specs/networks.js";
 import type { StackSpec } from "./specs/stack-spec.js";
 import { findStackObjects } from "./stack-objects.js";
-
-const HTTP_NOT_FOUND = 404;
-
-/** Undefined if it does not exist. */
-async function unlessMissing<T>(answer: Promise<T>): Promise<T | undefined> {
-  try {
-    return await answer;
-  } catch (error) {
-    if (error instanceof DaemonResponseError && error.httpStatus === HTTP_NOT_FOUND)
-      return undefined;
-    throw error;
-  }
-}
 
 /**
  * The networks that a deployment must create.
@@ -35,7 +23,7 @@ export async function missingNetworks(
 ): Promise<NetworkCreateRequest[]> {
   for (const name of external) {
     const path = `/networks/${encodeURIComponent(name)}`;
-    const network = await unlessMissing(client.call<Network>("GET", path));
+    const network = await unless("missing", client.call<Network>("GET", path));
     if (network?.Scope === "swarm") continue;
     throw new UsageError(
       network === undefined

@@ -183,3 +183,21 @@ test.each([
   expect((await skep("backup", ...flags, file)).stderr).toBe(message);
   await expect(stat(file)).rejects.toThrow("ENOENT");
 });
+
+test("- is the standard stream, for the backup and for its key", async () => {
+  hasSecrets = "false";
+  expect(await skep("backup", "-")).toMatchObject({ status: 0, stdout: STATE.toString() });
+  expect((await runWith({ input: STATE }, ["restore", "-"])).status).toBe(0);
+  await expect(stat("-")).rejects.toThrow("ENOENT");
+
+  hasSecrets = "true";
+  expect((await skep("backup", "-")).stderr).toContain("add --key-file or --passphrase-file");
+  const [first, second] = [join(folder, "piped-1"), join(folder, "piped-2")];
+  await skep("backup", first);
+  const files = { "-": await readFile(`${first}.key`) };
+  expect((await runWith({ files }, ["backup", "--key-file", "-", second])).status).toBe(0);
+  expect((await runWith({ files }, ["restore", "--key-file", "-", second])).status).toBe(0);
+  const input = await readFile(second);
+  await runWith({ input }, ["restore", "--key-file", `${first}.key`, "-"]);
+  expect(restored).toEqual([STATE, STATE, STATE]);
+});

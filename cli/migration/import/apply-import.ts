@@ -2,6 +2,7 @@
 import type { Config } from "../../../shared/docker-api/config.js";
 import type { Secret } from "../../../shared/docker-api/secret.js";
 import type {
+  Service,
   ServiceCreateResponse,
   ServiceSpec,
 } from "../../../shared/docker-api/service-spec.js";
@@ -11,7 +12,7 @@ import { updateNode } from "../../commands/node/update-node.js";
 import { applyUpdate, inspectService } from "../../commands/service/apply-update.js";
 import { registryAuthFor } from "../../commands/service/registry-auth.js";
 import { type CommandContext, printLine } from "../../context.js";
-import { DaemonResponseError } from "../../errors.js";
+import { unless } from "../../optional-answer.js";
 import { withIds } from "../named-references.js";
 import { waiting } from "./hand-over-marks.js";
 import type { ImportPlan, PlannedFile } from "./plan-import.js";
@@ -101,16 +102,8 @@ export async function deployService(
   return created.ID;
 }
 
-const HTTP_NOT_FOUND = 404;
-
-export async function findService(client: Client, name: string) {
-  try {
-    return await inspectService(client, name);
-  } catch (error) {
-    if (error instanceof DaemonResponseError && error.httpStatus === HTTP_NOT_FOUND)
-      return undefined;
-    throw error;
-  }
+export function findService(client: Client, name: string): Promise<Service | undefined> {
+  return unless("missing", inspectService(client, name));
 }
 
 async function idsOf(client: Client, kind: "secrets" | "configs"): Promise<Map<string, string>> {

@@ -66,6 +66,22 @@ test("services are reported with their tasks", async () => {
   expect(samplesOf(metrics, "skep_tasks")["pending"]).toBe(1);
 });
 
+test("a task on a node that is down counts as lost, and not as running", async () => {
+  const { store } = createMemoryStore({ clock: new ManualClock() });
+  const { service, revision } = sampleService();
+  await store.update((tx) => {
+    tx.apply({ kind: "create-service", service, revision });
+    for (const state of ["ready", "down"] as const) {
+      const node = sampleNode({ id: state });
+      tx.apply({ kind: "create-node", node: { ...node, status: { ...node.status, state } } });
+      const task = { ...sampleTask({ id: `on-${state}`, state: "running" }), nodeId: node.id };
+      tx.apply({ kind: "create-task", task });
+    }
+  });
+  const metrics = clusterMetrics({ view: store.committed, sessions: 1, waiting: new Map() });
+  expect(samplesOf(metrics, "skep_tasks")).toMatchObject({ running: 1, lost: 1 });
+});
+
 test("without a manager every metric keeps its description", () => {
   for (const metrics of [raftMetrics(undefined), clusterMetrics(undefined)]) {
     expect(metrics.length).toBeGreaterThan(0);

@@ -1,0 +1,26 @@
+/** Requests whose failure is an answer, too. */
+import { ClusterError } from "../shared/errors/cluster-error.js";
+import { DaemonResponseError } from "./errors.js";
+
+const HTTP_NOT_FOUND = 404;
+
+const FAILURES = {
+  missing: (error: unknown): boolean =>
+    error instanceof DaemonResponseError && error.httpStatus === HTTP_NOT_FOUND,
+  refused: (error: unknown): boolean => error instanceof DaemonResponseError,
+  /** Also if the daemon cannot be reached. */
+  failed: (error: unknown): boolean => error instanceof ClusterError,
+};
+
+/** @returns undefined after this kind of failure; other kinds are thrown */
+export async function unless<T>(
+  failure: keyof typeof FAILURES,
+  answer: Promise<T>,
+): Promise<T | undefined> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (FAILURES[failure](error)) return undefined;
+    throw error;
+  }
+}
