@@ -9,7 +9,12 @@ import type { RaftReport } from "../shared/docker-api/raft-report.js";
 import type { ClusterError } from "../shared/errors/cluster-error.js";
 import type { NodeId } from "../shared/model/ids.js";
 import type { Node } from "../shared/model/node.js";
-import { type IssueRequest, type IssueResponse, REPORT_LOCKED } from "../shared/rpc/ca-rpc.js";
+import {
+  CONFIRM_UNLOCK_KEY,
+  type IssueRequest,
+  type IssueResponse,
+  REPORT_LOCKED,
+} from "../shared/rpc/ca-rpc.js";
 import type { HostPort } from "../shared/rpc/host-port.js";
 import { FIND_NAMED_IMAGES } from "../shared/rpc/images-rpc.js";
 import type { RpcServer } from "../shared/rpc/rpc-server.js";
@@ -18,6 +23,8 @@ import { RecentlyReleased } from "./allocator/core/recently-released.js";
 import type { ApiManager, Backup, ManagerAddress, ManagerReachability } from "./api/api-host.js";
 import { AttachmentService } from "./attachments/attachment-service.js";
 import { Autolock } from "./autolock/autolock.js";
+import { SpareKeys } from "./autolock/spare-keys.js";
+import { markSeen } from "./autolock/unseen-key.js";
 import { Issuer } from "./ca/issuer.js";
 import { RootRotator } from "./ca/root-rotator.js";
 import { Consensus, type ConsensusOptions } from "./consensus.js";
@@ -78,6 +85,7 @@ export class Manager implements ApiManager {
   readonly #autolock: Autolock;
   readonly #closing = new AbortController();
   #started = false;
+  #confirming: Promise<void> | undefined;
   #knownManagers = "";
   /** Of the current term, or of the last one. */
   #taskLoops: TaskLoops | undefined;
@@ -149,6 +157,7 @@ export class Manager implements ApiManager {
       ...options,
       store,
       files: log.files,
+      spareKeys: new SpareKeys(options.dataDir, random),
       catchUp: () => this.#catchUp(),
     });
   }
@@ -166,6 +175,7 @@ export class Manager implements ApiManager {
       managers.reportLocked(nodeId as NodeId);
       return Promise.resolve({});
     });
+    forwarded.unary(CONFIRM_UNLOCK_KEY, ({ unlockKey }) => this.#markSeen(unlockKey));
     this.issuer.serveOn(forwarded);
     this.#attachmentService.serveOn(forwarded);
     forwarded.unary(FIND_NAMED_IMAGES, (request) =>
@@ -235,8 +245,25 @@ export class Manager implements ApiManager {
     if (this.#started) this.#loops.leadershipChanged(this.#consensus.log.leadership);
   }
 
-  followUnlockKey(): Promise<void> {
-    return this.#autolock.reconcile();
+  async followUnlockKey(): Promise<void> {
+    await this.#confirming;
+    await this.#autolock.reconcile();
+  }
+
+  confirmUnlockKey(unlockKey: string): void {
+    const handleLocally = (): Promise<Record<string, never>> => this.#markSeen(unlockKey);
+    const request = { unlockKey };
+    this.#confirming = this.#leaderClient
+      .call({ method: CONFIRM_UNLOCK_KEY, request, handleLocally, idempotent: "yes" })
+      .then(() => this.#catchUp())
+      .catch((error: unknown) => {
+        this.#options.logger.warn({ error }, "the unlock key counts as unseen: fetch it again");
+      });
+  }
+
+  async #markSeen(unlockKey: string): Promise<Record<string, never>> {
+    await markSeen(this.store, unlockKey);
+    return {};
   }
 
   async readIndex(signal: AbortSignal): Promise<void> {
@@ -328,6 +355,7 @@ export class Manager implements ApiManager {
    * Transfers leadership, stops the loops and closes the log. Everything acknowledged is on disk.
    */
   async close(): Promise<void> {
+    if (this.#confirming !== undefined) await this.followUnlockKey();
     this.events.close();
     this.#closing.abort(new Error("the manager is stopping"));
     this.logs.close();

@@ -1,10 +1,14 @@
 /** Creates what the first manager of a new cluster starts with: its identity and the first state. */
+import { isAutolocked } from "../manager/api/swarm/core/check-swarm.js";
+import { SpareKeys } from "../manager/autolock/spare-keys.js";
+import { checkOwnRoot } from "../manager/ca/own-root.js";
 import type { SwarmInitRequest } from "../shared/docker-api/swarm-spec.js";
 import { createUnlockKey } from "../shared/encryption/unlock-key.js";
 import type { ClusterNodeOptions } from "./cluster-node.js";
 import { listHostRoutes } from "./create-network.js";
 import { initIdentity } from "./identity.js";
-import { initialClusterState, isAutolocked } from "./initial-cluster-state.js";
+import { initialClusterState } from "./initial-cluster-state.js";
+import { managerFolder } from "./manager-folder.js";
 
 export async function createCluster(
   request: SwarmInitRequest,
@@ -15,7 +19,11 @@ export async function createCluster(
 ): Promise<Pick<ClusterNodeOptions, "founding" | "identity">> {
   const { clock, dataDir, hostname, random } = host;
   const unlockKey = isAutolocked(request) ? createUnlockKey(random) : undefined;
-  const { identity, authority } = await initIdentity({ dataDir, clock, random, unlockKey });
+  const { SigningCACert: certificate = "", SigningCAKey: key = "" } = request.Spec?.CAConfig ?? {};
+  const root = certificate === "" ? undefined : checkOwnRoot({ certificate, key }, clock.wallMs());
+  const { identity, authority } = await initIdentity({ dataDir, clock, random, root, unlockKey });
+  if (unlockKey !== undefined)
+    await new SpareKeys(managerFolder(dataDir), random).add(undefined, unlockKey);
   const issued = { node: identity.node, authority, unlockKey };
   const routes = await listHostRoutes(host);
   return { identity, founding: initialClusterState(request, issued, host, { hostname, routes }) };

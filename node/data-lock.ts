@@ -36,9 +36,8 @@ export async function lockDataDir(dataDir: string): Promise<DataLock> {
     const held = outcome === "held" || (outcome === "unknown" && (await isHeldByOther(holder)));
     if (held) throw inUse(dataDir, readFileSync(path, "utf8").trim());
     const own = `${process.pid} ${(await startTimeOf(process.pid)) ?? UNKNOWN_START}\n`;
-    // Written in place: a new file would not have the lock.
-    ftruncateSync(file);
-    writeSync(file, own, 0);
+    // Written in place: a new file would not have the lock, and an emptied one needs free space.
+    ftruncateSync(file, writeSync(file, own, 0));
     return heldUntilReleased(file);
   } catch (error) {
     closeSync(file);

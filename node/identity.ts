@@ -253,6 +253,8 @@ export async function loadIdentity(
  */
 export async function initIdentity(options: {
   readonly dataDir: string;
+  /** The user's own, with its key. */
+  readonly root?: Authority | undefined;
   /** With autolock. */
   readonly unlockKey?: string | undefined;
   readonly clock: Clock;
@@ -261,7 +263,7 @@ export async function initIdentity(options: {
   const { clock, random } = options;
   const clusterId = newId<ClusterId>(random);
   const nowWallMs = clock.wallMs();
-  const authority = await createAuthority(clusterId, nowWallMs);
+  const authority = options.root ?? (await createAuthority(clusterId, nowWallMs));
   const identity = await issueFirstCertificate({ ...options, authority, clusterId });
   return { identity, authority };
 }

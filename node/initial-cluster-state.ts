@@ -17,11 +17,6 @@ import { interfaceAddresses } from "./interface-addresses.js";
 /** Incremented by each restore and by `--force-new-cluster`. */
 const FIRST_EPOCH = 1;
 
-/** Docker's clients request autolock in either place. */
-export function isAutolocked({ AutoLockManagers, Spec }: SwarmInitRequest): boolean {
-  return AutoLockManagers === true || Spec?.EncryptionConfig?.AutoLockManagers === true;
-}
-
 export function initialClusterState(
   request: SwarmInitRequest,
   issued: {
@@ -44,8 +39,11 @@ export function initialClusterState(
     subnetBits: SubnetSize || DEFAULT_DATA_PATH.subnetBits,
     port: DataPathPort || DEFAULT_DATA_PATH.port,
   };
+  // The key of a root belongs to `authority`: the spec is shown to every client.
+  const { SigningCACert: _root, SigningCAKey: _key, ...CAConfig } = request.Spec?.CAConfig ?? {};
   const spec = completeSwarmSpec({
     ...request.Spec,
+    CAConfig,
     Name: "default",
     EncryptionConfig: { AutoLockManagers: unlockKey !== undefined },
   });
@@ -57,7 +55,7 @@ export function initialClusterState(
       ...times,
       ...{ spec, authority, joinTokens, dataPath },
       epoch: FIRST_EPOCH,
-      ...(unlockKey !== undefined && { unlockKey }),
+      ...(unlockKey !== undefined && { unlockKey, unlockKeyUnseen: true }),
     },
     ingress: makeNetwork({
       id: newId<NetworkId>(random),

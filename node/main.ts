@@ -8,6 +8,7 @@ import { pinoLogger } from "../shared/ports/pino-logger.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { systemRandom } from "../shared/ports/system-random.js";
 import { type Flags, readFlags } from "./flags.js";
+import { explainFullDisk } from "./full-disk.js";
 import { parseGenericResources } from "./generic-resources.js";
 import { openJoinSource } from "./join-source/join-source.js";
 import { Skepd, type SkepdOptions } from "./skepd.js";
@@ -23,7 +24,8 @@ void readFlags(process.argv.slice(2)).then(run, (error: unknown) => {
 async function run(flags: Flags): Promise<void> {
   const measurements = new Measurements();
   const logger = reportingBugs(pinoLogger(flags.logLevel), () => measurements.bugs.increase());
-  const fail = (error: unknown): void => {
+  const fail = (cause: unknown): void => {
+    const error = explainFullDisk(cause, flags.dataDir);
     logger.error({ error }, "skepd exits after a fatal error");
     console.error(`skepd: ${error instanceof Error ? error.message : String(error)}`);
     process.exit(1);

@@ -6,6 +6,7 @@ import { beforeEach, expect, onTestFinished, test } from "vitest";
 
 import { seededRandom } from "../shared/ports/random.js";
 import { parseHostPort } from "../shared/rpc/host-port.js";
+import { createRoot } from "../test/certificates.js";
 import { patientClock } from "../test/setup/patient-clock.js";
 import { createHost as createTestHost, joinRequest, temporaryFolder } from "../test/test-host.js";
 import { initIdentity } from "./identity.js";
@@ -33,6 +34,15 @@ test("a cluster survives a restart, at the same address", async () => {
   expect(second.status()).toMatchObject({ state: "active", role: "manager", nodeId });
   expect(second.status().managers).toEqual([manager]);
   expect(second.node?.manager?.store.committed.cluster()?.id).toBe(hash);
+});
+
+test("a swarm begins with the root certificate that the request has", async () => {
+  const { certificatePem: SigningCACert, keyPem: SigningCAKey } = await createRoot();
+  const host = createHost();
+  await host.init({ Spec: { CAConfig: { SigningCACert, SigningCAKey } } });
+  expect(host.node!.identity.rootPem).toBe(SigningCACert);
+  const { spec } = host.node!.manager!.store.committed.cluster()!;
+  expect(JSON.stringify(spec)).not.toContain("-----BEGIN");
 });
 
 test("right after init the node is ready and has its hostname", async () => {

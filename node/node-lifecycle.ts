@@ -6,8 +6,10 @@
  */
 import type { LocalNodeStatus, SwarmLifecycle } from "../manager/api/api-host.js";
 import { swarmLocked } from "../manager/api/core/not-a-manager.js";
+import { checkSameDataPath } from "../manager/api/swarm/core/check-swarm.js";
 import type { SwarmInitRequest, SwarmJoinRequest } from "../shared/docker-api/swarm-spec.js";
 import { FailedPreconditionError } from "../shared/errors/cluster-error.js";
+import { dataPathOf } from "../shared/model/cluster.js";
 import type { NodeId } from "../shared/model/ids.js";
 import { completeRemoteAddress } from "./addresses.js";
 import { certificateProblem } from "./certificate-problem.js";
@@ -17,6 +19,7 @@ import { hasRunAsNode, removeClusterState } from "./cluster-state.js";
 import { localNodeStatus } from "./core/local-node-status.js";
 import { managerCallTimeout } from "./first-reachable.js";
 import { type FormerNode, readFormerNode, removeFormerNode } from "./former-node.js";
+import { explainFullDisk } from "./full-disk.js";
 import { hasIdentity, missingIdentity } from "./identity-files.js";
 import { interfaceAddresses } from "./interface-addresses.js";
 import { leaveWarning } from "./leave-warning.js";
@@ -30,7 +33,12 @@ import {
   readNodeSettings,
 } from "./node-settings.js";
 import { checkDataPathPort } from "./port-conflicts.js";
-import { type AddressFlags, resolveAddresses, updateAddresses } from "./resolve-addresses.js";
+import {
+  type AddressFlags,
+  changeAddresses,
+  resolveAddresses,
+  updateAddresses,
+} from "./resolve-addresses.js";
 import {
   type HostNameOptions,
   type LookUpHost,
@@ -145,7 +153,8 @@ export class NodeLifecycle implements SwarmLifecycle {
 
   init(request: SwarmInitRequest): Promise<NodeId> {
     const node = this.#node;
-    if (request.ForceNewCluster === true && node !== undefined) return this.#forceNewCluster(node);
+    if (request.ForceNewCluster === true && node !== undefined)
+      return this.#forceNewCluster(node, request);
     return this.#enter(async () => {
       await checkDataPathPort(request.DataPathPort ?? 0, this.#options.network);
       const settings = await this.#settings(request);
@@ -238,19 +247,26 @@ export class NodeLifecycle implements SwarmLifecycle {
    * `--force-new-cluster`: restarts this manager as the only one, with the state it has. Tasks of
    * all nodes keep running.
    */
-  #forceNewCluster(node: ClusterNode): Promise<NodeId> {
+  #forceNewCluster(node: ClusterNode, request: SwarmInitRequest): Promise<NodeId> {
     return this.#exclusively(ALREADY_LEAVING, async () => {
       if (node.isLocked) throw swarmLocked();
       if (node.manager === undefined) throw new FailedPreconditionError(NOT_A_MANAGER);
       const { forceNewCluster } = await import("../manager/force-new-cluster.js");
       const { identity, settings } = node;
+      checkSameDataPath(request, dataPathOf(node.manager.store.committed.cluster()));
+      const interfaces = interfaceAddresses();
+      const resolved = await resolveOwnAddresses(request, interfaces, this.#names);
+      const addresses = changeAddresses(settings.addresses, resolved, interfaces);
       await node.close();
       try {
         const dataDir = managerFolder(this.#options.dataDir);
         const unlockKey = identity.unlockKeys.at(-1);
         await forceNewCluster({ ...this.#options, dataDir, unlockKey });
-      } finally {
+        const moved = { ...settings, addresses };
+        this.#node = await this.#start({ identity, settings: moved, entry: "again" });
+      } catch (error) {
         this.#node = await this.#start({ identity, settings, entry: "again" });
+        throw error;
       }
       return identity.node.nodeId;
     });
@@ -324,7 +340,9 @@ export class NodeLifecycle implements SwarmLifecycle {
     if (this.#pending !== undefined) throw new FailedPreconditionError(refusal);
     const pending = step().finally(() => (this.#pending = undefined));
     this.#pending = pending;
-    return await pending;
+    return await pending.catch((error: unknown) => {
+      throw explainFullDisk(error, this.#options.dataDir);
+    });
   }
 
   /**

@@ -4,11 +4,17 @@
  */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 
-import { readFileIfExists, replaceFile, syncFolder } from "../shared/durable-file.js";
+import {
+  readFileIfExists,
+  readReplaceableJson,
+  replaceFile,
+  syncFolder,
+} from "../shared/durable-file.js";
 import { FailedPreconditionError } from "../shared/errors/cluster-error.js";
 import type { EngineKind } from "./choose-engine.js";
 import { decodeStored, encodeStored } from "./stored-format.js";
@@ -86,8 +92,12 @@ function howToReplace(path: string): string {
   );
 }
 
+/** Unchanged settings need no free space, so that a node starts on a full disk. */
 export async function writeNodeSettings(dataDir: string, settings: NodeSettings): Promise<void> {
-  await replaceFile(join(dataDir, FILE), encodeStored(settings), "durable");
+  const [path, text] = [join(dataDir, FILE), encodeStored(settings)];
+  const stored = await readReplaceableJson(path, undefined);
+  if (isDeepStrictEqual(stored, JSON.parse(text))) await syncFolder(dataDir);
+  else await replaceFile(path, text, "durable");
 }
 
 /** Durable, so that the state that is deleted next is not taken for that of a node. */

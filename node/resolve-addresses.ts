@@ -55,6 +55,21 @@ export function resolveAddresses(
 }
 
 /**
+ * Addresses after `--force-new-cluster`: those that the request does not name stay.
+ * @throws InvalidArgumentError naming the invalid value.
+ */
+export function changeAddresses(
+  settled: NodeAddresses,
+  request: AddressRequest,
+  addresses: readonly InterfaceAddress[],
+): NodeAddresses {
+  const present = { listen: settled.listen, advertise: undefined };
+  const { daemon: _daemon, ...named } = resolveAddresses(request, present, addresses);
+  const advertise = followPort(settled.advertise, settled.listen.port, named.listen.port);
+  return { ...settled, ...(advertise && { advertise }), ...named };
+}
+
+/**
  * Addresses after a restart. Stored ones are kept, unless the command line has changed since they
  * were stored.
  * @param advertised `daemon.advertise` with its host name resolved.

@@ -32,14 +32,24 @@ async function readableIn(folder: string, secrets: readonly string[]): Promise<s
 }
 
 /** Turns autolock on or off, or replaces its key. */
-async function setAutolock(host: NodeLifecycle, unlockKey: string | undefined): Promise<void> {
+async function setAutolock(
+  host: NodeLifecycle,
+  unlockKey: string | undefined,
+  shown: "seen" | "unseen" = "seen",
+): Promise<void> {
   const { store } = host.node!.manager!;
   await store.update((tx) => {
     const { spec } = tx.view.cluster()!;
     const EncryptionConfig = { AutoLockManagers: unlockKey !== undefined };
-    const key = unlockKey === undefined ? {} : { unlockKey };
+    const key = unlockKey === undefined ? {} : { unlockKey, unlockKeyUnseen: shown === "unseen" };
     tx.apply({ kind: "update-cluster", spec: { ...spec, EncryptionConfig }, ...key });
   });
+  await host.node!.manager!.followUnlockKey();
+}
+
+/** As the API does after it has sent the key to a client. */
+async function showKey(host: NodeLifecycle): Promise<void> {
+  host.node!.manager!.confirmUnlockKey(clusterOf(host).unlockKey!);
   await host.node!.manager!.followUnlockKey();
 }
 
@@ -47,6 +57,7 @@ test("a locked manager restarts locked, and only the right key unlocks it", asyn
   const dataDir = await temporaryFolder();
   const first = createHost(dataDir);
   await first.init({ AutoLockManagers: true });
+  await showKey(first);
   const { id, spec, unlockKey = "" } = clusterOf(first);
   expect(spec.EncryptionConfig).toEqual({ AutoLockManagers: true });
   expect(await readableIn(dataDir, secretsOf(first))).toEqual([]);
@@ -87,6 +98,7 @@ test("a locked host can leave by force", async () => {
   const dataDir = await temporaryFolder();
   const first = createHost(dataDir);
   await first.init({ AutoLockManagers: true });
+  await showKey(first);
   await first.close();
   const second = createHost(dataDir);
   await second.resume();
@@ -117,6 +129,7 @@ test("new and promoted managers lock their files before they write secrets", asy
     createHost(join(folder, name), { hostname: name }),
   ) as [NodeLifecycle, NodeLifecycle, NodeLifecycle];
   await first.init({ ...RELAXED, AutoLockManagers: true });
+  await showKey(first);
   await promoted.join(joinRequest(first, "worker"));
   await joining.join(joinRequest(first, "manager"));
   const nodeId = promoted.node!.identity.node.nodeId;
@@ -136,6 +149,7 @@ test("a restored backup is locked with the key that the swarm had", async () => 
   const folder = await temporaryFolder();
   const first = createHost(join(folder, "first"));
   await first.init({ AutoLockManagers: true });
+  await showKey(first);
   const { content, hasSecrets } = first.node!.manager!.backup();
   expect(hasSecrets).toBe(true);
   const fresh = createHost(join(folder, "fresh"));
@@ -151,4 +165,53 @@ test("a restored backup is locked with the key that the swarm had", async () => 
   await moved.unlock(unlockKey);
   await moved.init({ ForceNewCluster: true });
   expect(await readableIn(folder, secretsOf(moved))).toEqual([]);
+});
+
+/** Restarts the host of this folder, and unlocks it with the key if it is locked. */
+async function stateAfterRestart(dataDir: string, unlockKey?: string): Promise<string> {
+  const host = createHost(dataDir);
+  await host.resume();
+  if (unlockKey !== undefined) await host.unlock(unlockKey).catch(() => undefined);
+  const { state } = host.status();
+  await host.close();
+  return state;
+}
+
+test("a new swarm needs no key before that has been shown", async () => {
+  const dataDir = await temporaryFolder();
+  const first = createHost(dataDir);
+  await first.init({ AutoLockManagers: true });
+  await first.close();
+  const second = createHost(dataDir);
+  await second.resume();
+  expect(second.status().state).toBe("active");
+  await showKey(second);
+  expect(await readableIn(dataDir, secretsOf(second))).toEqual([]);
+  await second.close();
+  expect(await stateAfterRestart(dataDir)).toBe("locked");
+});
+
+test("the last key that was shown opens a manager until a later one is shown", async () => {
+  const [second = "", third = ""] = [1, 2].map(() => createUnlockKey(systemRandom()));
+  const dataDir = await temporaryFolder();
+  const host = createHost(dataDir);
+  await host.init({});
+  await setAutolock(host, OTHER_KEY);
+  await setAutolock(host, second, "unseen");
+  await setAutolock(host, third, "unseen");
+  expect(await readableIn(dataDir, [...secretsOf(host), second])).toEqual([]);
+  await host.close();
+  expect(await stateAfterRestart(dataDir)).toBe("locked");
+  for (const key of [OTHER_KEY, third])
+    expect(await stateAfterRestart(dataDir, key)).toBe("active");
+
+  const again = createHost(dataDir);
+  await again.resume();
+  await again.unlock(OTHER_KEY);
+  const { version } = clusterOf(again);
+  await showKey(again);
+  expect(clusterOf(again).version).toBe(version);
+  await again.close();
+  expect(await stateAfterRestart(dataDir, OTHER_KEY)).toBe("locked");
+  expect(await stateAfterRestart(dataDir, third)).toBe("active");
 });

@@ -12,6 +12,7 @@ import type { ClusterError } from "../../shared/errors/cluster-error.js";
 import type { AttachRequest } from "../../shared/model/attachment.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import type { Node } from "../../shared/model/node.js";
+import type { OverlayNetwork } from "../../shared/model/node-networks.js";
 import type { Issuer } from "../ca/issuer.js";
 import type { AccessLog, EventSource } from "../events/event-log.js";
 import type { LeaderObservations } from "../explain/core/leader-observations.js";
@@ -32,6 +33,8 @@ export interface ApiHost {
   manager(): ApiManager;
   /** Undefined if containers of this host cannot join cluster networks. */
   attachments?(): ContainerNetworks | undefined;
+  /** The cluster networks that this host serves. */
+  networks?(): readonly OverlayNetwork[];
   /** Answers `/metrics`, `/healthz` and `/readyz`. */
   readonly monitoring?: MonitoringHandler;
   /**
@@ -147,6 +150,8 @@ export interface ApiManager {
   readonly issuer: Pick<Issuer, "certifyClient" | "planRootChange" | "tlsInfo">;
   /** After a change of the unlock key: resolves when this manager has tried to lock its files. */
   followUnlockKey(): Promise<void>;
+  /** Records that a client has received the key. `followUnlockKey` waits for the result. */
+  confirmUnlockKey(unlockKey: string): void;
   /** The complete current state, unencrypted. */
   backup(): Backup;
   readonly events: AccessLog & EventSource;

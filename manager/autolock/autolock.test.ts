@@ -80,6 +80,7 @@ async function follow(
     store: storeWith(() => wanted),
     files: member.files,
     identity,
+    spareKeys: { add: () => Promise.resolve(), remove: () => Promise.resolve() },
     catchUp: () => Promise.resolve(),
     clock: new ManualClock(),
     logger: silentLogger,

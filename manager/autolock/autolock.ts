@@ -4,13 +4,15 @@
  * manager, and catches up on one that was off meanwhile.
  *
  * At every moment there is one unlock key that opens all files, or none is needed: during a change the
- * private key is stored for both unlock keys, and the keys of the log are changed in one step.
+ * private key is stored for both unlock keys, and the keys of the log are changed in one step. Until
+ * a client has fetched the new key, the former one leads to it (`spare-keys.ts`).
  */
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { LockableFiles } from "../raft/encryption/lockable-files.js";
 import { StorageFailedError } from "../raft/log/log-errors.js";
 import type { StoreReader, StoreWatcher, Watch } from "../store/store-access.js";
+import type { SpareKeys } from "./spare-keys.js";
 
 /** The node's private key on disk. */
 export interface LockableIdentity {
@@ -24,6 +26,7 @@ export interface AutolockOptions {
   readonly store: StoreReader & StoreWatcher;
   readonly files: Pick<LockableFiles, "isLockedWith" | "replaceOutdated" | "setUnlockKey">;
   readonly identity: LockableIdentity;
+  readonly spareKeys: Pick<SpareKeys, "add" | "remove">;
   /** Applies everything that was committed before the call. @throws NoLeaderError */
   readonly catchUp: () => Promise<void>;
   readonly clock: Clock;
@@ -88,7 +91,8 @@ export class Autolock {
   }
 
   async #follow(): Promise<void> {
-    const { catchUp, files, identity, logger, store } = this.#options;
+    const { catchUp, files, identity, logger, spareKeys, store } = this.#options;
+    const isUnseen = (): boolean => store.committed.cluster()?.unlockKeyUnseen === true;
     const read = (): string | undefined => store.committed.cluster()?.unlockKey;
     if (store.committed.cluster() === undefined) return; // a new manager waits for the state
     if (!(await this.#isLockedWith(read()))) {
@@ -96,6 +100,9 @@ export class Autolock {
       await catchUp();
       const unlockKey = read();
       const wanted = unlockKey === undefined ? [] : [unlockKey];
+      const [former] = identity.unlockKeys;
+      if (isUnseen() && unlockKey !== undefined && unlockKey !== former)
+        await spareKeys.add(former, unlockKey);
       if (!(await files.isLockedWith(unlockKey))) {
         await identity.lock([...new Set([...identity.unlockKeys, ...wanted])]);
         await files.setUnlockKey(unlockKey);
@@ -104,6 +111,7 @@ export class Autolock {
       }
       await identity.lock(wanted);
     }
+    if (!isUnseen() && identity.unlockKeys[0] === read()) await spareKeys.remove();
     if (read() !== undefined) await files.replaceOutdated();
   }
 

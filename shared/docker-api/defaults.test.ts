@@ -190,7 +190,6 @@ describe("a swarm spec", () => {
     });
     const merged = mergeSwarmSpec(present, {
       Name: "",
-      Labels: {},
       Raft: { SnapshotInterval: 7, ElectionTick: 0 },
       Dispatcher: { HeartbeatPeriod: 2 * S },
     });

@@ -193,16 +193,15 @@ const RAFT_ZERO_MEANS_ABSENT = [
   "HeartbeatTick",
 ] as const;
 
-/** Go clients also send an empty name and empty labels for absent ones. */
+/** Go clients also send an empty name for an absent one. */
 function overlay(base: CompleteSwarmSpec, sent: SwarmSpec): CompleteSwarmSpec {
   const input = canonical(SwarmSpec, sent);
   const { Raft: raft = {}, Dispatcher: dispatcher = {}, CAConfig: ca = {} } = input;
-  const hasLabels = Object.keys(input.Labels ?? {}).length > 0;
   return {
     ...base,
     ...input,
     Name: input.Name === undefined || input.Name === "" ? base.Name : input.Name,
-    Labels: { ...(hasLabels ? input.Labels : base.Labels) },
+    Labels: { ...(sent.Labels ?? base.Labels) },
     Orchestration: {
       ...base.Orchestration,
       ...input.Orchestration,

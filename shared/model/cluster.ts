@@ -23,6 +23,8 @@ export interface Cluster {
   readonly networkKeys?: readonly NetworkKey[];
   /** Locks the files of all managers (`shared/encryption/unlock-key.ts`). Absent without autolock. */
   readonly unlockKey?: string;
+  /** No client has fetched the unlock key yet, so what opened a manager before still opens it. */
+  readonly unlockKeyUnseen?: boolean;
   /**
    * The next root, which already issues all certificates. Nodes keep trusting `authority` until each
    * of them has a certificate from it.

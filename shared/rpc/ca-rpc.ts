@@ -62,6 +62,18 @@ export const REPORT_LOCKED: UnaryMethod<{ readonly nodeId: string }, Record<stri
   response: messageType("skep.ca.v1.ReportLockedResponse"),
 };
 
+/** A client has received the unlock key, so the managers need no other way to open their files. */
+export const CONFIRM_UNLOCK_KEY: UnaryMethod<
+  { readonly unlockKey: string },
+  Record<string, never>
+> = {
+  kind: "unary",
+  path: `${SERVICE}/ConfirmUnlockKey`,
+  callers: ["manager"],
+  request: messageType("skep.ca.v1.ConfirmUnlockKeyRequest"),
+  response: messageType("skep.ca.v1.ConfirmUnlockKeyResponse"),
+};
+
 interface WireIssueRequest {
   csrPem: string;
   token?: string | null;

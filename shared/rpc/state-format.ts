@@ -95,6 +95,10 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
     Cluster: 13,
     UpdateCluster: 10,
   },
+  {
+    Cluster: 14,
+    UpdateCluster: 11,
+  },
 ];
 
 /** The newest format that this release reads and writes. */

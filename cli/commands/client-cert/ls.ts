@@ -5,7 +5,7 @@ import { compareNaturally, humanDuration } from "../../output/human.js";
 import { LIST_FORMAT_FLAG, type ListView, printList } from "../../output/list-format.js";
 
 /** As many characters as `revoke` needs. */
-const ID_WIDTH = 12;
+export const ID_WIDTH = 12;
 
 interface Row extends ShownClientCertificate {
   readonly nowMs: number;

@@ -11,6 +11,13 @@ import { runSkep, type SkepOptions, type SkepRun } from "../../../test/setup/run
 /** Stands for a backup; the commands do not read it. */
 const STATE = Buffer.from("skep-snp, services, and a hidden secret; ".repeat(100));
 
+const LATER = "2999-01-01T00:00:00Z";
+const CLIENTS = [
+  { ID: "a".repeat(64), Name: "deploy", Role: "operator", ExpiresAt: LATER },
+  { ID: "b".repeat(64), Name: "revoked", Role: "admin", ExpiresAt: LATER, RevokedAt: LATER },
+  { ID: "c".repeat(64), Name: "expired", Role: "admin", ExpiresAt: "1960-01-01T00:00:00Z" },
+];
+
 let folder: string;
 let server: Server;
 let hasSecrets: string | undefined;
@@ -23,6 +30,10 @@ beforeAll(async () => {
   server = createServer((request, response) => {
     if (request.url?.endsWith("/unlockkey") === true) {
       response.end(JSON.stringify({ UnlockKey: unlockKey }));
+      return;
+    }
+    if (request.url?.endsWith("/client-certs") === true) {
+      response.end(JSON.stringify(CLIENTS));
       return;
     }
     if (request.method === "GET") {
@@ -200,4 +211,9 @@ test("- is the standard stream, for the backup and for its key", async () => {
   const input = await readFile(second);
   await runWith({ input }, ["restore", "--key-file", `${first}.key`, "-"]);
   expect(restored).toEqual([STATE, STATE, STATE]);
+});
+
+test("a restore lists the clients that have access", async () => {
+  const { stdout } = await runWith({ input: STATE }, ["restore", "-"]);
+  expect(stdout).toContain("after the backup:\n  deploy (operator, aaaaaaaaaaaa)\nRemove those");
 });

@@ -82,7 +82,8 @@ async function requestRotation(
 ): Promise<void> {
   const { Version: version, Spec: spec } = await client.call<Swarm>("GET", "/swarm");
   const { "ca-cert": certificate, "ca-key": key, "cert-expiry": expiry } = flags;
-  const { "external-ca": external } = flags;
+  // As Docker's command line does: without a certificate, an authority is that of the present root.
+  const external = flags["external-ca"]?.map((one) => ({ CACert: certificate ?? "", ...one }));
   const isOwn = certificate !== undefined || key !== undefined;
   const ca: CAConfig = {
     ...spec.CAConfig,

@@ -9,7 +9,7 @@ import { omitUndefined } from "../../omit-undefined.js";
 import { AVAILABILITY_FLAG } from "./availability.js";
 import { printJoinCommands } from "./join-instructions.js";
 import { SPEC_FLAGS, withSettings } from "./spec-flags.js";
-import { fetchUnlockKey, unlockInstructions } from "./unlock-instructions.js";
+import { printUnlockKey, unlockInstructions } from "./unlock-instructions.js";
 
 const SUBNET_BITS = 24;
 
@@ -63,7 +63,7 @@ export const initCommand = defineCommand({
       stdout,
       "To add a manager to this swarm, run 'skep swarm join-token manager' and follow the instructions.",
     );
-    const unlockKey = flags.autolock === true ? await fetchUnlockKey({ client }) : undefined;
-    if (unlockKey !== undefined) stdout.write(`\n${unlockInstructions(unlockKey)}`);
+    if (flags.autolock === true)
+      await printUnlockKey({ client, stdout }, (key) => `\n${unlockInstructions(key)}`);
   },
 });

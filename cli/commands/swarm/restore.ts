@@ -3,6 +3,7 @@
  */
 import { Readable } from "node:stream";
 
+import type { ShownClientCertificate } from "../../../shared/docker-api/client-certificate.js";
 import { BACKUP_TYPE } from "../../../shared/docker-api/raft-report.js";
 import {
   decryptStream,
@@ -17,8 +18,9 @@ import { UsageError } from "../../errors.js";
 import { inputFile, STANDARD_STREAM } from "../../file-streams.js";
 import { listenAddress } from "../../flags/addresses.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
+import { ID_WIDTH } from "../client-cert/ls.js";
 import { defaultKeyFile, keyOfBackup, readPassphrase } from "./backup-key.js";
-import { fetchUnlockKey, unlockInstructions } from "./unlock-instructions.js";
+import { printUnlockKey, unlockInstructions } from "./unlock-instructions.js";
 
 const FLAGS = {
   "advertise-addr": text('Advertised address (format: "<ip|interface>[:port]")'),
@@ -52,10 +54,28 @@ export const restoreCommand = defineCommand({
       stdout,
       "Workers that only have addresses of other managers need the new one: start their skepd with --manager-addr, or join them again.",
     );
-    const unlockKey = await fetchUnlockKey({ client });
-    if (unlockKey !== undefined) stdout.write(`\n${unlockInstructions(unlockKey)}`);
+    await printClients(context);
+    await printUnlockKey(context, (key) => `\n${unlockInstructions(key)}`);
   },
 });
+
+/** The backup does not know which certificates were revoked after it was taken. */
+async function printClients({ client, clock, stdout }: CommandContext): Promise<void> {
+  const all = await client.call<ShownClientCertificate[]>("GET", "/skep/v1/client-certs");
+  const valid = all.filter(
+    ({ ExpiresAt, RevokedAt }) => RevokedAt === undefined && Date.parse(ExpiresAt) > clock.wallMs(),
+  );
+  if (valid.length > 0) {
+    printLine(stdout, "\nThese clients have access, even if it was revoked after the backup:");
+    for (const { ID, Name, Role } of valid)
+      printLine(stdout, `  ${Name} (${Role}, ${ID.slice(0, ID_WIDTH)})`);
+    printLine(stdout, "Remove those that should have none with 'skep client-cert revoke NAME'.");
+  }
+  printLine(
+    stdout,
+    "\nThe join tokens and the root certificate are those of the backup. If they were rotated after it, rotate them again.",
+  );
+}
 
 /** The backup as the daemon sent it. @throws UsageError its key or passphrase is missing or wrong. */
 async function openBackup(

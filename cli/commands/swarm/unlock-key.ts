@@ -5,7 +5,7 @@ import { printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
 import type { FlagSet } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
-import { fetchUnlockKey, unlockInstructions } from "./unlock-instructions.js";
+import { printUnlockKey, unlockInstructions } from "./unlock-instructions.js";
 
 const FLAGS = {
   quiet: toggle("Only display the key", { short: "q" }),
@@ -28,8 +28,8 @@ export const unlockKeyCommand = defineCommand({
       await client.call("POST", "/swarm/update", { query, body });
       if (flags.quiet !== true) printLine(stdout, "Successfully rotated manager unlock key.\n");
     }
-    const key = await fetchUnlockKey({ client });
-    if (key === undefined) throw new UsageError("no unlock key is set");
-    stdout.write(flags.quiet === true ? `${key}\n` : unlockInstructions(key));
+    const format = flags.quiet === true ? (key: string): string => `${key}\n` : unlockInstructions;
+    if (!(await printUnlockKey({ client, stdout }, format)))
+      throw new UsageError("no unlock key is set");
   },
 });

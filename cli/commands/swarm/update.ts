@@ -4,7 +4,7 @@ import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
 import { SPEC_FLAGS, withSettings } from "./spec-flags.js";
-import { fetchUnlockKey, unlockInstructions } from "./unlock-instructions.js";
+import { printUnlockKey } from "./unlock-instructions.js";
 
 export const updateCommand = defineCommand({
   name: "update",
@@ -21,8 +21,6 @@ export const updateCommand = defineCommand({
     await client.call("POST", "/swarm/update", { query: { version: version.Index }, body });
     printLine(stdout, "Swarm updated.");
     const wasLocked = before.EncryptionConfig?.AutoLockManagers === true;
-    if (flags.autolock !== true || wasLocked) return;
-    const unlockKey = await fetchUnlockKey({ client });
-    if (unlockKey !== undefined) stdout.write(unlockInstructions(unlockKey));
+    if (flags.autolock === true && !wasLocked) await printUnlockKey({ client, stdout });
   },
 });

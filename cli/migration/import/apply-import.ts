@@ -12,6 +12,7 @@ import { updateNode } from "../../commands/node/update-node.js";
 import { applyUpdate, inspectService } from "../../commands/service/apply-update.js";
 import { registryAuthFor } from "../../commands/service/registry-auth.js";
 import { type CommandContext, printLine } from "../../context.js";
+import { DaemonResponseError } from "../../errors.js";
 import { unless } from "../../optional-answer.js";
 import { withIds } from "../named-references.js";
 import { waiting } from "./hand-over-marks.js";

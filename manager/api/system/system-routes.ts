@@ -11,6 +11,9 @@ import { showSwarmInfo, type SwarmState } from "./core/show-swarm-info.js";
 import { showVersion } from "./core/show-version.js";
 import { hostInfo, VERSION_INFO } from "./host-info.js";
 
+const UNSEEN_KEY =
+  'Managers open without the new unlock key until it has been shown: run "swarm unlock-key".';
+
 export function serveSystem(app: FastifyInstance, context: ApiContext): void {
   app.route({
     method: ["GET", "HEAD"],
@@ -67,10 +70,13 @@ function swarmState({ host }: ApiContext): SwarmState {
     status,
     nodes: nodes.length,
     managers: nodes.filter((node) => nodeRole(node) === "manager").length,
-    problems: nodes.flatMap((node) => {
-      const obstacle = manager.replacementObstacle(node);
-      return obstacle === undefined ? [] : [`${nodeHostname(node)} ${obstacle}`];
-    }),
+    problems: [
+      ...(manager.store.committed.cluster()?.unlockKeyUnseen === true ? [UNSEEN_KEY] : []),
+      ...nodes.flatMap((node) => {
+        const obstacle = manager.replacementObstacle(node);
+        return obstacle === undefined ? [] : [`${nodeHostname(node)} ${obstacle}`];
+      }),
+    ],
     ...(cluster && { cluster: showCluster(cluster, manager.issuer.tlsInfo(cluster)) }),
   };
 }

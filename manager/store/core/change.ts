@@ -79,6 +79,8 @@ export type Change =
       readonly networkKeys?: readonly NetworkKey[];
       /** Removed by a spec without autolock. */
       readonly unlockKey?: string;
+      /** Only read together with `unlockKey`. */
+      readonly unlockKeyUnseen?: boolean;
     }
   | { readonly kind: "create-node"; readonly node: Node }
   | {

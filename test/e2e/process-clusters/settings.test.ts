@@ -1,8 +1,11 @@
 /** Cluster settings take effect at once and survive a restart. */
 import { beforeAll, expect, test } from "vitest";
 
+import type { Swarm } from "../../../shared/docker-api/swarm-spec.js";
+import { closedAddress } from "../../setup/closed-address.js";
 import { eventuallyPasses } from "../eventually.js";
-import type { SkepdProcess } from "../skepd-process.js";
+import { managerAddress } from "../nodes.js";
+import { SkepdProcess } from "../skepd-process.js";
 import { useDaemons } from "./shared-daemons.js";
 
 const BACK_OFF = ["--back-off-free", "1", "--back-off-first", "10m", "--back-off-limit", "10m"];
@@ -60,4 +63,31 @@ test("an invalid value is refused with the valid range", async () => {
   ]);
   expect({ code, stderr }).toMatchObject({ code: 1 });
   expect(stderr).toContain("invalid heartbeat period 1ms: it must be between 100ms and 1m");
+});
+
+test("options beside --force-new-cluster are applied, and the others keep their values", async () => {
+  await using host = await SkepdProcess.init({ engine: "process", hostname: "host" });
+  const { skep } = host;
+  const relabel = async (Labels: object): Promise<unknown> => {
+    const { Version } = await host.request<Swarm>("/swarm");
+    await host.request(`/swarm/update?version=${Version.Index}`, { Labels });
+    return (await host.request<Swarm>("/swarm")).Spec.Labels;
+  };
+  expect([await relabel({ a: "1" }), await relabel({})]).toEqual([{ a: "1" }, {}]);
+  await relabel({ kept: "yes" });
+
+  const force = ["swarm", "init", "--force-new-cluster"];
+  const refused = await skep.run([...force, "--data-path-port=4790"]);
+  expect(refused.stderr).toContain("--data-path-port cannot be changed with --force-new-cluster");
+  const address = await closedAddress();
+  const flags = ["--autolock", "--task-history-limit=1", "--availability=pause"];
+  expect(await skep.output([...force, ...flags, "--listen-addr", address])).toContain("SWMKEY-1-");
+  await skep.output(force);
+  expect((await host.request<Swarm>("/swarm")).Spec).toMatchObject({
+    Labels: { kept: "yes" },
+    EncryptionConfig: { AutoLockManagers: true },
+    Orchestration: { TaskHistoryRetentionLimit: 1 },
+  });
+  expect(await skep.output(["node", "ls", "--format", "{{.Availability}}"])).toBe("Pause");
+  expect(await managerAddress(host)).toBe(address);
 });

@@ -34,7 +34,7 @@ describe("an init request", () => {
   });
 });
 
-test("a swarm cannot begin with a root of the user", () => {
+test("a swarm cannot begin with an external CA", () => {
   const Spec = { CAConfig: { ExternalCAs: [{ Protocol: "cfssl", URL: "https://ca.test" }] } };
-  expect(init({ Spec } as SwarmInitRequest)).toThrow("replace it afterwards");
+  expect(init({ Spec } as SwarmInitRequest)).toThrow("change to an external CA afterwards");
 });

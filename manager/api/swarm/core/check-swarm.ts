@@ -10,6 +10,7 @@ import {
   InvalidArgumentError,
   UnimplementedError,
 } from "../../../../shared/errors/cluster-error.js";
+import type { DataPath } from "../../../../shared/model/cluster.js";
 import { MalformedRequestError } from "../../core/malformed-request.js";
 import { checkSettings } from "./check-settings.js";
 
@@ -53,10 +54,39 @@ export function checkInit(request: SwarmInitRequest): void {
   const { Name: _empty, ...spec } = request.Spec ?? {};
   checkSwarmSpec(spec);
   const { ExternalCAs = [], SigningCACert = "", SigningCAKey = "" } = spec.CAConfig ?? {};
-  if (ExternalCAs.length === 0 && SigningCACert === "" && SigningCAKey === "") return;
+  if (SigningCAKey !== "" && SigningCACert === "") {
+    throw new InvalidArgumentError(
+      "if a signing CA key is provided, the signing CA cert must also be provided",
+    );
+  }
+  if (ExternalCAs.length === 0 && (SigningCACert === "" || SigningCAKey !== "")) return;
   throw new UnimplementedError(
-    'a swarm begins with a root certificate of its own: replace it afterwards with "swarm ca --rotate --ca-cert FILE" and --ca-key or --external-ca',
+    'a swarm begins with a root certificate whose key it has: change to an external CA afterwards with "swarm ca --rotate --ca-cert FILE --external-ca …"',
   );
+}
+
+/** Docker's clients request autolock in either place. */
+export function isAutolocked({ AutoLockManagers, Spec }: SwarmInitRequest): boolean {
+  return AutoLockManagers === true || Spec?.EncryptionConfig?.AutoLockManagers === true;
+}
+
+/**
+ * The networks of a swarm keep their addresses and their port when a new cluster is forced.
+ * @throws InvalidArgumentError
+ */
+export function checkSameDataPath(request: SwarmInitRequest, present: DataPath): void {
+  const { DataPathPort: port = 0, DefaultAddrPool: pools = [], SubnetSize: bits = 0 } = request;
+  const refuse = (option: string, value: number | string): never => {
+    throw new InvalidArgumentError(
+      `--${option} cannot be changed with --force-new-cluster: the swarm has ${value}`,
+    );
+  };
+  if (port !== 0 && port !== present.port) refuse("data-path-port", present.port);
+  if (pools.length > 0 && pools.join() !== present.addressPools.join())
+    refuse("default-addr-pool", present.addressPools.join());
+  // Docker's command line always sends the default.
+  if (![0, DEFAULT_SUBNET_BITS, present.subnetBits].includes(bits))
+    refuse("default-addr-pool-mask-length", present.subnetBits);
 }
 
 /** @throws MalformedRequestError */

@@ -35,6 +35,7 @@ export function updateCluster(draft: Draft, change: ChangeOf<"update-cluster">):
     change;
   const isLocked = spec.EncryptionConfig?.AutoLockManagers === true;
   const unlockKey = isLocked ? (change.unlockKey ?? before.unlockKey) : undefined;
+  const isUnseen = isLocked && (change.unlockKey === undefined ? before : change).unlockKeyUnseen;
   if (epoch < before.epoch)
     throw new FailedPreconditionError(
       `the epoch of the cluster is ${before.epoch} and cannot go back to ${epoch}`,
@@ -43,7 +44,7 @@ export function updateCluster(draft: Draft, change: ChangeOf<"update-cluster">):
   // they do not make a user's concurrent update stale.
   const byUser =
     change.spec !== undefined || change.joinTokens !== undefined || change.dataPath !== undefined;
-  const { unlockKey: _key, rootRotation: _rotation, ...others } = before;
+  const { unlockKey: _key, unlockKeyUnseen: _unseen, rootRotation: _rotation, ...others } = before;
   draft.setCluster(before, {
     ...others,
     version: byUser ? draft.sequence : before.version,
@@ -56,6 +57,7 @@ export function updateCluster(draft: Draft, change: ChangeOf<"update-cluster">):
     ...(dataPath !== undefined && { dataPath }),
     ...(networkKeys !== undefined && { networkKeys }),
     ...(unlockKey !== undefined && { unlockKey }),
+    ...(isUnseen === true && { unlockKeyUnseen: true }),
     ...(rootRotation !== undefined && { rootRotation }),
   });
 }

@@ -1,0 +1,108 @@
+/** Changes the settings, the join tokens, the unlock key and the root certificate of the swarm. */
+import type { FastifyRequest } from "fastify";
+
+import { mergeSwarmSpec } from "../../../shared/docker-api/defaults.js";
+import type { SwarmInitRequest, SwarmSpec } from "../../../shared/docker-api/swarm-spec.js";
+import { createUnlockKey } from "../../../shared/encryption/unlock-key.js";
+import {
+  FailedPreconditionError,
+  TryAgainError,
+  UnavailableError,
+} from "../../../shared/errors/cluster-error.js";
+import type { Cluster, JoinTokens } from "../../../shared/model/cluster.js";
+import type { NodeId } from "../../../shared/model/ids.js";
+import type { Random } from "../../../shared/ports/random.js";
+import { canMarkUnseen } from "../../autolock/unseen-key.js";
+import { newJoinTokens } from "../../ca/join-tokens.js";
+import { writerFor } from "../access/client-writer.js";
+import type { ApiContext } from "../api-context.js";
+import { idempotent } from "../request-input.js";
+import { checkSwarmSpec, isAutolocked } from "./core/check-swarm.js";
+
+interface SwarmUpdate {
+  readonly sent: SwarmSpec;
+  readonly expectedVersion: number;
+  readonly rotated: { readonly [secret in keyof JoinTokens | "unlockKey"]?: boolean };
+}
+
+export async function updateSwarm(
+  request: FastifyRequest,
+  context: ApiContext,
+  { sent, expectedVersion, rotated }: SwarmUpdate,
+): Promise<void> {
+  const manager = context.host.manager();
+  checkSwarmSpec({ ...sent, Name: sent.Name === "" ? undefined : sent.Name } as SwarmSpec);
+  const plannedFor = requireCluster(manager.store.committed.cluster()).version;
+  const { caConfig, ...roots } = await manager.issuer.planRootChange(sent.CAConfig ?? {});
+  await writerFor(request, context).update(
+    (tx) => {
+      const cluster = requireCluster(tx.view.cluster());
+      if (cluster.version !== plannedFor && cluster.version === expectedVersion)
+        throw new TryAgainError("the swarm was changed at the same time; try again");
+      const spec = mergeSwarmSpec(cluster.spec, { ...sent, CAConfig: caConfig });
+      const isLocked = spec.EncryptionConfig.AutoLockManagers === true;
+      if (rotated.unlockKey === true && !isLocked) {
+        throw new FailedPreconditionError("cannot rotate because autolock is not turned on");
+      }
+      const needsKey = isLocked && (rotated.unlockKey === true || cluster.unlockKey === undefined);
+      tx.apply({
+        kind: "update-cluster",
+        expectedVersion,
+        spec,
+        joinTokens: rotateTokens(cluster, rotated, context.random),
+        ...roots,
+        ...(needsKey && { unlockKey: createUnlockKey(context.random) }),
+        ...(needsKey && canMarkUnseen(tx.view) && { unlockKeyUnseen: true }),
+      });
+    },
+    idempotent(request, "update-swarm", () => undefined),
+  );
+  // A user may restart this manager as soon as the new key is shown.
+  await manager.followUnlockKey();
+}
+
+/** Applies the options beside `--force-new-cluster`. Settings that they omit keep their values. */
+export async function applyOptions(
+  request: FastifyRequest,
+  context: ApiContext,
+  { sent, nodeId }: { readonly sent: SwarmInitRequest; readonly nodeId: NodeId },
+): Promise<void> {
+  const { Availability } = sent;
+  if (Availability) {
+    await writerFor(request, context).update((tx) => {
+      const { spec } = tx.view.node(nodeId) ?? {};
+      if (spec !== undefined && spec.Availability !== Availability)
+        tx.apply({ kind: "update-node", nodeId, spec: { ...spec, Availability } });
+    });
+  }
+  // Docker's clients send empty labels and `false` for autolock also if the user named neither.
+  const { EncryptionConfig: _lock, Labels = {}, ...settings } = sent.Spec ?? {};
+  const spec = {
+    ...settings,
+    ...(Object.keys(Labels).length > 0 && { Labels }),
+    ...(isAutolocked(sent) && { EncryptionConfig: { AutoLockManagers: true } }),
+  };
+  const { version } = requireCluster(context.host.manager().store.committed.cluster());
+  await updateSwarm(request, context, { sent: spec, expectedVersion: version, rotated: {} });
+}
+
+export function requireCluster(cluster: Cluster | undefined): Cluster {
+  if (cluster === undefined) throw noSwarm();
+  return cluster;
+}
+
+export function noSwarm(): UnavailableError {
+  return new UnavailableError("This node is not part of a swarm");
+}
+
+function rotateTokens(
+  { authority, joinTokens }: Cluster,
+  rotated: SwarmUpdate["rotated"],
+  random: Random,
+): JoinTokens {
+  const fresh = newJoinTokens(authority, random);
+  return {
+    worker: rotated.worker === true ? fresh.worker : joinTokens.worker,
+    manager: rotated.manager === true ? fresh.manager : joinTokens.manager,
+  };
+}
