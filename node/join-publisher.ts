@@ -11,7 +11,7 @@ import type { Clock } from "../shared/ports/clock.js";
 import type { Logger } from "../shared/ports/logger.js";
 import type { Random } from "../shared/ports/random.js";
 import { founderId, removeFounderId } from "./founder-id.js";
-import { formatJoinDocument, parseJoinDocument } from "./join-source/join-document.js";
+import { formatJoinDocument, parseJoinDocument, publisherOf } from "./join-source/join-document.js";
 import type { JoinSource } from "./join-source/join-source.js";
 
 export interface JoinPublisherOptions {
@@ -80,21 +80,39 @@ export class JoinPublisher {
   #documents(): readonly string[] {
     const manager = this.#options.manager();
     const nodeId = this.#options.nodeId();
-    const tokens = manager?.store.committed.cluster()?.joinTokens;
-    if (manager === undefined || nodeId === undefined || tokens === undefined) return [];
+    const cluster = manager?.store.committed.cluster();
+    if (manager === undefined || nodeId === undefined || cluster === undefined) return [];
     if (manager.managerStatus(nodeId)?.leader !== true) return [];
     const managers = manager.managers.map(({ address }) => address).filter(Boolean);
-    return NODE_ROLES.map((role) => formatJoinDocument({ managers, token: tokens[role] }, role));
+    const { id: clusterId, joinTokens } = cluster;
+    return NODE_ROLES.map((role) =>
+      formatJoinDocument({ clusterId, managers, token: joinTokens[role] }, role),
+    );
+  }
+
+  /**
+   * A document without the id of its cluster is recognized by the root certificate in its token, or,
+   * as that may have been rotated, by a manager's address.
+   */
+  #isOwn(document: Uint8Array): boolean {
+    const manager = this.#options.manager();
+    const cluster = manager?.store.committed.cluster();
+    if (manager === undefined || cluster === undefined) return false;
+    const { managers, token } = parseJoinDocument(document, this.#options.source.name, "worker");
+    const publisher = publisherOf(document);
+    if (publisher !== undefined) return publisher === cluster.id;
+    return (
+      parseJoinToken(token).digest === parseJoinToken(cluster.joinTokens.worker).digest ||
+      manager.managers.some(({ address }) => managers.includes(address))
+    );
   }
 
   /** Never replaces the documents of another cluster. */
   async #checkOwner(signal: AbortSignal): Promise<void> {
-    const { dataDir, manager, source } = this.#options;
-    const token = manager()?.store.committed.cluster()?.joinTokens.worker ?? "";
+    const { dataDir, source } = this.#options;
     const present = await source.read("worker", signal);
     if (present !== undefined) {
-      const { token: other } = parseJoinDocument(present, source.name, "worker");
-      if (parseJoinToken(other).digest === parseJoinToken(token).digest) return;
+      if (this.#isOwn(present)) return;
       throw new FailedPreconditionError(`${source.name} belongs to another cluster`);
     }
     const id = await founderId(dataDir, this.#options);

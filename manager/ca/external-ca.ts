@@ -5,6 +5,7 @@
 import "reflect-metadata"; // @peculiar/x509 does not load without it
 
 import { createPublicKey, type webcrypto, X509Certificate } from "node:crypto";
+import { once } from "node:events";
 import { request } from "node:https";
 
 import * as x509 from "@peculiar/x509";
@@ -15,8 +16,12 @@ import { readNodeCertificate, type TlsIdentity } from "../../shared/rpc/tls-iden
 import { type CertificateSubject, issuerChain, requestedKey } from "./authority.js";
 import { openSigner } from "./signer.js";
 
-/** Shorter than the timeout of the call for a certificate. */
+/** For each URL. Shorter than the timeout of the call for a certificate. */
 const TIMEOUT_MS = 4_000;
+/** A server that is silent for this long no longer holds up the next one. */
+const NEXT_URL_MS = 1_000;
+/** The profile that Docker Swarm names for a root. CFSSL uses its default if it has none of this name. */
+const ROOT_PROFILE = "CA";
 const MAX_ANSWER_BYTES = 256 * 1_024;
 const BASIC_CONSTRAINTS = "2.5.29.19";
 
@@ -31,6 +36,7 @@ export interface ExternalCa {
 
 interface SignRequest {
   readonly certificate_request: string;
+  readonly profile?: string;
   readonly hosts?: readonly string[];
   readonly subject: {
     readonly CN: string;
@@ -68,6 +74,11 @@ export async function issueExternally(
       "the external CA changed the subject or the key of a certificate: its profile must keep both",
     );
   }
+  if (new x509.X509Certificate(certificatePem).getExtension(x509.BasicConstraintsExtension)?.ca) {
+    throw new UnavailableError(
+      `the external CA issued a CA certificate, with which the node could certify others: only its profile "${ROOT_PROFILE}" may do that, and not the default one`,
+    );
+  }
   return certificatePem + issuerChain(ca.root);
 }
 
@@ -88,6 +99,7 @@ export async function crossSignExternally(ca: ExternalCa, next: Authority): Prom
   const [name = ""] = certificate.subjectName.getField("CN");
   const signed = await sign(ca, {
     certificate_request: csr.toString("pem"),
+    profile: ROOT_PROFILE,
     subject: { CN: name, names: certificate.subjectName.getField("O").map((O) => ({ O })) },
     // CFSSL ignores those of the request.
     extensions: [
@@ -102,30 +114,48 @@ export async function crossSignExternally(ca: ExternalCa, next: Authority): Prom
   if (crossed.ca && crossed.subject === new X509Certificate(next.certificatePem).subject)
     return signed;
   throw new UnavailableError(
-    "the external CA did not certify the new root as a CA: its profile must permit CA certificates and the extension 2.5.29.19",
+    `the external CA did not certify the new root as a CA: its profile "${ROOT_PROFILE}" must permit CA certificates and the extension ${BASIC_CONSTRAINTS}`,
   );
 }
 
 /** @returns PEM, verified against the root @throws UnavailableError */
 async function sign(ca: ExternalCa, body: SignRequest): Promise<string> {
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
-  const root = new X509Certificate(ca.root.certificatePem);
-  const failures: string[] = [];
-  for (const url of ca.urls) {
-    try {
-      const pem = certificateOf(await post(url, ca, JSON.stringify(body), signal));
-      if (new X509Certificate(pem).verify(root.publicKey)) return `${pem.trim()}\n`;
-      failures.push(`${url}: it signs with the key of another root`);
-    } catch (error) {
-      failures.push(`${url}: ${(error as Error).message}`);
+  const attempts: Promise<string>[] = [];
+  try {
+    for (const url of ca.urls) {
+      const attempt = signAt(url, ca, body);
+      attempts.push(attempt);
+      const silence = once(AbortSignal.timeout(NEXT_URL_MS), "abort").then(() => undefined);
+      const pem = await Promise.race([Promise.any(attempts), attempt, silence]).catch(
+        () => undefined,
+      );
+      if (pem !== undefined) return pem;
     }
+    return await Promise.any(attempts);
+  } catch (cause) {
+    const failures = (cause as { errors: Error[] }).errors.map(({ message }) => message);
+    throw new UnavailableError(`no external CA signed the certificate (${failures.join("; ")})`);
   }
-  throw new UnavailableError(`no external CA signed the certificate (${failures.join("; ")})`);
+}
+
+/** @throws Error that names the URL */
+async function signAt(url: string, ca: ExternalCa, body: SignRequest): Promise<string> {
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  try {
+    const pem = certificateOf(await post(url, ca, JSON.stringify(body), signal));
+    const { publicKey } = new X509Certificate(ca.root.certificatePem);
+    if (new X509Certificate(pem).verify(publicKey)) return `${pem.trim()}\n`;
+    throw new Error("it signs with the key of another root");
+  } catch (cause) {
+    const reason = signal.aborted ? `no answer within ${TIMEOUT_MS} ms` : (cause as Error).message;
+    throw new Error(`${url}: ${reason}`, { cause });
+  }
 }
 
 /** @throws Error */
 function certificateOf({ status, text }: { status: number; text: string }): string {
-  if (status !== 200) throw new Error(`status ${status}`);
+  // CFSSL explains a refusal in the body.
+  if (status !== 200 && !text.startsWith("{")) throw new Error(`status ${status}`);
   const answer = JSON.parse(text) as {
     readonly success?: unknown;
     readonly result?: { readonly certificate?: unknown } | null;
@@ -134,7 +164,7 @@ function certificateOf({ status, text }: { status: number; text: string }): stri
   const pem = answer.result?.certificate;
   if (answer.success === true && typeof pem === "string") return pem;
   const messages = (answer.errors ?? []).map(({ message }) => String(message));
-  throw new Error(messages.join(", ") || "the answer has no certificate");
+  throw new Error(messages.join(", ") || `status ${status}, and no certificate`);
 }
 
 function post(

@@ -1,7 +1,9 @@
 /** Replacing the root, also by and of an external authority, which is a server on loopback. */
 import "reflect-metadata"; // @peculiar/x509 does not load without it
 
+import { once } from "node:events";
 import { createServer } from "node:https";
+import { type AddressInfo, createServer as createTcpServer } from "node:net";
 
 import * as x509 from "@peculiar/x509";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
@@ -167,6 +169,19 @@ test("an authority with another key, or none that answers, is named", async () =
   await expect(renew()).rejects.toThrow(`no external CA signed the certificate (${URL}: `);
   const plain = [{ Protocol: "cfssl" as const, URL: "http://localhost/" }];
   await expect(update({ ExternalCAs: plain })).rejects.toThrow("must begin with https://");
+});
+
+test("a server that never answers does not hold up the next one", async () => {
+  const root = await createRoot();
+  const silent = createTcpServer((socket) => onTestFinished(() => void socket.destroy()));
+  await once(silent.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void silent.close());
+  const { port } = silent.address() as AddressInfo;
+  const urls = [`https://127.0.0.1:${port}/`, await serveCfssl(root)];
+  const CACert = root.certificatePem;
+  const ExternalCAs = urls.map((URL) => ({ Protocol: "cfssl" as const, URL, CACert }));
+  await update({ SigningCACert: CACert, ExternalCAs });
+  expect(new x509.X509Certificate(await renew()).issuer).toBe("CN=Example Root");
 });
 
 test("hosts of earlier releases are named", async () => {

@@ -27,12 +27,21 @@ export function parseJoinDocument(bytes: Uint8Array, name: string, role: NodeRol
   return { managers, token };
 }
 
-/** Equal clusters give equal texts. */
-export function formatJoinDocument({ managers, token }: JoinDocument, role: NodeRole): string {
+/** The cluster that has published the document; undefined for a person or an earlier release. */
+export function publisherOf(bytes: Uint8Array): string | undefined {
+  return /^# cluster: (\w+)/m.exec(Buffer.from(bytes).toString())?.[1];
+}
+
+/** Equal clusters give equal texts. The id is in a comment, as earlier releases refuse other keys. */
+export function formatJoinDocument(
+  { clusterId, managers, token }: JoinDocument & { readonly clusterId: string },
+  role: NodeRole,
+): string {
   // As JSON, because YAML reads `[::1]:2377` as a list.
   const addresses = managers.toSorted().map((address) => JSON.stringify(address));
   return (
     `# How to join this cluster as a ${role}: written by skepd, and a secret.\n` +
+    `# cluster: ${clusterId}\n` +
     `managers: [${addresses.join(", ")}]\n${TOKEN_KEYS[role]}: ${token}\n`
   );
 }

@@ -20,7 +20,7 @@ test.each(["", "exec:", "http://example.com/x", "ftp:x", "https://"])("refuses %
 
 test("a join document is read as it was written", () => {
   const cluster = { managers: ["[::1]:2377", "10.0.0.1:2377"], token: TOKEN };
-  const text = formatJoinDocument(cluster, "worker");
+  const text = formatJoinDocument({ ...cluster, clusterId: "c1" }, "worker");
   expect(parseJoinDocument(Buffer.from(text), "w.yaml", "worker")).toEqual({
     managers: ["10.0.0.1:2377", "[::1]:2377"],
     token: TOKEN,

@@ -65,6 +65,19 @@ test("three managers and a worker start together, and another worker after a rot
   await expectMembers(["w1", "w2"]);
 });
 
+test("the documents follow a new root certificate, also those of an earlier release", async () => {
+  const { skep } = managers[0]!;
+  const path = join(folder, "worker.yaml");
+  for (const writer of ["this release", "an earlier one"]) {
+    const text = await readFile(path, "utf8");
+    if (writer === "an earlier one") await writeFile(path, text.replace(/^# cluster.*\n/m, ""));
+    await skep.output(["swarm", "ca", "--rotate", "--quiet"]);
+    const token = await skep.output(["swarm", "join-token", "--quiet", "worker"]);
+    expect(text).not.toContain(token);
+    await eventuallyPasses(async () => expect(await readFile(path, "utf8")).toContain(token));
+  }
+});
+
 test("a node that is up is not replaced, and the reason is shown", async () => {
   const { skep } = managers[0]!;
   await start("w3", "worker", "--replaces", "w1");
