@@ -88,6 +88,34 @@ describe("an archive of a hostile container", () => {
     expect(readdirSync(outside)).toEqual([]);
   });
 
+  test.each<[string, Parameters<typeof archiveOf>[0]]>([
+    ["a folder", [{ path: "x/link", kind: "directory", mode: 0o777 }]],
+    ["a file", [{ path: "x/link/file", content: "bad" }]],
+    ["a link", [{ path: "x/link/file", kind: "symbolic-link", target: "bad" }]],
+    ["a hard link", [{ path: "x/stolen", kind: "hard-link", target: "x/link/file" }]],
+  ])("cannot put %s behind the link of an earlier copy", async (_, entries) => {
+    const outside = join(folder, "outside");
+    mkdirSync(outside, { mode: 0o700 });
+    writeFileSync(join(outside, "file"), "mine");
+    const root = { path: "x", kind: "directory", mode: 0o755 } as const;
+    await unpack(archiveOf([root, { path: "x/link", kind: "symbolic-link", target: outside }]));
+    await expect(unpack(archiveOf([root, ...entries]))).rejects.toThrow("which is a symbolic link");
+    expect(readFileSync(join(outside, "file"), "utf8")).toBe("mine");
+    expect(statSync(outside).mode & 0o777).toBe(0o700);
+  });
+
+  test("cannot make a link behind another one", async () => {
+    const outside = join(folder, "outside");
+    mkdirSync(outside);
+    const archive = archiveOf([
+      { path: "x", kind: "directory", mode: 0o755 },
+      { path: "x/link", kind: "symbolic-link", target: outside },
+      { path: "x/link/second", kind: "symbolic-link", target: "bad" },
+    ]);
+    await expect(unpack(archive)).rejects.toThrow("to/link");
+    expect(readdirSync(outside)).toEqual([]);
+  });
+
   test("is refused if it ends early", async () => {
     const whole = archiveOf([{ path: "x", content: "y".repeat(5_000) }]);
     const cut = (async function* () {

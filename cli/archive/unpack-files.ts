@@ -1,6 +1,6 @@
 /**
- * Unpacks a tar archive whose content is not trusted: nothing is written outside of the target. Links
- * are created last, so that no file of the archive can be written through one.
+ * Unpacks a tar archive whose content is not trusted: nothing is written outside of the target. No
+ * link is followed, because this archive or an earlier one may have brought it from a container.
  */
 import { createWriteStream } from "node:fs";
 import { chmod, link, lstat, mkdir, rm, symlink, utimes } from "node:fs/promises";
@@ -19,11 +19,16 @@ export async function unpackFiles(
   { folder, name }: CopyTarget,
   warn: (message: string) => void,
 ): Promise<void> {
-  const links: { readonly entry: TarEntry; readonly path: string }[] = [];
+  const links: TarEntry[] = [];
   const folders: { readonly entry: TarEntry; readonly path: string }[] = [];
-  const placeOf = (path: string): string => join(folder, name, ...partsBelowRoot(path));
+  const placeOf = async (path: string): Promise<string> => {
+    const parts = [name, ...partsBelowRoot(path)];
+    for (let count = 1; count < parts.length; count++)
+      await requireFolder(join(folder, ...parts.slice(0, count)));
+    return join(folder, ...parts);
+  };
   for await (const { content, entry } of readArchive(archive, warn)) {
-    const path = placeOf(entry.path);
+    const path = await placeOf(entry.path);
     if (entry.kind === "directory") {
       await makeFolder(path);
       folders.push({ entry, path });
@@ -32,12 +37,13 @@ export async function unpackFiles(
       await pipeline(Readable.from(content, { objectMode: false }), createWriteStream(path));
       await chmod(path, entry.mode);
       await utimes(path, entry.mtime, entry.mtime);
-    } else links.push({ entry, path });
+    } else links.push(entry);
   }
-  for (const { entry, path } of links) {
+  for (const entry of links) {
+    const path = await placeOf(entry.path);
     await removeOther(path);
     await (entry.kind === "hard-link"
-      ? link(placeOf(entry.target), path)
+      ? link(await placeOf(entry.target), path)
       : symlink(entry.target, path));
   }
   // Last, because writing into a folder changes its time, and may need its permissions.
@@ -54,12 +60,19 @@ function partsBelowRoot(path: string): readonly string[] {
   return parts.slice(1);
 }
 
-/** An existing link to a folder stays, as in Docker; only the user can have made it. */
 async function makeFolder(path: string): Promise<void> {
   await mkdir(path).catch(async (error: unknown) => {
     if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
-    if ((await lstat(path)).isFile()) throw new BadValueError(`${path} is not a directory`);
+    await requireFolder(path);
   });
+}
+
+/** @throws BadValueError */
+async function requireFolder(path: string): Promise<void> {
+  const found = await lstat(path);
+  if (found.isDirectory()) return;
+  const kind = found.isSymbolicLink() ? "a symbolic link" : "not a directory";
+  throw new BadValueError(`cannot copy a directory to ${path}, which is ${kind}`);
 }
 
 /** Replaces a link instead of writing to what it refers to. */

@@ -1,5 +1,5 @@
 /** `skep cp`: copies files between this host and the container of a task on any host. */
-import { lstat, stat } from "node:fs/promises";
+import { lstat, realpath, stat } from "node:fs/promises";
 import { posix, resolve } from "node:path";
 import { Readable } from "node:stream";
 
@@ -149,7 +149,10 @@ async function localDestination(path: string): Promise<CopyDestination> {
     return explainFile(error);
   });
   if (found === undefined) return { path, kind: "absent" };
-  return { path, kind: found.isDirectory() ? "directory" : "other" };
+  // A link that the user has named is followed; `unpackFiles` follows none.
+  return found.isDirectory()
+    ? { path: await realpath(path), kind: "directory" }
+    : { path, kind: "other" };
 }
 
 /** A link is replaced by what it refers to. */

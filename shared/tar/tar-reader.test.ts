@@ -70,6 +70,10 @@ async function check(bytes: Buffer): Promise<Buffer> {
   return Buffer.concat(parts);
 }
 
+function renamed(expression: string): Buffer {
+  return archive("gnu", "--absolute-names", `--transform=${expression}`, "volume");
+}
+
 async function* pieces(bytes: Buffer): AsyncIterable<Buffer> {
   for (let at = 0; at < bytes.length; at += 700) yield bytes.subarray(at, at + 700);
   await Promise.resolve();
@@ -82,6 +86,17 @@ test("an archive of a volume passes unchanged", async () => {
 
 test.each<[string, () => Buffer, string]>([
   ["with other folders", () => archive("gnu", "volume", "."), 'contains "./"'],
+  [
+    "that leaves the folder",
+    () => renamed("s,volume/a,volume/../../x,"),
+    'contains "volume/../../x"',
+  ],
+  ["with a hard link to the outside", () => renamed("s,volume/a,../x,RS"), 'contains "../x"'],
+  [
+    "with a file behind a link",
+    () => renamed("s,volume/z,volume/link/z,"),
+    "behind one of its symbolic links",
+  ],
   ["cut within a file", () => archive("gnu", "volume/a").subarray(0, 900), "is incomplete"],
   ["cut between two files", () => archive("gnu", "volume/a").subarray(0, 1_536), "is incomplete"],
   ["that is none", () => Buffer.from("{}".repeat(600)), "this is not a tar archive"],

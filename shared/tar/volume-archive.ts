@@ -3,6 +3,7 @@
  * whose own entry has the owner and the permissions of the volume.
  */
 import { InvalidArgumentError } from "../errors/cluster-error.js";
+import { kindOf } from "./tar-header.js";
 import { TarReader } from "./tar-reader.js";
 
 export const VOLUME_ARCHIVE_TYPE = "application/x-tar";
@@ -17,12 +18,30 @@ export const VOLUME_FOLDER = "volume";
 export async function* checkedArchive(
   content: AsyncIterable<Uint8Array>,
 ): AsyncIterable<Uint8Array> {
-  const reader = new TarReader({
-    entry: ({ name }) => {
-      if (name === VOLUME_FOLDER || name.startsWith(`${VOLUME_FOLDER}/`)) return;
+  const links = new Set<string>();
+  const check = (name: string): string => {
+    const parts = name.split("/").filter((part) => part !== "" && part !== ".");
+    const isBelow = name.startsWith(VOLUME_FOLDER) && parts[0] === VOLUME_FOLDER;
+    if (!isBelow || parts.includes("..")) {
       throw new InvalidArgumentError(
         `the archive contains ${JSON.stringify(name)}: everything must be below ${VOLUME_FOLDER}/`,
       );
+    }
+    let path = VOLUME_FOLDER;
+    for (const part of parts.slice(1)) {
+      if (links.has(path))
+        throw new InvalidArgumentError(
+          `the archive contains ${JSON.stringify(name)}, which is behind one of its symbolic links`,
+        );
+      path += `/${part}`;
+    }
+    return path;
+  };
+  const reader = new TarReader({
+    entry: ({ link, name, type }) => {
+      const path = check(name);
+      if (kindOf(type) === "hard-link") check(link);
+      if (kindOf(type) === "symbolic-link") links.add(path);
     },
   });
   for await (const chunk of content) {
