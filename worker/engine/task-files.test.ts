@@ -64,7 +64,7 @@ describe("a template in a config", () => {
     ['pass={{secret "password"}}', "pass=hunter2"],
     ['{{config "/etc/plain"}}', "{{.Task.Slot}}"],
     ['{{config "/etc/tested"}}', '{{config "/etc/tested"}}'],
-    ['{{env "A"}} {{env "SLOT"}} {{env "BARE"}}{{env "unset"}}', "1 {{.Task.Slot}} "],
+    ['{{env "A"}} {{env "SLOT"}} {{env "BARE"}}{{env "unset"}}', "1 3 "],
     ["\u{feff}ä€{{.Task.Slot}}", "\u{feff}ä€3"],
   ])("%s becomes %s", (text, result) => {
     expect(expanded("config", text)).toBe(result);

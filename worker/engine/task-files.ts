@@ -6,6 +6,7 @@ import type { ContainerSpec, FileTarget } from "../../shared/docker-api/containe
 import { TaskRefusedError } from "../../shared/errors/engine-errors.js";
 import type { TaskDependencies } from "../../shared/model/assignment.js";
 import type { Config, Secret } from "../../shared/model/secret.js";
+import { TemplateBudget } from "../../shared/template/core/budget.js";
 import type { TemplateFunction } from "../../shared/template/core/functions.js";
 import { expandTemplate, type PlaceholderValues } from "../../shared/template/core/placeholders.js";
 import { TemplateError } from "../../shared/template/core/syntax.js";
@@ -100,12 +101,14 @@ function contentsOf(
   if (driver !== "golang") {
     throw new TaskRefusedError(`${label}: unknown template driver ${JSON.stringify(driver)}`);
   }
+  const budget = new TemplateBudget();
   let isSensitive = file.kind === "secret";
   const functions: Record<string, TemplateFunction> = {
-    // As in SwarmKit, the first entry counts, and templates in it are not expanded.
+    // As in Docker, the first entry counts, with its placeholders expanded.
     env: ([name]) => {
       const start = `${String(name)}=`;
-      return env.find((entry) => entry.startsWith(start))?.slice(start.length) ?? "";
+      const value = env.find((entry) => entry.startsWith(start))?.slice(start.length) ?? "";
+      return value.includes("{{") ? expandTemplate(value, values, {}, budget) : value;
     },
     secret: ([target]) => {
       const text = storedText("secret", target, all);
@@ -115,7 +118,7 @@ function contentsOf(
     config: ([target]) => storedText("config", target, all),
   };
   try {
-    return Buffer.from(expandTemplate(textOf(file), values, functions));
+    return Buffer.from(expandTemplate(textOf(file), values, functions, budget));
   } catch (cause) {
     const reason = isSensitive
       ? "the reason may contain a secret and is not shown"

@@ -23,8 +23,9 @@ export const GO_FUNCTIONS: Readonly<Record<string, TemplateFunction>> = {
   print: (args) => args.reduce<string>(printed, ""),
   println: (args) => `${args.map(formatValue).join(" ")}\n`,
   printf: ([format, ...args]) => goFormat(textOf(format, "printf"), args),
-  html: (args) => escapeHtml(args.map(formatValue).join("")),
-  urlquery: (args) => encodeURIComponent(wellFormed(args.map(formatValue).join(""))),
+  html: (args) => escapeHtml(args.reduce<string>(printed, "")),
+  js: (args) => escapeJs(args.reduce<string>(printed, "")),
+  urlquery: (args) => escapeQuery(args.reduce<string>(printed, "")),
 };
 
 export const FUNCTIONS: Readonly<Record<string, TemplateFunction>> = {
@@ -103,6 +104,24 @@ function joined(value: unknown, separator: string): string {
 /** Go's strings have no half surrogate pairs. */
 function wellFormed(text: string): string {
   return text.replace(/\p{Surrogate}/gu, "\ufffd");
+}
+
+/** Go's `url.QueryEscape`: a space becomes a plus, and only `-_.~` stay of the punctuation. */
+function escapeQuery(text: string): string {
+  return encodeURIComponent(wellFormed(text))
+    .replace(/[!'()*]/g, (character) => `%${hexOf(character)}`)
+    .replaceAll("%20", "+");
+}
+
+/** Go's `JSEscapeString`: quotes, the characters of HTML, and all that is not printable. */
+function escapeJs(text: string): string {
+  return text.replace(/[\\'"]|[<>&=]|(?![ \x7f])[\p{C}\p{Z}]/gu, (character) =>
+    `\\'"`.includes(character) ? `\\${character}` : `\\u${hexOf(character).padStart(4, "0")}`,
+  );
+}
+
+function hexOf(character: string): string {
+  return (character.codePointAt(0) ?? 0).toString(16).toUpperCase();
 }
 
 function padded(text: string, before: number, after: number): string {

@@ -6,6 +6,7 @@ import {
   type Stage,
   TemplateError,
   type TemplateNode,
+  type TemplateTree,
   type Variable,
 } from "./syntax.js";
 import { type Piece, type Token, tokenizeTemplate } from "./tokens.js";
@@ -14,11 +15,11 @@ import { type Piece, type Token, tokenizeTemplate } from "./tokens.js";
 const DEPTH_MAX = 500;
 
 /** @throws TemplateError */
-export function parseTemplate(source: string): readonly TemplateNode[] {
+export function parseTemplate(source: string): TemplateTree {
   const parser = new TemplateParser(tokenizeTemplate(source));
   const { nodes, end } = parser.block();
   if (end !== undefined) throw new TemplateError(`unexpected {{${end.word}}}`);
-  return nodes;
+  return { nodes, definitions: parser.definitions };
 }
 
 interface Block {
@@ -31,6 +32,7 @@ interface Block {
 }
 
 class TemplateParser {
+  readonly definitions = new Map<string, readonly TemplateNode[]>();
   /** The next one is the last: taking the first of a long list copies the rest. */
   readonly #pieces: Piece[];
   #depth = 0;
@@ -68,13 +70,28 @@ class TemplateParser {
       case "define":
       case "template":
       case "block":
-        throw new TemplateError(`{{${word}}} is not supported`);
+        return this.#named(word, rest);
       default: {
         const { variables, pipe } = declaration([first, ...rest]);
         const [variable] = variables;
         return variable === undefined ? { kind: "output", pipe } : { kind: "set", variable, pipe };
       }
     }
+  }
+
+  /** `block` defines a template and calls it. */
+  #named(word: "block" | "define" | "template", [name, ...rest]: readonly Token[]): TemplateNode {
+    if (name?.kind !== "string") throw new TemplateError(`{{${word}}} needs a name in quotes`);
+    if (word === "define" && this.#depth > 0) throw new TemplateError("unexpected {{define}}");
+    const pipe = rest.length === 0 ? undefined : parsePipe(rest);
+    if (word !== "template") {
+      if (this.definitions.has(name.text))
+        throw new TemplateError(`multiple definition of template "${name.text}"`);
+      this.definitions.set(name.text, this.#arms().then);
+    }
+    return word === "define"
+      ? { kind: "text", text: "" }
+      : { kind: "template", name: name.text, pipe };
   }
 
   #branch(kind: "if" | "with", tokens: readonly Token[]): Branch {

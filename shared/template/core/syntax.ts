@@ -1,4 +1,4 @@
-/** The syntax tree of a Go template, without definitions and blocks. */
+/** The syntax tree of a Go template. */
 import { InvalidArgumentError } from "../../errors/cluster-error.js";
 
 export class TemplateError extends InvalidArgumentError {
@@ -11,12 +11,19 @@ export class TemplateError extends InvalidArgumentError {
   }
 }
 
+export interface TemplateTree {
+  readonly nodes: readonly TemplateNode[];
+  /** Of `define` and `block`, by name. */
+  readonly definitions: ReadonlyMap<string, readonly TemplateNode[]>;
+}
+
 export type TemplateNode =
   | { readonly kind: "text"; readonly text: string }
   | { readonly kind: "output"; readonly pipe: Pipe }
   | { readonly kind: "set"; readonly variable: Variable; readonly pipe: Pipe }
   | Branch
   | Loop
+  | { readonly kind: "template"; readonly name: string; readonly pipe: Pipe | undefined }
   | { readonly kind: "break" }
   | { readonly kind: "continue" };
 

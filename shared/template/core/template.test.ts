@@ -64,6 +64,10 @@ describe("a template renders as Docker's CLI renders it", () => {
     ["{{println .Name}}", "web\n"],
     ["{{html `<a>`}}", "&lt;a&gt;"],
     ["{{'a'}}", "97"],
+    ['{{template "t" .Name}}{{define "t"}}<{{.}}{{$}}>{{end}}', "<webweb>"],
+    ['{{block "b" .Name}}{{.}}{{end}}{{template "b" 1}}', "web1"],
+    ['{{urlquery "a b*(c)!\'~é"}}', "a+b%2A%28c%29%21%27~%C3%A9"],
+    ['{{js "a\'b\\"<=\\n é"}}', String.raw`a\'b\"\u003C\u003D\u000A é`],
   ])("%s", (source, expected) => {
     expect(new Template(source).render(WEB)).toBe(expected);
   });
@@ -91,7 +95,10 @@ describe("invalid templates fail", () => {
     ["{{(.ID}}", "unclosed left paren"],
     ["{{index .Ports 9}}", "index out of range: 9"],
     ["{{lt .ID 3}}", "incompatible types"],
-    ["{{define `x`}}{{end}}", "not supported"],
+    ["{{template `x`}}", 'template "x" not defined'],
+    ["{{define `x`}}{{template `x`}}{{end}}{{template `x`}}", "exceeded maximum template depth"],
+    ["{{$x := 1}}{{block `b` .}}{{$x}}{{end}}", 'undefined variable "$x"'],
+    ["{{if 1}}{{define `x`}}{{end}}{{end}}", "unexpected {{define}}"],
   ])("%s", (source, message) => {
     expect(() => new Template(source).render(WEB)).toThrow(message);
   });
@@ -101,6 +108,13 @@ test.each([
   ["{{range 1000000000}}{{end}}", /range has more than 100000 iterations/],
   ["{{range 1000}}{{range 1000}}{{end}}{{end}}", /range has more than 100000 iterations/],
   [`{{range 20000}}${"x".repeat(1_000)}{{end}}`, /the result is larger than/],
+  [
+    Array.from(
+      { length: 40 },
+      (_, i) => `{{define "${i + 1}"}}${`{{template "${i}"}}`.repeat(2)}{{end}}`,
+    ).join("") + '{{define "0"}}{{end}}{{template "40"}}',
+    /it needs too much time/,
+  ],
   [`{{$x := "x"}}${"{{$x = print $x $x}}".repeat(40)}`, /it needs too much time/],
   [`{{$x := printf "%1000000d" 1}}{{range 1000}}{{len $x}}{{end}}`, /it needs too much time/],
 ])("%#: a template that would need too much is refused", (source, message) => {

@@ -14,6 +14,7 @@ import {
   type Stage,
   TemplateError,
   type TemplateNode,
+  type TemplateTree,
   type Variable,
 } from "./syntax.js";
 import { entriesOf, formatValue, GoValue, isTrue, MAP_MODEL, type ObjectModel } from "./values.js";
@@ -29,18 +30,18 @@ export interface RenderOptions {
 }
 
 export class Template {
-  readonly #nodes: readonly TemplateNode[];
+  readonly #tree: TemplateTree;
 
   /** @throws TemplateError */
   constructor(source: string) {
-    this.#nodes = parseTemplate(source);
+    this.#tree = parseTemplate(source);
   }
 
   /** @throws TemplateError */
   render(data: unknown, options: RenderOptions = {}): string {
-    const evaluation = new Evaluation(data, options);
+    const evaluation = new Evaluation(data, this.#tree.definitions, options);
     try {
-      evaluation.run(this.#nodes, data);
+      evaluation.run(this.#tree.nodes, data);
     } catch (cause) {
       if (cause instanceof TemplateError) throw cause;
       // A function was called with a value that it cannot take, or the nesting is too deep.
@@ -56,6 +57,8 @@ type Flow = "on" | "break" | "continue";
 /** Far above any real template, and small enough for the memory and the event loop of a daemon. */
 const OUTPUT_MAX_CHARACTERS = 16 * 1024 * 1024;
 const ITERATIONS_MAX = 100_000;
+/** Of templates that call each other. */
+const CALL_DEPTH_MAX = 100;
 
 class Evaluation {
   output = "";
@@ -63,11 +66,14 @@ class Evaluation {
   readonly #model: ObjectModel;
   readonly #functions: Readonly<Record<string, TemplateFunction>>;
   /** Innermost scope last; the variables of a block end with it. */
-  readonly #scopes: Map<string, unknown>[];
+  #scopes: Map<string, unknown>[];
+  #callDepth = 0;
+  readonly #definitions: TemplateTree["definitions"];
   readonly #budget: TemplateBudget;
 
   constructor(
     data: unknown,
+    definitions: TemplateTree["definitions"],
     {
       model = MAP_MODEL,
       builtIns = FUNCTIONS,
@@ -76,6 +82,7 @@ class Evaluation {
     }: RenderOptions,
   ) {
     this.#budget = budget;
+    this.#definitions = definitions;
     this.#model = model;
     this.#functions = { ...builtIns, ...functions };
     this.#scopes = [new Map([["$", data]])];
@@ -107,10 +114,26 @@ class Evaluation {
       case "range":
         this.#loop(node, dot);
         return "on";
+      case "template":
+        this.#include(node.name, node.pipe && this.#pipe(node.pipe, dot));
+        return "on";
       case "break":
       case "continue":
         return node.kind;
     }
+  }
+
+  /** The called template sees none of the caller's variables. */
+  #include(name: string, dot: unknown): void {
+    const nodes = this.#definitions.get(name);
+    if (nodes === undefined) throw new TemplateError(`template "${name}" not defined`);
+    if (++this.#callDepth > CALL_DEPTH_MAX)
+      throw new TemplateError(`exceeded maximum template depth (${CALL_DEPTH_MAX})`);
+    const scopes = this.#scopes;
+    this.#scopes = [new Map([["$", dot]])];
+    this.run(nodes, dot);
+    this.#scopes = scopes;
+    this.#callDepth--;
   }
 
   #write(text: string): void {
