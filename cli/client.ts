@@ -11,7 +11,7 @@ import { type ConnectionOptions, Connector } from "./connection.js";
 import type { Endpoint } from "./endpoint.js";
 import { DaemonResponseError, DaemonUnreachableError, TlsError } from "./errors.js";
 
-/** Docker API version of all requests; `DOCKER_API_VERSION` overrides it. */
+/** Docker API version of all requests, which every release serves; `DOCKER_API_VERSION` overrides it. */
 export const API_VERSION = "1.50";
 
 /** The service history records this as the author of a change. */

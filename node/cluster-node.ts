@@ -24,6 +24,7 @@ import { reportLocked } from "./lock-reporter.js";
 import { ManagerClient, type ManagerClientOptions } from "./manager-client.js";
 import { ManagerRole } from "./manager-role.js";
 import { type NodeSettings, writeNodeSettings } from "./node-settings.js";
+import { ownPorts, type ServedAddresses } from "./own-ports.js";
 import { RootFollower } from "./root-follower.js";
 import { type LeaveManner, Worker, type WorkerOptions } from "./worker.js";
 
@@ -38,10 +39,12 @@ export interface ClusterNodeOptions
       | "managers"
       | "onRole"
       | "onRoots"
+      | "ownPorts"
       | "probePort"
       | "storage"
     >,
     Pick<ManagerClientOptions, "callTimeout">,
+    ServedAddresses,
     Pick<ManagerOptions, "answerRequest" | "founding" | "newNode" | "newRoot" | "onFatal"> {
   /** `host:port` of managers from the command line, in addition to the known ones. */
   readonly managers: readonly string[];
@@ -221,6 +224,7 @@ export class ClusterNode {
       ...(addresses.dataPath && { dataPath: addresses.dataPath }),
       client: this.#client,
       probePort: (addresses.advertise ?? addresses.listen).port,
+      ownPorts: ownPorts(addresses, this.#options),
       managers: this.#firstManagers,
       ...(advertised !== undefined && { address: advertised }),
       onRole: (role: NodeRole) => {

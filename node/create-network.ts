@@ -22,6 +22,8 @@ export interface NetworkOptions {
   readonly nodeId: NodeId;
   /** See `swarm init --data-path-addr`. */
   readonly dataPath?: string;
+  /** Never redirected, such as `2377/tcp`. */
+  readonly ownPorts?: readonly string[];
   readonly dataDir: string;
   /** Search path for network programs, in the form of `PATH`. */
   readonly programPath: string;
@@ -40,6 +42,7 @@ export function createNetwork(options: NetworkOptions): HostNetwork | undefined 
     nodeId,
     folder,
     kernel: new Kernel({ path: programPath }),
+    ownPorts: options.ownPorts ?? [],
     ...(options.dataPath !== undefined && { dataPath: options.dataPath }),
     dnsServer: new DnsServerSupervisor({ folder: join(folder, "names"), command, logger }),
     clock,

@@ -82,6 +82,7 @@ export class Skepd {
         options.genericResources.length > 0 && { genericResources: options.genericResources }),
       swarm: membership,
       manager: () => managerOf(membership),
+      networks: () => membership.node?.worker?.networks ?? [],
       attachments: () => membership.node?.attachments,
       monitoring,
       get engineSocket() {

@@ -7,6 +7,7 @@ import { EngineClient } from "../shared/engine-client.js";
 import type { Measurements } from "../shared/metrics/measurements.js";
 import type { EngineHealth } from "../shared/model/engine-health.js";
 import type { NodeRole } from "../shared/model/node.js";
+import type { OverlayNetwork } from "../shared/model/node-networks.js";
 import type { TrustedRoots } from "../shared/model/trusted-roots.js";
 import type { Clock } from "../shared/ports/clock.js";
 import type { Logger } from "../shared/ports/logger.js";
@@ -31,6 +32,7 @@ import { ServiceUsage } from "../worker/metrics/core/service-usage.js";
 import type { WorkerFigures } from "../worker/metrics/core/worker-metrics.js";
 import type { NetworkCapability } from "../worker/network/core/network-capability.js";
 import type { HostNetwork } from "../worker/network/host-network.js";
+import { ListeningPorts } from "../worker/network/listening-ports.js";
 import { VolumeContent } from "../worker/volumes/volume-content.js";
 import { VolumeServer } from "../worker/volumes/volume-server.js";
 import { probeNode } from "../worker/witness/probe-node.js";
@@ -66,6 +68,8 @@ export interface WorkerOptions {
   readonly address?: string;
   /** The port at which other nodes probe this one. */
   readonly probePort: number;
+  /** Such as `2377/tcp`. */
+  readonly ownPorts: readonly string[];
   readonly onRole: (role: NodeRole) => void;
   readonly onRoots: (roots: TrustedRoots) => void;
   readonly storage: AgentStorage;
@@ -94,6 +98,8 @@ export class Worker {
   readonly #network: HostNetwork | undefined;
   readonly #apiSocket: ApiSocket | undefined;
   readonly #disk: DiskMonitor;
+  /** Absent where no published port is redirected. */
+  readonly #listening: ListeningPorts | undefined;
   readonly #agent: Agent;
   readonly #logs: LogPublisher;
   readonly #tunnels: TunnelConnector;
@@ -113,6 +119,7 @@ export class Worker {
     this.firstSession = new Promise((resolve) => (this.#onFirstSession = resolve));
     const network = createNetwork({ ...options, capability, nodeId });
     this.#network = network;
+    this.#listening = network && new ListeningPorts(clock, () => this.#agent.hostChanged());
     const host = createEngine(kind, {
       identity: { clusterId, nodeId, hostname },
       ...{ engineSocket, socketPath, dataDir },
@@ -165,6 +172,11 @@ export class Worker {
   /** `host:port` of the managers that the cluster reported last. */
   get managers(): readonly string[] {
     return this.#agent.managers;
+  }
+
+  /** The cluster networks that this host serves. */
+  get networks(): readonly OverlayNetwork[] {
+    return this.#network?.desired?.networks ?? [];
   }
 
   /** Local address of the last connection to a manager; empty before the first one. */
@@ -231,6 +243,7 @@ export class Worker {
       (until) => this.#tunnels.run(until),
       async (until) => await this.#volumes?.run(until),
       (until) => this.#disk.run(until),
+      async (until) => await this.#listening?.run(until),
     ]);
   }
 
@@ -267,6 +280,10 @@ export class Worker {
       ...(genericResources && { generics: genericResources }),
       release: { Version: SKEP_VERSION, StateFormat: STATE_FORMAT },
       disk: () => this.#disk.description,
+      ports: () => ({
+        Own: [...options.ownPorts],
+        ...(this.#listening && { Listening: [...this.#listening.current] }),
+      }),
       tls: () => identity.tls,
       ...(volumes && { volumes: () => volumes.reported }),
       managers,

@@ -26,7 +26,15 @@ export const PARALLEL_SUBJECTS = [
 ];
 
 /** The projects of `vitest.matrix.config.ts`. */
-export const HOST_SET_NAMES = ["debian-11", "debian-12", "debian-13", "newest", "ufw", "drop"];
+export const HOST_SET_NAMES = [
+  "debian-11",
+  "debian-12",
+  "debian-13",
+  "newest",
+  "containerd",
+  "ufw",
+  "drop",
+];
 
 /** Two engines in each laboratory: this machine's and the newest. */
 const MIXED = { SKEP_TEST_HOSTS: "mixed" };

@@ -212,7 +212,7 @@ function answerAs(oldest: number, newest: number): void {
 describe("the API version", () => {
   test.each([
     ["an old engine", 12, 41, 41],
-    ["a newer engine than this client", 24, 99, 50],
+    ["a newer engine than this client", 24, 99, 55],
   ])("of %s is one that both support", async (_engine, oldest, newest, used) => {
     answerAs(oldest, newest);
     expect(await client.negotiate(NEVER)).toEqual({ major: 1, minor: used });
@@ -220,7 +220,7 @@ describe("the API version", () => {
   });
 
   test.each<[string, [number, number], [number, number], number]>([
-    ["upgraded from 24.0 to 29.0", [24, 43], [44, 52], 50],
+    ["upgraded from 24.0 to 29.0", [24, 43], [44, 52], 52],
     ["downgraded from 28.0 to 26.1", [24, 48], [24, 45], 45],
   ])("is negotiated again with an engine that was %s", async (_how, before, after, used) => {
     answerAs(...before);

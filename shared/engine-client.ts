@@ -11,6 +11,7 @@ import {
 } from "node:http";
 import { connect, type Socket } from "node:net";
 
+import { compareVersions } from "./docker-api/core/versioned-path.js";
 import { ClusterError } from "./errors/cluster-error.js";
 import { EngineUnavailableError } from "./errors/engine-errors.js";
 import { engineRoute } from "./metrics/core/engine-route.js";
@@ -24,11 +25,13 @@ const REQUEST_LIMIT_MS = 120_000;
 /** Never aborted once sent: the engine would complete them after the caller has cleaned up. */
 const CREATIONS = ["/containers/create", "/networks/create"];
 /** The newest API version that this client supports; used with newer engines too. */
-const NEWEST_API = { major: 1, minor: 50 } as const;
+const NEWEST_API = { major: 1, minor: 55 } as const;
 /** API version of engines that send no `Api-Version` header. */
 const ASSUMED_API_VERSION = "1.24";
 /** How long the engine's versions are cached. They change only with an upgrade. */
 const VERSIONS_LIFE_MS = 10_000;
+/** The oldest version is cached for longer, because an engine starts three programs to report it. */
+const OLDEST_LIFE_MS = 300_000;
 
 export interface EngineRequest {
   readonly method: string;
@@ -84,6 +87,9 @@ export class EngineClient {
   #versions:
     | { readonly socketPath: string; readonly expiresAtMs: number; readonly value: EngineVersions }
     | undefined;
+  #oldest:
+    | { readonly newest: string; readonly expiresAtMs: number; readonly value: string }
+    | undefined;
 
   /** @param socketPath evaluated for every request: a host may gain or lose its engine. */
   constructor(socketPath: () => string | undefined, clock: Clock, measurements?: Measurements) {
@@ -119,6 +125,23 @@ export class EngineClient {
     const expiresAtMs = this.#clock.nowMs() + VERSIONS_LIFE_MS;
     this.#versions = { socketPath, value, expiresAtMs };
     return value;
+  }
+
+  /**
+   * The version in which to pass on a client's request: its own, or the nearest that the engine accepts.
+   * @throws EngineUnavailableError
+   */
+  async nearestVersion(wanted: string, limitMs: number): Promise<string> {
+    const { apiVersion: newest } = await this.versions(limitMs);
+    if (compareVersions(wanted, newest) >= 0) return newest;
+    if (this.#oldest?.newest !== newest || this.#clock.nowMs() >= this.#oldest.expiresAtMs) {
+      const { body } = await this.#send("", { method: "GET", path: "/version", limitMs }, NEVER);
+      const { MinAPIVersion: value = ASSUMED_API_VERSION } = (body ?? {}) as {
+        MinAPIVersion?: string;
+      };
+      this.#oldest = { newest, value, expiresAtMs: this.#clock.nowMs() + OLDEST_LIFE_MS };
+    }
+    return compareVersions(wanted, this.#oldest.value) < 0 ? this.#oldest.value : wanted;
   }
 
   /**
@@ -313,6 +336,7 @@ export class EngineClient {
       );
     if (cause instanceof ClusterError) return cause;
     this.#versions = undefined; // The engine may be about to be replaced by another version.
+    this.#oldest = undefined;
     return this.unreachableError(cause);
   }
 

@@ -16,14 +16,14 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
 
-import { olderVersion, type VersionedPath } from "./docker-api/core/versioned-path.js";
+import type { VersionedPath } from "./docker-api/core/versioned-path.js";
 import type { EngineClient } from "./engine-client.js";
 import { pipeInBatches } from "./pipe-in-batches.js";
 
 /** The engine behind a proxy: that of this host, or of another one. */
 export interface ProxiedEngine {
-  /** The newest version of the API that it accepts. */
-  apiVersion(): Promise<string>;
+  /** The version of the API that it accepts for a request in this one. */
+  nearestVersion(wanted: string): Promise<string>;
   /** A request on a connection of its own, with half-close enabled. */
   open(options: RequestOptions): ClientRequest | Promise<ClientRequest>;
   /** The error for a connection that failed. */
@@ -36,7 +36,7 @@ const VERSION_TIMEOUT_MS = 20_000;
 /** The engine of this host. */
 export function localEngine(client: EngineClient): ProxiedEngine {
   return {
-    apiVersion: async () => (await client.versions(VERSION_TIMEOUT_MS)).apiVersion,
+    nearestVersion: (wanted) => client.nearestVersion(wanted, VERSION_TIMEOUT_MS),
     open: (options) => client.open(options),
     unreachableError: (cause) => client.unreachableError(cause),
   };
@@ -175,8 +175,7 @@ export class HttpProxy {
     { version, path }: VersionedPath,
     replaced: OutgoingHttpHeaders = KEPT_OPEN,
   ): Promise<ClientRequest> {
-    const newest = await this.#engine.apiVersion();
-    const prefix = version === undefined ? "" : `/v${olderVersion(version, newest)}`;
+    const prefix = version === undefined ? "" : `/v${await this.#engine.nearestVersion(version)}`;
     return await this.#engine.open({
       method: request.method ?? "GET",
       path: prefix + path,

@@ -17,7 +17,7 @@ import { type Duplex, pipeline } from "node:stream";
 
 import type { VersionedPath } from "../../shared/docker-api/core/versioned-path.js";
 import { type ErrorReply, HttpProxy, responseOn, sendError } from "../../shared/http-proxy.js";
-import { API_VERSION, USER_AGENT } from "../client.js";
+import { USER_AGENT } from "../client.js";
 
 const LOOPBACK = "127.0.0.1";
 const REFUSAL = { status: 403, message: "open the address that skep dashboard has printed" };
@@ -48,7 +48,7 @@ export class DashboardProxy implements Disposable {
     });
     const upgrades = new HttpProxy(
       {
-        apiVersion: () => Promise.resolve(API_VERSION),
+        nearestVersion: (wanted) => Promise.resolve(wanted),
         open: (options) => {
           const headers = asOwn(options.headers as OutgoingHttpHeaders);
           return httpRequest({ ...options, headers, createConnection: connect });

@@ -2,6 +2,8 @@
  * Building blocks of readable pages (`inspect --pretty`, `info`): lines with a heading and a value.
  * Lines without a value are omitted.
  */
+import { printable } from "../../shared/printable-text.js";
+
 export type PageLine = string | undefined;
 
 /** `heading` includes its colon and padding. Undefined without a value. */
@@ -27,5 +29,5 @@ export function pairLines(
 ): string[] {
   return Object.entries(pairs ?? {})
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .map(([key, value]) => `${bullet}${key}${value === "" ? "" : separator + value}`);
+    .map(([key, value]) => bullet + printable(value === "" ? key : key + separator + value));
 }

@@ -1,17 +1,19 @@
 /** Formats published ports like Docker's tables, with consecutive ports as ranges. */
 import type { EndpointPortConfig } from "../../shared/docker-api/endpoint.js";
+import type { BoundPorts } from "../../shared/model/bound-ports.js";
 
 interface PortRange {
+  readonly address: string;
   readonly protocol: string;
   readonly published: { readonly first: number; readonly last: number };
   readonly target: { readonly first: number; readonly last: number };
 }
 
 /** `*:80-81->8080-8081/tcp, *:53->53/udp`: the ports published in ingress mode. */
-export function publishedPorts(ports: readonly EndpointPortConfig[]): string {
+export function publishedPorts(ports: readonly EndpointPortConfig[], bound?: BoundPorts): string {
   const sorted = ports
     .filter(({ PublishMode: mode }) => mode === undefined || mode === "ingress")
-    .map(toRange)
+    .flatMap((port) => (bound?.(port) ?? ["*"]).map((address) => toRange(port, address)))
     .toSorted(
       (a, b) => a.protocol.localeCompare(b.protocol) || a.published.first - b.published.first,
     );
@@ -29,10 +31,11 @@ export function hostPorts(ports: readonly EndpointPortConfig[]): string {
   return ports.map((port) => shown(toRange(port))).join(",");
 }
 
-function toRange(port: EndpointPortConfig): PortRange {
+function toRange(port: EndpointPortConfig, address = "*"): PortRange {
   const published = port.PublishedPort ?? 0;
   const target = port.TargetPort ?? 0;
   return {
+    address: address.includes(":") ? `[${address}]` : address,
     protocol: port.Protocol ?? "tcp",
     published: { first: published, last: published },
     target: { first: target, last: target },
@@ -41,7 +44,7 @@ function toRange(port: EndpointPortConfig): PortRange {
 
 /** A range maps all ports to one target (`80-81->80`) or each port to its own (`80-81->80-81`). */
 function continues(range: PortRange, port: PortRange): boolean {
-  if (range.protocol !== port.protocol) return false;
+  if (range.protocol !== port.protocol || range.address !== port.address) return false;
   if (port.published.first - range.published.last > 1) return false;
   const step = port.target.first - range.target.last;
   const manyTargets = range.target.last > range.target.first;
@@ -52,14 +55,14 @@ function continues(range: PortRange, port: PortRange): boolean {
 
 function extended(range: PortRange, port: PortRange): PortRange {
   return {
-    protocol: range.protocol,
+    ...range,
     published: { first: range.published.first, last: port.published.last },
     target: { first: range.target.first, last: port.target.last },
   };
 }
 
-function shown({ protocol, published, target }: PortRange): string {
-  return `*:${span(published)}->${span(target)}/${protocol}`;
+function shown({ address, protocol, published, target }: PortRange): string {
+  return `${address}:${span(published)}->${span(target)}/${protocol}`;
 }
 
 function span({ first, last }: { readonly first: number; readonly last: number }): string {

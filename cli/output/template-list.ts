@@ -2,6 +2,7 @@
  * Renders lists through a Go template: `--format 'table {{.ID}}\t{{.Name}}'`, `'{{.Name}}'`,
  * `json`.
  */
+import { printable } from "../../shared/printable-text.js";
 import { asJson, TEXT_FUNCTIONS } from "../../shared/template/core/functions.js";
 import { Template } from "../../shared/template/core/template.js";
 import type { ListView, Printable } from "./list-format.js";
@@ -14,9 +15,9 @@ export function renderTemplateList<Row>(
   rows: readonly Row[],
   format: string,
 ): string {
-  const objects = rows.map((row) => objectOf(view, row));
-  if (format === "json") return objects.map((object) => `${rowAsJson(object)}\n`).join("");
   const isTable = format.startsWith(TABLE);
+  const objects = rows.map((row) => objectOf(view, row, isTable ? "cells" : "exact"));
+  if (format === "json") return objects.map((object) => `${rowAsJson(object)}\n`).join("");
   const template = new Template(withEscapes(isTable ? format.slice(TABLE.length) : format));
   const texts = objects.map((object) =>
     template.render(object, {
@@ -43,11 +44,22 @@ function rowAsJson(object: Readonly<Record<string, Printable>>): string {
   );
 }
 
-/** Keys are sorted, as Go marshals maps. */
-function objectOf<Row>(view: ListView<Row>, row: Row): Record<string, Printable> {
-  const entries = Object.entries(view.fields).map(
-    ([name, field]) => [name, field.of(row)] as const,
-  );
+/**
+ * Keys are sorted, as Go marshals maps.
+ * @param texts `cells`: without line ends and tabs, which would make false rows and columns
+ */
+function objectOf<Row>(
+  view: ListView<Row>,
+  row: Row,
+  texts: "cells" | "exact",
+): Record<string, Printable> {
+  const entries = Object.entries(view.fields).map(([name, field]) => {
+    const value = field.of(row);
+    return [
+      name,
+      texts === "cells" && typeof value === "string" ? printable(value) : value,
+    ] as const;
+  });
   return Object.fromEntries(entries.toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }
 

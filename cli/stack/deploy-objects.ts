@@ -1,6 +1,10 @@
 /** Creates the networks, secrets and configs of a stack, and removes what it no longer has. */
 import type { Config } from "../../shared/docker-api/config.js";
-import type { Network, NetworkCreateRequest } from "../../shared/docker-api/network.js";
+import type {
+  Network,
+  NetworkCreateRequest,
+  NetworkCreateResponse,
+} from "../../shared/docker-api/network.js";
 import type { Secret } from "../../shared/docker-api/secret.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { FileStep } from "../../shared/docker-api/stack-plan.js";
@@ -36,12 +40,15 @@ export async function missingNetworks(
 }
 
 export async function createNetworks(
-  { client, stdout }: CommandContext,
+  { client, stderr, stdout }: CommandContext,
   networks: readonly NetworkCreateRequest[],
 ): Promise<void> {
   for (const network of networks) {
     printLine(stdout, `Creating network ${network.Name ?? ""}`);
-    await client.call("POST", "/networks/create", { body: network });
+    const created = await client.call<NetworkCreateResponse>("POST", "/networks/create", {
+      body: network,
+    });
+    if (created.Warning) printLine(stderr, `WARNING: ${created.Warning}`);
   }
 }
 

@@ -61,6 +61,7 @@ function variablesOfFiles(
   sources: EnvironmentSources,
 ): (readonly [string, YamlNode])[] {
   const at = entryOf(node, "env_file")?.at ?? node.at;
+  const earlier = new Map<string, string>();
   return (serviceFields.valueOf(node).env_file ?? []).flatMap((file) => {
     const { path = "", required = true, format } = typeof file === "string" ? { path: file } : file;
     try {
@@ -68,7 +69,8 @@ function variablesOfFiles(
       const found =
         format === "raw"
           ? parseRawEnvironment(text)
-          : parseDotenv(text, { ...sources, file: shownPath(path) });
+          : parseDotenv(text, { ...sources, earlier, file: shownPath(path) });
+      for (const [name, value] of found) if (value !== null) earlier.set(name, value);
       if (sources.isFormatV3)
         for (const name of readDifferently(found, text))
           sources.problems.warn(at, difference(name, path));

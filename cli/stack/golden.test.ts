@@ -14,7 +14,9 @@ describeStackCases("the stack file", (cases) => {
   const isRefused = (one: StackCase): boolean => one.text("config.out").trim() === "";
 
   test.each(sameFormat.filter((one) => !isRefused(one)))("$name is read as by Docker", (one) => {
-    expect(parsed(printYaml(one.load().root))).toEqual(parsed(one.text("config.out")));
+    // `docker stack` drops the addresses of ports.
+    const printed = printYaml(one.load().root).replace(/(- )?host_ip: .*\n\s*/g, "$1");
+    expect(parsed(printed)).toEqual(parsed(one.text("config.out")));
   });
 
   test.each(sameFormat.filter(isRefused))("$name is refused, with file and line", (one) => {

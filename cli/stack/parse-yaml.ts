@@ -32,6 +32,8 @@ import {
 const TEXT_LENGTH_MAX = 4 * 2 ** 20;
 /** Including the expanded anchors; the largest public stack files have a few thousand. */
 const VALUES_MAX = 200_000;
+/** Of all values and keys, including the expanded anchors. */
+const CHARACTERS_MAX = 4 * TEXT_LENGTH_MAX;
 const DEPTH_MAX = 100;
 
 /** YAML 1.1, which Docker reads, writes file modes like this: `0444`. */
@@ -76,6 +78,7 @@ export function parseYaml(text: string, file: string): YamlNode[] {
 interface Expanded {
   readonly node: YamlNode;
   readonly values: number;
+  readonly characters: number;
 }
 
 class TreeReader {
@@ -83,6 +86,7 @@ class TreeReader {
   readonly #lines: LineCounter;
   readonly #anchors = new Map<string, Expanded>();
   #values = 0;
+  #characters = 0;
   #depth = 0;
 
   constructor(file: string, lines: LineCounter) {
@@ -97,8 +101,8 @@ class TreeReader {
   /** @param key the position of the key, which is clearer than that of a value below it */
   read(node: Node, key?: Position): YamlNode {
     const at = key ?? this.positionOf(node.range?.[0] ?? 0);
-    const before = this.#values;
-    this.#count(1, at);
+    const [values, characters] = [this.#values, this.#characters];
+    this.#count({ values: 1, characters: isScalar(node) ? String(node.value).length : 0 }, at);
     if (isAlias(node)) return this.#expanded(node.source, at);
     this.#depth += 1;
     if (this.#depth > DEPTH_MAX) {
@@ -108,7 +112,11 @@ class TreeReader {
     this.#depth -= 1;
     const anchor = "anchor" in node ? node.anchor : undefined;
     if (anchor !== undefined) {
-      this.#anchors.set(anchor, { node: value, values: this.#values - before });
+      this.#anchors.set(anchor, {
+        node: value,
+        values: this.#values - values,
+        characters: this.#characters - characters,
+      });
     }
     return value;
   }
@@ -129,7 +137,7 @@ class TreeReader {
     if (found === undefined) {
       throw new ComposeFileError(located(at, `*${anchor} has no anchor &${anchor} before it`));
     }
-    this.#count(found.values, at);
+    this.#count(found, at);
     return { ...found.node, at };
   }
 
@@ -143,6 +151,7 @@ class TreeReader {
       const at = this.positionOf(key.range?.[0] ?? 0);
       if (!isScalar(key)) throw new ComposeFileError(located(at, "a key must be text"));
       const name = key.source ?? String(key.value);
+      this.#count({ values: 0, characters: name.length }, at);
       const read = value === null ? scalar(null, { at }) : this.read(value, at);
       if (name === "<<" && key.type === "PLAIN") {
         for (const [inherited, entry] of mergedEntries(read)) {
@@ -159,7 +168,14 @@ class TreeReader {
     return map([...merged, ...own], where);
   }
 
-  #count(values: number, at: Position): void {
+  #count({ values, characters }: Omit<Expanded, "node">, at: Position): void {
+    this.#characters += characters;
+    if (this.#characters > CHARACTERS_MAX) {
+      const limit = `${CHARACTERS_MAX / 2 ** 20} MiB`;
+      throw new ComposeFileError(
+        located(at, `more than ${limit} of text, including the aliases (*name)`),
+      );
+    }
     this.#values += values;
     if (this.#values > VALUES_MAX) {
       throw new ComposeFileError(

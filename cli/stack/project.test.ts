@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 
 import { errorOf, load, servicesOf, type Setup } from "../../test/compose-files.js";
+import { stackSpec } from "./specs/stack-spec.js";
 
 test("variables come from the environment, then from the .env file", () => {
   const files = {
@@ -21,6 +22,36 @@ test("a later file can take a variable from the caller, and the image's own comm
   expect(servicesOf({ files, env: { A: "caller" } })).toEqual({
     web: { image: "a", command: null, environment: { A: "caller" } },
   });
+});
+
+test("an env_file sees the variables of the one before it", () => {
+  const files = {
+    "compose.yml": "services: { web: { image: a, env_file: [a.env, b.env] } }",
+    "a.env": "HOST=db\nPORT=1",
+    "b.env": "PORT=2\nURL=$HOST:$PORT",
+  };
+  expect(servicesOf({ files })).toMatchObject({ web: { environment: { URL: "db:2" } } });
+});
+
+test("a long text with many aliases is refused by its size", () => {
+  const aliases = Array.from({ length: 10_000 }, () => "*a").join();
+  const files = { "compose.yml": `x-a: &a ${"x".repeat(200_000)}\nx-b: [${aliases}]` };
+  expect(errorOf({ files })).toContain(
+    "compose.yml:2: more than 16 MiB of text, including the aliases",
+  );
+});
+
+test("ports keep their addresses, and an empty entrypoint its meaning", () => {
+  const ports = ["127.0.0.1:80:80", "[::1]:80:80", "10.0.0.5::53/udp", "0.0.0.0:81:81"];
+  const web = { image: "a", entrypoint: [], ports };
+  const project = load({ files: { "compose.yml": JSON.stringify({ services: { web } }) } });
+  const sources = { variables: new Map<string, string>(), readFile: () => new Uint8Array() };
+  const { EndpointSpec, Labels, TaskTemplate } = stackSpec("s", project, sources).services[0]!.spec;
+  expect(Labels?.["skep.publish.address"]).toBe("127.0.0.1:80,[::1]:80,10.0.0.5::53/udp");
+  expect(EndpointSpec?.Ports?.map(({ TargetPort }) => TargetPort)).toEqual([53, 80, 81]);
+  expect(TaskTemplate?.ContainerSpec?.Command).toEqual([""]);
+  const files = { "compose.yml": "services: { web: { image: a, ports: ['localhost:80:80'] } }" };
+  expect(errorOf({ files })).toContain('"localhost" is not an IP address');
 });
 
 test("env_file has quotes and comments, and environment wins over it", () => {
@@ -146,13 +177,11 @@ services:
   web:
     image: web\${NONE}
     container_name: one
-    ports: ["127.0.0.1:80:80"]
 `,
   };
   expect(load({ files }).warnings).toEqual([
     "/app/compose.yml:4: the variable NONE is not set, and replaced by nothing",
     "/app/compose.yml:5: services.web.container_name is ignored: each task has a name of its own",
-    "/app/compose.yml:6: services.web.ports: 127.0.0.1 is ignored: 80:80 is published on every address",
   ]);
 });
 

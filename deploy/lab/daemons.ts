@@ -41,7 +41,7 @@ export class HostDaemons {
   readonly #daemons: Readonly<Record<DaemonName, Daemon>>;
 
   constructor(host: LabHost, target: HostContext, settings: HostSettings) {
-    const { liveRestore, firewall, skepd } = settings;
+    const { liveRestore, firewall, imageStore, skepd } = settings;
     this.#host = host;
     this.#target = target;
     this.#daemons = {
@@ -52,6 +52,7 @@ export class HostDaemons {
           ...dockerdCommand(host, target.cgroups.containerParent(host.name)),
           ...(hasLiveRestore(host, liveRestore) ? ["--live-restore"] : []),
           ...dockerFirewallFlags(firewall),
+          ...(imageStore === "containerd" ? ["--feature", "containerd-snapshotter=true"] : []),
         ],
         is: ({ argv }) => argv.includes("--data-root") && argv.includes(host.dockerData),
       },

@@ -16,6 +16,10 @@ export type EngineRelease = (typeof RELEASES)[number];
 export const ENGINES = [...RELEASES, "mixed"] as const;
 type Engine = (typeof ENGINES)[number];
 
+/** Where engines keep images. `containerd`, the default of Docker 29, needs Docker 28.5 or later here. */
+export const IMAGE_STORES = ["classic", "containerd"] as const;
+type ImageStore = (typeof IMAGE_STORES)[number];
+
 /** nftables releases; `default`: the one that belongs to the engine. */
 export const NFTS = ["default", "0.9.8", "1.0.6", "1.1.3"] as const;
 export type NftRelease = (typeof NFTS)[number];
@@ -35,6 +39,7 @@ export type DataFileSystem = (typeof DATA)[number];
 export interface HostSettings {
   readonly liveRestore: LiveRestore;
   readonly engine: Engine;
+  readonly imageStore: ImageStore;
   readonly nft: NftRelease;
   readonly firewall: Firewall;
   readonly data: DataFileSystem;
@@ -47,6 +52,7 @@ export interface HostSettings {
 export const DEFAULT_SETTINGS: HostSettings = {
   liveRestore: "off",
   engine: "installed",
+  imageStore: "classic",
   nft: "default",
   firewall: "none",
   data: "folder",

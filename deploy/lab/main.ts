@@ -15,6 +15,7 @@ import {
   ENGINES,
   FIREWALLS,
   type HostSettings,
+  IMAGE_STORES,
   LIVE_RESTORE,
   NFTS,
 } from "./host-settings.js";
@@ -57,6 +58,14 @@ program
     new Option("--engine <release>", "Docker release, with the other programs of its time")
       .choices(ENGINES)
       .default(DEFAULT_SETTINGS.engine),
+  )
+  .addOption(
+    new Option(
+      "--image-store <kind>",
+      "where the engines keep images; containerd needs 28.5 or later",
+    )
+      .choices(IMAGE_STORES)
+      .default(DEFAULT_SETTINGS.imageStore),
   )
   .addOption(
     new Option("--nft <release>", "nftables release; by default the one that goes with the engine")

@@ -123,7 +123,7 @@ test("hop-by-hop headers are removed, and all others are forwarded", async () =>
   });
   expect(seen).not.toHaveProperty("x-own");
   expect(answer).toMatch(/docker-content-digest: d\r\n/i);
-  expect(answer).toMatch(/api-version: 1\.50\r\n/i);
+  expect(answer).toMatch(/api-version: 1\.55\r\n/i);
   raw.destroy();
 });
 

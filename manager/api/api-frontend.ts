@@ -26,6 +26,7 @@ import type { RequestAudit } from "./audit/request-audit.js";
 import type { AttachmentHandler } from "./containers/attachment-handler.js";
 import { API_VERSION, checkVersion } from "./core/api-version.js";
 import { ownerOf } from "./core/route-owner.js";
+import type { DiskUsageHandler } from "./engine/disk-usage-handler.js";
 import type { PassThrough } from "./engine/pass-through.js";
 import { toErrorReply } from "./error-reply.js";
 import type { EventsHandler } from "./events/events-handler.js";
@@ -48,6 +49,7 @@ export interface ApiFrontendOptions {
   readonly events?: EventsHandler;
   /** Handles engine requests that may refer to cluster networks. */
   readonly attachments?: AttachmentHandler;
+  readonly diskUsage?: DiskUsageHandler;
   /** Handles requests about containers of tasks on any host. */
   readonly taskContainers?: TaskContainerHandler;
   readonly monitoring?: MonitoringHandler;
@@ -166,8 +168,8 @@ export class ApiFrontend {
     response: ServerResponse,
     { path, version }: VersionedPath,
   ): void {
-    const { attachments, own, passThrough, engineHeaders } = this.#options;
-    const handlers = [this.#options.monitoring, attachments, this.#options.events];
+    const { attachments, diskUsage, own, passThrough, engineHeaders } = this.#options;
+    const handlers = [this.#options.monitoring, attachments, diskUsage, this.#options.events];
     const handler = handlers.find((one) => one?.accepts(request.method, path));
     if (handler !== undefined) {
       this.#limitDiscarding(request, response);

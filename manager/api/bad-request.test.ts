@@ -127,9 +127,9 @@ describe("a malformed request", () => {
     ],
     [
       "a newer API version",
-      "/v1.51/services",
+      "/v1.56/services",
       400,
-      "client version 1.51 is too new. Maximum supported API version is 1.50",
+      "client version 1.56 is too new. Maximum supported API version is 1.55",
     ],
     [
       "an older API version",

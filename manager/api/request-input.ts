@@ -121,12 +121,21 @@ function checkContentType(contentType: string): void {
 /** Deeper than any spec. Much deeper values would overflow the stack of recursive functions. */
 const JSON_DEPTH_MAX = 200;
 
+/** Real specs have a few hundred. Each costs the leader some microseconds, in which it does nothing else. */
+const JSON_VALUES_MAX = 50_000;
+
 function parseJson(text: string): unknown {
   if (text.trim() === "") {
     throw new MalformedRequestError("invalid JSON: got EOF while reading request body");
   }
-  if (depthOf(text) > JSON_DEPTH_MAX) {
+  const { depth, values } = measure(text);
+  if (depth > JSON_DEPTH_MAX) {
     throw new MalformedRequestError(`invalid JSON: nested more than ${JSON_DEPTH_MAX} levels deep`);
+  }
+  if (values > JSON_VALUES_MAX) {
+    throw new MalformedRequestError(
+      `the request has ${values} values, such as labels, and the limit is ${JSON_VALUES_MAX}`,
+    );
   }
   try {
     return JSON.parse(text);
@@ -136,8 +145,9 @@ function parseJson(text: string): unknown {
   }
 }
 
-/** Nesting depth of arrays and objects, computed without recursion. */
-function depthOf(text: string): number {
+/** Nesting depth of arrays and objects, and the number of values, computed without recursion. */
+function measure(text: string): { readonly depth: number; readonly values: number } {
+  let values = 1;
   let depth = 0;
   let deepest = 0;
   let quoted = false;
@@ -149,6 +159,7 @@ function depthOf(text: string): number {
     } else if (char === '"') quoted = true;
     else if (char === "{" || char === "[") deepest = Math.max(deepest, ++depth);
     else if (char === "}" || char === "]") depth--;
+    else if (char === ",") values++;
   }
-  return deepest;
+  return { depth: deepest, values };
 }

@@ -35,6 +35,7 @@ import { serveAudit } from "./audit/audit-routes.js";
 import { RequestAudit } from "./audit/request-audit.js";
 import { AttachmentHandler } from "./containers/attachment-handler.js";
 import { serveDashboard } from "./dashboard/dashboard-routes.js";
+import { DiskUsageHandler } from "./engine/disk-usage-handler.js";
 import { PassThrough } from "./engine/pass-through.js";
 import { sendError, toErrorReply } from "./error-reply.js";
 import { EventsHandler } from "./events/events-handler.js";
@@ -111,6 +112,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const context: ApiContext = { ...options, engine };
   const passThrough = new PassThrough(engine, logger);
   const attachments = new AttachmentHandler(context, passThrough);
+  const diskUsage = new DiskUsageHandler(context, passThrough);
   const events = new EventsHandler(context);
   const recorder = new AuditRecorder(context);
   const taskContainers = new TaskContainerHandler(context);
@@ -130,6 +132,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
       const engineHeaders = (request: IncomingMessage, path: string): OutgoingHttpHeaders =>
         distributionHeaders(request, path, host);
       const server = new ApiFrontend({
+        diskUsage,
         ...{ own, passThrough, attachments, taskContainers, events, engineHeaders, clock, logger },
         ...(host.monitoring && { monitoring: host.monitoring }),
         localClient: localClient(host.hostname),

@@ -87,6 +87,15 @@ export const DiskDescription = struct({
 });
 export type DiskDescription = Static<typeof DiskDescription>;
 
+/** Extension to Docker's API. Each port is written as `22/tcp`. */
+export const PortsDescription = struct({
+  /** Those of `skepd`, which no service can publish. */
+  Own: TextList,
+  /** Those of other programs. Absent on a host that redirects no published ports. */
+  Listening: TextList,
+});
+export type PortsDescription = Static<typeof PortsDescription>;
+
 export const NodeDescription = struct({
   Hostname: Text,
   Platform,
@@ -96,6 +105,7 @@ export const NodeDescription = struct({
   Network: NetworkDescription,
   Release: ReleaseDescription,
   Disk: DiskDescription,
+  Ports: PortsDescription,
   /**
    * Extension: the volumes whose content exists on this host only, each with the slot that it was
    * created for (`db.1`), or an empty text. Absent: not known.

@@ -146,6 +146,7 @@ const ADDED: Readonly<Record<string, string>> = {
   "NetworkAttachment.Network.UpdatedAt": "the cluster's own form",
   "NetworkAttachment.Network.Version": "the cluster's own form",
   "NodeDescription.Disk": "ours: why the node takes no new tasks",
+  "NodeDescription.Ports": "ours: the ports that services must not take",
   "NodeDescription.Volumes": "ours: where tasks find the content of their volumes",
   "NodeDescription.RestoredVolumes": "ours: which copy of a volume replaces the others",
   "NodeDescription.Network": "ours: host routes and the address for overlay traffic",

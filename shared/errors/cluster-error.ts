@@ -88,7 +88,9 @@ export class NameConflictError extends ClusterError {
   readonly code = "name-conflict";
 
   constructor(kind: ObjectKind, name: string) {
-    super(`name conflicts with an existing object: ${kind} ${name} already exists`);
+    // Docker's words, for which scripts search.
+    const object = kind === "network" ? "network with name" : kind;
+    super(`name conflicts with an existing object: ${object} ${name} already exists`);
   }
 }
 

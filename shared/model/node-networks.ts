@@ -35,6 +35,9 @@ export interface OverlayNetwork {
   readonly exit: "open" | "closed";
   /** Packets between hosts are encrypted with IPsec ESP; absent: not encrypted. */
   readonly encryption?: "esp";
+  /** Only shown, as the labels are: the managers decide who may attach. */
+  readonly access?: "attachable";
+  readonly labels?: Readonly<Record<string, string>>;
   readonly subnets: readonly Subnet[];
   /** Set by the user; otherwise derived from the underlay's MTU. */
   readonly mtu?: number;
@@ -101,6 +104,8 @@ export interface IngressPort {
    */
   readonly spread: "cluster" | "local";
   readonly backends: readonly IngressBackend[];
+  /** The only addresses of hosts that answer on the port. Absent: all. */
+  readonly hostAddresses?: readonly string[];
 }
 
 export interface IngressBackend {

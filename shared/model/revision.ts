@@ -8,6 +8,11 @@ import { comparableSpec } from "./comparable-spec.js";
 import type { ServiceId } from "./ids.js";
 import { formatHash, stableHash } from "./stable-hash.js";
 
+export interface HostPortConfig extends EndpointPortConfig {
+  /** From the service's label (`bound-ports.ts`). Absent: every address of the host. */
+  readonly HostAddresses?: readonly string[];
+}
+
 export interface Revision {
   readonly serviceId: ServiceId;
   /** Counted from 1 per service, never reused. */
@@ -15,7 +20,7 @@ export interface Revision {
   readonly createdAtMs: number;
   readonly template: TaskSpec;
   /** Host-published ports: the only part of the endpoint spec that affects a task's container. */
-  readonly hostPorts?: readonly EndpointPortConfig[];
+  readonly hostPorts?: readonly HostPortConfig[];
   /**
    * Set if the service publishes ports in ingress mode, so that its tasks join the ingress network.
    */

@@ -16,6 +16,7 @@ const NETWORK_RULES: ObjectRules = {
       ingress: flag("kind", "ingress", "overlay"),
       closed: flag("exit", "closed", "open"),
       encrypted: flag("encryption", "esp", undefined),
+      attachable: flag("access", "attachable", undefined),
     },
   },
   "skep.dispatcher.v1.NetworkEndpoint": {
@@ -25,7 +26,10 @@ const NETWORK_RULES: ObjectRules = {
       lost: flag("node", "down", undefined),
     },
   },
-  "skep.dispatcher.v1.IngressPort": { fields: { local: flag("spread", "local", "cluster") } },
+  "skep.dispatcher.v1.IngressPort": {
+    fields: { local: flag("spread", "local", "cluster") },
+    optionalLists: ["hostAddresses"],
+  },
 };
 
 const networksConverter = objectConverter<Omit<NodeNetworks, "underlay"> & FlatUnderlay>(

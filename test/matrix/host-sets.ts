@@ -10,6 +10,7 @@ export const HOST_SETS = {
   "debian-12": { engine: "20.10", data: "ext4" },
   "debian-13": { engine: "26.1", data: "xfs" },
   newest: { engine: "newest" },
+  containerd: { engine: "newest", imageStore: "containerd" },
   ufw: { firewall: "ufw" },
   drop: { firewall: "drop" },
 } as const satisfies Readonly<Record<string, Partial<HostSettings>>>;

@@ -11,6 +11,7 @@ import { setMaxListeners } from "node:events";
 import type {
   DiskDescription,
   NodeDescription,
+  PortsDescription,
   ReleaseDescription,
   ReportedVolumes,
 } from "../../shared/docker-api/node-spec.js";
@@ -49,6 +50,8 @@ export interface AgentOptions extends ManagerSessionsOptions {
   readonly disk?: () => DiskDescription | undefined;
   /** The host's local volumes, with their slots; undefined if not known. See `hostChanged`. */
   readonly volumes?: () => ReportedVolumes | undefined;
+  /** See `hostChanged`. */
+  readonly ports?: () => PortsDescription;
   /** Of this host's certificate. See `hostChanged`. */
   readonly tls?: () => TLSInfo;
   /**
@@ -224,10 +227,11 @@ export class Agent {
 
   #describeHost(described: NodeDescription): void {
     this.#engineDescription = described;
-    const { disk, tls, volumes } = this.#options;
+    const { disk, ports, tls, volumes } = this.#options;
     const description = overrideDescription(described, {
       ...this.#options,
       disk: disk?.(),
+      ports: ports?.(),
       volumes: volumes?.(),
       tls: tls?.(),
     });

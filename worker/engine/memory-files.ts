@@ -76,6 +76,21 @@ export class MemoryFiles {
     }
   }
 
+  /**
+   * Replaces the task's files by empty ones. Never fails.
+   * @param paths absolute; those of other folders are left out
+   */
+  async empty(taskId: TaskId, paths: readonly string[]): Promise<void> {
+    const folder = `${this.#folderOf(taskId)}/`;
+    const empty = { label: "", uid: 0, gid: 0, mode: 0o444, data: new Uint8Array() };
+    const files = paths
+      .filter((path) => path.startsWith(folder))
+      .map((path) => ({ ...empty, path: path.slice(folder.length) }));
+    // A failed write has removed the files, which is what matters.
+    if (files.length > 0) await this.write(taskId, files).catch(() => undefined);
+    else await this.remove(taskId);
+  }
+
   /** Never fails: what remains is tried again, because `tasks` returns it. */
   async remove(taskId: TaskId): Promise<void> {
     if (!existsSync(this.#folderOf(taskId))) return; // most tasks have none; no disk can block this
@@ -84,6 +99,13 @@ export class MemoryFiles {
     } catch (error) {
       this.#logger?.warn({ taskId, error }, "cannot delete the secrets and configs of a task");
     }
+  }
+
+  /** Of the task's files. */
+  async paths(taskId: TaskId): Promise<readonly string[]> {
+    const folder = this.#folderOf(taskId);
+    const names = existsSync(folder) ? await readdir(folder).catch((): string[] => []) : [];
+    return names.map((name) => join(folder, name));
   }
 
   /** The tasks of this node that have files. */

@@ -58,6 +58,8 @@ export interface HostNetworkOptions {
   readonly kernel: Kernel;
   /** `--data-path-addr`: the address that other hosts send overlay traffic to. */
   readonly dataPath?: string;
+  /** Ports of `skepd`, such as `2377/tcp`, which are never redirected. */
+  readonly ownPorts?: readonly string[];
   readonly dnsServer: DnsServerSupervisor;
   /** Its search domains apply to tasks without their own. Default: `/etc/resolv.conf`. */
   readonly hostResolvConf?: string;
@@ -100,7 +102,7 @@ export class HostNetwork implements NetworkPlane {
     this.#logger = logger.child({ part: "network" });
     this.#file = new NetworkStateFile(folder, this.#logger);
     this.#overlay = new OverlayReconciler(kernel);
-    this.#ingress = new IngressReconciler(kernel, nodeId);
+    this.#ingress = new IngressReconciler(kernel, nodeId, options.ownPorts);
     this.#addresses = new VipReconciler(kernel, (taskId, cause) => {
       this.#logger.debug({ taskId, error: cause }, "failed to program a task's network namespace");
     });

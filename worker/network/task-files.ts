@@ -69,7 +69,10 @@ export class TaskFiles {
       // The last occurrence of an option wins, so the user's follow ours.
       `options ${[...OPTIONS, ...options].join(" ")}`,
     ];
-    await writeFile(path, lines.map((line) => `${line}\n`).join(""), { mode: RESOLV_MODE });
+    // Specs that an earlier release has stored may have line ends.
+    await writeFile(path, lines.map((line) => `${line.replace(/[\n\r]/g, " ")}\n`).join(""), {
+      mode: RESOLV_MODE,
+    });
     await this.#write(taskId, {
       resolvers,
       ...(servers.includes(ENGINE_RESOLVER) && { usesEngine: true }),

@@ -1,5 +1,6 @@
 /** `skep service ls`: lists services with running and desired tasks and published ports. */
 import type { Service } from "../../../shared/docker-api/service-spec.js";
+import { boundPorts } from "../../../shared/model/bound-ports.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import type { OutputStream } from "../../context.js";
 import { filter, filterQuery } from "../../flags/filter.js";
@@ -26,7 +27,8 @@ const VIEW: ListView<Service> = {
     },
     Ports: {
       header: "PORTS",
-      of: ({ Endpoint: endpoint }) => publishedPorts(endpoint.Ports ?? []),
+      of: ({ Endpoint: endpoint, Spec: spec }) =>
+        publishedPorts(endpoint.Ports ?? [], boundPorts(spec)),
     },
   },
   columns: ["ID", "Name", "Mode", "Replicas", "Image", "Ports"],

@@ -96,6 +96,8 @@ describe("credentials from a credential helper", () => {
       { identitytoken: "t", serveraddress: "token.test" },
     ],
     ["none.test/app:1", { credsStore: "test" }, {}],
+    ["none.test/app:1", { credsStore: "" }, {}],
+    ["none.test/app:1", { credsStore: "missing", credHelpers: { "none.test": "" } }, {}],
   ])("%s", async (image, config, auth) => {
     expect((await authsSent(image, config))[1]).toEqual(auth);
   });

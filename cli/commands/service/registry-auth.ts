@@ -34,8 +34,8 @@ interface StoredAuth {
 export function registryAuthFor(image: string, context: CommandContext): string {
   const registry = registryOf(image);
   const config = dockerConfig(context);
-  const helper = config.credHelpers?.[registry] ?? config.credsStore;
-  const auth = helper === undefined ? fromFile(config, registry) : fromHelper(helper, registry);
+  const helper = config.credHelpers?.[registry] ?? config.credsStore ?? "";
+  const auth = helper === "" ? fromFile(config, registry) : fromHelper(helper, registry);
   return encodeRegistryAuth(JSON.stringify(auth));
 }
 

@@ -22,14 +22,16 @@ export interface DotenvContext {
   readonly file: string;
   /** For `$NAME` in values; they win over earlier lines of the file. */
   readonly variables: Variables;
+  /** Of the files before this one; its own lines win over them. */
+  readonly earlier?: Variables;
   readonly problems: Problems;
 }
 
 /** @throws ComposeFileError */
 export function parseDotenv(text: string, context: DotenvContext): EnvironmentEntries {
-  const { file, variables, problems } = context;
+  const { earlier = [], file, variables, problems } = context;
   const entries = new Map<string, string | null>();
-  const known = new Map(variables);
+  const known = new Map([...earlier, ...variables]);
   let line = 1;
   for (let rest = text; rest !== "";) {
     const [first = ""] = rest.split("\n", 1);

@@ -1,4 +1,6 @@
 /** `ports` of a service: `8080:80/udp`, or a mapping. */
+import { isIP } from "node:net";
+
 import { BadValueError } from "../../errors.js";
 import { parsePublish } from "../../flags/publish.js";
 import { listOf, struct } from "../core/collections.js";
@@ -16,7 +18,7 @@ import {
 const port = struct({
   name: ignored("ports of services have no names", text),
   mode: choice("ingress", "host"),
-  host_ip: ignored("the port is published on every address", text),
+  host_ip: text,
   target: portNumber,
   published: portNumber,
   protocol: choice("tcp", "udp", "sctp"),
@@ -44,9 +46,16 @@ export const ports: typeof portList = {
     const items = node.items.flatMap((item) =>
       item.kind === "scalar" ? shortForm(item, reading) : [longForm(item, reading)],
     );
+    for (const item of items) checkAddress(item, reading);
     return list(items, node);
   },
 };
+
+function checkAddress(item: YamlNode, { path, problems }: Reading): void {
+  const address = textOf(entryOf(item, "host_ip")) ?? "";
+  if (address !== "" && isIP(address) === 0)
+    problems.error(item.at, `${path}: "${address}" is not an IP address`);
+}
 
 function longForm(item: YamlNode, reading: Reading): YamlNode {
   const read = port.read(item, reading);
@@ -60,17 +69,12 @@ function longForm(item: YamlNode, reading: Reading): YamlNode {
 function shortForm(item: YamlNode, reading: Reading): YamlNode[] {
   const input = textOf(item) ?? "";
   const [, address, rest = input] = /^(.+):([^:]*:[^:]*)$/.exec(input) ?? [];
-  if (address !== undefined) {
-    reading.problems.warn(
-      item.at,
-      `${reading.path}: ${address} is ignored: ${rest} is published on every address`,
-    );
-  }
   try {
     return parsePublish(rest).map((found): MapNode => {
       const published = found.PublishedPort ?? 0;
       const entries: readonly (readonly [string, string | number | undefined])[] = [
         ["mode", found.PublishMode],
+        ["host_ip", address?.replace(/^\[(.*)\]$/, "$1")],
         ["target", found.TargetPort],
         ["published", published === 0 ? undefined : published],
         ["protocol", found.Protocol],

@@ -4,7 +4,6 @@ import type {
   HealthConfig,
   Ulimit,
 } from "../../../shared/docker-api/container-spec.js";
-import type { EndpointPortConfig } from "../../../shared/docker-api/endpoint.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type {
   Placement,
@@ -22,6 +21,7 @@ import type { ComposeService } from "../schema/service.js";
 import { type Lifetime, serviceMode, updateConfig } from "./deploy-settings.js";
 import { mountOf } from "./mounts.js";
 import { attachments } from "./networks.js";
+import { addressLabel, publishedPorts } from "./ports.js";
 import { IMAGE_LABEL, scopedName, stackLabels } from "./stack-names.js";
 
 type Deploy = NonNullable<ComposeService["deploy"]>;
@@ -48,7 +48,11 @@ export function serviceSpec(
   if (problem !== undefined) throw new ComposeFileError(problem);
   return omitUndefined({
     Name: scopedName(stack, name),
-    Labels: { ...stackLabels(stack, deploy.labels), [IMAGE_LABEL]: image },
+    Labels: {
+      ...addressLabel(service.ports ?? []),
+      ...stackLabels(stack, deploy.labels),
+      [IMAGE_LABEL]: image,
+    },
     TaskTemplate: taskSpec(name, service, context),
     Mode: serviceMode(service, context.lifetime),
     UpdateConfig: deploy.update_config && updateConfig(deploy.update_config),
@@ -89,7 +93,8 @@ function containerSpec(
   );
   return omitUndefined({
     Image: service.image,
-    Command: entrypoint ? [...entrypoint] : undefined,
+    // The API takes an empty list for none, and an empty word removes the image's entrypoint.
+    Command: entrypoint?.length === 0 ? [""] : entrypoint ? [...entrypoint] : undefined,
     Args: command ? [...command] : undefined,
     Hostname: service.hostname,
     Env: variables.length === 0 ? undefined : variables.toSorted(),
@@ -141,23 +146,6 @@ type UlimitValue = number | { readonly soft?: number; readonly hard?: number };
 function ulimit([name, limit]: readonly [string, UlimitValue]): Ulimit {
   const { soft, hard } = typeof limit === "number" ? { soft: limit, hard: limit } : limit;
   return omitUndefined({ Name: name, Soft: soft, Hard: hard });
-}
-
-function publishedPorts(ports: NonNullable<ComposeService["ports"]>): EndpointPortConfig[] {
-  const published = ports.map((port) =>
-    omitUndefined({
-      Protocol: port.protocol,
-      TargetPort: port.target,
-      PublishedPort: port.published,
-      PublishMode: port.mode,
-    }),
-  );
-  return published.toSorted(
-    (a, b) =>
-      (a.PublishedPort ?? 0) - (b.PublishedPort ?? 0) ||
-      (a.TargetPort ?? 0) - (b.TargetPort ?? 0) ||
-      ((a.Protocol ?? "tcp") < (b.Protocol ?? "tcp") ? -1 : 1),
-  );
 }
 
 /** The old keys of single containers (`mem_limit`, `cpus`, …) count where `deploy` says nothing. */

@@ -53,6 +53,8 @@ describeStackCases("the objects of", (cases) => {
 /** As the daemon stores it; the names of secrets and configs stand for their ids. */
 function stored({ spec, secrets, configs }: StackService): ServiceSpec {
   const container = spec.TaskTemplate?.ContainerSpec ?? {};
+  // `docker stack` drops the addresses of ports.
+  const { "skep.publish.address": _addresses, ...Labels } = spec.Labels ?? {};
   const reference = ({ name, file }: FileReference, kind: "Secret" | "Config"): object => ({
     File: file,
     [`${kind}ID`]: name,
@@ -61,6 +63,7 @@ function stored({ spec, secrets, configs }: StackService): ServiceSpec {
   return sortedFiles(
     completeServiceSpec({
       ...spec,
+      Labels,
       TaskTemplate: {
         ...spec.TaskTemplate,
         ContainerSpec: {

@@ -244,16 +244,16 @@ function allocatePorts(
   requested: readonly EndpointPortConfig[],
 ): Allocated<EndpointPortConfig> {
   const { ports } = resources;
-  const chosenBefore = new Set(service.endpoint?.ports ?? []);
+  const chosenBefore = chosenPorts(service, requested);
+  let specified: ReadonlySet<string> | undefined;
   const allocated: EndpointPortConfig[] = [];
   for (const port of requested) {
     if (!isMeshPort(port) || (port.PublishedPort ?? 0) > 0) {
       allocated.push(port);
       continue;
     }
-    const former = [...chosenBefore].find((one) => wasChosenFor(one, port, requested));
-    if (former !== undefined) chosenBefore.delete(former);
-    const number = former?.PublishedPort ?? ports.choose(port, specifiedPorts(view), nowMs);
+    const former = chosenBefore.get(portKey(port.TargetPort, port.Protocol))?.pop();
+    const number = former ?? ports.choose(port, (specified ??= specifiedPorts(view)), nowMs);
     if (number === undefined) {
       const count = DYNAMIC_PORT_MAX - DYNAMIC_PORT_MIN + 1;
       const error = `no port is available to publish ${portKey(port.TargetPort, port.Protocol)}: all ${count} ports from ${DYNAMIC_PORT_MIN} to ${DYNAMIC_PORT_MAX} are in use; specify a published port or remove a service`;
@@ -266,32 +266,38 @@ function allocatePorts(
   return { allocated };
 }
 
-function wasChosenFor(
-  former: EndpointPortConfig,
-  port: EndpointPortConfig,
+/** The numbers that were chosen for the service and that it does not specify now, by target; last first. */
+function chosenPorts(
+  { endpoint }: Service,
   requested: readonly EndpointPortConfig[],
-): boolean {
-  const number = former.PublishedPort ?? 0;
-  const isSpecifiedNow = requested.some(
-    (one) => portKey(one.PublishedPort, one.Protocol) === portKey(number, former.Protocol),
-  );
-  return (
-    isMeshPort(former) &&
-    !isSpecifiedNow &&
-    number >= DYNAMIC_PORT_MIN &&
-    number <= DYNAMIC_PORT_MAX &&
-    former.TargetPort === port.TargetPort &&
-    portKey(0, former.Protocol) === portKey(0, port.Protocol)
-  );
+): ReadonlyMap<string, number[]> {
+  const specified = new Set(requested.map((one) => portKey(one.PublishedPort, one.Protocol)));
+  const chosen = new Map<string, number[]>();
+  for (const former of (endpoint?.ports ?? []).filter(isMeshPort).toReversed()) {
+    const { PublishedPort: number = 0, Protocol, TargetPort } = former;
+    const isDynamic = number >= DYNAMIC_PORT_MIN && number <= DYNAMIC_PORT_MAX;
+    if (!isDynamic || specified.has(portKey(number, Protocol))) continue;
+    const target = portKey(TargetPort, Protocol);
+    if (chosen.get(target)?.push(number) === undefined) chosen.set(target, [number]);
+  }
+  return chosen;
 }
 
-/** Ports that users specify explicitly: never chosen automatically, even if not allocated yet. */
+/**
+ * Ports that users specify explicitly, even if not allocated yet, and those on which hosts listen:
+ * they are never chosen automatically.
+ */
 function specifiedPorts(view: StoreView): ReadonlySet<string> {
-  return new Set(
-    view
+  return new Set([
+    ...view
       .services()
       .flatMap(({ frame }) => frame.EndpointSpec?.Ports ?? [])
       .filter((port) => (port.PublishedPort ?? 0) > 0)
       .map((port) => portKey(port.PublishedPort, port.Protocol)),
-  );
+    ...view
+      .nodes()
+      .flatMap(({ description }) =>
+        [description?.Ports?.Own ?? [], description?.Ports?.Listening ?? []].flat(),
+      ),
+  ]);
 }

@@ -236,3 +236,46 @@ test("a refused upgrade behind an unanswered request only ends its connection", 
   await waitFor(() => expect(socket.closed).toBe(true));
   expect((await callAs("viewer", { path: "/nodes" })).status).toBe(200);
 });
+
+describe("a published port", () => {
+  const publish = (role: ClientRole, Name: string, port: object): Promise<ApiAnswer> => {
+    const EndpointSpec = { Ports: [{ TargetPort: 80, ...port }] };
+    const body = { Name, TaskTemplate: TASK_TEMPLATE, EndpointSpec };
+    return callAs(role, { path: "/services/create", body });
+  };
+
+  beforeAll(async () => {
+    const nodeId = await api.addNode("busy");
+    const Ports = { Own: ["2376/tcp", "2377/tcp", "2377/udp"], Listening: ["22/tcp"] };
+    const description = { Hostname: "busy", Ports };
+    await api.store.update((tx) =>
+      tx.apply({ kind: "observe-node", nodeId, description, status: tx.view.node(nodeId)!.status }),
+    );
+  });
+
+  test.each([
+    [{ PublishedPort: 2376 }, "port 2376/tcp cannot be published: skepd uses it on busy"],
+    [{ PublishedPort: 2376, PublishMode: "host" }, "port 2376/tcp cannot be published"],
+    [{ PublishedPort: 2377, Protocol: "udp" }, "port 2377/udp cannot be published: skepd uses it"],
+    [{ PublishedPort: 4789, Protocol: "udp" }, "it carries the overlay networks"],
+  ])("%j of skepd is refused even to an administrator", async (port, message) => {
+    const { status, text } = await publish("admin", "taker", port);
+    expect([status, text]).toEqual([400, expect.stringContaining(message)]);
+  });
+
+  test("on which a host listens needs an administrator, and stays the operator's to scale", async () => {
+    const { status, text } = await publish("operator", "git", { PublishedPort: 22 });
+    expect([status, text]).toEqual([
+      403,
+      expect.stringContaining("on busy listens on port 22/tcp"),
+    ]);
+    expect((await publish("operator", "udp", { PublishedPort: 22, Protocol: "udp" })).status).toBe(
+      201,
+    );
+    expect((await publish("admin", "git", { PublishedPort: 22 })).status).toBe(201);
+    const { Spec, Version } = await api.inspect("/services/git");
+    const body = { ...Spec, Mode: { Replicated: { Replicas: 2 } } };
+    const path = `/services/git/update?version=${Version.Index}`;
+    expect((await callAs("operator", { path, body })).status).toBe(200);
+  });
+});

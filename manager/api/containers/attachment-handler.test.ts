@@ -219,7 +219,8 @@ describe("an existing container", () => {
     const sent = { Container: "web", EndpointConfig: { Aliases: ["late"] } };
     expect((await post("/networks/app/connect", sent)).status).toBe(200);
     expect(networkCalls).toEqual(["attach app", "made"]);
-    const EndpointConfig = { Aliases: ["late"], IPAMConfig: { IPv4Address: "10.0.0.5" } };
+    const DriverOpts = { "skep.aliases": "late" };
+    const EndpointConfig = { Aliases: [], DriverOpts, IPAMConfig: { IPv4Address: "10.0.0.5" } };
     const body = JSON.stringify({ Container: "web", EndpointConfig });
     expect(engineRequests).toEqual([`POST /v1.41/networks/skep-w1/connect ${body}`]);
   });

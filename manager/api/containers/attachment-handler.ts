@@ -20,7 +20,6 @@ import { ConnectHandler, isConnectOrDisconnect } from "./connect-handler.js";
 import {
   checkEndpoints,
   endpointConfig,
-  type EndpointFormat,
   type EngineEndpoint,
   type Fields,
   type NamedNetwork,
@@ -30,6 +29,7 @@ import {
   rewriteRequest,
 } from "./core/container-request.js";
 import { adaptToEngine } from "./core/engine-support.js";
+import { volumesFrom, withVolumesOf } from "./core/own-mounts.js";
 import { allocateEndpoints, endpointsByTarget, EngineNetworks } from "./engine-networks.js";
 import { InspectHandler, isListOrInspect } from "./inspect-handler.js";
 
@@ -78,7 +78,8 @@ export class AttachmentHandler {
         ? await this.#passThrough.send(request, target, text)
         : await this.#connecting.handle(request, target, networks, text);
     const sent = parseFields(text);
-    const body = adaptToEngine(sent, await this.#engineNetworks.engineMinor());
+    const adapted = adaptToEngine(sent, await this.#engineNetworks.engineMinor());
+    const body = await this.#withoutFilesOfTasks(adapted);
     const clusterNetworks =
       networks === undefined
         ? []
@@ -89,6 +90,17 @@ export class AttachmentHandler {
     }
     checkEndpoints(sent, clusterNetworks);
     return await this.#create(request, target, networks, { body, clusterNetworks });
+  }
+
+  /** `--volumes-from` would pass on the secrets of a task. */
+  async #withoutFilesOfTasks(sent: Fields): Promise<Fields> {
+    let body = sent;
+    for (const entry of volumesFrom(sent)) {
+      const path = `/containers/${encodeURIComponent(entry.replace(/:.*/s, ""))}/json`;
+      const source = await requestEngine(this.#context.engine, { method: "GET", path });
+      if (source.status === 200) body = withVolumesOf(body, entry, source.body as Fields);
+    }
+    return body;
   }
 
   async #create(
@@ -110,7 +122,7 @@ export class AttachmentHandler {
       const rewritten = rewriteRequest(body, endpoints, placed.labels, format);
       const handle = await this.#passThrough.send(request, target, JSON.stringify(rewritten.body));
       return handle.status === 201
-        ? await this.#connectRemaining(handle, rewritten.remaining, format)
+        ? await this.#connectRemaining(handle, rewritten.remaining)
         : handle;
     } finally {
       networks.creationEnded(id);
@@ -121,8 +133,8 @@ export class AttachmentHandler {
   async #connectRemaining(
     handle: EngineResponse,
     remaining: readonly EngineEndpoint[],
-    format: EndpointFormat,
   ): Promise<EngineResponse> {
+    const format = await this.#engineNetworks.endpointFormat({ version: undefined });
     const { Id: Container } = JSON.parse(handle.body.toString("utf8")) as { Id: string };
     for (const endpoint of remaining) {
       const { status, body } = await requestEngine(this.#context.engine, {

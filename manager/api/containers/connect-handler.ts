@@ -8,6 +8,7 @@ import type { VersionedPath } from "../../../shared/docker-api/core/versioned-pa
 import type { EngineClient } from "../../../shared/engine-client.js";
 import type { EngineResponse } from "../../../shared/http-proxy.js";
 import type { ContainerNetworks } from "../api-host.js";
+import { API_VERSION } from "../core/api-version.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import type { PassThrough } from "../engine/pass-through.js";
 import { requestEngine } from "../engine/request-engine.js";
@@ -19,6 +20,7 @@ import {
   parseFields,
   resolversOf,
 } from "./core/container-request.js";
+import { checkConnect } from "./core/engine-support.js";
 import { allocateEndpoints, endpointsByTarget, type EngineNetworks } from "./engine-networks.js";
 
 const CONNECT_OR_DISCONNECT =
@@ -95,11 +97,14 @@ export class ConnectHandler {
     container: Container,
     networks: ContainerNetworks,
   ): Promise<EngineResponse | undefined> {
-    const { body, network, target } = parsed;
+    const { body, network } = parsed;
     const endpoint = (body["EndpointConfig"] ?? {}) as Fields;
     const named = [namedNetwork(network, endpoint)];
     const clusterNetworks = await this.#engineNetworks.filterClusterNetworks(named);
-    if (clusterNetworks.length === 0) return undefined;
+    if (clusterNetworks.length === 0) {
+      checkConnect(endpoint, await this.#engineNetworks.engineMinor());
+      return undefined;
+    }
     checkEndpoint(network, endpoint);
     const id = networks.attachmentIdOf(container.Id, container.Config?.Labels ?? {});
     if (id === undefined)
@@ -116,8 +121,8 @@ export class ConnectHandler {
     try {
       const allocated = endpointsByTarget(clusterNetworks, placed).get(network);
       if (allocated === undefined) return undefined;
-      const format = await this.#engineNetworks.endpointFormat(target);
-      const EndpointConfig = { ...endpoint, ...endpointConfig(allocated, format) };
+      const format = await this.#engineNetworks.endpointFormat({ version: API_VERSION });
+      const EndpointConfig = endpointConfig(allocated, format, endpoint);
       return await this.#send(parsed, allocated.engineName, { ...body, EndpointConfig });
     } finally {
       networks.creationEnded(id);
@@ -148,7 +153,8 @@ export class ConnectHandler {
     body: Fields,
   ): Promise<EngineResponse> {
     const path = target.path.replace(CONNECT_OR_DISCONNECT, `/networks/${engineName}/$<verb>`);
-    return this.#passThrough.send(request, { ...target, path }, JSON.stringify(body));
+    // In the newest version: Docker 29 drops the MAC address of a request before 1.54.
+    return this.#passThrough.send(request, { version: API_VERSION, path }, JSON.stringify(body));
   }
 
   /**

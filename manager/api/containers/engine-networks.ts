@@ -2,14 +2,12 @@
  * Maps the networks that a container request names to cluster networks and to the engine's names of
  * them, and requests the container's addresses from the managers.
  */
-import {
-  olderVersion,
-  type VersionedPath,
-} from "../../../shared/docker-api/core/versioned-path.js";
+import type { VersionedPath } from "../../../shared/docker-api/core/versioned-path.js";
 import type { EngineClient } from "../../../shared/engine-client.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import type { AttachRequest } from "../../../shared/model/attachment.js";
 import { ENGINE_NETWORK_LABEL, ENGINE_NETWORK_NAME_LABEL } from "../../../shared/model/network.js";
+import { checkResolverNames } from "../../../shared/model/resolver-names.js";
 import type { AttachedContainer, ContainerNetworks } from "../api-host.js";
 import { ENGINE_TIMEOUT_MS, requestEngine } from "../engine/request-engine.js";
 import { attachmentError } from "./core/attachment-error.js";
@@ -70,10 +68,11 @@ export class EngineNetworks {
   }
 
   /** The form in which the engine accepts endpoints, for the API version of this request. */
-  async endpointFormat({ version }: VersionedPath): Promise<EndpointFormat> {
-    const { apiVersion } = await this.#engine.versions(ENGINE_TIMEOUT_MS);
-    const negotiated = version === undefined ? apiVersion : olderVersion(version, apiVersion);
-    return endpointFormatFor(minorOf(negotiated), minorOf(apiVersion));
+  async endpointFormat({ version }: Pick<VersionedPath, "version">): Promise<EndpointFormat> {
+    const engineMinor = await this.engineMinor();
+    if (version === undefined) return endpointFormatFor(engineMinor, engineMinor);
+    const sent = await this.#engine.nearestVersion(version, ENGINE_TIMEOUT_MS);
+    return endpointFormatFor(minorOf(sent), engineMinor);
   }
 
   /** The newest minor API version that the engine supports. */
@@ -110,6 +109,10 @@ export async function allocateEndpoints(
   resolvers: readonly string[],
 ): Promise<AttachedContainer> {
   const names = { resolvers, search: [], options: [] };
+  checkResolverNames(
+    "alias",
+    request.networks.flatMap(({ aliases }) => aliases),
+  );
   try {
     return await networks.attach(request, names, AbortSignal.timeout(ENGINE_TIMEOUT_MS));
   } catch (error) {
@@ -124,12 +127,14 @@ export function endpointsByTarget(
   { networks }: AttachedContainer,
 ): ReadonlyMap<string, EngineEndpoint> {
   return new Map(
-    clusterNetworks.flatMap(({ target }): [string, EngineEndpoint][] => {
+    clusterNetworks.flatMap(({ aliases, target }): [string, EngineEndpoint][] => {
       const found =
         networks.find(({ networkId }) => networkId === target) ??
         networks.find(({ name }) => name === target);
       if (found === undefined) return [];
-      return [[target, { ...found, gateways: found.subnets.map(({ gateway }) => gateway) }]];
+      return [
+        [target, { ...found, aliases, gateways: found.subnets.map(({ gateway }) => gateway) }],
+      ];
     }),
   );
 }

@@ -9,7 +9,7 @@ import type { EngineResponse } from "../../../shared/http-proxy.js";
 import type { PassThrough } from "../engine/pass-through.js";
 import { translateList } from "./container-list.js";
 import type { Fields } from "./core/container-request.js";
-import { ENGINE_NAME_PREFIX, showContainer } from "./core/show-container.js";
+import { mayDiffer, showContainer } from "./core/show-container.js";
 import type { EngineNetworks } from "./engine-networks.js";
 
 const LIST_OR_INSPECT = /^\/containers\/(?:[^/?]+\/)?json(?=\?|$)/;
@@ -29,11 +29,11 @@ export class InspectHandler {
     this.#passThrough = passThrough;
   }
 
-  /** The engine's response, changed only for containers on cluster networks. */
+  /** The engine's response, changed only for tasks and containers on cluster networks. */
   async handle(request: IncomingMessage, target: VersionedPath): Promise<EngineResponse> {
     if (FILTERED_LIST.test(target.path)) return await this.#filteredList(request, target);
     const answer = await this.#passThrough.send(request, target, "");
-    if (answer.status !== 200 || !answer.body.includes(ENGINE_NAME_PREFIX)) return answer;
+    if (answer.status !== 200 || !mayDiffer(answer.body)) return answer;
     const names = await this.#engineNetworks.clusterNetworks();
     const shown = JSON.parse(answer.body.toString("utf8")) as Fields | readonly Fields[];
     return withBody(

@@ -17,14 +17,14 @@ test.each([
 });
 
 describe("versions are compared by major and minor number", () => {
-  test.each(["1.24", "1.30", "1.41", "1.50"])("%s is supported", (version) => {
+  test.each(["1.24", "1.30", "1.41", "1.55"])("%s is supported", (version) => {
     expect(() => {
       checkVersion(version);
     }).not.toThrow();
   });
 
   test.each([
-    ["1.51", /too new/],
+    ["1.56", /too new/],
     ["1.100", /too new/],
     ["2.0", /too new/],
     ["1.23", /too old/],

@@ -2,7 +2,8 @@
 import { compareVersions } from "../../../shared/docker-api/core/versioned-path.js";
 import { MalformedRequestError } from "./malformed-request.js";
 
-export const API_VERSION = "1.50";
+/** That of Docker 29.7. */
+export const API_VERSION = "1.55";
 export const OLDEST_API_VERSION = "1.24";
 
 /** @throws MalformedRequestError with Docker's wording, which clients compare. */

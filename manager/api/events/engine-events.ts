@@ -2,14 +2,12 @@
  * The events of the host's engine, as the engine wrote them: their times have more digits than a
  * JavaScript number.
  */
-import { olderVersion } from "../../../shared/docker-api/core/versioned-path.js";
 import { type EngineClient, EngineResponseError } from "../../../shared/engine-client.js";
 import { UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { formatUnixTime } from "../../../shared/model/timestamp.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import { textLines } from "../../../shared/text-lines.js";
-import { API_VERSION } from "../core/api-version.js";
 
 export interface EngineEvent {
   /** Ns since 1970. */
@@ -27,6 +25,8 @@ export interface EngineEventsOptions {
   readonly logger: Logger;
 }
 
+/** For a request without a version. Later ones have no `status`, `id` and `from`, which scripts read. */
+const UNVERSIONED = "1.50";
 /** Short, because the events of the cluster wait for the past ones of the engine. */
 const TIMEOUT_MS = 5_000;
 /** Pause before a stream that broke is opened again. */
@@ -89,11 +89,10 @@ export class EngineEvents {
     range: { readonly since: string; readonly until?: string },
     signal: AbortSignal,
   ): Promise<AsyncIterable<EngineEvent>> {
-    const { engine, apiVersion = API_VERSION, filters } = this.#options;
-    const engineVersion = (await engine.versions(TIMEOUT_MS)).apiVersion;
+    const { engine, apiVersion = UNVERSIONED, filters } = this.#options;
     const request = {
       method: "GET",
-      path: `/v${olderVersion(apiVersion, engineVersion)}/events`,
+      path: `/v${await engine.nearestVersion(apiVersion, TIMEOUT_MS)}/events`,
       query: { ...range, filters },
       limitMs: TIMEOUT_MS,
     };

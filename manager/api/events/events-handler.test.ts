@@ -33,6 +33,7 @@ beforeEach(async () => {
   engine = await ScriptedEngine.listen((request, response) => {
     const url = request.url ?? "";
     if (url === "/_ping") response.setHeader("Api-Version", "1.41").end("OK");
+    else if (url === "/version") response.end('{"MinAPIVersion":"1.12"}');
     else if (url.includes("until=")) response.end(past.map((line) => `${line}\n`).join(""));
     else {
       response.flushHeaders();

@@ -11,9 +11,10 @@ import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import type { Filters } from "../core/filters.js";
 import { showNetwork } from "./core/show-network.js";
+import { servedNetworks } from "./host-networks.js";
 import { type ListedNetwork, passesNetworkFilters } from "./select-networks.js";
 
-/** The cluster's networks; none on a host that is not a manager. */
+/** The cluster's networks; on a host that is not a manager, those that it serves. */
 export async function clusterNetworks(
   context: ApiContext,
   filters: Filters,
@@ -26,7 +27,7 @@ export async function clusterNetworks(
         .map((network) => showNetwork(view, network)),
     );
   } catch (error) {
-    if (error instanceof NotAManagerError) return [];
+    if (error instanceof NotAManagerError) return servedNetworks(context, filters);
     throw error;
   }
 }

@@ -20,9 +20,11 @@ import { findNetwork } from "../core/find-object.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import { ENGINE_TIMEOUT_MS, requestEngine } from "../engine/request-engine.js";
 import { idempotent, pathId, queryText, readJson } from "../request-input.js";
+import { ignoredSettings } from "./core/ignored-settings.js";
 import { planAddSubnets, planNetwork, spansHosts } from "./core/network-changes.js";
 import { showContainers, showNetwork, showPredefinedNetwork } from "./core/show-network.js";
 import { showNetworkUsage } from "./core/show-network-usage.js";
+import { inspectServed, withoutRemoved } from "./host-networks.js";
 import { hostRanges } from "./host-ranges.js";
 import { clusterNetworks, engineNetworks, predefinedNetworks } from "./list-networks.js";
 import { serveNetworkPrune } from "./prune-route.js";
@@ -32,6 +34,7 @@ const IPV6_ONLY = { what: "a network without IPv4", apiMinor: 48, version: "1.48
 
 export function serveNetworks(app: FastifyInstance, context: ApiContext): void {
   serveNetworkList(app, context);
+  serveNetworkInspect(app, context);
   serveMoreSubnets(app, context);
   serveNetworkPrune(app, context);
 
@@ -53,30 +56,7 @@ export function serveNetworks(app: FastifyInstance, context: ApiContext): void {
       },
       idempotent(request, "create-network", (outcome) => outcome.objectId ?? ""),
     );
-    return await reply.code(201).send({ Id, Warning: "" });
-  });
-
-  app.get("/networks/:id", async (request, reply) => {
-    const name = pathId(request);
-    const swarmOnly = queryText(request, "scope") === "swarm";
-    const isVerbose = ["1", "true"].includes(queryText(request, "verbose") ?? "");
-    if (PREDEFINED_NETWORKS.includes(name))
-      return swarmOnly
-        ? await readCommitted(context, () => showPredefinedNetwork(name))
-        : await passToEngine(context, request, reply);
-    try {
-      return await readCommitted(context, (view) => {
-        const network = findNetwork(view, name);
-        return {
-          ...showNetwork(view, network),
-          Containers: showContainers(view, network),
-          ...(isVerbose && showNetworkUsage(view, network)),
-        };
-      });
-    } catch (error) {
-      if (swarmOnly || !mayBeLocal(error)) throw error;
-      return await passToEngine(context, request, reply);
-    }
+    return await reply.code(201).send({ Id, Warning: ignoredSettings(sent) });
   });
 
   app.delete("/networks/:id", async (request, reply) => {
@@ -95,6 +75,40 @@ export function serveNetworks(app: FastifyInstance, context: ApiContext): void {
       return await passToEngine(context, request, reply);
     }
     return await reply.code(204).send();
+  });
+}
+
+function serveNetworkInspect(app: FastifyInstance, context: ApiContext): void {
+  app.get("/networks/:id", async (request, reply) => {
+    const name = pathId(request);
+    const scope = queryText(request, "scope");
+    const isVerbose = ["1", "true"].includes(queryText(request, "verbose") ?? "");
+    if (PREDEFINED_NETWORKS.includes(name))
+      return scope === "swarm"
+        ? await readCommitted(context, () => showPredefinedNetwork(name))
+        : await passToEngine(context, request, reply);
+    try {
+      const { nodeId: self } = context.host.swarm.status();
+      const { own, shown } = await readCommitted(context, (view) => {
+        const network = findNetwork(view, name);
+        const attached = view.attachments().filter(({ nodeId }) => nodeId === self);
+        return {
+          own: attached.map(({ containerId }) => containerId),
+          shown: {
+            ...showNetwork(view, network),
+            Containers: showContainers(view, network),
+            ...(isVerbose && showNetworkUsage(view, network)),
+          },
+        };
+      });
+      return { ...shown, Containers: await withoutRemoved(context, shown.Containers, own) };
+    } catch (error) {
+      const isServed = error instanceof NotAManagerError && scope !== "local";
+      const served = isServed ? await inspectServed(context, name) : undefined;
+      if (served !== undefined) return served;
+      if (scope === "swarm" || !mayBeLocal(error)) throw error;
+      return await passToEngine(context, request, reply);
+    }
   });
 }
 

@@ -75,12 +75,6 @@ describe("an invalid service spec", () => {
       `${INVALID}constraint expected one operator from ==, != in "node.role~=manager"`,
     ],
     [
-      "unknown preference",
-      withTemplate({ Placement: { Preferences: [{ Spread: { SpreadDescriptor: "rack" } }] } }),
-      400,
-      `${INVALID}invalid placement preference "rack": it must spread over node.labels.<name> or engine.labels.<name>`,
-    ],
-    [
       "malformed image",
       withContainer({ Image: "Not:a:reference" }),
       400,
@@ -130,10 +124,10 @@ describe("an invalid service spec", () => {
       `${INVALID}invalid memory value -1: Must be at least 4MiB`,
     ],
     [
-      "generic resource by its name",
-      withGenerics({ NamedResourceSpec: { Kind: "gpu", Value: "UUID1" } }),
+      "generic resource without a kind",
+      withGenerics({ NamedResourceSpec: { Value: "UUID1" } }),
       400,
-      `${INVALID}invalid generic resource "gpu": a service can only reserve a number of a kind`,
+      `${INVALID}invalid generic resource: it needs a kind`,
     ],
     [
       "generic resource twice",

@@ -12,8 +12,8 @@ import { selectServices, SERVICE_FILTERS } from "../core/select-objects.js";
 import { idempotent, pathId, queryBoolean, queryText } from "../request-input.js";
 import { serializeServices } from "./core/serialize-services.js";
 import { changedService } from "./core/service-changes.js";
+import { serviceWarnings } from "./core/service-warnings.js";
 import { countTasks, showService } from "./core/show-service.js";
-import { volumeWarnings } from "./core/volume-warnings.js";
 import { ServiceList } from "./service-list.js";
 import { readServiceCreate, readServiceUpdate, type ServiceRequest } from "./service-request.js";
 
@@ -86,6 +86,6 @@ function applyRequest(
   const ofCredential = credentialChanges(tx.view);
   const change = changeOf(tx.view, tx.atMs);
   for (const one of [change, ...ofCredential]) tx.apply(one);
-  const warnings = volumeWarnings(tx.view, changedService(change));
+  const warnings = serviceWarnings(tx.view, changedService(change));
   return warnings.length === 0 ? null : warnings;
 }

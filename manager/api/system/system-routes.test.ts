@@ -23,7 +23,7 @@ describe("on every host", () => {
       expect(answer.status).toBe(200);
       expect(answer.text).toBe(method === "GET" ? "OK" : "");
       expect(answer.headers).toMatchObject({
-        "api-version": "1.50",
+        "api-version": "1.55",
         "docker-experimental": "false",
         ostype: "linux",
         swarm: "active/manager",
@@ -37,7 +37,7 @@ describe("on every host", () => {
     const answer = await api.get(path);
     expect(checkShape(SystemVersion, answer.json)).toMatchObject({ ok: true });
     expect(answer.json).toMatchObject({
-      ApiVersion: "1.50",
+      ApiVersion: "1.55",
       MinAPIVersion: "1.24",
       Components: [{ Name: "Skep" }],
     });

@@ -7,7 +7,6 @@ import type { NodeId } from "../../../shared/model/ids.js";
 import { nodeHostname } from "../../../shared/model/node.js";
 import type { TunnelContent } from "../../tunnels/tunnels.js";
 import type { ApiManager } from "../api-host.js";
-import { API_VERSION } from "../core/api-version.js";
 
 /** @param toErrorReply the response if the node cannot be reached */
 export function proxyToNode(
@@ -22,8 +21,8 @@ export function proxyToNode(
     return new UnavailableError(`node ${name} is not available: ${reason}`, { cause });
   };
   const engine = {
-    // The node's agent uses an older version if its engine needs one.
-    apiVersion: () => Promise.resolve(API_VERSION),
+    // The node's agent uses another version if its engine needs one.
+    nearestVersion: (wanted: string) => Promise.resolve(wanted),
     open: async (options: Parameters<typeof httpRequest>[1]) => {
       try {
         const socket = await tunnels.open(nodeId, content);

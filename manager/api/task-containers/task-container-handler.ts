@@ -28,10 +28,11 @@ import type { Task } from "../../../shared/model/task.js";
 import type { ApiContext } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
 import type { Fields } from "../containers/core/container-request.js";
-import { ENGINE_NAME_PREFIX, showContainer } from "../containers/core/show-container.js";
+import { mayDiffer, showContainer } from "../containers/core/show-container.js";
 import { requestEngine } from "../engine/request-engine.js";
 import { toErrorReply } from "../error-reply.js";
 import { readRawBody } from "../raw-body.js";
+import { showTask } from "../tasks/core/show-task.js";
 import { ConfinedExecs } from "./confined-execs.js";
 import { accessAction } from "./core/access-action.js";
 import { checkConfined, unprivilegedExec } from "./core/check-confined.js";
@@ -191,14 +192,18 @@ export class TaskContainerHandler {
     else proxy.forward(request, response, target);
   }
 
-  /** With the users' names of cluster networks, as for containers of this host. */
+  /**
+   * As for containers of this host. By the id of a task it also has the task's fields: `docker inspect`
+   * looks no further once it has a container, and `docker exec` needs one.
+   */
   async #inspect(
     request: IncomingMessage,
     proxy: HttpProxy,
-    { manager, target }: Destination,
+    { manager, route, target, task }: Destination,
   ): Promise<EngineResponse> {
     const answer = await proxy.send(request, target, "");
-    if (answer.status !== 200 || !answer.body.includes(ENGINE_NAME_PREFIX)) return answer;
+    const named = task?.id.startsWith(route.id) === true ? task : undefined;
+    if (answer.status !== 200 || (named === undefined && !mayDiffer(answer.body))) return answer;
     const view = manager.store.committed;
     const names = new Map(
       [...answer.body.toString("utf8").matchAll(ENGINE_NETWORK)].flatMap(([engineName, id]) => {
@@ -207,7 +212,10 @@ export class TaskContainerHandler {
         return [[engineName, { id: network.id, name: networkName(network.spec) }] as const];
       }),
     );
-    return withBody(answer, showContainer(parse(answer), names));
+    const container = showContainer(parse(answer), names);
+    if (named === undefined) return withBody(answer, container);
+    // Go reads `Id` and `ID` as one field, and takes the last.
+    return withBody(answer, { ...container, ...showTask(view, named), Name: container["Name"] });
   }
 
   /** Publishes an event once the request has succeeded. */

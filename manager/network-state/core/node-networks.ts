@@ -254,6 +254,7 @@ function overlayFor(
   const { network, shared, gateways } = on;
   const subnets = network.subnets.flatMap(({ cidr }) => subnetFor(cidr, gateways));
   if (subnets.length === 0) return [];
+  const { Labels: labels = {} } = network.spec;
   const mtu = Number(network.spec.Options?.[MTU_OPTION]);
   return [
     {
@@ -263,6 +264,8 @@ function overlayFor(
       kind: isIngress(network) ? "ingress" : "overlay",
       exit: network.spec.Internal === true ? "closed" : "open",
       ...(isEncrypted(network) && { encryption: "esp" }),
+      ...(network.spec.Attachable === true && { access: "attachable" }),
+      ...(Object.keys(labels).length > 0 && { labels }),
       subnets,
       ...(mtu > 0 && { mtu }),
       gatewayMac: macOf(gateways),

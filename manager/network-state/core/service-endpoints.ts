@@ -6,6 +6,7 @@
 import type { EndpointPortConfig } from "../../../shared/docker-api/endpoint.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import { boundPorts } from "../../../shared/model/bound-ports.js";
 import type { NetworkId, ServiceId } from "../../../shared/model/ids.js";
 import { localPorts } from "../../../shared/model/local-ports.js";
 import { macOf } from "../../../shared/model/mac-address.js";
@@ -188,17 +189,20 @@ function portsOf(
   const backends = (share?.endpoints ?? [])
     .filter(({ state }) => state === "serving")
     .flatMap(({ nodeId, addresses }) => addresses.map((address) => ({ address, nodeId })));
-  return published.map(
-    ({
-      Protocol: protocol = "tcp",
-      PublishedPort: publishedPort = 0,
-      TargetPort: targetPort = 0,
-    }) => {
-      const isLocal = local?.has({ published: publishedPort, protocol }) === true;
-      const spread = isLocal ? "local" : "cluster";
-      return { protocol, publishedPort, targetPort, spread, backends } as const;
-    },
-  );
+  const bound = boundPorts(service?.frame ?? {});
+  return published.map((port) => {
+    const { Protocol: protocol = "tcp", PublishedPort: publishedPort = 0 } = port;
+    const isLocal = local?.has({ published: publishedPort, protocol }) === true;
+    const hostAddresses = bound?.(port);
+    return {
+      protocol,
+      publishedPort,
+      targetPort: port.TargetPort ?? 0,
+      spread: isLocal ? "local" : "cluster",
+      backends,
+      ...(hostAddresses && { hostAddresses }),
+    };
+  });
 }
 
 function isActiveIngress(network: Network | undefined): boolean {

@@ -146,7 +146,7 @@ function portsOf(service: Service, view: ClusterView, { host, kernel }: HostNetw
       const what = `chain ${Protocol}_${PublishedPort}`;
       const names = ["all", `${PublishedPort}/${Protocol}`.replace("/tcp", "")];
       const isLocal = own.length > 0 && names.some((name) => local.includes(name));
-      const seen = new RegExp(`${what} {\n(.*)`).exec(kernel)?.[1]?.match(ADDRESS) ?? [];
+      const seen = new RegExp(`${what} {\n.*dnat(.*)`).exec(kernel)?.[1]?.match(ADDRESS) ?? [];
       return { what, seen, network: "ingress", tasks: isLocal ? own : all };
     });
 }

@@ -35,10 +35,11 @@ describeWithLab("secrets and configs", () => {
     return engine("host2").output(["exec", id, "sh", "-c", script]);
   }
 
-  /** The task folders in the host's memory. */
-  async function inMemory(): Promise<string[]> {
-    const { stdout } = await cluster.lab.exec("host2", ["ls", "/dev/shm"]);
-    return stdout.split("\n").filter((name) => name.startsWith("skep."));
+  /** The task folders in the host's memory with a file that `find` selects by these tests. */
+  async function inMemory(tests = ["-size", "+0"]): Promise<string[]> {
+    const find = ["find", "/dev/shm", "-path", "/dev/shm/skep.*", "-type", "f"] as const;
+    const { stdout } = await cluster.lab.exec("host2", [...find, ...tests, "-printf", "%h\n"]);
+    return [...new Set(stdout.split("\n").filter(Boolean))];
   }
 
   /** Searches the data folders and logs of host2's daemons, and what its engine shows. */
@@ -89,8 +90,15 @@ describeWithLab("secrets and configs", () => {
     await eventuallyPasses(async () => expect(await inMemory()).toHaveLength(1));
     await expectNotStored();
 
+    // The ended task's files are empty, and its container can still be copied from.
+    expect(await docker("host1").output(["cp", `${first}:/etc/hostname`, "-"])).toContain(
+      "hostname",
+    );
+    const copied = await engine("host2").output(["cp", `${first}:/run/secrets`, "-"]);
+    expect(copied).not.toContain(SECRETS[0]);
+
     await docker("host1").output(["service", "rm", "sec-web"]);
-    await eventuallyPasses(async () => expect(await inMemory()).toEqual([]));
+    await eventuallyPasses(async () => expect(await inMemory([])).toEqual([]));
     await eventuallyPasses(async () => {
       expect(await engine("host2").output(["ps", "--all", "--quiet"])).toBe("");
     });

@@ -43,8 +43,8 @@ describeWithEngine("the proxy to the engine", (engineSocket) => {
   test("a client with API version 1.50 works with an older engine", async () => {
     const answer = await callApi(api.socketPath, { path: "/v1.50/containers/json" });
     expect(answer.status).toBe(200);
-    expect(answer.headers["api-version"]).toBe("1.50");
-    expect(await docker.output(["version", "--format", "{{.Server.APIVersion}}"])).toBe("1.50");
+    expect(answer.headers["api-version"]).toBe("1.55");
+    expect(await docker.output(["version", "--format", "{{.Server.APIVersion}}"])).toBe("1.55");
   });
 
   test("run: output, error output and exit code", async () => {

@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
 import { SKEP } from "../../../deploy/lab/built-programs.js";
+import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
 import { describeWithEngine } from "../../setup/requirements.js";
 import {
@@ -61,6 +62,9 @@ describeWithEngine("stack files", (engineSocket) => {
       const program = [process.execPath, SKEP];
       const result = await deployCase({ socket: skepd.socketPath, program }, one);
       const due = withOwnDeployment(expectedResult(one));
+      // `docker stack` drops the addresses of ports.
+      const { services = {} } = (result.state ?? {}) as { services?: Record<string, Service> };
+      for (const { Spec } of Object.values(services)) delete Spec.Labels?.["skep.publish.address"];
       expect(comparable(result, "ignored")).toEqual(comparable(due, "ignored"));
     });
   });

@@ -5,6 +5,7 @@
 import type {
   DiskDescription,
   NodeDescription,
+  PortsDescription,
   ReleaseDescription,
   ReportedVolumes,
 } from "../../../shared/docker-api/node-spec.js";
@@ -20,6 +21,7 @@ export interface DescriptionOverrides {
   readonly release?: ReleaseDescription;
   /** Undefined while there is space. */
   readonly disk?: DiskDescription | undefined;
+  readonly ports?: PortsDescription | undefined;
   readonly volumes?: ReportedVolumes | undefined;
   /** Of this host's certificate. */
   readonly tls?: TLSInfo | undefined;
@@ -27,13 +29,14 @@ export interface DescriptionOverrides {
 
 export function overrideDescription(
   described: NodeDescription,
-  { disk, hostname, generics = [], release, tls, volumes }: DescriptionOverrides,
+  { disk, hostname, generics = [], ports, release, tls, volumes }: DescriptionOverrides,
 ): NodeDescription {
   return {
     ...withGenerics(described, generics),
     ...(hostname !== undefined && { Hostname: hostname }),
     ...(release !== undefined && { Release: release }),
     ...(disk !== undefined && { Disk: disk }),
+    ...(ports !== undefined && { Ports: ports }),
     ...volumes,
     ...(tls !== undefined && { TLSInfo: tls }),
   };

@@ -11,6 +11,7 @@ import type { GenericShare } from "../../../shared/model/generic-resources.js";
 import { localVolumes, VOLUME_SLOT_LABEL } from "../../../shared/model/local-volumes.js";
 import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
 import { portKey } from "../../../shared/model/port-key.js";
+import type { HostPortConfig } from "../../../shared/model/revision.js";
 import {
   fillEnvironment,
   fillPlaceholders,
@@ -56,8 +57,10 @@ export function containerConfig(input: ContainerConfigInput): ContainerConfig {
   return compact({
     Image: container.Image,
     // A command replaces the image's entrypoint and arguments; arguments alone replace only the
-    // arguments.
-    Entrypoint: nonEmpty(container.Command),
+    // arguments. An empty word removes the entrypoint alone.
+    Entrypoint: nonEmpty(container.Command)?.filter(
+      (word, _index, all) => word !== "" || all.length > 1,
+    ),
     Cmd: nonEmpty(container.Args),
     Env: environment(input, container),
     WorkingDir: container.Dir,
@@ -113,13 +116,16 @@ function hostConfig(input: ContainerConfigInput, container: ContainerSpec): Cont
     Ulimits: nonEmpty(container.Ulimits),
     OomScoreAdj: container.OomScoreAdj,
     SecurityOpt: nonEmpty(securityOptions(container.Privileges ?? {})),
-    LogConfig:
-      spec.LogDriver?.Name === undefined
-        ? undefined
-        : { Type: spec.LogDriver.Name, Config: spec.LogDriver.Options ?? {} },
+    LogConfig: logConfig(spec),
     // The orchestrator restarts tasks; the engine must not do it as well.
     RestartPolicy: { Name: "no" },
   });
+}
+
+/** Options without a name are for the engine's default driver. */
+function logConfig({ LogDriver: driver = {} }: TaskSpec): ContainerConfig | undefined {
+  const { Name: Type = "", Options: Config = {} } = driver;
+  return Type === "" && Object.keys(Config).length === 0 ? undefined : { Type, Config };
 }
 
 function fileMount({ source: Source, target: Target }: FileMount): ContainerConfig {
@@ -241,13 +247,12 @@ function exposedPorts(ports: readonly EndpointPortConfig[]): ContainerConfig {
 }
 
 /** Without a published port the engine chooses one. */
-function portBindings(ports: readonly EndpointPortConfig[]): ContainerConfig {
-  const bindings: Record<string, { HostPort: string }[]> = {};
-  for (const port of ports) {
-    const { Protocol, PublishedPort = 0, TargetPort } = port;
-    (bindings[portKey(TargetPort, Protocol)] ??= []).push({
-      HostPort: PublishedPort === 0 ? "" : String(PublishedPort),
-    });
+function portBindings(ports: readonly HostPortConfig[]): ContainerConfig {
+  const bindings: Record<string, { HostPort: string; HostIp?: string }[]> = {};
+  for (const { HostAddresses, Protocol, PublishedPort = 0, TargetPort } of ports) {
+    const HostPort = PublishedPort === 0 ? "" : String(PublishedPort);
+    const bound = HostAddresses?.map((HostIp) => ({ HostIp, HostPort })) ?? [{ HostPort }];
+    (bindings[portKey(TargetPort, Protocol)] ??= []).push(...bound);
   }
   return bindings;
 }

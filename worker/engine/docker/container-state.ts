@@ -6,6 +6,7 @@ import { type Health, HEALTH_STATES, type TaskObservation } from "../core/observ
 /** The fields in use of `GET /containers/{id}/json`. */
 export interface ContainerInspect {
   readonly Id: string;
+  readonly Mounts?: readonly { readonly Source?: string }[] | null;
   readonly Config?: {
     readonly Labels?: Readonly<Record<string, string>> | null;
     readonly Tty?: boolean;

@@ -259,7 +259,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
   }
 
   release(taskId: TaskId): Promise<void> {
-    return this.#files.remove(taskId);
+    return this.#files.release(taskId);
   }
 
   /** As in Swarm, anonymous volumes are removed with the container. */
@@ -355,10 +355,11 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
       const path = `/containers/${containerId}/json`;
       const inspect = (): Promise<ContainerInspect> =>
         this.#client.request({ method: "GET", path }, signal);
-      const observation = observationOf(await this.#inspects.run(inspect, signal));
+      const container = await this.#inspects.run(inspect, signal);
+      const observation = observationOf(container);
       this.#containers.observed(taskId, containerId, observation);
       this.#updateNamespace(taskId, observation);
-      if (observation.kind === "exited") await this.#files.remove(taskId);
+      if (observation.kind === "exited") await this.#files.empty(taskId, container);
       return observation;
     } catch (cause) {
       if (!isMissing(cause)) throw cause;

@@ -54,7 +54,7 @@ interface Created {
 }
 
 describeIf("secrets and configs of a container", NO_MEMORY, () => {
-  test("are mounted from memory, and gone when it has ended", async () => {
+  test("are mounted from memory, and empty when it has ended", async () => {
     let created: Created | undefined;
     const scripted = await ScriptedEngine.listen((request, response) => {
       const url = request.url ?? "";
@@ -67,7 +67,12 @@ describeIf("secrets and configs of a container", NO_MEMORY, () => {
         });
       } else if (url.includes("/containers/c1/json")) {
         const State = { Status: "exited", Running: false, Pid: 0, ExitCode: 0, Error: "" };
-        reply(response, 200, { Id: "c1", State, Config: { Labels: LABELS } });
+        reply(response, 200, {
+          Id: "c1",
+          State,
+          Config: { Labels: LABELS },
+          ...created?.HostConfig,
+        });
       } else reply(response, 200, url.includes("/containers/json") ? [] : {});
     });
     const engine = new DockerEngine({
@@ -82,10 +87,14 @@ describeIf("secrets and configs of a container", NO_MEMORY, () => {
     expect(mounts.map(({ Target }) => Target)).toEqual(["/run/secrets/x", "/etc/y", "/sub/z"]);
     for (const { Source } of mounts) expect(await readFile(Source, "utf8")).toBe("hunter2");
     expect(JSON.stringify(created)).not.toContain("hunter2");
-    // Found without its container too, so that nothing is left after a crash.
-    expect(await engine.list(NEVER)).toEqual([TASK]);
 
     await engine.observe(TASK, NEVER);
+    for (const { Source } of mounts) expect(await readFile(Source, "utf8")).toBe("");
+    await engine.release(TASK);
+    expect(mounts.filter(({ Source }) => !existsSync(Source))).toEqual([]);
+    // Found without its container too, so that nothing is left after a crash.
+    expect(await engine.list(NEVER)).toEqual([TASK]);
+    await engine.remove(TASK, NEVER);
     expect(mounts.filter(({ Source }) => existsSync(Source))).toEqual([]);
     expect(await engine.list(NEVER)).toEqual([]);
     await scripted.close();

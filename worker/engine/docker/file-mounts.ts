@@ -7,6 +7,7 @@ import type { PlaceholderValues } from "../../../shared/template/core/placeholde
 import type { EngineIdentity, TaskRun } from "../engine.js";
 import { MemoryFiles, type Owner } from "../memory-files.js";
 import { taskFiles } from "../task-files.js";
+import type { ContainerInspect } from "./container-state.js";
 
 export interface FileMount {
   readonly source: string;
@@ -43,6 +44,19 @@ export class FileMounts {
       source: join(folder, path),
       target: isAbsolute(target) ? target : join(TARGET_FOLDERS[kind], target),
     }));
+  }
+
+  /** For a container that has ended: `docker cp` needs the source of each of its mounts. */
+  empty(taskId: TaskId, { Mounts }: Pick<ContainerInspect, "Mounts">): Promise<void> {
+    return this.#files.empty(
+      taskId,
+      (Mounts ?? []).map(({ Source = "" }) => Source),
+    );
+  }
+
+  /** For a task that has ended, also before its container started. */
+  async release(taskId: TaskId): Promise<void> {
+    await this.#files.empty(taskId, await this.#files.paths(taskId));
   }
 
   remove(taskId: TaskId): Promise<void> {

@@ -219,12 +219,15 @@ function pullQuery(image: string): { fromImage: string; tag: string } {
 }
 
 interface PullProgress {
+  /** Deprecated since API 1.48. */
   readonly error?: string;
+  readonly errorDetail?: { readonly message?: string };
 }
 
 /** The engine reports a failed pull in the last line of a response with status 200. */
-function throwFailure({ error }: PullProgress): void {
-  if (error !== undefined) throw new EngineResponseError(error, 500);
+function throwFailure({ error, errorDetail }: PullProgress): void {
+  if (error === undefined && errorDetail === undefined) return;
+  throw new EngineResponseError(errorDetail?.message || error || "the pull failed", 500);
 }
 
 /** Waits for `work` until `signal` aborts; `work` itself continues. */

@@ -29,7 +29,8 @@ export class LogLimits {
 
   withLimits(config: ContainerConfig): ContainerConfig {
     if (hasLogConfig(config) || this.#defaults !== "unbounded") return config;
-    return { ...config, HostConfig: { ...(config["HostConfig"] as object), LogConfig: LIMITS } };
+    const LogConfig = { ...LIMITS, Config: { ...LIMITS.Config, ...logConfigOf(config)?.Config } };
+    return { ...config, HostConfig: { ...(config["HostConfig"] as object), LogConfig } };
   }
 
   /**
@@ -54,6 +55,12 @@ export class LogLimits {
   }
 }
 
-function hasLogConfig({ HostConfig }: ContainerConfig): boolean {
-  return (HostConfig as { readonly LogConfig?: LogConfig } | undefined)?.LogConfig !== undefined;
+/** Whether the service has chosen a driver or a size. */
+function hasLogConfig(config: ContainerConfig): boolean {
+  const { Type = "", Config } = logConfigOf(config) ?? {};
+  return Type !== "" || Config?.["max-size"] !== undefined;
+}
+
+function logConfigOf({ HostConfig }: ContainerConfig): LogConfig | undefined {
+  return (HostConfig as { readonly LogConfig?: LogConfig } | undefined)?.LogConfig;
 }

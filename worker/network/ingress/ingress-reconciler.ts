@@ -16,6 +16,7 @@ import { repairFirewall } from "./host-firewall.js";
 export class IngressReconciler {
   readonly #kernel: Kernel;
   readonly #nodeId: NodeId;
+  readonly #ownPorts: readonly string[];
   readonly #rules: NftRuleset;
   readonly #tables: Readonly<Record<NftTable["family"], NftTableReconciler>>;
   /** Families whose table we created. */
@@ -26,7 +27,8 @@ export class IngressReconciler {
   /** The ingress bridges, and the tasks that had ports on them. */
   #hairpinPorts: ReadonlySet<number | string> = new Set();
 
-  constructor(kernel: Kernel, nodeId: NodeId) {
+  constructor(kernel: Kernel, nodeId: NodeId, ownPorts: readonly string[] = []) {
+    this.#ownPorts = ownPorts;
     this.#kernel = kernel;
     this.#nodeId = nodeId;
     this.#rules = new NftRuleset(kernel);
@@ -90,7 +92,7 @@ export class IngressReconciler {
 
   /** The kernel may lack IPv6, so it is only used if a network or the hosts have such addresses. */
   #desiredTables(node: NodeNetworks): NftTable[] {
-    const table = hostTable(node, this.#nodeId);
+    const table = hostTable(node, this.#nodeId, this.#ownPorts);
     const usesIpv6 = hasIpv6(node.networks) || isIpv6(node.underlay.address);
     return usesIpv6 ? [table, hostTable6(node)] : [table];
   }

@@ -1,9 +1,11 @@
 /** Refuses operators the services whose tasks have access to their hosts. */
 import { PermissionDeniedError } from "../../../../shared/errors/cluster-error.js";
 import type { ClientRole } from "../../../../shared/model/client-certificate.js";
+import { nodeHostname } from "../../../../shared/model/node.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { addedPorts } from "../../services/core/check-endpoint.js";
 import { hostAccessOf } from "./host-access.js";
 
 interface ClientWithRole {
@@ -22,8 +24,36 @@ export function checkServiceChanges(
   client: ClientWithRole,
 ): void {
   for (const change of changes)
-    if (change.type === "service" && change.after !== undefined)
+    if (change.type === "service" && change.after !== undefined) {
       checkService(view, change.after, client);
+      checkNewPorts(view, change.after, change.before, client);
+    }
+}
+
+/**
+ * The routing mesh takes the connections of a program that listens on the same port, such as SSH. With
+ * `mode=host` the engine cannot bind such a port.
+ * @throws PermissionDeniedError
+ */
+export function checkNewPorts(
+  view: StoreView,
+  { frame }: Service,
+  before: Service | undefined,
+  { role }: ClientWithRole,
+): void {
+  if (role === "admin") return;
+  const added = addedPorts(frame, before?.frame);
+  // The engine listens on the service's own ports while they have `mode=host`.
+  const own = addedPorts(before?.frame ?? {}, undefined);
+  const isTaken = (port: string): boolean =>
+    added.get(port)?.PublishMode === "ingress" && !own.has(port);
+  for (const node of added.size === 0 ? [] : view.nodes()) {
+    const port = node.description?.Ports?.Listening?.find(isTaken);
+    if (port === undefined) continue;
+    throw new PermissionDeniedError(
+      `service ${serviceName(frame)} needs the role admin: a program on ${nodeHostname(node)} listens on port ${port}`,
+    );
+  }
 }
 
 /** @throws PermissionDeniedError the client may not change this service. */

@@ -4,7 +4,8 @@
  */
 import type { ContainerSpec, Privileges } from "../../../../shared/docker-api/container-spec.js";
 import type { Mount } from "../../../../shared/docker-api/mount.js";
-import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { unknownField } from "../../../../shared/docker-api/unknown-field.js";
 
 /** Capabilities that containers have without asking for them. */
 const USUAL_CAPABILITIES: ReadonlySet<string> = new Set([
@@ -27,16 +28,36 @@ const USUAL_CAPABILITIES: ReadonlySet<string> = new Set([
 /** Kinds of mounts whose content is the task's own, or an image's. */
 const CONTAINED_MOUNTS: readonly string[] = ["volume", "tmpfs", "image"];
 
+/** Docker's own. A plugin runs with the privileges that it has asked for. */
+const LOG_DRIVERS =
+  /^(?:|awslogs|fluentd|gcplogs|gelf|journald|json-file|local|none|splunk|syslog)$/;
+
 /** @returns what gives access, as a phrase that follows "its tasks"; undefined if nothing does */
 export function hostAccessOf(template: TaskSpec): string | undefined {
   const { ContainerSpec: container = {}, Networks: networks = [], Runtime: runtime } = template;
   if (runtime !== undefined && !["", "container"].includes(runtime)) return `are ${runtime}s`;
   if (networks.some(({ Target: target }) => target === "host")) return "use the host's network";
+  // Some reach the engine, which may know them.
+  const unknown = unknownField(TaskSpec, template);
+  if (unknown !== undefined) return `have the setting ${unknown}, which Skep does not know`;
   return (
+    accessByLogDriver(template) ??
     (container.Mounts ?? []).map(accessByMount).find((access) => access !== undefined) ??
     accessByCapability(container) ??
     accessByPrivileges(container.Privileges ?? {})
   );
+}
+
+/** The engine opens the sockets and the files that options name, and writes a task's output to them. */
+function accessByLogDriver({ LogDriver: driver = {} }: TaskSpec): string | undefined {
+  const { Name: name = "", Options: options = {} } = driver;
+  if (!LOG_DRIVERS.test(name)) return `log through the plugin ${name}`;
+  const local = Object.entries(options).find(
+    ([key, value]) =>
+      (key.endsWith("-address") && /^unix/i.test(value)) ||
+      /(?:-tls-(?:ca-cert|cert|key)|-capath)$/.test(key),
+  );
+  return local && `log with ${local[0]}, which names a file of the host`;
 }
 
 function accessByMount({

@@ -25,6 +25,7 @@ export interface EngineEndpoint {
   readonly engineName: string;
   readonly addresses: readonly string[];
   readonly mac: string;
+  readonly aliases?: readonly string[];
   /** This host's addresses on the network, where its DNS server listens. */
   readonly gateways: readonly string[];
 }
@@ -45,6 +46,12 @@ export function endpointFormatFor(requestMinor: number, engineMinor: number): En
   if (requestMinor >= ENDPOINTS_SINCE_MINOR) return "each";
   return engineMinor >= ENDPOINTS_SINCE_MINOR ? "first" : "derived";
 }
+
+/**
+ * A driver option that keeps the aliases of an endpoint for `inspect`. As aliases, the engine's DNS
+ * would resolve them to this container only, although others in the cluster may share them.
+ */
+export const ALIASES_OPTION = "skep.aliases";
 
 const LOCAL_NETWORKS: ReadonlySet<string> = new Set([
   "",
@@ -113,13 +120,11 @@ export function rewriteRequest(
   for (const [name, endpoint] of Object.entries(endpointsOf(body)))
     if (!endpoints.has(name)) engineEndpoints[name] = endpoint;
   for (const [name, endpoint] of atOnce)
-    engineEndpoints[endpoint.engineName] = {
-      ...fieldsOf(endpointsOf(body)[name]),
-      // The engine's DNS would resolve the alias to this container only, although others in the
-      // cluster may share it.
-      Aliases: [],
-      ...endpointConfig(endpoint, format),
-    };
+    engineEndpoints[endpoint.engineName] = endpointConfig(
+      endpoint,
+      format,
+      fieldsOf(endpointsOf(body)[name]),
+    );
   const gateways = [...endpoints.values()].flatMap((one) => one.gateways);
   return {
     body: {
@@ -137,10 +142,23 @@ export function rewriteRequest(
   };
 }
 
-/** The endpoint's part of a create or connect request. */
-export function endpointConfig({ addresses, mac }: EngineEndpoint, format: EndpointFormat): Fields {
-  const IPAMConfig = staticAddresses(addresses);
-  return { IPAMConfig, ...(format === "each" && { MacAddress: mac }) };
+/**
+ * The endpoint's part of a create or connect request.
+ * @param sent the same part of the user's request
+ */
+export function endpointConfig(
+  { addresses, aliases = [], mac }: EngineEndpoint,
+  format: EndpointFormat,
+  sent: Fields = {},
+): Fields {
+  const DriverOpts = { ...fieldsOf(sent["DriverOpts"]), [ALIASES_OPTION]: aliases.join(" ") };
+  return {
+    ...sent,
+    ...("Aliases" in sent && { Aliases: [] }),
+    ...(aliases.length > 0 && { DriverOpts }),
+    IPAMConfig: staticAddresses(addresses),
+    ...(format === "each" && { MacAddress: mac }),
+  };
 }
 
 /** The DNS servers that the user set with `--dns`. */

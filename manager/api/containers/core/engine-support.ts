@@ -29,6 +29,16 @@ export function adaptToEngine(body: Fields, engineMinor: number): Fields {
   return engineMinor < ENDPOINTS_SINCE_MINOR ? withContainerMac(body, engineMinor) : body;
 }
 
+/** @throws MalformedRequestError the engine would ignore an option of `network connect` */
+export function checkConnect({ GwPriority = 0, MacAddress }: Fields, engineMinor: number): void {
+  const features = [
+    ...(textOf(MacAddress) === "" ? [] : [ENDPOINT_MAC]),
+    ...(GwPriority === 0 ? [] : [GATEWAY_PRIORITY]),
+  ];
+  const missing = features.find(({ apiMinor }) => apiMinor > engineMinor);
+  if (missing !== undefined) throw unsupported(missing, engineMinor);
+}
+
 function featuresOf(body: Fields): readonly EngineFeature[] {
   const host = fieldsOf(body["HostConfig"]);
   const mounts = Array.isArray(host["Mounts"]) ? host["Mounts"].map(fieldsOf) : [];

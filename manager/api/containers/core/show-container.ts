@@ -2,7 +2,8 @@
  * Replaces the engine's names of cluster networks in container responses by the users' names,
  * because tools compare these with the names and ids that they requested.
  */
-type Fields = Readonly<Record<string, unknown>>;
+import { ALIASES_OPTION, type Fields, fieldsOf, textOf } from "./container-request.js";
+import { withoutOwnMounts } from "./own-mounts.js";
 
 /** Name and id of a cluster network. */
 export interface ClusterNetworkName {
@@ -13,13 +14,13 @@ export interface ClusterNetworkName {
 /** Keyed by the engine's network name. */
 export type ClusterNetworkNames = ReadonlyMap<string, ClusterNetworkName>;
 
-/**
- * The engine's names of cluster networks begin with it. A response without this text needs no
- * changes.
- */
-export const ENGINE_NAME_PREFIX = "skep-";
+/** False for a response without a cluster network and without a mount of Skep: it needs no changes. */
+export function mayDiffer(response: { includes(text: string): boolean }): boolean {
+  return response.includes("skep-") || response.includes("/skep.docker.");
+}
 
-export function showContainer(container: Fields, names: ClusterNetworkNames): Fields {
+export function showContainer(inspected: Fields, names: ClusterNetworkNames): Fields {
+  const container = withoutOwnMounts(inspected);
   const settings = fieldsOf(container["NetworkSettings"]);
   const host = fieldsOf(container["HostConfig"]);
   const mode = host["NetworkMode"];
@@ -33,7 +34,7 @@ export function showContainer(container: Fields, names: ClusterNetworkNames): Fi
       // A network of the engine itself may have the same name.
       if (network === undefined || Object.hasOwn(engineEndpoints, network.name))
         return [engineName, endpoint];
-      return [network.name, { ...fieldsOf(endpoint), NetworkID: network.id }];
+      return [network.name, { ...withAliases(fieldsOf(endpoint)), NetworkID: network.id }];
     }),
   );
   return {
@@ -43,6 +44,15 @@ export function showContainer(container: Fields, names: ClusterNetworkNames): Fi
   };
 }
 
-function fieldsOf(value: unknown): Fields {
-  return typeof value === "object" && value !== null ? (value as Fields) : {};
+function withAliases(endpoint: Fields): Fields {
+  const { [ALIASES_OPTION]: stored, ...others } = fieldsOf(endpoint["DriverOpts"]);
+  if (stored === undefined) return endpoint;
+  const aliases = textOf(stored).split(" ");
+  const shown = (name: string): unknown[] => [...new Set([aliases, endpoint[name] ?? []].flat())];
+  return {
+    ...endpoint,
+    Aliases: shown("Aliases"),
+    ...(Array.isArray(endpoint["DNSNames"]) && { DNSNames: shown("DNSNames") }),
+    DriverOpts: Object.keys(others).length === 0 ? null : others,
+  };
 }

@@ -15,7 +15,7 @@ import { waitingTasks } from "../../../explain/core/waiting-tasks.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { changedService } from "../../services/core/service-changes.js";
-import { volumeWarnings } from "../../services/core/volume-warnings.js";
+import { serviceWarnings } from "../../services/core/service-warnings.js";
 import { showSteps, showWaiting } from "./show-steps.js";
 
 /**
@@ -28,7 +28,7 @@ export function dryRunChange(
   simulation = new SimulatedState(input.copyState(), input.time),
 ): ServicePlan {
   const { serviceId, before } = applyChange(simulation, change);
-  const Warnings = volumeWarnings(simulation.view, serviceId);
+  const Warnings = serviceWarnings(simulation.view, serviceId);
   const activeTasks = simulation.view
     .tasksOfService(serviceId)
     .filter(({ desired, status }) => shouldRun(desired) && !isTerminal(status.state));

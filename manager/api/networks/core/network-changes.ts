@@ -31,6 +31,7 @@ import {
   PREDEFINED_NETWORKS,
 } from "../../../../shared/model/network.js";
 import { isIpv6 } from "../../../../shared/model/node-networks.js";
+import { checkResolverNames } from "../../../../shared/model/resolver-names.js";
 import { freeSubnet, subnetCount } from "../../../allocator/core/subnet-pool.js";
 import { freeVni } from "../../../allocator/core/vni-pool.js";
 import type { Change } from "../../../store/core/change.js";
@@ -203,8 +204,17 @@ function checkRequest({
   Driver: driver = "overlay",
   ConfigOnly,
   EnableIPv4: hasIpv4,
+  Scope: scope = "",
 }: NetworkCreateRequest): void {
   if (name.trim() === "") throw new InvalidArgumentError("network name must be provided");
+  checkResolverNames("network name", [name]);
+  // No path of the API could name such a network.
+  if (name.includes("/") || name === "." || name === "..")
+    throw new InvalidArgumentError(`invalid network name "${name}": it must not be a path`);
+  if (!["", "global", "swarm"].includes(scope))
+    throw new InvalidArgumentError(
+      `an overlay network spans hosts, and cannot have the scope ${scope}`,
+    );
   if (PREDEFINED_NETWORKS.includes(name))
     throw new PermissionDeniedError(`operation is not permitted on predefined ${name} network`);
   if (driver !== "overlay")

@@ -21,6 +21,8 @@ import { taskName } from "../../../store/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { formatTime } from "../../core/format-time.js";
 
+export const VNI_OPTION = "com.docker.network.driver.overlay.vxlanid_list";
+
 type AttachedSpec = NonNullable<AttachedNetwork["Spec"]>;
 
 export interface ShownNetwork {
@@ -92,7 +94,7 @@ export function showNetwork(view: StoreView, network: Network): NetworkInspect {
     ConfigOnly: false,
     Options: {
       ...spec.Options,
-      "com.docker.network.driver.overlay.vxlanid_list": `${network.vni}`,
+      [VNI_OPTION]: `${network.vni}`,
     },
     Containers: attachedContainers(view, network),
     Labels: { ...spec.Labels },
@@ -215,7 +217,7 @@ export function showAttachment(
       },
       DriverState: {
         ...driver,
-        Options: { "com.docker.network.driver.overlay.vxlanid_list": `${network.vni}` },
+        Options: { [VNI_OPTION]: `${network.vni}` },
       },
       IPAMOptions: { Driver: { Name: "default" }, Configs },
     },

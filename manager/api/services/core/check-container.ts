@@ -12,6 +12,7 @@ import type {
 } from "../../../../shared/docker-api/container-spec.js";
 import type { Mount } from "../../../../shared/docker-api/mount.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import { checkResolverNames } from "../../../../shared/model/resolver-names.js";
 import { parseImageReference } from "./image-reference.js";
 
 /** The engine's own minimum for the durations of a health check. */
@@ -24,6 +25,16 @@ export function checkContainer(container: ContainerSpec): void {
   checkMounts(container.Mounts ?? []);
   checkHealth(container.Healthcheck ?? {});
   checkNameservers(container.DNSConfig?.Nameservers ?? []);
+  checkResolverNames("DNS search domain", container.DNSConfig?.Search ?? []);
+  checkResolverNames("DNS option", container.DNSConfig?.Options ?? []);
+  checkResolverNames(
+    "host name",
+    [container.Hostname ?? ""].filter((name) => !name.includes("{{")),
+  );
+  checkResolverNames(
+    "entry for /etc/hosts",
+    (container.Hosts ?? []).flatMap((line) => line.split(/[ \t]/)),
+  );
   if ((container.StopGracePeriod ?? 0) < 0) {
     throw new InvalidArgumentError("ContainerSpec: stop-grace-period cannot be negative");
   }

@@ -1,8 +1,12 @@
 /** Validates the published ports of a service, on their own and against those of other services. */
 import type { EndpointPortConfig, EndpointSpec } from "../../../../shared/docker-api/endpoint.js";
+import type { ServiceFrame } from "../../../../shared/docker-api/service-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import { dataPathOf } from "../../../../shared/model/cluster.js";
+import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { portKey } from "../../../../shared/model/port-key.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
+import type { StoreView } from "../../../store/core/view.js";
 
 const PORT_MAX = 65_535;
 
@@ -59,6 +63,48 @@ export function checkPortsFree(endpoint: EndpointSpec, others: () => readonly Se
       );
     }
   }
+}
+
+/**
+ * A service that has such a port from an earlier release can still be changed: hosts do not redirect it.
+ * @throws InvalidArgumentError
+ */
+export function checkPortsOfSkepd(
+  view: StoreView,
+  frame: ServiceFrame,
+  before: ServiceFrame | undefined,
+): void {
+  const added = addedPorts(frame, before);
+  if (added.size === 0) return;
+  const refuse = (port: string, user: string): never => {
+    throw new InvalidArgumentError(`port ${port} cannot be published: ${user}`);
+  };
+  const vxlan = portKey(dataPathOf(view.cluster()).port, "udp");
+  if (added.has(vxlan)) refuse(vxlan, "it carries the overlay networks");
+  for (const node of view.nodes()) {
+    const port = portsOfSkepd(node).find((one) => added.has(one));
+    if (port !== undefined) refuse(port, `skepd uses it on ${nodeHostname(node)}`);
+  }
+}
+
+/** Earlier releases report no ports, but the address of a manager is known. */
+export function portsOfSkepd({ description, manager }: Node): readonly string[] {
+  const [port] = /(?<=:)\d+$/.exec(manager?.address ?? "") ?? [];
+  return description?.Ports?.Own ?? (port === undefined ? [] : [`${port}/tcp`, `${port}/udp`]);
+}
+
+/** The ports with a number that the service did not publish in this mode before, by `80/tcp`. */
+export function addedPorts(
+  frame: ServiceFrame,
+  before: ServiceFrame | undefined,
+): ReadonlyMap<string, EndpointPortConfig> {
+  const modes = new Map(
+    before?.EndpointSpec?.Ports?.map((port) => [keyOf(port), port.PublishMode]),
+  );
+  const added = (frame.EndpointSpec?.Ports ?? [])
+    .filter(isFixed)
+    .filter((port) => !modes.has(keyOf(port)) || modes.get(keyOf(port)) !== port.PublishMode);
+  return new Map(added.map((port) => [keyOf(port), port]));
 }
 
 /** False if the cluster assigns the port; then it conflicts with none. */

@@ -1,15 +1,12 @@
 /** Validates a task template: resources, restart policy, placement, and its container. */
 import type { GenericResource } from "../../../../shared/docker-api/resources.js";
-import type {
-  Placement,
-  RestartPolicy,
-  TaskSpec,
-} from "../../../../shared/docker-api/task-spec.js";
+import type { RestartPolicy, TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import {
   InvalidArgumentError,
   UnimplementedError,
 } from "../../../../shared/errors/cluster-error.js";
 import { parseConstraints } from "../../../../shared/model/constraint.js";
+import { checkResolverNames } from "../../../../shared/model/resolver-names.js";
 import { MalformedRequestError } from "../../core/malformed-request.js";
 import { checkContainer } from "./check-container.js";
 import { formatNumber } from "./format-number.js";
@@ -29,7 +26,11 @@ export function checkTaskTemplate(template: TaskSpec): void {
   }
   checkGenerics(reservations.GenericResources ?? []);
   checkRestart(template.RestartPolicy ?? {});
-  checkPlacement(template.Placement ?? {});
+  parseConstraints(template.Placement?.Constraints ?? []);
+  checkResolverNames(
+    "alias",
+    (template.Networks ?? []).flatMap(({ Aliases = [] }) => Aliases),
+  );
   checkRuntime(template);
 }
 
@@ -46,23 +47,20 @@ function checkMemory(bytes: number): void {
   }
 }
 
-/** Services reserve a number of generic resources of a kind; the cluster chooses which ones. */
+/** The cluster chooses which resources of a kind a task gets. */
 function checkGenerics(generics: readonly GenericResource[]): void {
-  const kinds = new Set<string>();
+  const counted = new Set<string>();
   for (const { NamedResourceSpec: named, DiscreteResourceSpec: discrete } of generics) {
     const kind = discrete?.Kind ?? named?.Kind ?? "";
-    if (discrete === undefined || kind === "") {
-      throw new InvalidArgumentError(
-        `invalid generic resource ${JSON.stringify(kind)}: a service can only reserve a number of a kind`,
-      );
-    }
+    if (kind === "") throw new InvalidArgumentError("invalid generic resource: it needs a kind");
+    if (discrete === undefined) continue;
     if ((discrete.Value ?? 0) < 0) {
       throw new InvalidArgumentError(`invalid generic resource ${kind}: it cannot be negative`);
     }
-    if (kinds.has(kind)) {
+    if (counted.has(kind)) {
       throw new InvalidArgumentError(`duplicate generic resource ${kind}`);
     }
-    kinds.add(kind);
+    counted.add(kind);
   }
 }
 
@@ -75,28 +73,15 @@ function checkRestart(policy: RestartPolicy): void {
   }
 }
 
-const SPREAD_DESCRIPTOR = /^(?:node|engine)\.labels\.[^\s]+$/i;
-
-function checkPlacement(placement: Placement): void {
-  parseConstraints(placement.Constraints ?? []);
-  for (const preference of placement.Preferences ?? []) {
-    const descriptor = preference.Spread?.SpreadDescriptor ?? "";
-    if (!SPREAD_DESCRIPTOR.test(descriptor)) {
-      throw new InvalidArgumentError(
-        `invalid placement preference ${JSON.stringify(descriptor)}: ` +
-          "it must spread over node.labels.<name> or engine.labels.<name>",
-      );
-    }
-  }
-}
-
 function checkRuntime(template: TaskSpec): void {
   const runtime = template.Runtime ?? "container";
   if (runtime === "plugin") {
     throw new UnimplementedError("services that run plugins are not available");
   }
   if (runtime !== "container") throw new MalformedRequestError("unsupported Runtime");
-  if (template.ContainerSpec === undefined) {
+  const hasOther =
+    template.PluginSpec !== undefined || template.NetworkAttachmentSpec !== undefined;
+  if (template.ContainerSpec === undefined || hasOther) {
     throw new MalformedRequestError("mismatched Runtime and *Spec fields");
   }
   checkContainer(template.ContainerSpec);

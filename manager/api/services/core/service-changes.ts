@@ -10,9 +10,11 @@ import {
   NotFoundError,
   UnimplementedError,
 } from "../../../../shared/errors/cluster-error.js";
+import { boundPorts } from "../../../../shared/model/bound-ports.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import {
   compareRevisions,
+  type HostPortConfig,
   type Revision,
   revisionHash,
 } from "../../../../shared/model/revision.js";
@@ -29,7 +31,7 @@ import {
 import type { Change } from "../../../store/core/change.js";
 import { missingFiles } from "../../../store/core/missing-files.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { checkPortsFree } from "./check-endpoint.js";
+import { checkPortsFree, checkPortsOfSkepd } from "./check-endpoint.js";
 
 /** A completed and validated spec. */
 export interface AcceptedSpec {
@@ -55,6 +57,7 @@ export function planServiceCreate(
   const name = serviceName(frame);
   if (view.serviceByName(name) !== undefined) throw new NameConflictError("service", name);
   checkFilesExist(view, template);
+  checkPortsOfSkepd(view, frame, undefined);
   checkPortsFree(frame.EndpointSpec ?? {}, () => view.services());
   return {
     kind: "create-service",
@@ -91,6 +94,7 @@ export function planServiceUpdate(
     throw new UnimplementedError("service mode change is not allowed");
   }
   checkFilesExist(view, template);
+  checkPortsOfSkepd(view, frame, service.frame);
   checkPortsFree(frame.EndpointSpec ?? {}, () =>
     view.services().filter((other) => other.id !== service.id),
   );
@@ -189,7 +193,8 @@ function checkCanReturn(view: StoreView, { id, frame }: Service, target: number)
   );
 }
 
-function withHostPorts(frame: ServiceFrame, hostPorts: readonly EndpointPortConfig[]) {
+function withHostPorts(frame: ServiceFrame, stored: readonly HostPortConfig[]): ServiceFrame {
+  const hostPorts = stored.map(({ HostAddresses: _fromLabel, ...port }) => port);
   const { EndpointSpec: endpoint = {} } = frame;
   const { Ports: current = [] } = endpoint;
   if (hostPorts.length === 0 && !current.some(isOnHost)) return frame;
@@ -217,7 +222,12 @@ function makeRevision(
   { frame, template }: AcceptedSpec,
 ): Revision {
   const ports = frame.EndpointSpec?.Ports ?? [];
-  const hostPorts = ports.filter(isOnHost);
+  const bound = boundPorts(frame);
+  const hostPorts = ports.filter(isOnHost).map((port: HostPortConfig): HostPortConfig => {
+    const { HostAddresses: _sent, ...plain } = port;
+    const HostAddresses = bound?.(port);
+    return HostAddresses === undefined ? plain : { ...plain, HostAddresses };
+  });
   const mesh = ports.length > hostPorts.length ? "published" : undefined;
   return {
     serviceId,

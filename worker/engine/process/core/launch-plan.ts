@@ -28,7 +28,9 @@ const SEARCH_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bi
  *   not support.
  */
 export function planLaunch(spec: ContainerSpec, values: PlaceholderValues): LaunchPlan {
-  const [program, ...args] = [...(spec.Command ?? []), ...(spec.Args ?? [])];
+  const { Command: command = [] } = spec;
+  // An empty word stands for no entrypoint.
+  const [program, ...args] = [...(command.join() === "" ? [] : command), ...(spec.Args ?? [])];
   if (program === undefined) {
     const image = spec.Image ?? "";
     throw new InvalidArgumentError(

@@ -128,3 +128,18 @@ test("packets of encrypted networks are dropped if they are not encrypted", () =
   const others = hostTable(nodeNetworksFor(HOST1.nodeId, [INGRESS]), HOST1.nodeId);
   expect(JSON.stringify([...others.chains])).not.toContain("ipsec");
 });
+
+test("a port of skepd is not redirected, although a stored service publishes it", () => {
+  const ports = [2377, 80].map((publishedPort) => portOf({ publishedPort }));
+  const node = nodeNetworksFor(HOST1.nodeId, [INGRESS], ports);
+  const vxlan = portOf({ protocol: "udp", publishedPort: node.underlay.port });
+  const { sets } = hostTable({ ...node, ports: [...ports, vxlan] }, HOST1.nodeId, ["2377/tcp"]);
+  expect([...(sets.get("ports")?.elements.values() ?? [])]).toEqual(["goto tcp_80"]);
+});
+
+test("a port that is bound to addresses answers on those of IPv4 alone", () => {
+  const port = portOf({ backends: [ON_2], hostAddresses: ["127.0.0.1", "::1"] });
+  expect(rulesOf(HOST1.nodeId, port)).toEqual([
+    "ip daddr 127.0.0.1 meta l4proto tcp dnat to 10.240.0.6 : 8080",
+  ]);
+});

@@ -15,6 +15,7 @@ import {
   type OverlayNetwork,
   type Underlay,
 } from "../../../../shared/model/node-networks.js";
+import { portKey } from "../../../../shared/model/port-key.js";
 import { PORT_PROTOCOLS, type PortProtocol } from "../../../../shared/model/task.js";
 import { GATEWAY_PORT } from "../../dns/core/dns-state.js";
 import type { NftChain, NftSet, NftTable } from "../../kernel/core/nft-table.js";
@@ -47,9 +48,16 @@ const DNS_PORT = 53;
 /** The lowest VNI of a cluster that was created with version 0.1.0. */
 const VNI_MIN = 4096;
 
-export function hostTable(node: NodeNetworks, nodeId: NodeId): NftTable {
+/** @param ownPorts of `skepd`, such as `2377/tcp`: a stored service may still publish one */
+export function hostTable(
+  node: NodeNetworks,
+  nodeId: NodeId,
+  ownPorts: readonly string[] = [],
+): NftTable {
+  const reserved = new Set([...ownPorts, portKey(node.underlay.port, "udp")]);
   // A port without backends gets no rule, so that the host itself refuses connections.
   const ports = node.ports
+    .filter(({ protocol, publishedPort }) => !reserved.has(portKey(publishedPort, protocol)))
     .map((port) => servedPort(port, nodeId))
     .filter((port) => port.addresses.length > 0);
   const ingress = node.networks.filter(({ kind }) => kind === "ingress");
@@ -239,13 +247,15 @@ function servedPort(port: IngressPort, nodeId: NodeId): ServedPort {
   return { ...port, addresses, client: isKept ? "kept" : "masqueraded" };
 }
 
-function portRules({ protocol, targetPort, addresses }: ServedPort): string[] {
+function portRules({ protocol, targetPort, addresses, hostAddresses }: ServedPort): string[] {
   const choices = addresses.map((address, i) => `${i} : ${address}`).join(", ");
   const target =
     addresses.length === 1
       ? addresses.join()
       : `numgen inc mod ${addresses.length} map { ${choices} }`;
-  return [`meta l4proto ${protocol} dnat to ${target} : ${targetPort}`];
+  const dnat = `meta l4proto ${protocol} dnat to ${target} : ${targetPort}`;
+  if (hostAddresses === undefined) return [dnat];
+  return hostAddresses.filter((host) => !isIpv6(host)).map((host) => `ip daddr ${host} ${dnat}`);
 }
 
 function verdicts(ports: readonly ServedPort[]): Map<string, string> {

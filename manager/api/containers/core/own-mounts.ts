@@ -1,0 +1,66 @@
+/**
+ * Skep mounts a task's secrets, its configs and its `resolv.conf` like files of the user. In Docker
+ * they are no mounts: `inspect` does not list them, and `--volumes-from` does not pass them on.
+ */
+import { type Fields, fieldsOf, textOf } from "./container-request.js";
+
+/** As `worker/engine/memory-files.ts` and `worker/network/task-files.ts` name them. */
+const OWN_SOURCE = /^\/dev\/shm\/skep\.docker\.|\/network\/tasks\/\w+\/resolv\.conf$/;
+
+/** @param container as inspected or listed; returned itself if it has none */
+export function withoutOwnMounts(container: Fields): Fields {
+  if (!mountsOf(container).some(isOwn)) return container;
+  const host = fieldsOf(container["HostConfig"]);
+  const ofUser = (fields: Fields): Fields[] => mountsOf(fields).filter((mount) => !isOwn(mount));
+  return {
+    ...container,
+    Mounts: ofUser(container),
+    ...("Mounts" in host && { HostConfig: { ...host, Mounts: ofUser(host) } }),
+  };
+}
+
+/** The entries of `--volumes-from`, such as `db:ro`. */
+export function volumesFrom(body: Fields): readonly string[] {
+  const entries = fieldsOf(body["HostConfig"])["VolumesFrom"];
+  return Array.isArray(entries) ? entries.map(textOf) : [];
+}
+
+/**
+ * Replaces an entry of `--volumes-from` by the user's mounts of that container.
+ * @param source the inspected container
+ * @returns `body` itself if the container has no other mounts
+ */
+export function withVolumesOf(body: Fields, entry: string, source: Fields): Fields {
+  const shown = withoutOwnMounts(source);
+  if (shown === source) return body;
+  const host = fieldsOf(body["HostConfig"]);
+  const binds = Array.isArray(host["Binds"]) ? host["Binds"].map(textOf) : [];
+  const taken = new Set([
+    ...mountsOf(host).map(({ Target }) => Target),
+    ...binds.map((bind) => bind.split(":")[1]),
+  ]);
+  const specs = mountsOf(fieldsOf(shown["HostConfig"]));
+  const inherited = mountsOf(shown)
+    .filter(({ Destination }) => !taken.has(Destination))
+    .map(({ Destination: Target, Name, RW, Source, Type }) => ({
+      // The spec has the options, such as a subpath. Volumes of the image have none.
+      ...specs.find((spec) => spec["Target"] === Target),
+      Type,
+      Source: Name ?? Source,
+      Target,
+      ReadOnly: RW !== true || /:(?:.*,)?ro\b/.test(entry),
+    }));
+  const VolumesFrom = volumesFrom(body).filter((other) => other !== entry);
+  return {
+    ...body,
+    HostConfig: { ...host, Mounts: [...mountsOf(host), ...inherited], VolumesFrom },
+  };
+}
+
+function mountsOf({ Mounts }: Fields): Fields[] {
+  return Array.isArray(Mounts) ? Mounts.map(fieldsOf) : [];
+}
+
+function isOwn({ Source }: Fields): boolean {
+  return OWN_SOURCE.test(textOf(Source));
+}

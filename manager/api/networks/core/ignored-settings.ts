@@ -1,0 +1,19 @@
+/** Settings of a new cluster network that are stored, but have no effect. */
+import type { NetworkCreateRequest } from "../../../../shared/docker-api/network.js";
+
+/** @returns empty without any */
+export function ignoredSettings({ ConfigFrom, IPAM = {} }: NetworkCreateRequest): string {
+  const { Config = [], Driver = "", Options = {} } = IPAM;
+  const isSet = {
+    "the configuration of another network": (ConfigFrom?.Network ?? "") !== "",
+    "the IPAM driver": !["", "default"].includes(Driver),
+    "options of the IPAM driver": Object.keys(Options).length > 0,
+    "auxiliary addresses": Config.some(
+      ({ AuxiliaryAddresses = {} }) => Object.keys(AuxiliaryAddresses).length > 0,
+    ),
+  };
+  const ignored = Object.entries(isSet).flatMap(([name, value]) => (value ? [name] : []));
+  return ignored.length === 0
+    ? ""
+    : `The cluster allocates the addresses of this network, and ignores ${ignored.join(", ")}.`;
+}

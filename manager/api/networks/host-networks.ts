@@ -1,0 +1,95 @@
+/** What a host knows by itself of cluster networks: those that it serves, and its containers on them. */
+import type { EndpointResource, NetworkInspect } from "../../../shared/docker-api/network.js";
+import { ENGINE_NETWORK_LABEL } from "../../../shared/model/network.js";
+import { isIpv6, type OverlayNetwork } from "../../../shared/model/node-networks.js";
+import type { ApiContext } from "../api-context.js";
+import type { Filters } from "../core/filters.js";
+import { formatTime } from "../core/format-time.js";
+import { requestEngine } from "../engine/request-engine.js";
+import { VNI_OPTION } from "./core/show-network.js";
+import { type ListedNetwork, passesNetworkFilters } from "./select-networks.js";
+
+/** As `network ls` shows ids. A shorter text may be the name of one of the engine's networks. */
+const SHORT_ID = 12;
+
+type Containers = Record<string, EndpointResource>;
+
+/** For a host that cannot read the cluster's state. As in Docker, it shows those of its tasks. */
+export function servedNetworks({ host }: ApiContext, filters: Filters): readonly NetworkInspect[] {
+  return (host.networks?.() ?? [])
+    .map(showServed)
+    .filter((network) =>
+      passesNetworkFilters(filters, network, { type: "custom", isUsed: () => true }),
+    );
+}
+
+/** @param reference a name, an id, or its beginning */
+export async function inspectServed(
+  context: ApiContext,
+  reference: string,
+): Promise<NetworkInspect | undefined> {
+  const all = context.host.networks?.() ?? [];
+  const found =
+    all.find(({ name, networkId }) => name === reference || networkId === reference) ??
+    all.find(({ networkId }) => reference.length >= SHORT_ID && networkId.startsWith(reference));
+  if (found === undefined) return undefined;
+  const filters = JSON.stringify({ label: [`${ENGINE_NETWORK_LABEL}=${found.networkId}`] });
+  const Containers: Containers = {};
+  // The engine has one network for each subnet.
+  for (const { Id } of (await get<ListedNetwork[]>(context, "/networks", { filters })) ?? [])
+    Object.assign(Containers, (await get<NetworkInspect>(context, `/networks/${Id}`))?.Containers);
+  return { ...showServed(found), Containers };
+}
+
+/**
+ * The managers learn of a removed container a moment later. `docker compose down` does not wait for
+ * that, and keeps a network that shows one.
+ * @param own ids of the attached containers that the state has for this host
+ */
+export async function withoutRemoved(
+  context: ApiContext,
+  containers: Containers,
+  own: readonly string[],
+): Promise<Containers> {
+  const id = own.filter((one) => Object.hasOwn(containers, one));
+  if (id.length === 0) return containers;
+  const query = { all: "1", filters: JSON.stringify({ id }) };
+  const present = await get<{ Id: string }[]>(context, "/containers/json", query).catch(
+    () => undefined,
+  );
+  const removed = id.filter((one) => present?.every(({ Id }) => Id !== one));
+  return Object.fromEntries(Object.entries(containers).filter(([key]) => !removed.includes(key)));
+}
+
+function showServed(network: OverlayNetwork): NetworkInspect {
+  return {
+    Name: network.name,
+    Id: network.networkId,
+    Created: formatTime(Number.NaN),
+    Scope: "swarm",
+    Driver: "overlay",
+    EnableIPv4: true,
+    EnableIPv6: network.subnets.some(({ cidr }) => isIpv6(cidr)),
+    IPAM: {
+      Driver: "default",
+      Config: network.subnets.map(({ cidr, gateway }) => ({ Subnet: cidr, Gateway: gateway })),
+    },
+    Internal: network.exit === "closed",
+    Attachable: network.access === "attachable",
+    Ingress: network.kind === "ingress",
+    ConfigFrom: { Network: "" },
+    ConfigOnly: false,
+    Options: { [VNI_OPTION]: `${network.vni}`, ...(network.encryption && { encrypted: "" }) },
+    Containers: {},
+    Labels: { ...network.labels },
+  };
+}
+
+async function get<T>(
+  { engine }: ApiContext,
+  path: string,
+  query: Record<string, string> = {},
+): Promise<T | undefined> {
+  const { status, body } = await requestEngine(engine, { method: "GET", path, query });
+  return status === 200 ? (body as T) : undefined;
+}

@@ -1,0 +1,79 @@
+/** Settings of a service that are accepted, but do not have the effect that a user may expect. */
+import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { boundPorts } from "../../../../shared/model/bound-ports.js";
+import type { ServiceId } from "../../../../shared/model/ids.js";
+import { nodeHostname } from "../../../../shared/model/node.js";
+import { isIpv6 } from "../../../../shared/model/node-networks.js";
+import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { hasSpreadEffect } from "../../../../shared/model/spread-label.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { addedPorts, portsOfSkepd } from "./check-endpoint.js";
+import { volumeWarnings } from "./volume-warnings.js";
+
+/** @param view with the service as it was just created or updated */
+export function serviceWarnings(view: StoreView, id: ServiceId): string[] {
+  const service = view.service(id);
+  const template = service && view.revision(id, service.revision)?.template;
+  if (service === undefined || template === undefined) return [];
+  const own = [...templateWarnings(template), ...portWarnings(view, service)];
+  return [
+    ...volumeWarnings(view, id),
+    ...own.map((text) => `${serviceName(service.frame)}: ${text}`),
+  ];
+}
+
+function templateWarnings({ Networks = [], Placement, Resources }: TaskSpec): string[] {
+  const descriptors = (Placement?.Preferences ?? []).map(
+    ({ Spread }) => Spread?.SpreadDescriptor ?? "",
+  );
+  const named = (Resources?.Reservations?.GenericResources ?? []).flatMap(
+    ({ NamedResourceSpec }) => NamedResourceSpec ?? [],
+  );
+  return [
+    ...descriptors
+      .filter((descriptor) => !hasSpreadEffect(descriptor))
+      .map(
+        (descriptor) =>
+          `the preference spread=${descriptor} is ignored: use node.labels.NAME, engine.labels.NAME or node.id.`,
+      ),
+    ...Networks.flatMap(({ DriverOpts = {} }) => Object.keys(DriverOpts)).map(
+      (option) => `the driver option ${option} of a network is ignored.`,
+    ),
+    ...named.map(
+      ({ Kind = "", Value = "" }) =>
+        `a task gets one resource of the kind ${Kind}, which need not be ${Value}.`,
+    ),
+  ];
+}
+
+function portWarnings(view: StoreView, { frame }: Service): string[] {
+  const ports = frame.EndpointSpec?.Ports ?? [];
+  if (ports.length === 0) return [];
+  const fixed = addedPorts(frame, undefined);
+  const taken = new Set(
+    view
+      .nodes()
+      .flatMap(portsOfSkepd)
+      .filter((port) => fixed.has(port)),
+  );
+  const bound = boundPorts(frame);
+  const isBound = ports.some((port) => bound?.(port) !== undefined);
+  // Releases that report their ports also know the label.
+  const earlier = isBound
+    ? view.nodes().filter(({ description }) => description && !description.Ports)
+    : [];
+  const silent = ports.filter(
+    (port) => port.PublishMode !== "host" && bound?.(port)?.every(isIpv6) === true,
+  );
+  return [
+    ...[...taken].map((port) => `port ${port} is not published, because skepd uses it.`),
+    ...(earlier.length === 0
+      ? []
+      : [
+          `its ports answer on every address of ${earlier.map(nodeHostname).join(", ")}, until Skep is upgraded there.`,
+        ]),
+    ...(silent.length === 0
+      ? []
+      : ["a port that is bound to IPv6 addresses alone answers only with mode=host."]),
+  ];
+}

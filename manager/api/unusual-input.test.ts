@@ -1,0 +1,76 @@
+/** Input that would forge lines or hold the leader is refused; what Docker accepts is accepted. */
+import { afterAll, beforeAll, expect, test } from "vitest";
+
+import { ApiFixture, TASK_TEMPLATE } from "../../test/setup/api-fixture.js";
+
+let api: ApiFixture;
+let services = 0;
+
+beforeAll(async () => {
+  api = await ApiFixture.start();
+});
+afterAll(() => api[Symbol.asyncDispose]());
+
+function create(template: object, frame: object = {}) {
+  const TaskTemplate = { ...TASK_TEMPLATE, ...template };
+  return api.post("/services/create", { Name: `s${++services}`, TaskTemplate, ...frame });
+}
+
+test.each([
+  [{ Name: "a\nb" }, String.raw`invalid network name \"a\\nb\"`],
+  [{ Name: "x".repeat(200_000) }, "at most 255 characters"],
+  [{ Name: "../x" }, "it must not be a path"],
+  [{ Name: "local", Scope: "local" }, "cannot have the scope local"],
+])("network %# is refused", async (network, message) => {
+  const { status, text } = await api.post("/networks/create", { Driver: "overlay", ...network });
+  expect([status, text]).toEqual([400, expect.stringContaining(message)]);
+  expect(text.length).toBeLessThan(300);
+});
+
+test("a second network of a name is refused in Docker's words", async () => {
+  const network = { Name: "twice", Driver: "overlay" };
+  await api.post("/networks/create", network);
+  const { status, text } = await api.post("/networks/create", network);
+  expect([status, text]).toEqual([
+    409,
+    expect.stringContaining("network with name twice already exists"),
+  ]);
+});
+
+test.each([
+  [{ DNSConfig: { Search: ["a\nnameserver 192.0.2.1"] } }, "invalid DNS search domain"],
+  [{ DNSConfig: { Options: ["a\rb"] } }, "invalid DNS option"],
+  [{ Hostname: "a\nb" }, "invalid host name"],
+  [{ Hosts: ["192.0.2.1 a\n192.0.2.2 b"] }, "invalid entry for /etc/hosts"],
+])("a container with %j is refused", async (container, message) => {
+  const { status, text } = await create({ ContainerSpec: { Image: "a", ...container } });
+  expect([status, text]).toEqual([400, expect.stringContaining(message)]);
+});
+
+test("250,000 labels are refused before they are read", async () => {
+  const Labels = Object.fromEntries(Array.from({ length: 250_000 }, (_, i) => [i, ""]));
+  const { status, text } = await create({}, { Labels });
+  expect([status, text]).toEqual([400, expect.stringContaining("the limit is 50000")]);
+});
+
+test("an invalid label with addresses is refused", async () => {
+  const { text } = await create({}, { Labels: { "skep.publish.address": "localhost:80" } });
+  expect(text).toContain("invalid label skep.publish.address=localhost:80");
+});
+
+const spread = (SpreadDescriptor: string) => ({
+  Placement: { Preferences: [{ Spread: { SpreadDescriptor } }] },
+});
+const GPU = { NamedResourceSpec: { Kind: "gpu", Value: "a" } };
+
+test.each([
+  [spread("node.id"), null],
+  [spread("node.hostname"), null],
+  [spread("zone"), [expect.stringContaining("spread=zone is ignored")]],
+  [
+    { Resources: { Reservations: { GenericResources: [GPU] } } },
+    [expect.stringContaining("need not be a")],
+  ],
+])("a service with %j is accepted", async (template, Warnings) => {
+  expect(await create(template)).toMatchObject({ status: 201, json: { Warnings } });
+});

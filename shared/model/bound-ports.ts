@@ -1,0 +1,64 @@
+/**
+ * The published ports of a service that answer only on certain addresses of the hosts. They are set
+ * in a label, because Docker's clients drop unknown fields of a spec: an update would open the port.
+ */
+import ipaddr from "ipaddr.js";
+
+import type { EndpointPortConfig } from "../docker-api/endpoint.js";
+import type { ServiceFrame } from "../docker-api/service-spec.js";
+import { PORT_PROTOCOLS } from "./task.js";
+
+/** `127.0.0.1:5432,10.0.0.5:53/udp`; `127.0.0.1::80` for a port without a number, by its target. */
+export const BOUND_PORTS_LABEL = "skep.publish.address";
+
+const ENTRY = new RegExp(
+  `^(?:\\[(?<ipv6>[^\\]]+)\\]|(?<ipv4>[^:]+)):(?<port>:?\\d{1,5})(?:/(?<protocol>${PORT_PROTOCOLS.join("|")}))?$`,
+);
+
+/**
+ * @param port of the spec, or with the number that the cluster has chosen
+ * @returns undefined for a port that answers on every address
+ */
+export type BoundPorts = (port: EndpointPortConfig) => readonly string[] | undefined;
+
+/** @returns undefined if the label's value is invalid */
+export function boundPorts({
+  EndpointSpec,
+  Labels: labels = {},
+}: ServiceFrame): BoundPorts | undefined {
+  const addresses = new Map<string, string[]>();
+  for (const word of labels[BOUND_PORTS_LABEL]?.split(",") ?? []) {
+    const {
+      ipv4 = "",
+      ipv6 = "",
+      port = "",
+      protocol = "tcp",
+    } = ENTRY.exec(word.trim())?.groups ?? {};
+    if (!isHostAddress(ipv4 || `[${ipv6}]`)) return undefined;
+    const key = `${port}/${protocol}`;
+    if (addresses.get(key)?.push(ipv4 || ipv6) === undefined) addresses.set(key, [ipv4 || ipv6]);
+  }
+  if (addresses.size === 0) return () => undefined;
+  const specified = new Set(EndpointSpec?.Ports?.map(keyOf));
+  return (port) =>
+    addresses.get(keyOf(specified.has(keyOf(port)) ? port : { ...port, PublishedPort: 0 }));
+}
+
+/** An entry of the label. */
+export function boundPort(address: string, port: EndpointPortConfig): string {
+  return `${address.includes(":") ? `[${address}]` : address}:${keyOf(port).replace("/tcp", "")}`;
+}
+
+/** @param text IPv4, or IPv6 in brackets */
+export function isHostAddress(text: string): boolean {
+  const [, ipv6] = /^\[([\da-f:.]+)\]$/i.exec(text) ?? [];
+  return ipv6 === undefined ? ipaddr.IPv4.isValidFourPartDecimal(text) : ipaddr.IPv6.isValid(ipv6);
+}
+
+function keyOf({
+  Protocol = "tcp",
+  PublishedPort = 0,
+  TargetPort = 0,
+}: EndpointPortConfig): string {
+  return `${PublishedPort > 0 ? PublishedPort : `:${TargetPort}`}/${Protocol}`;
+}

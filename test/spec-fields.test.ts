@@ -1,0 +1,208 @@
+/**
+ * Every field of the API's specs is applied, refused, or ignored for a reason that the manual gives.
+ * A new field fails here until it is one of these, and until it is decided whether operators may set it.
+ */
+import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+
+import { KindGuard, type TSchema } from "@sinclair/typebox";
+import { describe, expect, test } from "vitest";
+
+import { hostAccessOf } from "../manager/api/access/core/host-access.js";
+import { checkService } from "../manager/api/services/core/check-service.js";
+import { checkSwarmSpec } from "../manager/api/swarm/core/check-swarm.js";
+import { choicesOf } from "../shared/docker-api/canonical-form.js";
+import { ConfigSpec } from "../shared/docker-api/config.js";
+import { NetworkCreateRequest } from "../shared/docker-api/network.js";
+import { NodeSpec } from "../shared/docker-api/node-spec.js";
+import { SecretSpec } from "../shared/docker-api/secret.js";
+import { ServiceSpec } from "../shared/docker-api/service-spec.js";
+import { SwarmSpec } from "../shared/docker-api/swarm-spec.js";
+import { TaskSpec } from "../shared/docker-api/task-spec.js";
+import type { PlaceholderValues } from "../shared/template/core/placeholders.js";
+import { containerConfig } from "../worker/engine/docker/container-config.js";
+import { readTree } from "./tidy/source-tree.js";
+
+interface Field {
+  /** Without indexes of lists. */
+  readonly path: string;
+  /** The whole spec with only this field set. */
+  readonly sample: unknown;
+}
+
+function fieldsOf(schema: TSchema, path: string): Field[] {
+  if (KindGuard.IsArray(schema))
+    return fieldsOf(schema.items, path).map((field) => ({ ...field, sample: [field.sample] }));
+  const properties = KindGuard.IsObject(schema) ? Object.entries(schema.properties) : [];
+  if (properties.length === 0) return [{ path, sample: sampleOf(schema) }];
+  return properties.flatMap(([name, property]) =>
+    fieldsOf(property, `${path}.${name}`).map((field) => ({
+      ...field,
+      sample: { [name]: field.sample },
+    })),
+  );
+}
+
+function sampleOf(schema: TSchema): unknown {
+  if (KindGuard.IsObject(schema)) return {};
+  if (KindGuard.IsRecord(schema)) return { key: "value" };
+  if (KindGuard.IsBoolean(schema)) return true;
+  return KindGuard.IsString(schema) ? "some word" : (choicesOf(schema)[1] ?? 1e9);
+}
+
+const SPECS = {
+  Service: ServiceSpec,
+  Network: NetworkCreateRequest,
+  Node: NodeSpec,
+  Secret: SecretSpec,
+  Config: ConfigSpec,
+  Swarm: SwarmSpec,
+};
+const FIELDS = Object.entries(SPECS).flatMap(([name, schema]) => fieldsOf(schema, name));
+
+/** By the beginning of their paths: the code that acts on the fields that no container shows. */
+const READERS: Readonly<Record<string, RegExp>> = {
+  "Service.TaskTemplate.ContainerSpec.Configs": /^worker\/engine\/task-files|check-container/,
+  "Service.TaskTemplate.ContainerSpec.Secrets": /^worker\/engine\/task-files/,
+  "Service.TaskTemplate.ContainerSpec.Privileges.Seccomp.Profile": /container-config/,
+  "Service.TaskTemplate.Resources.Reservations": /model\/(generic-)?resources/,
+  "Service.TaskTemplate.RestartPolicy": /^manager\/orchestrator/,
+  "Service.TaskTemplate.Placement": /^manager\/scheduler|platform/,
+  "Service.TaskTemplate.ForceUpdate": /stack-plan/,
+  "Service.TaskTemplate.Networks": /^manager\/network-state|model\/network/,
+  "Service.Networks": /^manager\/network-state|model\/network/,
+  "Service.Name": /model\/service/,
+  "Service.Labels": /^manager\/network-state/,
+  "Service.Mode": /^manager\/orchestrator|model\/service/,
+  "Service.UpdateConfig": /updater/,
+  "Service.RollbackConfig": /updater/,
+  "Service.EndpointSpec": /^manager\/allocator/,
+  Network: /networks\/core\/(network-changes|show-network)/,
+  Node: /^manager\/orchestrator|model\/(node|constraint)/,
+  Secret: /file-changes|file-routes/,
+  Config: /file-changes|file-routes/,
+  "Swarm.Name": /check-swarm/,
+  "Swarm.Labels": /defaults/,
+  "Swarm.Orchestration": /^manager\/(orchestrator|scheduler)/,
+  "Swarm.Raft": /cluster-settings/,
+  "Swarm.Dispatcher": /^manager\/dispatcher/,
+  "Swarm.CAConfig": /^manager\/ca/,
+  "Swarm.EncryptionConfig": /update-swarm/,
+};
+
+/** `secrets/file-routes.test.ts` has the refusal of secret drivers. */
+const REFUSED =
+  /^Service\.TaskTemplate\.(PluginSpec|NetworkAttachmentSpec|Runtime)|^Swarm\.TaskDefaults|^Secret\.Driver/;
+
+/** As the table of ignored settings in the manual names them. */
+const IGNORED = [
+  "Networks.DriverOpts",
+  "Ports.Name",
+  "NamedResourceSpec.Value",
+  "Reservations.Pids",
+  "ConfigFrom.Network",
+  "IPAM.Driver",
+  "IPAM.Options",
+  "Config.AuxiliaryAddresses",
+  "Templating.Options",
+  "ExternalCAs.Options",
+  "ExternalCAs.Protocol",
+];
+
+const VALUES: PlaceholderValues = {
+  Service: { ID: "s", Name: "web", Labels: {} },
+  Node: { ID: "n", Hostname: "host", Platform: { Architecture: "", OS: "" } },
+  Task: { ID: "t", Name: "web.1.t", Slot: "1" },
+};
+
+function changesContainer({ sample }: Field): boolean {
+  const [plain, changed] = [{}, (sample as ServiceSpec).TaskTemplate ?? {}].map((spec) =>
+    JSON.stringify(containerConfig({ spec, hostPorts: [], labels: {}, values: VALUES })),
+  );
+  return plain !== changed;
+}
+
+const isIgnored = ({ path }: Field): boolean => IGNORED.some((end) => path.endsWith(`.${end}`));
+
+describe("each field", () => {
+  test("that is neither refused nor ignored reaches the container, or has code that reads it", () => {
+    const tree = readTree(fileURLToPath(new URL("..", import.meta.url)));
+    const sources = [...tree.values()].filter(
+      ({ path }) => !/\.test\.ts$|^test\/|^cli\//.test(path),
+    );
+    const isRead = ({ path }: Field): boolean => {
+      const [, files] =
+        Object.entries(READERS).find(([start]) => `${path}.`.startsWith(`${start}.`)) ?? [];
+      const name = new RegExp(`\\b${path.split(".").at(-1)!}\\b`);
+      return sources.some((file) => files?.test(file.path) === true && name.test(file.text));
+    };
+    const open = FIELDS.filter((field) => !REFUSED.test(field.path) && !isIgnored(field));
+    const unused = open.filter((field) => !changesContainer(field) && !isRead(field));
+    expect(unused.map(({ path }) => path)).toEqual([]);
+    expect(changesContainer({ path: "", sample: { TaskTemplate: { ForceUpdate: 1 } } })).toBe(
+      false,
+    );
+  });
+
+  test.each(FIELDS.filter(({ path }) => REFUSED.test(path) && !path.startsWith("Secret")))(
+    "$path is refused",
+    ({ path, sample }) => {
+      const TaskTemplate = {
+        ContainerSpec: { Image: "a" },
+        ...(sample as ServiceSpec).TaskTemplate,
+      };
+      const check = path.startsWith("Swarm")
+        ? () => checkSwarmSpec(sample as SwarmSpec)
+        : () => checkService({ Name: "web", TaskTemplate });
+      expect(check).toThrow(/Runtime|not available/);
+    },
+  );
+
+  test.each(IGNORED)("%s, which is ignored, has its reason in the manual", (end) => {
+    expect(FIELDS.some(({ path }) => path.endsWith(`.${end}`))).toBe(true);
+    expect(readFileSync(new URL("../docs/from-swarm.md", import.meta.url), "utf8")).toContain(
+      `\`${end}\``,
+    );
+  });
+});
+
+describe("an operator", () => {
+  test("may set the fields of this list", async () => {
+    const inVolume = (sample: TaskSpec): TaskSpec => {
+      const Mounts = sample.ContainerSpec?.Mounts?.map((mount) => ({
+        Type: "volume" as const,
+        ...mount,
+      }));
+      return Mounts === undefined ? sample : { ContainerSpec: { Mounts } };
+    };
+    const allowed = fieldsOf(TaskSpec, "TaskTemplate")
+      .filter(({ path }) => !REFUSED.test(`Service.${path}`))
+      .filter(({ sample }) => hostAccessOf(inVolume(sample as TaskSpec)) === undefined);
+    const list = allowed.map(({ path }) => `${path}\n`).join("");
+    await expect(list).toMatchFileSnapshot("samples/operator-fields.txt");
+  });
+
+  test.each([
+    [
+      { ContainerSpec: { Privileged: true } },
+      "the setting ContainerSpec.Privileged, which Skep does not know",
+    ],
+    [
+      { ContainerSpec: { Mounts: [{ Type: "volume", VolumeOptions: { Device: "/" } }] } },
+      "VolumeOptions.Device",
+    ],
+    [{ LogDriver: { Name: "some/plugin" } }, "log through the plugin some/plugin"],
+    [
+      { LogDriver: { Options: { "syslog-address": "unix:///run/docker.sock" } } },
+      "names a file of the host",
+    ],
+  ])("may not set %j", (template, reason) => {
+    expect(hostAccessOf(template as TaskSpec)).toContain(reason);
+  });
+
+  test("may send the zero values of a later client", () => {
+    expect(
+      hostAccessOf({ ContainerSpec: { Devices: [], Privileged: false } } as TaskSpec),
+    ).toBeUndefined();
+  });
+});

@@ -1,0 +1,61 @@
+/**
+ * Watches on which ports the programs of this host listen. A published port would take their
+ * connections, so the managers refuse it to operators, and never choose it.
+ */
+import { readFile } from "node:fs/promises";
+
+import { portKey } from "../../shared/model/port-key.js";
+import type { Clock } from "../../shared/ports/clock.js";
+
+const PERIOD_MS = 10_000;
+/** Keeps the node's description small. The lowest ports are those that matter. */
+const PORTS_MAX = 1_000;
+/** From here on Linux gives ports to clients, whose UDP sockets look like those of servers. */
+const EPHEMERAL_MIN = 32_768;
+/** In `/proc/net/tcp` and `/proc/net/udp` (proc(5)): the local port of a socket without a peer. */
+const SOCKETS = { tcp: /:([\dA-F]{4}) 0+:0000 0A /g, udp: /:([\dA-F]{4}) 0+:0000 07 /g };
+
+export class ListeningPorts {
+  /** Such as `22/tcp`, the lowest first. */
+  current: readonly string[] = [];
+  readonly #clock: Clock;
+  readonly #onChange: () => void;
+  #seen: ReadonlySet<string> = new Set();
+
+  constructor(clock: Clock, onChange: () => void) {
+    this.#clock = clock;
+    this.#onChange = onChange;
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      await this.read();
+      await this.#clock.sleep(PERIOD_MS, signal).catch(() => undefined);
+    }
+  }
+
+  async read(): Promise<void> {
+    const found = (await Promise.all([portsOf("tcp"), portsOf("udp")])).flat();
+    const lasting = found
+      .toSorted((a, b) => a.port - b.port)
+      .filter(
+        ({ key, port }) => port < EPHEMERAL_MIN || key.endsWith("tcp") || this.#seen.has(key),
+      );
+    this.#seen = new Set(found.map(({ key }) => key));
+    const current = [...new Set(lasting.map(({ key }) => key))].slice(0, PORTS_MAX);
+    if (current.join() === this.current.join()) return;
+    this.current = current;
+    this.#onChange();
+  }
+}
+
+async function portsOf(protocol: "tcp" | "udp"): Promise<{ key: string; port: number }[]> {
+  // A kernel without IPv6 has no second table.
+  const read = (name: string): Promise<string> =>
+    readFile(`/proc/net/${name}`, "latin1").catch(() => "");
+  const tables = await Promise.all([read(protocol), read(`${protocol}6`)]);
+  return [...tables.join("").matchAll(SOCKETS[protocol])].map(([, hex = ""]) => {
+    const port = Number.parseInt(hex, 16);
+    return { key: portKey(port, protocol), port };
+  });
+}
