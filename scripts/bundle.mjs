@@ -15,6 +15,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, dirname, join, relative, sep } from "node:path";
+import { brotliCompressSync } from "node:zlib";
 
 import { rolldown } from "rolldown";
 
@@ -25,6 +26,8 @@ import { storeBytecode } from "./store-bytecode.mjs";
 
 const OUTPUT = join(ROOT, "dist", "bundle");
 const LOADER = "load-program.cjs";
+/** Of a program's code, in characters. Its start takes a few milliseconds longer. */
+const COMPRESSED_ABOVE = 500_000;
 const COPYRIGHT = /^\s*(?:Copyright\b|\(c\)|©)/;
 
 const PROTO_FILES = join(ROOT, "shared", "rpc", "proto-files.mjs");
@@ -133,11 +136,14 @@ function writeProgram(codeFile) {
   const code = join(OUTPUT, codeFile);
   const program = code.replace(".code.js", ".js");
   const [, firstLine = "", rest = ""] = /^(#!.*\n)?([^]*)$/.exec(readFileSync(code, "utf8")) ?? [];
-  writeFileSync(code, rest);
+  if (rest.length > COMPRESSED_ABOVE) {
+    writeFileSync(`${code}.br`, brotliCompressSync(rest));
+    rmSync(code);
+  } else writeFileSync(code, rest);
   const loader = relative(dirname(program), join(OUTPUT, LOADER));
   writeFileSync(
     program,
-    `${firstLine}require("./${loader}").loadProgram(require.resolve("./${basename(code)}"));\n`,
+    `${firstLine}require("./${loader}").loadProgram(__dirname + "/${basename(code)}");\n`,
   );
   if (firstLine !== "") chmodSync(program, 0o755);
 }

@@ -42,7 +42,7 @@ exports.storeBytecode = () => {
 function load(file) {
   const known = loaded.get(file);
   if (known !== undefined) return known.exports;
-  if (!existsSync(file))
+  if (!existsSync(file) && !existsSync(`${file}.br`))
     throw new Error(`${file} is missing: after an upgrade, restart the program`);
   const module = { exports: {} };
   loaded.set(file, module); // first: files may require each other
@@ -60,7 +60,7 @@ function load(file) {
  * @param {Module} module receives its exports
  */
 function evaluate(file, module) {
-  const script = new Script(`(function (${PARAMETERS}) {${readFileSync(file, "utf8")}\n})`, {
+  const script = new Script(`(function (${PARAMETERS}) {${codeOf(file)}\n})`, {
     filename: file,
     cachedData: storedBytecode(file),
   });
@@ -85,4 +85,15 @@ function storedBytecode(file) {
 /** @param {string} file */
 function bytecodeOf(file) {
   return `${file}.bytecode`;
+}
+
+/**
+ * The largest program is compressed, which makes the package smaller than its archive's gzip does.
+ * @param {string} file
+ */
+function codeOf(file) {
+  if (existsSync(file)) return readFileSync(file, "utf8");
+  return require("node:zlib")
+    .brotliDecompressSync(readFileSync(`${file}.br`))
+    .toString();
 }
