@@ -9,12 +9,7 @@ import type { RaftReport } from "../shared/docker-api/raft-report.js";
 import type { ClusterError } from "../shared/errors/cluster-error.js";
 import type { NodeId } from "../shared/model/ids.js";
 import type { Node } from "../shared/model/node.js";
-import {
-  CONFIRM_UNLOCK_KEY,
-  type IssueRequest,
-  type IssueResponse,
-  REPORT_LOCKED,
-} from "../shared/rpc/ca-rpc.js";
+import { type IssueRequest, type IssueResponse, REPORT_LOCKED } from "../shared/rpc/ca-rpc.js";
 import type { HostPort } from "../shared/rpc/host-port.js";
 import { FIND_NAMED_IMAGES } from "../shared/rpc/images-rpc.js";
 import type { RpcServer } from "../shared/rpc/rpc-server.js";
@@ -23,10 +18,9 @@ import { RecentlyReleased } from "./allocator/core/recently-released.js";
 import type { ApiManager, Backup, ManagerAddress, ManagerReachability } from "./api/api-host.js";
 import { AttachmentService } from "./attachments/attachment-service.js";
 import { Autolock } from "./autolock/autolock.js";
+import { KeyConfirmation } from "./autolock/key-confirmation.js";
 import { SpareKeys } from "./autolock/spare-keys.js";
-import { markSeen } from "./autolock/unseen-key.js";
 import { Issuer } from "./ca/issuer.js";
-import { RootRotator } from "./ca/root-rotator.js";
 import { Consensus, type ConsensusOptions } from "./consensus.js";
 import { Dispatcher } from "./dispatcher/dispatcher.js";
 import { answers } from "./dispatcher/restarting-daemons.js";
@@ -39,12 +33,10 @@ import { type HttpAnswer, type HttpRequest, REQUEST } from "./forward/forward-rp
 import { LeaderClient, type LeaderLocation } from "./forward/leader-client.js";
 import { findNamedImages } from "./images/named-images.js";
 import { LeaderLoops } from "./leader-loops.js";
+import { loopsOfLeader } from "./loops-of-leader.js";
 import type { LeaderFigures } from "./metrics/core/cluster-metrics.js";
-import { TaskStartMeter } from "./metrics/task-start-meter.js";
-import { KeyRotator } from "./network-keys/key-rotator.js";
 import { NodeAccess } from "./node-access.js";
-import { NodeReplacer, replacementObstacle } from "./node-replacement/node-replacer.js";
-import { MembershipReconciler } from "./raft-membership/membership-reconciler.js";
+import { replacementObstacle } from "./node-replacement/node-replacer.js";
 import {
   JOIN_RAFT,
   type JoinRaftRequest,
@@ -83,9 +75,9 @@ export class Manager implements ApiManager {
   readonly #membershipService: MembershipService;
   readonly #nodeAccess: NodeAccess;
   readonly #autolock: Autolock;
+  readonly #keyConfirmation: KeyConfirmation;
   readonly #closing = new AbortController();
   #started = false;
-  #confirming: Promise<void> | undefined;
   #knownManagers = "";
   /** Of the current term, or of the last one. */
   #taskLoops: TaskLoops | undefined;
@@ -152,14 +144,13 @@ export class Manager implements ApiManager {
     this.usage = this.#nodeAccess.usage;
     this.volumes = this.#nodeAccess.volumes;
     store.watch(({ events }) => this.#recentlyReleased.observe(events, clock.nowMs()));
-    this.#loops = this.#leaderLoops();
-    this.#autolock = new Autolock({
-      ...options,
-      store,
-      files: log.files,
-      spareKeys: new SpareKeys(options.dataDir, random),
-      catchUp: () => this.#catchUp(),
-    });
+    const loops = (): ReturnType<typeof loopsOfLeader> =>
+      loopsOfLeader(options, consensus, [this.#dispatcher, ...this.#createTaskLoops().all]);
+    this.#loops = new LeaderLoops({ loops, logger, onFailed: options.onFatal });
+    const locking = { ...options, store, catchUp: () => this.#catchUp() };
+    const spareKeys = new SpareKeys(options.dataDir, random);
+    this.#autolock = new Autolock({ ...locking, files: log.files, spareKeys });
+    this.#keyConfirmation = new KeyConfirmation({ ...locking, leader: this.#leaderClient });
   }
 
   /** Registers the calls of other hosts. */
@@ -175,7 +166,7 @@ export class Manager implements ApiManager {
       managers.reportLocked(nodeId as NodeId);
       return Promise.resolve({});
     });
-    forwarded.unary(CONFIRM_UNLOCK_KEY, ({ unlockKey }) => this.#markSeen(unlockKey));
+    this.#keyConfirmation.serveOn(forwarded);
     this.issuer.serveOn(forwarded);
     this.#attachmentService.serveOn(forwarded);
     forwarded.unary(FIND_NAMED_IMAGES, (request) =>
@@ -246,24 +237,12 @@ export class Manager implements ApiManager {
   }
 
   async followUnlockKey(): Promise<void> {
-    await this.#confirming;
+    await this.#keyConfirmation.last;
     await this.#autolock.reconcile();
   }
 
   confirmUnlockKey(unlockKey: string): void {
-    const handleLocally = (): Promise<Record<string, never>> => this.#markSeen(unlockKey);
-    const request = { unlockKey };
-    this.#confirming = this.#leaderClient
-      .call({ method: CONFIRM_UNLOCK_KEY, request, handleLocally, idempotent: "yes" })
-      .then(() => this.#catchUp())
-      .catch((error: unknown) => {
-        this.#options.logger.warn({ error }, "the unlock key counts as unseen: fetch it again");
-      });
-  }
-
-  async #markSeen(unlockKey: string): Promise<Record<string, never>> {
-    await markSeen(this.store, unlockKey);
-    return {};
+    this.#keyConfirmation.confirm(unlockKey);
   }
 
   async readIndex(signal: AbortSignal): Promise<void> {
@@ -355,7 +334,7 @@ export class Manager implements ApiManager {
    * Transfers leadership, stops the loops and closes the log. Everything acknowledged is on disk.
    */
   async close(): Promise<void> {
-    if (this.#confirming !== undefined) await this.followUnlockKey();
+    if (this.#keyConfirmation.last !== undefined) await this.followUnlockKey();
     this.events.close();
     this.#closing.abort(new Error("the manager is stopping"));
     this.logs.close();
@@ -396,29 +375,5 @@ export class Manager implements ApiManager {
     const options = { store: this.store, clock, random: random.fork("orchestrator"), logger };
     this.#taskLoops = new TaskLoops({ ...options, recentlyReleased: this.#recentlyReleased });
     return this.#taskLoops;
-  }
-
-  #leaderLoops(): LeaderLoops {
-    const { clock, logger, measurements, onFatal, random } = this.#options;
-    const { log, managers, store } = this.#consensus;
-    return new LeaderLoops({
-      loops: () => [
-        this.#dispatcher,
-        new MembershipReconciler({
-          store,
-          consensus: log,
-          isUp: (member) => managers.isReachable(member),
-          clock,
-          logger,
-        }),
-        new NodeReplacer({ store, managers, clock, logger }),
-        ...this.#createTaskLoops().all,
-        new KeyRotator({ store, clock, random: random.fork("network keys"), logger }),
-        new RootRotator({ store, clock, random: random.fork("join tokens"), logger }),
-        ...(measurements ? [new TaskStartMeter(store, measurements.taskStarts, clock)] : []),
-      ],
-      logger,
-      onFailed: onFatal,
-    });
   }
 }

@@ -11,7 +11,6 @@ import type { SwarmInitRequest, SwarmJoinRequest } from "../shared/docker-api/sw
 import { FailedPreconditionError } from "../shared/errors/cluster-error.js";
 import { dataPathOf } from "../shared/model/cluster.js";
 import type { NodeId } from "../shared/model/ids.js";
-import { completeRemoteAddress } from "./addresses.js";
 import { certificateProblem } from "./certificate-problem.js";
 import type { EngineKind } from "./choose-engine.js";
 import type { ClusterNode, ClusterNodeOptions } from "./cluster-node.js";
@@ -20,42 +19,34 @@ import { localNodeStatus } from "./core/local-node-status.js";
 import { managerCallTimeout } from "./first-reachable.js";
 import { type FormerNode, readFormerNode, removeFormerNode } from "./former-node.js";
 import { explainFullDisk } from "./full-disk.js";
+import {
+  addressesAfterRestart,
+  addressesOfNewCluster,
+  type AddressOptions,
+  firstAddresses,
+  managerAddresses,
+} from "./host-addresses.js";
 import { hasIdentity, missingIdentity } from "./identity-files.js";
-import { interfaceAddresses } from "./interface-addresses.js";
 import { leaveWarning } from "./leave-warning.js";
 import { managerFolder } from "./manager-folder.js";
 import { NodeRemoval } from "./node-removal.js";
 import {
   changeEngine,
   missingNodeSettings,
-  type NodeAddresses,
   type NodeSettings,
   readNodeSettings,
 } from "./node-settings.js";
 import { checkDataPathPort } from "./port-conflicts.js";
-import {
-  type AddressFlags,
-  changeAddresses,
-  resolveAddresses,
-  updateAddresses,
-} from "./resolve-addresses.js";
-import {
-  type HostNameOptions,
-  type LookUpHost,
-  lookUpHost,
-  resolveHostName,
-  resolveOwnAddresses,
-} from "./resolve-host-name.js";
 
 export interface NodeLifecycleOptions
-  extends Omit<ClusterNodeOptions, keyof EntryOptions | "callTimeout" | "onRemoved">, AddressFlags {
+  extends
+    Omit<ClusterNodeOptions, keyof EntryOptions | "callTimeout" | "onRemoved">,
+    Omit<AddressOptions, "clock" | "logger"> {
   readonly engine: EngineKind;
   /** Called before the host enters a cluster; replaces these options. */
   readonly selectEngine?: () => Promise<Pick<NodeLifecycleOptions, "engine" | "network">>;
   /** The node that this host replaces when it joins a cluster, by id or hostname. */
   readonly replaces?: string;
-  /** Default: the host's own resolver. */
-  readonly lookUpHost?: LookUpHost;
 }
 
 /**
@@ -125,7 +116,7 @@ export class NodeLifecycle implements SwarmLifecycle {
     const settings = {
       ...changeEngine(stored, engine),
       addresses: stored.addresses
-        ? await this.#updateAddresses(stored.addresses)
+        ? await addressesAfterRestart(stored.addresses, this.#options)
         : (await this.#settings({})).addresses,
     };
     this.#node = await this.#start({ identity, settings, entry: "again" });
@@ -201,7 +192,7 @@ export class NodeLifecycle implements SwarmLifecycle {
   join(request: SwarmJoinRequest): Promise<void> {
     return this.#enter(async () => {
       const settings = await this.#settings(request);
-      const managers = await this.#resolveManagers(request.RemoteAddrs ?? []);
+      const managers = await managerAddresses(request.RemoteAddrs ?? [], this.#options);
       const { replaces } = this.#options;
       const { joinThroughAny } = await import("./join-cluster.js");
       const identity = await joinThroughAny(managers, request, {
@@ -254,9 +245,7 @@ export class NodeLifecycle implements SwarmLifecycle {
       const { forceNewCluster } = await import("../manager/force-new-cluster.js");
       const { identity, settings } = node;
       checkSameDataPath(request, dataPathOf(node.manager.store.committed.cluster()));
-      const interfaces = interfaceAddresses();
-      const resolved = await resolveOwnAddresses(request, interfaces, this.#names);
-      const addresses = changeAddresses(settings.addresses, resolved, interfaces);
+      const addresses = await addressesOfNewCluster(settings.addresses, request, this.#options);
       await node.close();
       try {
         const dataDir = managerFolder(this.#options.dataDir);
@@ -374,32 +363,7 @@ export class NodeLifecycle implements SwarmLifecycle {
   }
 
   async #settings(request: SwarmInitRequest | SwarmJoinRequest): Promise<NodeSettings> {
-    const { advertise = "", engine } = this.#options;
-    const interfaces = interfaceAddresses();
-    const own = { ...request, AdvertiseAddr: request.AdvertiseAddr || advertise };
-    const resolved = await resolveOwnAddresses(own, interfaces, this.#names);
-    const addresses = resolveAddresses(resolved, this.#options, interfaces);
-    return { addresses, managers: [], engine };
-  }
-
-  async #updateAddresses(stored: NodeAddresses): Promise<NodeAddresses> {
-    const { advertise = "" } = this.#options;
-    const interfaces = interfaceAddresses();
-    const isNew = advertise !== stored.daemon.advertise;
-    const changed = { AdvertiseAddr: isNew ? advertise : "" };
-    const { AdvertiseAddr } = await resolveOwnAddresses(changed, interfaces, this.#names);
-    return updateAddresses(stored, this.#options, interfaces, AdvertiseAddr);
-  }
-
-  /** `host:port` of each address of each manager. */
-  async #resolveManagers(addresses: readonly string[]): Promise<string[]> {
-    const resolved = await Promise.all(
-      addresses.map((text) => resolveHostName("remote address", text, [], this.#names)),
-    );
-    return [...new Set(resolved.flat().map(completeRemoteAddress))];
-  }
-
-  get #names(): HostNameOptions {
-    return { lookUpHost, ...this.#options };
+    const addresses = await firstAddresses(request, this.#options);
+    return { addresses, managers: [], engine: this.#options.engine };
   }
 }

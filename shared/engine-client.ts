@@ -12,13 +12,13 @@ import {
 import { connect, type Socket } from "node:net";
 
 import { compareVersions } from "./docker-api/core/versioned-path.js";
+import { headerOf, jsonLines, parsed, queryOf, readText } from "./engine-messages.js";
 import { ClusterError } from "./errors/cluster-error.js";
 import { EngineUnavailableError } from "./errors/engine-errors.js";
 import { engineRoute } from "./metrics/core/engine-route.js";
 import type { Measurements } from "./metrics/measurements.js";
 import type { Clock } from "./ports/clock.js";
 import { RequestDeadline } from "./request-deadline.js";
-import { textLines } from "./text-lines.js";
 
 /** Far more than an engine under load needs; a longer request is considered lost. */
 const REQUEST_LIMIT_MS = 120_000;
@@ -356,44 +356,6 @@ const NEVER = new AbortController().signal;
 
 /** Errors of operations that the engine aborts while it shuts down: the task has not failed. */
 const SHUTTING_DOWN = /daemon is shutting down|ttrpc: closed|transport is closing|context canceled/;
-
-/** Node's `text` creates an iterator and a decoder for each response. */
-function readText(response: IncomingMessage): Promise<string> {
-  return new Promise((resolve, reject) => {
-    if (response.destroyed) reject(response.errored ?? new Error("the response has ended"));
-    const chunks: Buffer[] = [];
-    response
-      .on("data", (chunk: Buffer) => chunks.push(chunk))
-      .on("end", () => resolve(Buffer.concat(chunks).toString()))
-      .on("error", reject);
-  });
-}
-
-async function* jsonLines(stream: IncomingMessage): AsyncIterable<unknown> {
-  for await (const line of textLines(stream)) if (line.trim() !== "") yield JSON.parse(line);
-}
-
-function queryOf(query: EngineRequest["query"]): string {
-  if (query === undefined) return "";
-  const fields = new URLSearchParams();
-  for (const [name, value] of Object.entries(query)) fields.append(name, String(value));
-  return `?${fields.toString()}`;
-}
-
-function parsed(content: string): unknown {
-  if (content.trim() === "") return undefined;
-  if (content === "OK") return content; // the response to a ping, too frequent for an exception
-  try {
-    return JSON.parse(content);
-  } catch {
-    return content;
-  }
-}
-
-function headerOf(headers: IncomingHttpHeaders, name: string): string | undefined {
-  const value = headers[name];
-  return value === undefined ? undefined : String(value);
-}
 
 function responseError(status: number, body: unknown): ClusterError {
   const message = (typeof body === "string" ? body : messageOf(body)).trim();

@@ -27,6 +27,12 @@ test.each([
   expect(text.length).toBeLessThan(300);
 });
 
+test("a network of the cluster is not found with the scope local", async () => {
+  await api.post("/networks/create", { Name: "wide", Driver: "overlay" });
+  expect((await api.get("/networks/wide?scope=swarm")).status).toBe(200);
+  expect((await api.get("/networks/wide?scope=local")).status).toBe(404);
+});
+
 test("a second network of a name is refused in Docker's words", async () => {
   const network = { Name: "twice", Driver: "overlay" };
   await api.post("/networks/create", network);

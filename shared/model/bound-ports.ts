@@ -50,7 +50,7 @@ export function boundPort(address: string, port: EndpointPortConfig): string {
 }
 
 /** @param text IPv4, or IPv6 in brackets */
-export function isHostAddress(text: string): boolean {
+function isHostAddress(text: string): boolean {
   const [, ipv6] = /^\[([\da-f:.]+)\]$/i.exec(text) ?? [];
   return ipv6 === undefined ? ipaddr.IPv4.isValidFourPartDecimal(text) : ipaddr.IPv6.isValid(ipv6);
 }

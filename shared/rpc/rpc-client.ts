@@ -56,7 +56,7 @@ export interface CallOptions {
 }
 
 /** The remote side may still execute the call. */
-export class CallTimeoutError extends RemoteError {
+class CallTimeoutError extends RemoteError {
   constructor(address: string, timeoutMs: number) {
     super("unavailable", `${address}: no answer within ${timeoutMs} ms`, { address });
   }

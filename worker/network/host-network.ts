@@ -58,7 +58,6 @@ export interface HostNetworkOptions {
   readonly kernel: Kernel;
   /** `--data-path-addr`: the address that other hosts send overlay traffic to. */
   readonly dataPath?: string;
-  /** Ports of `skepd`, such as `2377/tcp`, which are never redirected. */
   readonly ownPorts?: readonly string[];
   readonly dnsServer: DnsServerSupervisor;
   /** Its search domains apply to tasks without their own. Default: `/etc/resolv.conf`. */

@@ -8,7 +8,7 @@ import type { StoreWriter } from "../../store/store-access.js";
 import type { ApiContext } from "../api-context.js";
 import { describeChanges } from "../audit/core/describe-changes.js";
 import { auditedClient, clientOf } from "./api-client.js";
-import { checkServiceChanges } from "./core/check-service-changes.js";
+import { checkServiceChanges } from "./check-service-changes.js";
 
 /** @throws NotAManagerError */
 export function writerFor(request: FastifyRequest, { host }: ApiContext): StoreWriter {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { hostAccessOf } from "./host-access.js";
 
 const driver = { Name: "local", Options: { type: "none", o: "bind", device: "/" } };

@@ -2,10 +2,10 @@
  * What gives a task access to its host. Whoever may start such a task owns the host, and on a manager
  * the keys of the cluster, so only administrators may.
  */
-import type { ContainerSpec, Privileges } from "../../../../shared/docker-api/container-spec.js";
-import type { Mount } from "../../../../shared/docker-api/mount.js";
-import { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
-import { unknownField } from "../../../../shared/docker-api/unknown-field.js";
+import type { ContainerSpec, Privileges } from "../../../shared/docker-api/container-spec.js";
+import type { Mount } from "../../../shared/docker-api/mount.js";
+import { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import { unknownField } from "../../../shared/docker-api/unknown-field.js";
 
 /** Capabilities that containers have without asking for them. */
 const USUAL_CAPABILITIES: ReadonlySet<string> = new Set([

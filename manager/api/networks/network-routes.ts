@@ -83,6 +83,7 @@ function serveNetworkInspect(app: FastifyInstance, context: ApiContext): void {
     const name = pathId(request);
     const scope = queryText(request, "scope");
     const isVerbose = ["1", "true"].includes(queryText(request, "verbose") ?? "");
+    if (scope === "local" || scope === "global") return await passToEngine(context, request, reply);
     if (PREDEFINED_NETWORKS.includes(name))
       return scope === "swarm"
         ? await readCommitted(context, () => showPredefinedNetwork(name))
@@ -103,8 +104,8 @@ function serveNetworkInspect(app: FastifyInstance, context: ApiContext): void {
       });
       return { ...shown, Containers: await withoutRemoved(context, shown.Containers, own) };
     } catch (error) {
-      const isServed = error instanceof NotAManagerError && scope !== "local";
-      const served = isServed ? await inspectServed(context, name) : undefined;
+      const served =
+        error instanceof NotAManagerError ? await inspectServed(context, name) : undefined;
       if (served !== undefined) return served;
       if (scope === "swarm" || !mayBeLocal(error)) throw error;
       return await passToEngine(context, request, reply);

@@ -11,7 +11,7 @@ import { planServiceCredential } from "../../orchestrator/core/updater/service-c
 import { updateInBatches } from "../../store/batches.js";
 import type { StoreWriter, Transaction } from "../../store/store-access.js";
 import type { ApiClient } from "../access/api-client.js";
-import { checkService } from "../access/core/check-service-changes.js";
+import { checkService } from "../access/check-service-changes.js";
 import type { ApiContext } from "../api-context.js";
 import { findFile } from "../core/find-object.js";
 import { checkSize, type FileData } from "./core/file-changes.js";

@@ -32,7 +32,7 @@ import { SimulatedState } from "../../explain/core/simulated-state.js";
 import { isUpdatePaused } from "../../orchestrator/core/updater/update-settings.js";
 import type { Change } from "../../store/core/change.js";
 import { type ApiClient, clientOf } from "../access/api-client.js";
-import { checkNewPorts, checkService } from "../access/core/check-service-changes.js";
+import { checkNewPorts, checkService } from "../access/check-service-changes.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { findService } from "../core/find-object.js";
 import { dryRunChange } from "../explain/core/dry-run-change.js";

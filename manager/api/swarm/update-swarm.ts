@@ -11,13 +11,17 @@ import {
 } from "../../../shared/errors/cluster-error.js";
 import type { Cluster, JoinTokens } from "../../../shared/model/cluster.js";
 import type { NodeId } from "../../../shared/model/ids.js";
+import { readableFormat } from "../../../shared/model/node.js";
 import type { Random } from "../../../shared/ports/random.js";
-import { canMarkUnseen } from "../../autolock/unseen-key.js";
 import { newJoinTokens } from "../../ca/join-tokens.js";
+import type { StoreView } from "../../store/core/view.js";
 import { writerFor } from "../access/client-writer.js";
 import type { ApiContext } from "../api-context.js";
 import { idempotent } from "../request-input.js";
 import { checkSwarmSpec, isAutolocked } from "./core/check-swarm.js";
+
+/** Of the state, from which on it records that an unlock key has not been shown. */
+const UNSEEN_KEY_FORMAT = 5;
 
 interface SwarmUpdate {
   readonly sent: SwarmSpec;
@@ -93,6 +97,12 @@ export function requireCluster(cluster: Cluster | undefined): Cluster {
 
 export function noSwarm(): UnavailableError {
   return new UnavailableError("This node is not part of a swarm");
+}
+
+/** With a manager of an earlier release, a new key is the only one at once. */
+function canMarkUnseen(view: StoreView): boolean {
+  const managers = view.nodes().filter(({ manager }) => manager !== undefined);
+  return managers.every((node) => readableFormat(node) >= UNSEEN_KEY_FORMAT);
 }
 
 function rotateTokens(

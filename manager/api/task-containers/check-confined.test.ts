@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
-import { sampleTask } from "../../../../test/store/samples.js";
-import type { StoreView } from "../../../store/core/view.js";
+import { sampleTask } from "../../../test/store/samples.js";
+import type { StoreView } from "../../store/core/view.js";
 import { checkConfined, unprivilegedExec } from "./check-confined.js";
 
 test.each(['{"Privileged":true}', '{"PRIVILEGED":1,"Cmd":["sh"]}', '{"privileged":"x"}'])(

@@ -1,10 +1,10 @@
 /** Refuses operators the containers of tasks that have access to their host. */
-import { PermissionDeniedError } from "../../../../shared/errors/cluster-error.js";
-import type { Task } from "../../../../shared/model/task.js";
-import { taskName } from "../../../explain/core/task-name.js";
-import type { StoreView } from "../../../store/core/view.js";
-import { hostAccessOf } from "../../access/core/host-access.js";
-import { MalformedRequestError } from "../../core/malformed-request.js";
+import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
+import type { Task } from "../../../shared/model/task.js";
+import { taskName } from "../../explain/core/task-name.js";
+import type { StoreView } from "../../store/core/view.js";
+import { hostAccessOf } from "../access/host-access.js";
+import { MalformedRequestError } from "../core/malformed-request.js";
 
 /** @throws PermissionDeniedError */
 export function checkConfined(view: StoreView, task: Task): void {

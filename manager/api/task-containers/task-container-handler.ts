@@ -33,9 +33,9 @@ import { requestEngine } from "../engine/request-engine.js";
 import { toErrorReply } from "../error-reply.js";
 import { readRawBody } from "../raw-body.js";
 import { showTask } from "../tasks/core/show-task.js";
+import { checkConfined, unprivilegedExec } from "./check-confined.js";
 import { ConfinedExecs } from "./confined-execs.js";
 import { accessAction } from "./core/access-action.js";
-import { checkConfined, unprivilegedExec } from "./core/check-confined.js";
 import { formatExecId, parseExecId } from "./core/exec-id.js";
 import { findContainerTasks, onlyTask } from "./core/find-container-task.js";
 import { NoContainerError } from "./core/no-container-error.js";
@@ -43,7 +43,7 @@ import { proxyToNode } from "./node-proxy.js";
 
 /**
  * Which containers a client may use. `confined`: those of tasks without access to their host
- * (`access/core/host-access.ts`).
+ * (`access/host-access.ts`).
  */
 export type ContainerAccess = "all" | "confined";
 

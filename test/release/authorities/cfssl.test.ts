@@ -35,7 +35,11 @@ describeIf("cfssl as the external CA", hasApt() ? undefined : "there is no apt",
   /** Writes NAME.pem and NAME-key.pem. */
   function generate(name: string, flags: readonly string[], request: object): void {
     const input = JSON.stringify({ ...request, key: KEY });
-    const output = execFileSync(program, ["gencert", ...flags, "-"], { cwd: folder, input });
+    const output = execFileSync(program, ["gencert", ...flags, "-"], {
+      cwd: folder,
+      input,
+      stdio: "pipe",
+    });
     const { cert, key } = JSON.parse(output.toString()) as { cert: string; key: string };
     writeFileSync(join(folder, `${name}.pem`), cert);
     writeFileSync(join(folder, `${name}-key.pem`), key);

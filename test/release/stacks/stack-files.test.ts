@@ -63,7 +63,7 @@ describeWithEngine("stack files", (engineSocket) => {
       const result = await deployCase({ socket: skepd.socketPath, program }, one);
       const due = withOwnDeployment(expectedResult(one));
       // `docker stack` drops the addresses of ports.
-      const { services = {} } = (result.state ?? {}) as { services?: Record<string, Service> };
+      const { services = {} } = (result["state"] ?? {}) as { services?: Record<string, Service> };
       for (const { Spec } of Object.values(services)) delete Spec.Labels?.["skep.publish.address"];
       expect(comparable(result, "ignored")).toEqual(comparable(due, "ignored"));
     });

@@ -1,0 +1,35 @@
+/** The loops that a manager starts in each term in which it leads. */
+import { RootRotator } from "./ca/root-rotator.js";
+import type { Consensus, ConsensusOptions } from "./consensus.js";
+import type { LeaderLoop } from "./leader-loops.js";
+import { TaskStartMeter } from "./metrics/task-start-meter.js";
+import { KeyRotator } from "./network-keys/key-rotator.js";
+import { NodeReplacer } from "./node-replacement/node-replacer.js";
+import { MembershipReconciler } from "./raft-membership/membership-reconciler.js";
+
+/** @param ofTasks the dispatcher and the loops of tasks, which other parts of the manager use, too */
+export function loopsOfLeader(
+  {
+    clock,
+    logger,
+    measurements,
+    random,
+  }: Pick<ConsensusOptions, "clock" | "logger" | "measurements" | "random">,
+  { log, managers, store }: Consensus,
+  ofTasks: readonly LeaderLoop[],
+): LeaderLoop[] {
+  return [
+    ...ofTasks,
+    new MembershipReconciler({
+      store,
+      consensus: log,
+      isUp: (member) => managers.isReachable(member),
+      clock,
+      logger,
+    }),
+    new NodeReplacer({ store, managers, clock, logger }),
+    new KeyRotator({ store, clock, random: random.fork("network keys"), logger }),
+    new RootRotator({ store, clock, random: random.fork("join tokens"), logger }),
+    ...(measurements ? [new TaskStartMeter(store, measurements.taskStarts, clock)] : []),
+  ];
+}
