@@ -2,10 +2,11 @@
  * Every field of the API's specs is applied, refused, or ignored for a reason that the manual gives.
  * A new field fails here until it is one of these, and until it is decided whether operators may set it.
  */
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-import { KindGuard, type TSchema } from "@sinclair/typebox";
+import { KindGuard, type TSchema, Type } from "@sinclair/typebox";
 import { describe, expect, test } from "vitest";
 
 import { hostAccessOf } from "../manager/api/access/host-access.js";
@@ -17,11 +18,13 @@ import { NetworkCreateRequest } from "../shared/docker-api/network.js";
 import { NodeSpec } from "../shared/docker-api/node-spec.js";
 import { SecretSpec } from "../shared/docker-api/secret.js";
 import { ServiceSpec } from "../shared/docker-api/service-spec.js";
-import { SwarmSpec } from "../shared/docker-api/swarm-spec.js";
+import { SwarmInitRequest, SwarmJoinRequest, SwarmSpec } from "../shared/docker-api/swarm-spec.js";
 import { TaskSpec } from "../shared/docker-api/task-spec.js";
 import type { PlaceholderValues } from "../shared/template/core/placeholders.js";
 import { containerConfig } from "../worker/engine/docker/container-config.js";
-import { readTree } from "./tidy/source-tree.js";
+
+const ROOT = fileURLToPath(new URL("..", import.meta.url));
+const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 
 interface Field {
   /** Without indexes of lists. */
@@ -57,6 +60,8 @@ const SPECS = {
   Secret: SecretSpec,
   Config: ConfigSpec,
   Swarm: SwarmSpec,
+  Init: Type.Omit(SwarmInitRequest, ["Spec"]),
+  Join: SwarmJoinRequest,
 };
 const FIELDS = Object.entries(SPECS).flatMap(([name, schema]) => fieldsOf(schema, name));
 
@@ -81,6 +86,8 @@ const READERS: Readonly<Record<string, RegExp>> = {
   Node: /^manager\/orchestrator|model\/(node|constraint)/,
   Secret: /file-changes|file-routes/,
   Config: /file-changes|file-routes/,
+  Init: /initial-cluster-state|node-lifecycle|resolve-addresses|check-swarm/,
+  Join: /join-cluster|node-lifecycle|resolve-addresses/,
   "Swarm.Name": /check-swarm/,
   "Swarm.Labels": /defaults/,
   "Swarm.Orchestration": /^manager\/(orchestrator|scheduler)/,
@@ -126,15 +133,18 @@ const isIgnored = ({ path }: Field): boolean => IGNORED.some((end) => path.endsW
 
 describe("each field", () => {
   test("that is neither refused nor ignored reaches the container, or has code that reads it", () => {
-    const tree = readTree(fileURLToPath(new URL("..", import.meta.url)));
-    const sources = [...tree.values()].filter(
-      ({ path }) => !/\.test\.ts$|^test\/|^cli\//.test(path),
-    );
+    const sources = ["manager", "node", "shared", "worker"]
+      .flatMap((folder) =>
+        readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" }).map(
+          (name) => `${folder}/${name}`,
+        ),
+      )
+      .filter((path) => /(?<!\.test)\.ts$/.test(path));
     const isRead = ({ path }: Field): boolean => {
       const [, files] =
         Object.entries(READERS).find(([start]) => `${path}.`.startsWith(`${start}.`)) ?? [];
       const name = new RegExp(`\\b${path.split(".").at(-1)!}\\b`);
-      return sources.some((file) => files?.test(file.path) === true && name.test(file.text));
+      return sources.some((file) => files?.test(file) === true && name.test(read(file)));
     };
     const open = FIELDS.filter((field) => !REFUSED.test(field.path) && !isIgnored(field));
     const unused = open.filter((field) => !changesContainer(field) && !isRead(field));
@@ -160,9 +170,7 @@ describe("each field", () => {
 
   test.each(IGNORED)("%s, which is ignored, has its reason in the manual", (end) => {
     expect(FIELDS.some(({ path }) => path.endsWith(`.${end}`))).toBe(true);
-    expect(readFileSync(new URL("../docs/from-swarm.md", import.meta.url), "utf8")).toContain(
-      `\`${end}\``,
-    );
+    expect(read("docs/from-swarm.md")).toContain(`\`${end}\``);
   });
 });
 

@@ -64,6 +64,29 @@ test("an invalid label with addresses is refused", async () => {
   expect(text).toContain("invalid label skep.publish.address=localhost:80");
 });
 
+test("a bound port stays bound when its number changes, or returns with a revision", async () => {
+  const bound = (PublishedPort: number, address = `127.0.0.1:${PublishedPort}`) => ({
+    Labels: { "skep.publish.address": address },
+    EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort, PublishMode: "host" }] },
+  });
+  expect((await create({}, bound(5433, "127.0.0.1:5432"))).text).toContain(
+    "that the service publishes",
+  );
+  await api.create("db", bound(5432));
+  const shown = () => api.inspect("/services/db");
+  const { Spec, Version } = await shown();
+  await api.post(`/services/db/update?version=${Version.Index}`, { ...Spec, ...bound(5433) });
+  await api.post(`/skep/v1/services/db/rollback?to=1&version=${(await shown()).Version.Index}`, {});
+  expect((await shown()).Spec).toMatchObject(bound(5432));
+});
+
+test("settings of a network that have no effect get a warning", async () => {
+  const network = { Name: "odd", Driver: "overlay", IPAM: { Driver: "x" }, Options: { y: "1" } };
+  expect((await api.post("/networks/create", network)).json).toMatchObject({
+    Warning: "Skep ignores the IPAM driver, the option y of this network.",
+  });
+});
+
 const spread = (SpreadDescriptor: string) => ({
   Placement: { Preferences: [{ Spread: { SpreadDescriptor } }] },
 });

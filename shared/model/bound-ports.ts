@@ -21,7 +21,7 @@ const ENTRY = new RegExp(
  */
 export type BoundPorts = (port: EndpointPortConfig) => readonly string[] | undefined;
 
-/** @returns undefined if the label's value is invalid */
+/** @returns undefined if the label is invalid, or names a port that is not published: the one meant would be open */
 export function boundPorts({
   EndpointSpec,
   Labels: labels = {},
@@ -40,8 +40,21 @@ export function boundPorts({
   }
   if (addresses.size === 0) return () => undefined;
   const specified = new Set(EndpointSpec?.Ports?.map(keyOf));
+  if ([...addresses.keys()].some((key) => !specified.has(key))) return undefined;
   return (port) =>
     addresses.get(keyOf(specified.has(keyOf(port)) ? port : { ...port, PublishedPort: 0 }));
+}
+
+/**
+ * For a moment after an update, the allocated ports are still those of the former spec. Without their
+ * label they would answer on every address.
+ */
+export function isRequestedBy({
+  EndpointSpec,
+}: ServiceFrame): (port: EndpointPortConfig) => boolean {
+  const specified = new Set(EndpointSpec?.Ports?.map(keyOf));
+  return (port) =>
+    specified.has(keyOf(port)) || specified.has(keyOf({ ...port, PublishedPort: 0 }));
 }
 
 /** An entry of the label. */

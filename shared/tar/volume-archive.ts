@@ -9,6 +9,8 @@ import { TarReader } from "./tar-reader.js";
 export const VOLUME_ARCHIVE_TYPE = "application/x-tar";
 /** The folder in the archive. */
 export const VOLUME_FOLDER = "volume";
+/** Twice Linux's `PATH_MAX`, beyond which no engine can unpack a file. */
+const PATH_LENGTH_MAX = 8_192;
 
 /**
  * Passes the archive on and fails before its end if it is none of a volume, or incomplete: the
@@ -20,6 +22,8 @@ export async function* checkedArchive(
 ): AsyncIterable<Uint8Array> {
   const links = new Set<string>();
   const check = (name: string): string => {
+    if (name.length > PATH_LENGTH_MAX)
+      throw new InvalidArgumentError(`the archive contains a path of ${name.length} characters`);
     const parts = name.split("/").filter((part) => part !== "" && part !== ".");
     const isBelow = name.startsWith(VOLUME_FOLDER) && parts[0] === VOLUME_FOLDER;
     if (!isBelow || parts.includes("..")) {

@@ -18,6 +18,7 @@ import { UsageError } from "../../errors.js";
 import { inputFile, STANDARD_STREAM } from "../../file-streams.js";
 import { listenAddress } from "../../flags/addresses.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
+import { unless } from "../../optional-answer.js";
 import { ID_WIDTH } from "../client-cert/ls.js";
 import { defaultKeyFile, keyOfBackup, readPassphrase } from "./backup-key.js";
 import { printUnlockKey, unlockInstructions } from "./unlock-instructions.js";
@@ -54,14 +55,15 @@ export const restoreCommand = defineCommand({
       stdout,
       "Workers that only have addresses of other managers need the new one: start their skepd with --manager-addr, or join them again.",
     );
-    await printClients(context);
     await printUnlockKey(context, (key) => `\n${unlockInstructions(key)}`);
+    await printClients(context);
   },
 });
 
 /** The backup does not know which certificates were revoked after it was taken. */
 async function printClients({ client, clock, stdout }: CommandContext): Promise<void> {
-  const all = await client.call<ShownClientCertificate[]>("GET", "/skep/v1/client-certs");
+  const listing = client.call<ShownClientCertificate[]>("GET", "/skep/v1/client-certs");
+  const all = (await unless("missing", listing)) ?? []; // the first release has none
   const valid = all.filter(
     ({ ExpiresAt, RevokedAt }) => RevokedAt === undefined && Date.parse(ExpiresAt) > clock.wallMs(),
   );

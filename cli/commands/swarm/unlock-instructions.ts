@@ -11,13 +11,17 @@ export async function printUnlockKey(
   { client, stdout }: Pick<CommandContext, "client" | "stdout">,
   format: (key: string) => string = unlockInstructions,
 ): Promise<boolean> {
-  const fetchKey = (): Promise<UnlockKeyResponse> => client.call("GET", "/swarm/unlockkey");
-  const { UnlockKey: key } = await fetchKey();
-  if (key === "") return false;
-  stdout.write(format(key));
-  // The manager answers again once it has recorded that the key was shown.
-  await unless("failed", fetchKey());
-  return true;
+  const fetchKey = async (): Promise<string> =>
+    (await client.call<UnlockKeyResponse>("GET", "/swarm/unlockkey")).UnlockKey;
+  let shown = "";
+  // The manager answers again once it has recorded that the key was shown. Each answer counts as
+  // shown, so that of a rotation in between is printed, too.
+  for (let key = await fetchKey(); key !== "" && key !== shown;) {
+    stdout.write(format(key));
+    shown = key;
+    key = (await unless("failed", fetchKey())) ?? shown;
+  }
+  return shown !== "";
 }
 
 export function unlockInstructions(key: string): string {

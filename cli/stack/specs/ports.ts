@@ -24,14 +24,18 @@ export function publishedPorts(ports: Ports): EndpointPortConfig[] {
     );
 }
 
-/** Empty if all ports answer on every address. */
-export function addressLabel(ports: Ports): Record<string, string> {
+/**
+ * Empty if all ports answer on every address.
+ * @param given the same label in the file, for further ports
+ */
+export function addressLabel(ports: Ports, given: string | undefined): Record<string, string> {
   const open = new Set(
     ports.filter(({ host_ip = "" }) => EVERY_ADDRESS.includes(host_ip)).map(keyOf),
   );
   const entries = ports
     .filter((port) => !open.has(keyOf(port)))
     .map((port) => boundPort(port.host_ip ?? "", portConfig(port)));
+  if (given) entries.push(...given.split(","));
   return entries.length === 0 ? {} : { [BOUND_PORTS_LABEL]: [...new Set(entries)].join() };
 }
 

@@ -11,6 +11,7 @@ import type {
   RestartPolicy,
   TaskSpec,
 } from "../../../shared/docker-api/task-spec.js";
+import { BOUND_PORTS_LABEL } from "../../../shared/model/bound-ports.js";
 import { serviceNameProblem } from "../../../shared/model/service-name.js";
 import { capabilities } from "../../commands/service/spec-from-flags.js";
 import { parseDuration, parseNanoCpus } from "../../flags/amounts.js";
@@ -46,11 +47,12 @@ export function serviceSpec(
   const { stack } = context;
   const problem = serviceNameProblem(scopedName(stack, name));
   if (problem !== undefined) throw new ComposeFileError(problem);
+  const labels = stackLabels(stack, deploy.labels);
   return omitUndefined({
     Name: scopedName(stack, name),
     Labels: {
-      ...addressLabel(service.ports ?? []),
-      ...stackLabels(stack, deploy.labels),
+      ...labels,
+      ...addressLabel(service.ports ?? [], labels[BOUND_PORTS_LABEL]),
       [IMAGE_LABEL]: image,
     },
     TaskTemplate: taskSpec(name, service, context),

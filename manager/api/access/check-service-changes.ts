@@ -43,10 +43,7 @@ export function checkNewPorts(
 ): void {
   if (role === "admin") return;
   const added = addedPorts(frame, before?.frame);
-  // The engine listens on the service's own ports while they have `mode=host`.
-  const own = addedPorts(before?.frame ?? {}, undefined);
-  const isTaken = (port: string): boolean =>
-    added.get(port)?.PublishMode === "ingress" && !own.has(port);
+  const isTaken = (port: string): boolean => added.get(port)?.PublishMode === "ingress";
   for (const node of added.size === 0 ? [] : view.nodes()) {
     const port = node.description?.Ports?.Listening?.find(isTaken);
     if (port === undefined) continue;

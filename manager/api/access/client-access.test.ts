@@ -278,4 +278,26 @@ describe("a published port", () => {
     const path = `/services/git/update?version=${Version.Index}`;
     expect((await callAs("operator", { path, body })).status).toBe(200);
   });
+
+  test("of a host is not taken in two steps, by its mode or by its address", async () => {
+    const nodeId = await api.addNode("mail");
+    const description = { Hostname: "mail", Ports: { Listening: ["25/tcp", "26/tcp"] } };
+    await api.store.update((tx) =>
+      tx.apply({ kind: "observe-node", nodeId, description, status: tx.view.node(nodeId)!.status }),
+    );
+    const update = async (name: string, change: object): Promise<number> => {
+      const { Spec, Version } = await api.inspect(`/services/${name}`);
+      const path = `/services/${name}/update?version=${Version.Index}`;
+      return (await callAs("operator", { path, body: { ...Spec, ...change } })).status;
+    };
+    const ports = (PublishedPort: number) => ({
+      EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort }] },
+    });
+    expect(
+      (await publish("operator", "mode", { PublishedPort: 25, PublishMode: "host" })).status,
+    ).toBe(201);
+    expect(await update("mode", ports(25))).toBe(403);
+    await api.create("bound", { ...ports(26), Labels: { "skep.publish.address": "192.0.2.5:26" } });
+    expect(await update("bound", { Labels: {} })).toBe(403);
+  });
 });

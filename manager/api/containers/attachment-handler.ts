@@ -12,6 +12,7 @@ import { type EngineResponse, sendError, sendResponse } from "../../../shared/ht
 import { newId, type TaskId } from "../../../shared/model/ids.js";
 import type { ApiContext } from "../api-context.js";
 import type { ContainerNetworks } from "../api-host.js";
+import { MalformedRequestError } from "../core/malformed-request.js";
 import type { PassThrough } from "../engine/pass-through.js";
 import { requestEngine } from "../engine/request-engine.js";
 import { toErrorReply } from "../error-reply.js";
@@ -96,9 +97,13 @@ export class AttachmentHandler {
   async #withoutFilesOfTasks(sent: Fields): Promise<Fields> {
     let body = sent;
     for (const entry of volumesFrom(sent)) {
-      const path = `/containers/${encodeURIComponent(entry.replace(/:.*/s, ""))}/json`;
+      // Docker shows the names of containers with a slash, and accepts them so.
+      const name = entry.replace(/^\/|:.*/gs, "");
+      const path = `/containers/${encodeURIComponent(name)}/json`;
       const source = await requestEngine(this.#context.engine, { method: "GET", path });
       if (source.status === 200) body = withVolumesOf(body, entry, source.body as Fields);
+      else if (source.status !== 404)
+        throw new MalformedRequestError(`cannot inspect the container of --volumes-from ${entry}`);
     }
     return body;
   }

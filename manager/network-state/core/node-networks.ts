@@ -43,6 +43,8 @@ type SharedPart = Pick<OverlayNetwork, "peers" | "endpoints" | "services">;
 
 const NO_KEYS: readonly NetworkKey[] = [];
 const NO_PORTS: readonly IngressPort[] = [];
+/** Labels travel with every change of a network. Workers show longer ones as absent. */
+const LABEL_CHARACTERS_MAX = 2_048;
 const MTU_OPTION = "com.docker.network.driver.mtu";
 
 export class NodeNetworksIndex {
@@ -255,6 +257,7 @@ function overlayFor(
   const subnets = network.subnets.flatMap(({ cidr }) => subnetFor(cidr, gateways));
   if (subnets.length === 0) return [];
   const { Labels: labels = {} } = network.spec;
+  const labelCharacters = Object.entries(labels).join().length;
   const mtu = Number(network.spec.Options?.[MTU_OPTION]);
   return [
     {
@@ -265,7 +268,7 @@ function overlayFor(
       exit: network.spec.Internal === true ? "closed" : "open",
       ...(isEncrypted(network) && { encryption: "esp" }),
       ...(network.spec.Attachable === true && { access: "attachable" }),
-      ...(Object.keys(labels).length > 0 && { labels }),
+      ...(labelCharacters > 0 && labelCharacters <= LABEL_CHARACTERS_MAX && { labels }),
       subnets,
       ...(mtu > 0 && { mtu }),
       gatewayMac: macOf(gateways),

@@ -6,7 +6,7 @@
 import type { EndpointPortConfig } from "../../../shared/docker-api/endpoint.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
-import { boundPorts } from "../../../shared/model/bound-ports.js";
+import { boundPorts, isRequestedBy } from "../../../shared/model/bound-ports.js";
 import type { NetworkId, ServiceId } from "../../../shared/model/ids.js";
 import { localPorts } from "../../../shared/model/local-ports.js";
 import { macOf } from "../../../shared/model/mac-address.js";
@@ -183,14 +183,14 @@ function portsOf(
 ): readonly IngressPort[] {
   const service = view.service(serviceId);
   const published = (service?.endpoint?.ports ?? []).filter(isInMesh);
-  if (published.length === 0) return [];
-  const local = localPorts(service?.frame.Labels);
+  if (service === undefined || published.length === 0) return [];
+  const local = localPorts(service.frame.Labels);
   const share = [...networks].find(([id]) => isActiveIngress(view.network(id)))?.[1];
   const backends = (share?.endpoints ?? [])
     .filter(({ state }) => state === "serving")
     .flatMap(({ nodeId, addresses }) => addresses.map((address) => ({ address, nodeId })));
-  const bound = boundPorts(service?.frame ?? {});
-  return published.map((port) => {
+  const bound = boundPorts(service.frame);
+  return published.filter(isRequestedBy(service.frame)).map((port) => {
     const { Protocol: protocol = "tcp", PublishedPort: publishedPort = 0 } = port;
     const isLocal = local?.has({ published: publishedPort, protocol }) === true;
     const hostAddresses = bound?.(port);

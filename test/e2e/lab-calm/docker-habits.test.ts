@@ -79,7 +79,8 @@ describeWithLab("habits of Docker's users", () => {
     await onWorker("exec", container, "sh", "-c", "echo kept >/data/file");
     const script =
       "cat /data/file; touch /data/other || echo read-only; ls /run/secrets || echo none";
-    const run = ["run", "--rm", "--volumes-from", `${container}:ro`, "skep/busybox:1"];
+    const name = await onWorker("inspect", "-f", "{{.Name}}", container);
+    const run = ["run", "--rm", "--volumes-from", `${name}:ro`, "skep/busybox:1"];
     expect(await onWorker(...run, "sh", "-c", script)).toBe("kept\nread-only\nnone");
   });
 

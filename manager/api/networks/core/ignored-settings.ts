@@ -1,8 +1,14 @@
 /** Settings of a new cluster network that are stored, but have no effect. */
 import type { NetworkCreateRequest } from "../../../../shared/docker-api/network.js";
 
+const APPLIED_OPTIONS = ["com.docker.network.driver.mtu", "encrypted"];
+
 /** @returns empty without any */
-export function ignoredSettings({ ConfigFrom, IPAM = {} }: NetworkCreateRequest): string {
+export function ignoredSettings({
+  ConfigFrom,
+  IPAM = {},
+  Options: options = {},
+}: NetworkCreateRequest): string {
   const { Config = [], Driver = "", Options = {} } = IPAM;
   const isSet = {
     "the configuration of another network": (ConfigFrom?.Network ?? "") !== "",
@@ -12,8 +18,11 @@ export function ignoredSettings({ ConfigFrom, IPAM = {} }: NetworkCreateRequest)
       ({ AuxiliaryAddresses = {} }) => Object.keys(AuxiliaryAddresses).length > 0,
     ),
   };
-  const ignored = Object.entries(isSet).flatMap(([name, value]) => (value ? [name] : []));
-  return ignored.length === 0
-    ? ""
-    : `The cluster allocates the addresses of this network, and ignores ${ignored.join(", ")}.`;
+  const ignored = [
+    ...Object.entries(isSet).flatMap(([name, value]) => (value ? [name] : [])),
+    ...Object.keys(options)
+      .filter((name) => !APPLIED_OPTIONS.includes(name))
+      .map((name) => `the option ${name}`),
+  ];
+  return ignored.length === 0 ? "" : `Skep ignores ${ignored.join(", ")} of this network.`;
 }

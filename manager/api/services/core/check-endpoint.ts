@@ -2,13 +2,17 @@
 import type { EndpointPortConfig, EndpointSpec } from "../../../../shared/docker-api/endpoint.js";
 import type { ServiceFrame } from "../../../../shared/docker-api/service-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import { BOUND_PORTS_LABEL, boundPorts } from "../../../../shared/model/bound-ports.js";
 import { dataPathOf } from "../../../../shared/model/cluster.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { portKey } from "../../../../shared/model/port-key.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { checkReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 const PORT_MAX = 65_535;
+/** The releases that read this format of the state also know the label with addresses. */
+const BOUND_PORTS_FORMAT = 5;
 
 /** @throws InvalidArgumentError */
 export function checkEndpoint(endpoint: EndpointSpec): void {
@@ -87,23 +91,39 @@ export function checkPortsOfSkepd(
   }
 }
 
+/** @throws FailedPreconditionError a manager would publish the ports on every address once it leads. */
+export function checkAddressesKnown(
+  view: StoreView,
+  frame: ServiceFrame,
+  before: ServiceFrame | undefined,
+): void {
+  const label = frame.Labels?.[BOUND_PORTS_LABEL];
+  if (label !== undefined && label !== before?.Labels?.[BOUND_PORTS_LABEL])
+    checkReadableByManagers(view, BOUND_PORTS_FORMAT);
+}
+
 /** Earlier releases report no ports, but the address of a manager is known. */
 export function portsOfSkepd({ description, manager }: Node): readonly string[] {
   const [port] = /(?<=:)\d+$/.exec(manager?.address ?? "") ?? [];
   return description?.Ports?.Own ?? (port === undefined ? [] : [`${port}/tcp`, `${port}/udp`]);
 }
 
-/** The ports with a number that the service did not publish in this mode before, by `80/tcp`. */
+/** The ports with a number that are new, or have another mode or further addresses, by `80/tcp`. */
 export function addedPorts(
   frame: ServiceFrame,
-  before: ServiceFrame | undefined,
+  before: ServiceFrame = {},
 ): ReadonlyMap<string, EndpointPortConfig> {
-  const modes = new Map(
-    before?.EndpointSpec?.Ports?.map((port) => [keyOf(port), port.PublishMode]),
-  );
-  const added = (frame.EndpointSpec?.Ports ?? [])
-    .filter(isFixed)
-    .filter((port) => !modes.has(keyOf(port)) || modes.get(keyOf(port)) !== port.PublishMode);
+  const earlier = new Map(before.EndpointSpec?.Ports?.map((port) => [keyOf(port), port]));
+  const [bound, boundBefore] = [boundPorts(frame), boundPorts(before)];
+  const isAdded = (port: EndpointPortConfig): boolean => {
+    const former = earlier.get(keyOf(port));
+    if (former === undefined || former.PublishMode !== port.PublishMode) return true;
+    const addresses = boundBefore?.(former);
+    return (
+      addresses !== undefined && bound?.(port)?.every((one) => addresses.includes(one)) !== true
+    );
+  };
+  const added = (frame.EndpointSpec?.Ports ?? []).filter(isFixed).filter(isAdded);
   return new Map(added.map((port) => [keyOf(port), port]));
 }
 

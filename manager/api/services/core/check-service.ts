@@ -39,7 +39,7 @@ export function checkService(spec: ServiceSpec): void {
     );
   if (boundPorts(spec) === undefined)
     throw new InvalidArgumentError(
-      `invalid label ${BOUND_PORTS_LABEL}=${spec.Labels?.[BOUND_PORTS_LABEL] ?? ""}: must be a list of addresses with published ports, such as 127.0.0.1:5432,10.0.0.5:53/udp`,
+      `invalid label ${BOUND_PORTS_LABEL}=${spec.Labels?.[BOUND_PORTS_LABEL] ?? ""}: must be a list of addresses with ports that the service publishes, such as 127.0.0.1:5432,10.0.0.5:53/udp`,
     );
   if (volumesStay(spec.Labels) === undefined)
     throw new InvalidArgumentError(

@@ -10,7 +10,7 @@ import {
   NotFoundError,
   UnimplementedError,
 } from "../../../../shared/errors/cluster-error.js";
-import { boundPorts } from "../../../../shared/model/bound-ports.js";
+import { BOUND_PORTS_LABEL, boundPort, boundPorts } from "../../../../shared/model/bound-ports.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import {
   compareRevisions,
@@ -31,7 +31,7 @@ import {
 import type { Change } from "../../../store/core/change.js";
 import { missingFiles } from "../../../store/core/missing-files.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { checkPortsFree, checkPortsOfSkepd } from "./check-endpoint.js";
+import { checkAddressesKnown, checkPortsFree, checkPortsOfSkepd } from "./check-endpoint.js";
 
 /** A completed and validated spec. */
 export interface AcceptedSpec {
@@ -58,6 +58,7 @@ export function planServiceCreate(
   if (view.serviceByName(name) !== undefined) throw new NameConflictError("service", name);
   checkFilesExist(view, template);
   checkPortsOfSkepd(view, frame, undefined);
+  checkAddressesKnown(view, frame, undefined);
   checkPortsFree(frame.EndpointSpec ?? {}, () => view.services());
   return {
     kind: "create-service",
@@ -95,6 +96,7 @@ export function planServiceUpdate(
   }
   checkFilesExist(view, template);
   checkPortsOfSkepd(view, frame, service.frame);
+  checkAddressesKnown(view, frame, service.frame);
   checkPortsFree(frame.EndpointSpec ?? {}, () =>
     view.services().filter((other) => other.id !== service.id),
   );
@@ -193,13 +195,23 @@ function checkCanReturn(view: StoreView, { id, frame }: Service, target: number)
   );
 }
 
-function withHostPorts(frame: ServiceFrame, stored: readonly HostPortConfig[]): ServiceFrame {
-  const hostPorts = stored.map(({ HostAddresses: _fromLabel, ...port }) => port);
+function withHostPorts(frame: ServiceFrame, hostPorts: readonly HostPortConfig[]): ServiceFrame {
   const { EndpointSpec: endpoint = {} } = frame;
   const { Ports: current = [] } = endpoint;
   if (hostPorts.length === 0 && !current.some(isOnHost)) return frame;
-  const Ports = [...current.filter((port) => !isOnHost(port)), ...hostPorts];
-  return { ...frame, EndpointSpec: { ...endpoint, Ports } };
+  const bound = boundPorts(frame);
+  const inMesh = current.filter((port) => !isOnHost(port));
+  const entries = [
+    ...inMesh.flatMap((port) => (bound?.(port) ?? []).map((address) => boundPort(address, port))),
+    ...hostPorts.flatMap((port) => (port.HostAddresses ?? []).map((one) => boundPort(one, port))),
+  ];
+  const { [BOUND_PORTS_LABEL]: _replaced, ...labels } = frame.Labels ?? {};
+  const Ports = [...inMesh, ...hostPorts.map(({ HostAddresses: _inLabel, ...port }) => port)];
+  return {
+    ...frame,
+    Labels: entries.length === 0 ? labels : { ...labels, [BOUND_PORTS_LABEL]: entries.join() },
+    EndpointSpec: { ...endpoint, Ports },
+  };
 }
 
 type PlannedChange = Extract<Change, { readonly kind: "update-service" }>;

@@ -49,7 +49,7 @@ function templateWarnings({ Networks = [], Placement, Resources }: TaskSpec): st
 function portWarnings(view: StoreView, { frame }: Service): string[] {
   const ports = frame.EndpointSpec?.Ports ?? [];
   if (ports.length === 0) return [];
-  const fixed = addedPorts(frame, undefined);
+  const fixed = addedPorts(frame);
   const taken = new Set(
     view
       .nodes()
@@ -70,7 +70,7 @@ function portWarnings(view: StoreView, { frame }: Service): string[] {
     ...(earlier.length === 0
       ? []
       : [
-          `its ports answer on every address of ${earlier.map(nodeHostname).join(", ")}, until Skep is upgraded there.`,
+          `its ports answer on every address of ${earlier.map(nodeHostname).join(", ")}, until Skep is upgraded there, and tasks with mode=host are replaced.`,
         ]),
     ...(silent.length === 0
       ? []
