@@ -5,7 +5,7 @@ import type { ServiceSummary } from "../../shared/docker-api/overview.js";
 import type { ServiceExplanation } from "../../shared/docker-api/plan-and-explain.js";
 import { ServiceActions } from "../actions/service-actions.js";
 import { usePolled } from "../api/use-api.js";
-import { Failure } from "../parts/failure.js";
+import { FailedCheck, Failure } from "../parts/failure.js";
 import { shortImage } from "../parts/format.js";
 import { Logs } from "../parts/logs.js";
 import { TaskList } from "../parts/object-lists.js";
@@ -64,6 +64,9 @@ function Explanation({ ID, Version }: ServiceSummary): VNode {
     EXPLAIN_EVERY_MS,
     Version,
   );
+  const starting = value?.Failure
+    ? undefined
+    : value?.Tasks.find(({ State }) => State === "starting");
   return (
     <>
       <Problem text={error} />
@@ -74,6 +77,7 @@ function Explanation({ ID, Version }: ServiceSummary): VNode {
         <Waiting {...waiting} />
       ))}
       {value?.Failure && <Failure failure={value.Failure} />}
+      {starting && <FailedCheck key={starting.ID} ID={starting.ID} Name={starting.Name} />}
     </>
   );
 }

@@ -1,15 +1,22 @@
-/** How the last task of a service failed, with the end of its log. */
+/** How the last task of a service failed, or why it is not healthy yet, with the end of its log. */
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
 import type { TaskFailure } from "../../shared/docker-api/plan-and-explain.js";
+import { type ContainerHealth, failedCheck } from "../../shared/model/container-health.js";
 import { withoutColours } from "../../shared/printable-text.js";
 import { send } from "../api/requests.js";
 import { readLines } from "../api/streams.js";
+import { usePolled } from "../api/use-api.js";
 
 const QUERY = "stdout=1&stderr=1&tail=10";
+const CHECK_EVERY_MS = 3_000;
 
-export function Failure({ failure: { ID, Words } }: { readonly failure: TaskFailure }): VNode {
+export function Failure({
+  failure: { ID, Words },
+}: {
+  readonly failure: Pick<TaskFailure, "ID" | "Words">;
+}): VNode {
   const [log, setLog] = useState("");
   useEffect(() => {
     const ended = new AbortController();
@@ -23,6 +30,23 @@ export function Failure({ failure: { ID, Words } }: { readonly failure: TaskFail
       {log !== "" && <pre aria-label="Last lines of its log">{log}</pre>}
     </div>
   );
+}
+
+/** Shows nothing unless the last health check of this starting task has failed. */
+export function FailedCheck({
+  ID,
+  Name,
+}: {
+  readonly ID: string;
+  readonly Name: string;
+}): VNode | null {
+  const { value } = usePolled<{ State: { Health?: ContainerHealth } }>(
+    `/containers/${ID}/json`,
+    CHECK_EVERY_MS,
+  );
+  const output = failedCheck(value?.State.Health);
+  if (output === undefined) return null;
+  return <Failure failure={{ ID, Words: `${Name} is not healthy yet: ${output}` }} />;
 }
 
 async function readLog(taskId: string, signal: AbortSignal): Promise<string> {

@@ -188,6 +188,18 @@ describeIf("in Chromium", chromiumObstacle(), () =>
       await docker.output(["service", "rm", "broken"]);
     });
 
+    test("shows the output of a health check that a starting task fails", async () => {
+      const check = [
+        "--health-cmd=echo no database; false",
+        "--health-interval=1s",
+        "--health-start-period=1h",
+      ];
+      await docker.output([...CREATE, "--name=waiting", ...check, IMAGE, "sleep", "1000"]);
+      await open("services/waiting");
+      await see(/waiting\.1 is not healthy yet: no database/);
+      await docker.output(["service", "rm", "waiting"]);
+    });
+
     test.each(["host1", "host2"])("opens a shell in a task on %s", async (host) => {
       await open("");
       await page.getByRole("link", { name: `monitor.${host}` }).click();
