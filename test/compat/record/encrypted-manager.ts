@@ -4,6 +4,7 @@ import { join } from "node:path";
 
 import { expect } from "vitest";
 
+import type { Swarm } from "../../../shared/docker-api/swarm-spec.js";
 import { eventually } from "../../e2e/eventually.js";
 import type { SkepdProcess } from "../../e2e/skepd-process.js";
 import { closedAddress } from "../../setup/closed-address.js";
@@ -82,6 +83,18 @@ export async function recordAutolock(folder: string): Promise<void> {
   expect(state["swarm"]).toMatchObject([{ RootRotationInProgress: true }]);
   const acknowledged = await killDuringWrites(skepd);
   await saveSample(join(folder, "locked"), [manager], { state, acknowledged, hidden, unlockKey });
+}
+
+/** Killed after a new unlock key that no client has fetched, so that the former one opens it. */
+export async function recordUnseenKey(folder: string): Promise<void> {
+  const { manager, hidden } = await encryptedManager("--autolock");
+  const { skepd } = manager;
+  const unlockKey = await skep(skepd, "swarm unlock-key --quiet");
+  const { Spec, Version } = await skepd.request<Swarm>("/swarm");
+  await skepd.request(`/swarm/update?version=${Version.Index}&rotateManagerUnlockKey=true`, Spec);
+  const state = await settledState(skepd);
+  await skepd.kill();
+  await saveSample(join(folder, "unseen-key"), [manager], { state, hidden, unlockKey });
 }
 
 async function encryptedManager(initFlags: string) {

@@ -1,4 +1,5 @@
 // This checkout offers all that earlier releases offered, and reads all that they wrote.
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 
 import { expect, test } from "vitest";
@@ -23,7 +24,10 @@ const SAMPLES = releaseNames().flatMap((release) =>
 
 test("the interface has all that earlier releases had", async () => {
   const current = await currentInterface();
-  for (const release of releaseNames()) {
+  // A new format gets its sample before it is in a release.
+  const isRelease = (name: string): boolean =>
+    existsSync(join(RELEASES_FOLDER, name, "interface.json"));
+  for (const release of releaseNames().filter(isRelease)) {
     const released = readInterface(join(RELEASES_FOLDER, release));
     expect.soft(breakingChanges(released, current), release).toEqual([]);
   }

@@ -8,7 +8,11 @@ import { describe, expect, test } from "vitest";
 import { breakingChanges } from "../../compat/interface/breaking-changes.js";
 import { currentInterface } from "../../compat/interface/current-interface.js";
 import { expectSampleOpens, temporaryFolder } from "../../compat/open-sample.js";
-import { recordAutolock, recordSecrets } from "../../compat/record/encrypted-manager.js";
+import {
+  recordAutolock,
+  recordSecrets,
+  recordUnseenKey,
+} from "../../compat/record/encrypted-manager.js";
 import { recordSingleManager } from "../../compat/record/single-manager.js";
 import { recordThreeManagers } from "../../compat/record/three-managers.js";
 import {
@@ -35,6 +39,7 @@ describe("recording", { timeout: patienceMs(600_000) }, () => {
     ["three", recordThreeManagers],
     ["secrets", recordSecrets],
     ["locked", recordAutolock],
+    ["unseen-key", recordUnseenKey],
   ])("%s", async (_part, record) => {
     const folder = temporaryFolder();
     await record(folder);
