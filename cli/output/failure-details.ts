@@ -10,7 +10,10 @@ import { logFrames } from "./log-frames.js";
 const LOG_LINES = 10;
 const LINE_CHARACTERS_MAX = 400;
 
-/** Indented, to follow a line about the service. Empty if nothing is known: a failed request must not hide the failure that it is about. */
+/**
+ * Indented, to follow a line about the service. Empty if nothing is known: a failed request must not
+ * hide the failure that it is about.
+ */
 export async function failureDetails(client: Client, serviceId: string): Promise<string[]> {
   const path = `/skep/v1/services/${serviceId}/explain`;
   const explained = await unless("failed", client.call<ServiceExplanation>("GET", path));
