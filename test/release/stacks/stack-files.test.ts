@@ -5,7 +5,6 @@ import { isDeepStrictEqual } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
 import { SKEP } from "../../../deploy/lab/built-programs.js";
-import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
 import { describeWithEngine } from "../../setup/requirements.js";
 import {
@@ -29,6 +28,8 @@ const SWARM_SOCKET = process.env["SKEP_RECORD_STACKS"];
 
 /** Changes the file of a config, which `docker stack` refuses. */
 const ROTATED = "39-changed-config";
+/** `docker stack` drops the address of its port. Unit tests compare the rest. */
+const BOUND_PORT = "48-ports";
 
 if (SWARM_SOCKET !== undefined) {
   describe("recording", () => {
@@ -56,15 +57,12 @@ describeWithEngine("stack files", (engineSocket) => {
       expect(comparable(result, "compared")).toEqual(comparable(expectedResult(one), "compared"));
     });
 
-    const different = [...NEWER_FORMAT, RUNS_ONCE, ROTATED];
+    const different = [...NEWER_FORMAT, RUNS_ONCE, ROTATED, BOUND_PORT];
     const sameFormat = cases.filter(({ name }) => !different.includes(name));
     test.each(sameFormat)("skep stack: $name", async (one) => {
       const program = [process.execPath, SKEP];
       const result = await deployCase({ socket: skepd.socketPath, program }, one);
       const due = withOwnDeployment(expectedResult(one));
-      // `docker stack` drops the addresses of ports.
-      const { services = {} } = (result["state"] ?? {}) as { services?: Record<string, Service> };
-      for (const { Spec } of Object.values(services)) delete Spec.Labels?.["skep.publish.address"];
       expect(comparable(result, "ignored")).toEqual(comparable(due, "ignored"));
     });
   });
