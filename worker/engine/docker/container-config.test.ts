@@ -31,6 +31,7 @@ describe("a field of the container's spec", () => {
   test.each<[ContainerSpec, object]>([
     [{ Command: ["a", "b"] }, { Entrypoint: ["a", "b"] }],
     [{ Args: ["c"] }, { Cmd: ["c"] }],
+    [{ Command: [""] }, { Entrypoint: [] }],
     [
       { Command: ["a"], Args: ["b"] },
       { Entrypoint: ["a"], Cmd: ["b"] },

@@ -116,9 +116,12 @@ describe("a failed pull", () => {
     );
   });
 
-  test("reported in the last line is detected", async () => {
+  test.each([
+    { error: "no space left on device" },
+    { errorDetail: { message: "no space left on device" } },
+  ])("reported in the last line is detected: %j", async (failure) => {
     engine.answer = (_request, response) => {
-      response.end('{"status":"Pulling"}\n{"error":"no space left on device"}');
+      response.end(`{"status":"Pulling"}\n${JSON.stringify(failure)}`);
     };
     const fetching = images.pull(request("skep/x:1"), NEVER);
     await expect(fetching).rejects.toThrow(
