@@ -5,7 +5,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 
 import { eventuallyPasses } from "../../e2e/eventually.js";
-import { managerAddress, nodesOf } from "../../e2e/nodes.js";
+import { joinWithGrowingTimeout, managerAddress, nodesOf } from "../../e2e/nodes.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
 import { taskCommands } from "../../e2e/task-processes.js";
 import { closedAddress } from "../../setup/closed-address.js";
@@ -37,17 +37,6 @@ async function distantHost(hostname: string): Promise<SkepdProcess> {
   const listen = await closedAddress();
   const flags = ["--listen-addr", listen, "--advertise-addr", await delayed(listen)];
   return await SkepdProcess.start({ engine: "process", hostname, flags });
-}
-
-/** A busy machine may exceed the first timeouts of a join. The third is the longest, and must suffice. */
-async function joinWithGrowingTimeout(host: SkepdProcess, flags: readonly string[]): Promise<void> {
-  const command = ["swarm", "join", ...flags];
-  for (let attempt = 1; attempt < 3; attempt++) {
-    const { code, stderr } = await host.skep.run(command);
-    if (code === 0) return;
-    expect(stderr).toContain("no answer within");
-  }
-  await host.skep.output(command);
 }
 
 test(
