@@ -54,6 +54,15 @@ test("ports keep their addresses, and an empty entrypoint its meaning", () => {
   expect(errorOf({ files })).toContain('"localhost" is not an IP address');
 });
 
+test("the addresses of ports are added to those in a label of the file", () => {
+  const deploy = { labels: { "skep.publish.address": "10.0.0.5:81" } };
+  const web = { image: "a", ports: ["127.0.0.1:80:80", "81:81"], deploy };
+  const project = load({ files: { "compose.yml": JSON.stringify({ services: { web } }) } });
+  const sources = { variables: new Map<string, string>(), readFile: () => new Uint8Array() };
+  const { Labels } = stackSpec("s", project, sources).services[0]!.spec;
+  expect(Labels?.["skep.publish.address"]).toBe("127.0.0.1:80,10.0.0.5:81");
+});
+
 test("env_file has quotes and comments, and environment wins over it", () => {
   const files = {
     "compose.yml": `

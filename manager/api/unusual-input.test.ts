@@ -80,6 +80,20 @@ test("a bound port stays bound when its number changes, or returns with a revisi
   expect((await shown()).Spec).toMatchObject(bound(5432));
 });
 
+test("a port gets no address while a manager would publish it on all addresses", async () => {
+  await using mixed = await ApiFixture.start();
+  const nodeId = await mixed.addNode("older", { Role: "manager" });
+  const manager = { memberId: "2", address: "192.0.2.2:2377" };
+  await mixed.store.update((tx) => tx.apply({ kind: "set-manager", nodeId, manager }));
+  const { text } = await mixed.post("/services/create", {
+    Name: "db",
+    TaskTemplate: TASK_TEMPLATE,
+    Labels: { "skep.publish.address": "127.0.0.1:5432" },
+    EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 5432 }] },
+  });
+  expect(text).toContain("needs a newer release of Skep on every manager; update older");
+});
+
 test("settings of a network that have no effect get a warning", async () => {
   const network = { Name: "odd", Driver: "overlay", IPAM: { Driver: "x" }, Options: { y: "1" } };
   expect((await api.post("/networks/create", network)).json).toMatchObject({

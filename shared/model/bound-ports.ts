@@ -21,28 +21,21 @@ const ENTRY = new RegExp(
  */
 export type BoundPorts = (port: EndpointPortConfig) => readonly string[] | undefined;
 
-/** @returns undefined if the label is invalid, or names a port that is not published: the one meant would be open */
-export function boundPorts({
-  EndpointSpec,
-  Labels: labels = {},
-}: ServiceFrame): BoundPorts | undefined {
+/** Invalid entries have no effect. Only a leader of an earlier release stores them. */
+export function boundPorts({ EndpointSpec, Labels }: ServiceFrame): BoundPorts {
   const addresses = new Map<string, string[]>();
-  for (const word of labels[BOUND_PORTS_LABEL]?.split(",") ?? []) {
-    const {
-      ipv4 = "",
-      ipv6 = "",
-      port = "",
-      protocol = "tcp",
-    } = ENTRY.exec(word.trim())?.groups ?? {};
-    if (!isHostAddress(ipv4 || `[${ipv6}]`)) return undefined;
-    const key = `${port}/${protocol}`;
-    if (addresses.get(key)?.push(ipv4 || ipv6) === undefined) addresses.set(key, [ipv4 || ipv6]);
-  }
+  for (const { key, address } of entriesOf(Labels).filter((entry) => entry !== undefined))
+    if (addresses.get(key)?.push(address) === undefined) addresses.set(key, [address]);
   if (addresses.size === 0) return () => undefined;
   const specified = new Set(EndpointSpec?.Ports?.map(keyOf));
-  if ([...addresses.keys()].some((key) => !specified.has(key))) return undefined;
   return (port) =>
     addresses.get(keyOf(specified.has(keyOf(port)) ? port : { ...port, PublishedPort: 0 }));
+}
+
+/** An entry for a port that is not published is invalid too: the port that was meant would be open. */
+export function areBoundPortsValid({ EndpointSpec, Labels }: ServiceFrame): boolean {
+  const specified = new Set(EndpointSpec?.Ports?.map(keyOf));
+  return entriesOf(Labels).every((entry) => entry !== undefined && specified.has(entry.key));
 }
 
 /**
@@ -60,6 +53,18 @@ export function isRequestedBy({
 /** An entry of the label. */
 export function boundPort(address: string, port: EndpointPortConfig): string {
   return `${address.includes(":") ? `[${address}]` : address}:${keyOf(port).replace("/tcp", "")}`;
+}
+
+/** @returns undefined for each entry that is not an address with a port */
+function entriesOf(
+  labels: ServiceFrame["Labels"] = {},
+): ({ readonly key: string; readonly address: string } | undefined)[] {
+  return (labels[BOUND_PORTS_LABEL]?.split(",") ?? []).map((word) => {
+    const groups = ENTRY.exec(word.trim())?.groups ?? {};
+    const { ipv4 = "", ipv6 = "", port = "", protocol = "tcp" } = groups;
+    const entry = { key: `${port}/${protocol}`, address: ipv4 || ipv6 };
+    return isHostAddress(ipv4 || `[${ipv6}]`) ? entry : undefined;
+  });
 }
 
 /** @param text IPv4, or IPv6 in brackets */

@@ -39,3 +39,34 @@ test.each([
 ])("a task with the host name %s has the names %j besides its own", (hostname, added) => {
   expect(namesWith(hostname)).toEqual(["web.2.t1", "0db39612f6a0", ...added]);
 });
+
+/** The ports in the mesh, of a service that was allocated 80 and 5432. */
+function portsWith(specified: readonly number[], label?: string): string[] {
+  const ports = (numbers: readonly number[]) =>
+    numbers.map((PublishedPort) => ({ PublishedPort, TargetPort: 80 }));
+  const { service, revision } = sampleService();
+  const frame = {
+    Labels: label === undefined ? {} : { "skep.publish.address": label },
+    EndpointSpec: { Ports: ports(specified) },
+  };
+  const view = {
+    service: () => ({ ...service, frame, endpoint: { ports: ports([80, 5432]), virtualIps: [] } }),
+    revision: () => revision,
+    tasksOfService: () => [],
+  } as unknown as StoreView;
+  return endpointsOfService(view, service.id).ports.map(
+    ({ hostAddresses = ["*"], publishedPort }) => `${hostAddresses.join()}:${publishedPort}`,
+  );
+}
+
+test("a port that an update has removed is closed before its number is released", () => {
+  expect(portsWith([80, 5432], "127.0.0.1:5432")).toEqual(["*:80", "127.0.0.1:5432"]);
+  expect(portsWith([80])).toEqual(["*:80"]);
+});
+
+test.each(["localhost:80", "127.0.0.1:81"])(
+  "the entry %s, which an earlier release has stored unchecked, opens no other port",
+  (entry) => {
+    expect(portsWith([80, 5432], `${entry},127.0.0.1:5432`)).toEqual(["*:80", "127.0.0.1:5432"]);
+  },
+);

@@ -193,7 +193,7 @@ function portsOf(
   return published.filter(isRequestedBy(service.frame)).map((port) => {
     const { Protocol: protocol = "tcp", PublishedPort: publishedPort = 0 } = port;
     const isLocal = local?.has({ published: publishedPort, protocol }) === true;
-    const hostAddresses = bound?.(port);
+    const hostAddresses = bound(port);
     return {
       protocol,
       publishedPort,

@@ -118,10 +118,8 @@ export function addedPorts(
   const isAdded = (port: EndpointPortConfig): boolean => {
     const former = earlier.get(keyOf(port));
     if (former === undefined || former.PublishMode !== port.PublishMode) return true;
-    const addresses = boundBefore?.(former);
-    return (
-      addresses !== undefined && bound?.(port)?.every((one) => addresses.includes(one)) !== true
-    );
+    const addresses = boundBefore(former);
+    return addresses !== undefined && bound(port)?.every((one) => addresses.includes(one)) !== true;
   };
   const added = (frame.EndpointSpec?.Ports ?? []).filter(isFixed).filter(isAdded);
   return new Map(added.map((port) => [keyOf(port), port]));

@@ -202,7 +202,7 @@ function withHostPorts(frame: ServiceFrame, hostPorts: readonly HostPortConfig[]
   const bound = boundPorts(frame);
   const inMesh = current.filter((port) => !isOnHost(port));
   const entries = [
-    ...inMesh.flatMap((port) => (bound?.(port) ?? []).map((address) => boundPort(address, port))),
+    ...inMesh.flatMap((port) => (bound(port) ?? []).map((address) => boundPort(address, port))),
     ...hostPorts.flatMap((port) => (port.HostAddresses ?? []).map((one) => boundPort(one, port))),
   ];
   const { [BOUND_PORTS_LABEL]: _replaced, ...labels } = frame.Labels ?? {};
@@ -237,7 +237,7 @@ function makeRevision(
   const bound = boundPorts(frame);
   const hostPorts = ports.filter(isOnHost).map((port: HostPortConfig): HostPortConfig => {
     const { HostAddresses: _sent, ...plain } = port;
-    const HostAddresses = bound?.(port);
+    const HostAddresses = bound(port);
     return HostAddresses === undefined ? plain : { ...plain, HostAddresses };
   });
   const mesh = ports.length > hostPorts.length ? "published" : undefined;

@@ -57,13 +57,13 @@ function portWarnings(view: StoreView, { frame }: Service): string[] {
       .filter((port) => fixed.has(port)),
   );
   const bound = boundPorts(frame);
-  const isBound = ports.some((port) => bound?.(port) !== undefined);
+  const isBound = ports.some((port) => bound(port) !== undefined);
   // Releases that report their ports also know the label.
   const earlier = isBound
     ? view.nodes().filter(({ description }) => description && !description.Ports)
     : [];
   const silent = ports.filter(
-    (port) => port.PublishMode !== "host" && bound?.(port)?.every(isIpv6) === true,
+    (port) => port.PublishMode !== "host" && bound(port)?.every(isIpv6) === true,
   );
   return [
     ...[...taken].map((port) => `port ${port} is not published, because skepd uses it.`),
