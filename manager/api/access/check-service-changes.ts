@@ -24,10 +24,19 @@ export function checkServiceChanges(
   client: ClientWithRole,
 ): void {
   for (const change of changes)
-    if (change.type === "service" && change.after !== undefined) {
-      checkService(view, change.after, client);
-      checkNewPorts(view, change.after, change.before, client);
-    }
+    if (change.type === "service" && change.after !== undefined)
+      checkServiceChange(view, change.after, change.before, client);
+}
+
+/** @throws PermissionDeniedError */
+export function checkServiceChange(
+  view: StoreView,
+  after: Service,
+  before: Service | undefined,
+  client: ClientWithRole,
+): void {
+  checkService(view, after, client);
+  checkNewPorts(view, after, before, client);
 }
 
 /**
@@ -35,7 +44,7 @@ export function checkServiceChanges(
  * `mode=host` the engine cannot bind such a port.
  * @throws PermissionDeniedError
  */
-export function checkNewPorts(
+function checkNewPorts(
   view: StoreView,
   { frame }: Service,
   before: Service | undefined,

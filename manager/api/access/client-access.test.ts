@@ -246,7 +246,7 @@ describe("a published port", () => {
 
   beforeAll(async () => {
     const nodeId = await api.addNode("busy");
-    const Ports = { Own: ["2376/tcp", "2377/tcp", "2377/udp"], Listening: ["22/tcp"] };
+    const Ports = { Own: ["2376/tcp", "2377/tcp", "2377/udp"], Listening: ["22/tcp", "23/tcp"] };
     const description = { Hostname: "busy", Ports };
     await api.store.update((tx) =>
       tx.apply({ kind: "observe-node", nodeId, description, status: tx.view.node(nodeId)!.status }),
@@ -277,6 +277,14 @@ describe("a published port", () => {
     const body = { ...Spec, Mode: { Replicated: { Replicas: 2 } } };
     const path = `/services/git/update?version=${Version.Index}`;
     expect((await callAs("operator", { path, body })).status).toBe(200);
+  });
+
+  test("is refused in a plan as in the change itself", async () => {
+    const EndpointSpec = { Ports: [{ TargetPort: 80, PublishedPort: 23 }] };
+    const body = { Name: "planned", TaskTemplate: TASK_TEMPLATE, EndpointSpec };
+    const request = { path: "/skep/v1/services/plan", body };
+    expect((await callAs("operator", request)).text).toContain("on busy listens on port 23/tcp");
+    expect((await callAs("admin", request)).status).toBe(200);
   });
 
   test("of a host is not taken in two steps, by its mode or by its address", async () => {

@@ -7,7 +7,10 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
 import { type ExplainContext, explainService } from "../../explain/core/explain-service.js";
 import { explainTask } from "../../explain/core/explain-task.js";
+import { SimulatedState } from "../../explain/core/simulated-state.js";
 import type { StoreView } from "../../store/core/view.js";
+import { clientOf } from "../access/api-client.js";
+import { checkServiceChange } from "../access/check-service-changes.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
 import { findService, findTaskOrSlot } from "../core/find-object.js";
@@ -25,17 +28,17 @@ import { showServiceExplanation, showTaskExplanation } from "./core/show-explana
 export function serveExplain(app: FastifyInstance, context: ApiContext): void {
   app.post(
     "/skep/v1/services/plan",
-    async (request) => await plan(readServiceCreate(request, context), context),
+    async (request) => await plan(request, readServiceCreate(request, context), context),
   );
 
   app.post(
     "/skep/v1/services/:id/plan",
-    async (request) => await plan(readServiceUpdate(request, context), context),
+    async (request) => await plan(request, readServiceUpdate(request, context), context),
   );
 
   app.post(
     "/skep/v1/services/:id/rollback/plan",
-    async (request) => await plan({ changeOf: readServiceRollback(request) }, context),
+    async (request) => await plan(request, { changeOf: readServiceRollback(request) }, context),
   );
 
   app.get("/skep/v1/services/:id/explain", async (request, reply) => {
@@ -55,12 +58,18 @@ export function serveExplain(app: FastifyInstance, context: ApiContext): void {
 }
 
 async function plan(
+  request: FastifyRequest,
   { changeOf }: Pick<ServiceRequest, "changeOf">,
   context: ApiContext,
 ): Promise<ServicePlan> {
-  return await readCommitted(context, (_view, manager) => {
+  return await readCommitted(context, (committed, manager) => {
     const input = dryRunInput(context, manager);
-    return dryRunChange(input, (view) => changeOf(view, input.time.atMs));
+    const simulation = new SimulatedState(input.copyState(), input.time);
+    const planned = dryRunChange(input, (view) => changeOf(view, input.time.atMs), simulation);
+    const before = committed.serviceByName(planned.Name);
+    const after = findService(simulation.view, planned.Name);
+    checkServiceChange(simulation.view, after, before, clientOf(request));
+    return planned;
   });
 }
 

@@ -32,7 +32,7 @@ import { SimulatedState } from "../../explain/core/simulated-state.js";
 import { isUpdatePaused } from "../../orchestrator/core/updater/update-settings.js";
 import type { Change } from "../../store/core/change.js";
 import { type ApiClient, clientOf } from "../access/api-client.js";
-import { checkNewPorts, checkService } from "../access/check-service-changes.js";
+import { checkService, checkServiceChange } from "../access/check-service-changes.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { findService } from "../core/find-object.js";
 import { dryRunChange } from "../explain/core/dry-run-change.js";
@@ -156,8 +156,7 @@ class StackDryRun {
     const old = before && namedSpec(view, before);
     const Plan = dryRunChange(this.#input, () => change, this.#state);
     const after = findService(view, id);
-    checkService(view, after, this.#client);
-    checkNewPorts(view, after, before, this.#client);
+    checkServiceChange(view, after, before, this.#client);
     if (before === undefined) return { Do: "create", Changes: [], Forced, Plan };
     const isNewRevision = after.revision !== before.revision;
     if (isNewRevision && Plan.Totals.Created > 0) this.#replaced.add(Plan.Name);
