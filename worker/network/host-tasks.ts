@@ -55,10 +55,11 @@ export class HostTasks {
     const usesEngine = isIngressOnly(attachments);
     const servers = [...(usesEngine ? [ENGINE_RESOLVER] : []), ...gatewaysOf(attachments)];
     const resolvConf = await this.#files.prepare(taskId, names, servers);
-    this.#records.set(taskId, { resolvers: names.resolvers, usesEngine });
+    const { resolvers, isMounted = false } = names;
+    this.#records.set(taskId, { resolvers, usesEngine, isMounted });
     return {
       resolvConf,
-      ...(usesEngine && { engineResolvers: names.resolvers }),
+      ...(usesEngine && { engineResolvers: resolvers }),
       attachments: attachments.map(({ network, endpoint }) => ({
         networkId: network.networkId,
         name: network.name,

@@ -10,6 +10,8 @@ export interface TaskDnsConfig {
   readonly resolvers: readonly string[];
   readonly search: readonly string[];
   readonly options: readonly string[];
+  /** The container mounts the `resolv.conf`, which therefore stays until the task is removed. */
+  readonly isMounted?: boolean;
 }
 
 export interface TaskNetwork {

@@ -22,6 +22,7 @@ export interface TaskRecord {
   readonly resolvers: readonly string[];
   /** It asks the engine's resolver first, and needs no DNS sockets in its namespace. */
   readonly usesEngine?: boolean;
+  readonly isMounted?: boolean;
   /** Absent until the task runs. */
   readonly process?: ProcessIdentity;
 }
@@ -52,7 +53,7 @@ export class TaskFiles {
   /** @returns the path of its `resolv.conf` */
   async prepare(
     taskId: TaskId,
-    { resolvers, search, options }: TaskDnsConfig,
+    { resolvers, search, options, isMounted = false }: TaskDnsConfig,
     servers: readonly string[],
   ): Promise<string> {
     const folder = join(this.#folder, taskId);
@@ -75,6 +76,7 @@ export class TaskFiles {
     });
     await this.#write(taskId, {
       resolvers,
+      isMounted,
       ...(servers.includes(ENGINE_RESOLVER) && { usesEngine: true }),
     });
     return path;
@@ -85,16 +87,18 @@ export class TaskFiles {
     await this.#write(taskId, { ...record, process: { pid, started } });
   }
 
-  /** Records of running tasks; files of others are deleted. */
+  /** Deletes the files of ended tasks, unless the engine still needs them to copy from a container. */
   async restore(): Promise<ReadonlyMap<TaskId, TaskRecord>> {
     const records = new Map<TaskId, TaskRecord>();
     for (const name of await entriesOf(this.#folder)) {
       const taskId = name as TaskId;
       const path = this.#recordPath(taskId);
       const record = await readReplaceableJson<TaskRecord>(path, this.#logger);
-      const hasEnded = record?.process !== undefined && !(await isAlive(record.process));
-      if (record === undefined || hasEnded) await this.remove(taskId);
-      else records.set(taskId, record);
+      const { process, ...ended } = record ?? { resolvers: [] };
+      const hasEnded = process !== undefined && !(await isAlive(process));
+      if (record !== undefined && !hasEnded) records.set(taskId, record);
+      else if (ended.isMounted === true) records.set(taskId, ended);
+      else await this.remove(taskId);
     }
     return records;
   }

@@ -208,7 +208,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     if (networkIds.length === 0) return undefined;
     const { DNSConfig } = template.template.ContainerSpec ?? {};
     const { Nameservers = [], Search = [], Options = [] } = DNSConfig ?? {};
-    const names = { resolvers: Nameservers, search: Search, options: Options };
+    const names = { resolvers: Nameservers, search: Search, options: Options, isMounted: true };
     return await this.#networks?.prepare({ taskId, networkIds }, names, signal);
   }
 
