@@ -12,7 +12,7 @@ import { eventuallyPasses } from "../eventually.js";
 const STACK = `
 services:
   web:
-    image: skep/busybox:1
+    image: skep/failing-entrypoint:1
     entrypoint: []
     command: [httpd, -f, -p, "80", -h, /etc]
     stop_signal: SIGKILL
@@ -39,6 +39,9 @@ describeWithLab("habits of Docker's users", () => {
   let [task, container] = ["", ""];
 
   beforeAll(async () => {
+    await onWorker("create", "--name=hab-image", "--entrypoint=false", "skep/busybox:1");
+    await onWorker("commit", "hab-image", "skep/failing-entrypoint:1");
+    await onWorker("rm", "hab-image");
     writeFileSync(join(folder, "compose.yaml"), STACK);
     writeFileSync(join(folder, "password.txt"), "hunter2");
     const deploy = ["stack", "deploy", "--detach", "--resolve-image=never"];
@@ -59,6 +62,12 @@ describeWithLab("habits of Docker's users", () => {
     expect(await cluster.docker(["exec", task, "cat", "/run/secrets/password"])).toBe("hunter2");
     expect(await cluster.docker(["cp", `${task}:/etc/hostname`, "-"])).toContain("hostname");
     expect(await cluster.dockerOn("host1").run(["logs", task])).toMatchObject({ code: 0 });
+  });
+
+  test("an empty entrypoint removes that of the image", async () => {
+    expect(await onWorker("inspect", "-f", "{{.Path}} {{.State.Running}}", container)).toBe(
+      "httpd true",
+    );
   });
 
   test("log options without a driver are applied, and the log stays bounded", async () => {
