@@ -30,7 +30,7 @@ const NEWEST_API = { major: 1, minor: 55 } as const;
 const ASSUMED_API_VERSION = "1.24";
 /** How long the engine's versions are cached. They change only with an upgrade. */
 const VERSIONS_LIFE_MS = 10_000;
-/** The oldest version is cached for longer, because an engine starts three programs to report it. */
+/** The oldest version is cached for longer, because an engine runs its runtime and its init to answer `/version`. */
 const OLDEST_LIFE_MS = 300_000;
 
 export interface EngineRequest {

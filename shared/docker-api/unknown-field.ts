@@ -1,6 +1,8 @@
 /** Finds the fields of a value that its schema does not describe. */
 import { KindGuard, type TSchema } from "@sinclair/typebox";
 
+import { isZero } from "../model/comparable-spec.js";
+
 /**
  * Go's clients send zero values for the fields of later versions, which do not count.
  * @param value in canonical form
@@ -20,8 +22,4 @@ export function unknownField(schema: TSchema, value: unknown): string | undefine
     if (below !== undefined) return `${name}.${below}`;
   }
   return undefined;
-}
-
-function isZero(value: unknown): boolean {
-  return typeof value === "object" && value !== null ? Object.keys(value).length === 0 : !value;
 }

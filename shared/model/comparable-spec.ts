@@ -39,7 +39,8 @@ function comparableField(name: string, given: unknown): unknown {
   return value.toSorted((a, b) => (canonicalText(a) < canonicalText(b) ? -1 : 1));
 }
 
-function isZero(value: unknown): boolean {
+/** Whether Go's clients send this value for a field that is not set. */
+export function isZero(value: unknown): boolean {
   if (typeof value === "object") return value === null || Object.keys(value).length === 0;
   return value === 0 || value === false || value === "";
 }

@@ -8,6 +8,8 @@ import type { TaskSpec } from "../docker-api/task-spec.js";
 import type { NetworkId } from "./ids.js";
 import type { Revision } from "./revision.js";
 
+export const MTU_OPTION = "com.docker.network.driver.mtu";
+
 export interface Network {
   readonly id: NetworkId;
   /** Sequence number of the store at the last change by a user. */

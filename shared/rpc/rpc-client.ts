@@ -55,13 +55,6 @@ export interface CallOptions {
   readonly timeoutMs?: number;
 }
 
-/** The remote side may still execute the call. */
-class CallTimeoutError extends RemoteError {
-  constructor(address: string, timeoutMs: number) {
-    super("unavailable", `${address}: no answer within ${timeoutMs} ms`, { address });
-  }
-}
-
 export interface ClientStream<Up, Down> extends RpcStream<Down, Up> {
   /** Half-closes the stream: the server may still send messages. */
   end(): void;
@@ -136,7 +129,7 @@ export class RpcClient {
           signal?.removeEventListener("abort", cancel);
           if (error === null) resolve(response as Response);
           else if (signal?.aborted === true) reject(signal.reason as Error);
-          else if (timedOut) reject(new CallTimeoutError(this.address, timeoutMs));
+          else if (timedOut) reject(this.#timeoutError(timeoutMs));
           else reject(fromServiceError(error, this.address));
         },
       );
@@ -149,6 +142,14 @@ export class RpcClient {
         cancel();
       });
       signal?.addEventListener("abort", cancel, { once: true });
+    });
+  }
+
+  /** The remote side may still execute the call. */
+  #timeoutError(timeoutMs: number): RemoteError {
+    const { address } = this;
+    return new RemoteError("unavailable", `${address}: no answer within ${timeoutMs} ms`, {
+      address,
     });
   }
 

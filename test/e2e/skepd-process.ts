@@ -59,7 +59,7 @@ const MEMORY_BYTES_MIN = 2 ** 30;
 
 /**
  * In the gate, clusters of processes keep their data in memory. While other tests import images, a
- * sync of the disk takes up to a second, and a request that needs several exceeds its 5 s.
+ * sync of the disk takes up to a second, and a request that needs several can exceed its limit.
  */
 function parentFolder({ engine, launcher }: SkepdSettings): string {
   if (engine !== "process" || launcher !== undefined || !existsSync(MEMORY_FOLDER)) return tmpdir();

@@ -2,7 +2,7 @@
 import { compareVersions } from "../../../shared/docker-api/core/versioned-path.js";
 import { MalformedRequestError } from "./malformed-request.js";
 
-/** That of Docker 29.7. */
+/** Newer clients negotiate down to it. */
 export const API_VERSION = "1.55";
 export const OLDEST_API_VERSION = "1.24";
 

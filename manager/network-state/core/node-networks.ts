@@ -12,6 +12,7 @@ import { macOf } from "../../../shared/model/mac-address.js";
 import {
   isEncrypted,
   isIngress,
+  MTU_OPTION,
   type Network,
   networkName,
 } from "../../../shared/model/network.js";
@@ -45,7 +46,6 @@ const NO_KEYS: readonly NetworkKey[] = [];
 const NO_PORTS: readonly IngressPort[] = [];
 /** Labels travel with every change of a network. Workers show longer ones as absent. */
 const LABEL_CHARACTERS_MAX = 2_048;
-const MTU_OPTION = "com.docker.network.driver.mtu";
 
 export class NodeNetworksIndex {
   readonly #services = new Map<ServiceId, ServiceEndpoints>();

@@ -15,6 +15,7 @@ import {
 import { TaskRefusedError } from "../../../shared/errors/engine-errors.js";
 import { ENDPOINTS_SINCE_MINOR, staticAddresses } from "../../../shared/model/engine-endpoint.js";
 import type { TaskId } from "../../../shared/model/ids.js";
+import { MTU_OPTION } from "../../../shared/model/network.js";
 import { isIpv6 } from "../../../shared/model/node-networks.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type {
@@ -30,7 +31,6 @@ import { networkLabels, networkOf, ownLabels } from "./container-labels.js";
 /** Part of the error message in all engine versions so far. */
 const OVERLAPS = /overlap/;
 const BRIDGE_OPTION = "com.docker.network.bridge.name";
-const MTU_OPTION = "com.docker.network.driver.mtu";
 /** First minor API version (Engine 28.0) with the gateway mode `nat-unprotected`. */
 const UNPROTECTED_SINCE_MINOR = 48;
 

@@ -1,7 +1,8 @@
 /** Settings of a new cluster network that are stored, but have no effect. */
 import type { NetworkCreateRequest } from "../../../../shared/docker-api/network.js";
+import { MTU_OPTION } from "../../../../shared/model/network.js";
 
-const APPLIED_OPTIONS = ["com.docker.network.driver.mtu", "encrypted"];
+const APPLIED_OPTIONS = [MTU_OPTION, "encrypted"];
 
 /** @returns empty without any */
 export function ignoredSettings({
