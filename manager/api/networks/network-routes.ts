@@ -19,7 +19,9 @@ import { parseFilters } from "../core/filters.js";
 import { findNetwork } from "../core/find-object.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import { ENGINE_TIMEOUT_MS, requestEngine } from "../engine/request-engine.js";
+import { isForwarded } from "../forwarding.js";
 import { idempotent, pathId, queryText, readJson } from "../request-input.js";
+import { checkFreeInCluster, checkFreeInEngine } from "./check-name-free.js";
 import { ignoredSettings } from "./core/ignored-settings.js";
 import { planAddSubnets, planNetwork, spansHosts } from "./core/network-changes.js";
 import { showContainers, showNetwork, showPredefinedNetwork } from "./core/show-network.js";
@@ -40,10 +42,14 @@ export function serveNetworks(app: FastifyInstance, context: ApiContext): void {
 
   app.post("/networks/create", async (request, reply) => {
     const sent = readJson(request, NetworkCreateRequest);
+    const { Name: name = "" } = sent;
     if (!spansHosts(sent)) {
+      checkFreeInCluster(context, name);
       await checkLocalNetwork(context, sent);
       return await passToEngine(context, request, reply);
     }
+    if (!isForwarded(request) && !PREDEFINED_NETWORKS.includes(name))
+      await checkFreeInEngine(context, name);
     const id = newId<NetworkId>(context.random);
     const Id = await writerFor(request, context).update<string>(
       (tx) => {
