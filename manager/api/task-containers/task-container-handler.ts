@@ -12,6 +12,8 @@ import {
   parseContainerRoute,
 } from "../../../shared/docker-api/container-routes.js";
 import type { VersionedPath } from "../../../shared/docker-api/core/versioned-path.js";
+import { Task as TaskSchema } from "../../../shared/docker-api/task.js";
+import { withZeroValues } from "../../../shared/docker-api/zero-values.js";
 import { ClusterError, NotAManagerError } from "../../../shared/errors/cluster-error.js";
 import {
   type EngineResponse,
@@ -214,8 +216,10 @@ export class TaskContainerHandler {
     );
     const container = showContainer(parse(answer), names);
     if (named === undefined) return withBody(answer, container);
+    // For these fields the CLI applies a template to the JSON, where a missing one is an error.
+    const ofTask = withZeroValues(TaskSchema, showTask(view, named)) as Fields;
     // Go reads `Id` and `ID` as one field, and takes the last.
-    return withBody(answer, { ...container, ...showTask(view, named), Name: container["Name"] });
+    return withBody(answer, { ...container, ...ofTask, Name: container["Name"] });
   }
 
   /** Publishes an event once the request has succeeded. */
