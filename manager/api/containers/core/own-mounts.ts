@@ -2,10 +2,13 @@
  * Skep mounts a task's secrets, its configs and its `resolv.conf` like files of the user. In Docker
  * they are no mounts: `inspect` does not list them, and `--volumes-from` does not pass them on.
  */
+import { MalformedRequestError } from "../../core/malformed-request.js";
 import { type Fields, fieldsOf, textOf } from "./container-request.js";
 
 /** As `worker/engine/memory-files.ts` and `worker/network/task-files.ts` name them. */
 const OWN_SOURCE = /^\/dev\/shm\/skep\.docker\.|\/network\/tasks\/\w+\/resolv\.conf$/;
+/** Of an entry of `--volumes-from`: at most one word for the access, and one for SELinux. */
+const MODE = /^(?:r[ow](?:,[zZ])?|[zZ](?:,r[ow])?)?$/;
 
 /** @param container as inspected or listed; returned itself if it has none */
 export function withoutOwnMounts(container: Fields): Fields {
@@ -29,32 +32,43 @@ export function volumesFrom(body: Fields): readonly string[] {
  * Replaces an entry of `--volumes-from` by the user's mounts of that container.
  * @param source the inspected container
  * @returns `body` itself if the container has no other mounts
+ * @throws MalformedRequestError the entry has a mode that the engine would refuse
  */
 export function withVolumesOf(body: Fields, entry: string, source: Fields): Fields {
   const shown = withoutOwnMounts(source);
   if (shown === source) return body;
+  const [, mode = ""] = /:(.*)/s.exec(entry) ?? [];
+  if (!MODE.test(mode)) throw new MalformedRequestError(`invalid mode: ${mode}`);
   const host = fieldsOf(body["HostConfig"]);
   const binds = Array.isArray(host["Binds"]) ? host["Binds"].map(textOf) : [];
-  const taken = new Set([
+  const targets = [
     ...mountsOf(host).map(({ Target }) => Target),
     ...binds.map((bind) => bind.split(":")[1]),
-  ]);
+  ];
+  const taken = new Set(targets.map(cleanPath));
   const specs = mountsOf(fieldsOf(shown["HostConfig"]));
   const inherited = mountsOf(shown)
-    .filter(({ Destination }) => !taken.has(Destination))
+    .filter(({ Destination }) => !taken.has(cleanPath(Destination)))
     .map(({ Destination: Target, Name, RW, Source, Type }) => ({
       // The spec has the options, such as a subpath. Volumes of the image have none.
       ...specs.find((spec) => spec["Target"] === Target),
       Type,
       Source: Name ?? Source,
       Target,
-      ReadOnly: RW !== true || /:(?:.*,)?ro\b/.test(entry),
+      ReadOnly: RW !== true || mode.split(",").includes("ro"),
     }));
   const VolumesFrom = volumesFrom(body).filter((other) => other !== entry);
   return {
     ...body,
     HostConfig: { ...host, Mounts: [...mountsOf(host), ...inherited], VolumesFrom },
   };
+}
+
+function cleanPath(path: unknown): string {
+  return textOf(path)
+    .split("/")
+    .filter((part) => part !== "" && part !== ".")
+    .join("/");
 }
 
 function mountsOf({ Mounts }: Fields): Fields[] {
