@@ -52,7 +52,6 @@ busybox:1 sh -c echo|a
 --ulimit nofile=10:20 --ulimit core=0 --ulimit nofile=30 busybox
 --sysctl net.core.somaxconn=1024 --oom-score-adj 5 --isolation default busybox
 --log-driver json-file --log-opt max-size=1m --log-opt plain busybox
---log-opt max-size=1m busybox
 --stop-signal SIGINT --stop-grace-period 1m busybox
 --network front busybox
 --network name=front,alias=web,alias=www,driver-opt=a=b busybox
@@ -137,6 +136,17 @@ describe("skep sends", () => {
     const { status, stderr } = await runSkep(wordsOf(line), { socketPath: daemon.socketPath });
     expect([status, stderr]).toEqual([0, ""]);
     expect(sent(daemon)).toEqual(golden[line]);
+  });
+
+  // The official CLI drops them. An update keeps the service's driver.
+  test.each([
+    ["create -d --no-resolve-image --log-opt tag=x busybox", undefined],
+    ["update -d --no-resolve-image --log-opt tag=x web", "json-file"],
+  ])("log options without a driver in service %s", async (line, Name) => {
+    await using daemon = await startDaemon();
+    await runSkep(wordsOf(`service ${line}`), { socketPath: daemon.socketPath });
+    const { body } = daemon.requests.findLast(({ method }) => method === "POST")!;
+    expect(body).toHaveProperty("TaskTemplate.LogDriver", { Name, Options: { tag: "x" } });
   });
 });
 

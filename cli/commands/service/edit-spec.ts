@@ -9,11 +9,10 @@ import type {
 } from "../../../shared/docker-api/task-spec.js";
 import { portKey } from "../../../shared/model/port-key.js";
 import { UsageError } from "../../errors.js";
-import { toMap } from "../../flags/key-values.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
 import { editedContainer } from "./edit-container.js";
 import { editByKey, editMap, editSet, ifEdited } from "./edit-lists.js";
-import { endpointMode, restartPolicyFrom } from "./spec-from-flags.js";
+import { endpointMode, logDriverFrom, restartPolicyFrom } from "./spec-from-flags.js";
 import { rollbackConfigFrom, updateConfigFrom } from "./update-config.js";
 import type { UpdateFlags } from "./update-flags.js";
 
@@ -38,7 +37,6 @@ export function editedSpec(before: ServiceSpec, flags: UpdateFlags): ServiceSpec
 
 function editedTask(before: TaskSpec, flags: UpdateFlags): TaskSpec {
   const restart = restartPolicyFrom(flags);
-  const logDriver = flags["log-driver"];
   return {
     ...before,
     ContainerSpec: editedContainer(before.ContainerSpec ?? {}, flags),
@@ -47,10 +45,7 @@ function editedTask(before: TaskSpec, flags: UpdateFlags): TaskSpec {
       RestartPolicy: restart && { ...before.RestartPolicy, ...restart },
       Placement: editedPlacement(before.Placement ?? {}, flags),
       ForceUpdate: flags.force === true ? (before.ForceUpdate ?? 0) + 1 : undefined,
-      LogDriver:
-        logDriver === undefined || logDriver === ""
-          ? undefined
-          : { Name: logDriver, Options: toMap(flags["log-opt"] ?? []) },
+      LogDriver: logDriverFrom(flags, before.LogDriver),
     }),
   };
 }

@@ -87,17 +87,13 @@ function serviceMode(flags: CreateFlags): ServiceMode {
 }
 
 function taskSpec(flags: CreateFlags, command: ContainerCommand): TaskSpec {
-  const logDriver = flags["log-driver"];
   return omitUndefined({
     ContainerSpec: containerSpec(flags, command),
     Resources: resources(flags),
     RestartPolicy: restartPolicyFrom(flags),
     Placement: placement(flags),
     Networks: flags.network,
-    LogDriver:
-      logDriver === undefined || logDriver === ""
-        ? undefined
-        : { Name: logDriver, Options: toMap(flags["log-opt"] ?? []) },
+    LogDriver: logDriverFrom(flags),
   });
 }
 
@@ -208,4 +204,13 @@ function capabilityList(input: readonly string[]): string[] {
 function lastByName<T extends { readonly Name: string }>(limits: readonly T[]): T[] {
   const byName = new Map(limits.map((limit) => [limit.Name, limit]));
   return [...byName.values()].toSorted((a, b) => (a.Name < b.Name ? -1 : 1));
+}
+
+/** Unlike Docker's CLI, which drops them, options alone apply to the present or the default driver. */
+export function logDriverFrom(
+  { "log-driver": driver, "log-opt": options }: Pick<CreateFlags, "log-driver" | "log-opt">,
+  present?: TaskSpec["LogDriver"],
+): TaskSpec["LogDriver"] {
+  if (!driver && options === undefined) return undefined;
+  return omitUndefined({ Name: driver || present?.Name, Options: toMap(options ?? []) });
 }
