@@ -1,6 +1,7 @@
 /** Formats published ports like Docker's tables, with consecutive ports as ranges. */
 import type { EndpointPortConfig } from "../../shared/docker-api/endpoint.js";
 import type { BoundPorts } from "../../shared/model/bound-ports.js";
+import type { HostPortConfig } from "../../shared/model/revision.js";
 
 interface PortRange {
   readonly address: string;
@@ -27,11 +28,13 @@ export function publishedPorts(ports: readonly EndpointPortConfig[], bound?: Bou
 }
 
 /** `*:8080->80/tcp`: the host ports of a single task. */
-export function hostPorts(ports: readonly EndpointPortConfig[]): string {
-  return ports.map((port) => shown(toRange(port))).join(",");
+export function hostPorts(ports: readonly HostPortConfig[]): string {
+  return ports
+    .flatMap((port) => (port.HostAddresses ?? ["*"]).map((one) => shown(toRange(port, one))))
+    .join(",");
 }
 
-function toRange(port: EndpointPortConfig, address = "*"): PortRange {
+function toRange(port: EndpointPortConfig, address: string): PortRange {
   const published = port.PublishedPort ?? 0;
   const target = port.TargetPort ?? 0;
   return {

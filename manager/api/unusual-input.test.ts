@@ -61,7 +61,7 @@ test("250,000 labels are refused before they are read", async () => {
 
 test("an invalid label with addresses is refused", async () => {
   const { text } = await create({}, { Labels: { "skep.publish.address": "localhost:80" } });
-  expect(text).toContain("invalid label skep.publish.address=localhost:80");
+  expect(text).toContain("invalid label skep.publish.address=localhost:80: must be a list");
 });
 
 test("a bound port stays bound when its number changes, or returns with a revision", async () => {
@@ -70,7 +70,7 @@ test("a bound port stays bound when its number changes, or returns with a revisi
     EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort, PublishMode: "host" }] },
   });
   expect((await create({}, bound(5433, "127.0.0.1:5432"))).text).toContain(
-    "that the service publishes",
+    "binds 127.0.0.1:5432, but the service does not publish that port",
   );
   await api.create("db", bound(5432));
   const shown = () => api.inspect("/services/db");

@@ -169,6 +169,7 @@ const ADDED: Readonly<Record<string, string>> = {
   "SwarmInitRequest.AutoLockManagers": "docker swarm init --autolock sends it",
   "SwarmInitRequest.Availability": "docker swarm init --availability sends it",
   "SwarmJoinRequest.Availability": "docker swarm join --availability sends it",
+  "PortStatus.Ports[].HostAddresses": "ours: the addresses to which the port is bound",
   "TaskStatus.NodeDown": "ours: the state is only the last one that was reported",
   "TaskSpec.ContainerSpec.Healthcheck": "the engine and its clients use this spelling",
 };

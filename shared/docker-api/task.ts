@@ -41,7 +41,15 @@ export const ContainerStatus = struct({ ContainerID: Text, PID: Int64, ExitCode:
 export type ContainerStatus = Static<typeof ContainerStatus>;
 
 /** The task's host-published ports. */
-export const PortStatus = struct({ Ports: Type.Array(EndpointPortConfig) });
+export const PortStatus = struct({
+  Ports: Type.Array(
+    Type.Object({
+      ...EndpointPortConfig.properties,
+      /** Extension: it answers only on these addresses. */
+      HostAddresses: Type.Optional(TextList),
+    }),
+  ),
+});
 export type PortStatus = Static<typeof PortStatus>;
 
 export const TaskStatus = reply(

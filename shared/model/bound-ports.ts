@@ -33,9 +33,16 @@ export function boundPorts({ EndpointSpec, Labels }: ServiceFrame): BoundPorts {
 }
 
 /** An entry for a port that is not published is invalid too: the port that was meant would be open. */
-export function areBoundPortsValid({ EndpointSpec, Labels }: ServiceFrame): boolean {
+export function boundPortsProblem({ EndpointSpec, Labels }: ServiceFrame): string | undefined {
+  const entries = entriesOf(Labels);
+  if (entries.includes(undefined))
+    return "must be a list of addresses with ports, such as 127.0.0.1:5432,10.0.0.5:53/udp";
   const specified = new Set(EndpointSpec?.Ports?.map(keyOf));
-  return entriesOf(Labels).every((entry) => entry !== undefined && specified.has(entry.key));
+  const unpublished = entries.find((entry) => entry !== undefined && !specified.has(entry.key));
+  return (
+    unpublished &&
+    `it binds ${unpublished.word}, but the service does not publish that port; change the label together with the ports (--label-add or --label-rm)`
+  );
 }
 
 /**
@@ -55,14 +62,19 @@ export function boundPort(address: string, port: EndpointPortConfig): string {
   return `${address.includes(":") ? `[${address}]` : address}:${keyOf(port).replace("/tcp", "")}`;
 }
 
+interface Entry {
+  readonly word: string;
+  /** As `keyOf` has it. */
+  readonly key: string;
+  readonly address: string;
+}
+
 /** @returns undefined for each entry that is not an address with a port */
-function entriesOf(
-  labels: ServiceFrame["Labels"] = {},
-): ({ readonly key: string; readonly address: string } | undefined)[] {
+function entriesOf(labels: ServiceFrame["Labels"] = {}): (Entry | undefined)[] {
   return (labels[BOUND_PORTS_LABEL]?.split(",") ?? []).map((word) => {
     const groups = ENTRY.exec(word.trim())?.groups ?? {};
     const { ipv4 = "", ipv6 = "", port = "", protocol = "tcp" } = groups;
-    const entry = { key: `${port}/${protocol}`, address: ipv4 || ipv6 };
+    const entry = { word, key: `${port}/${protocol}`, address: ipv4 || ipv6 };
     return isHostAddress(ipv4 || `[${ipv6}]`) ? entry : undefined;
   });
 }

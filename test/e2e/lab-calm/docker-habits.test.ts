@@ -58,6 +58,8 @@ describeWithLab("habits of Docker's users", () => {
     expect(await show("{{.Status.ContainerStatus.ContainerID}}")).toBe(container);
     expect(await show("{{.ID}}")).toMatch(new RegExp(`^${task}`));
     expect(await show("{{.Id}} {{.State.Running}}")).toBe(`${container} true`);
+    const unset = "{{.Status.Err}}|{{.Spec.ContainerSpec.Env}}|{{.Spec.ContainerSpec.ReadOnly}}";
+    expect(await show(unset)).toBe("|[]|false");
     expect(await show("{{.ID}}", "hab_web.1")).toBe(container);
     expect(await cluster.docker(["exec", task, "cat", "/run/secrets/password"])).toBe("hunter2");
     expect(await cluster.docker(["cp", `${task}:/etc/hostname`, "-"])).toContain("hostname");
@@ -91,6 +93,13 @@ describeWithLab("habits of Docker's users", () => {
     const name = await onWorker("inspect", "-f", "{{.Name}}", container);
     const run = ["run", "--rm", "--volumes-from", `${name}:ro`, "skep/busybox:1"];
     expect(await onWorker(...run, "sh", "-c", script)).toBe("kept\nread-only\nnone");
+    const from = ["run", "--rm", "--volumes-from"];
+    await expect(onWorker(...from, `${name}:readonly`, "skep/busybox:1", "true")).rejects.toThrow(
+      "invalid mode: readonly",
+    );
+    expect(
+      await onWorker(...from, name, "-v", "/etc:/data//", "skep/busybox:1", "ls", "/data"),
+    ).toContain("passwd");
   });
 
   test("a port with an address answers there alone, also after an update by docker", async () => {
@@ -119,6 +128,14 @@ describeWithLab("habits of Docker's users", () => {
         ).toBe(false);
     const listed = ["service", "ls", "--filter=name=hab_web", "--format={{.Ports}}"];
     expect(await cluster.skepOn("host1").output(listed)).toBe("127.0.0.1:18432->80/tcp");
+    const ofTask = [
+      "service",
+      "ps",
+      "--filter=desired-state=running",
+      "--format={{.Ports}}",
+      "hab_web",
+    ];
+    expect(await cluster.skepOn("host1").output(ofTask)).toBe("127.0.0.1:18433->80/tcp");
   });
 
   test("hosts report their ports, and those of skepd cannot be published", async () => {
@@ -141,6 +158,20 @@ describeWithLab("habits of Docker's users", () => {
     const format = "{{.Id}} {{.Attachable}} {{range $id, $_ := .Containers}}{{$id}}{{end}}";
     const inspect = ["network", "inspect", "-f", format, "hab_back"];
     expect(await onWorker(...inspect)).toBe(await cluster.docker(inspect));
+  });
+
+  test("a local network and one of the cluster cannot have the same name", async () => {
+    const create = (host: string, ...args: string[]) =>
+      cluster.dockerOn(host).output(["network", "create", ...args]);
+    for (const host of ["host1", "host2"])
+      await expect(create(host, "hab_back")).rejects.toThrow(
+        "network with name hab_back already exists",
+      );
+    await create("host1", "hab-local");
+    await expect(create("host1", "--driver=overlay", "hab-local")).rejects.toThrow(
+      "network with name hab-local already exists",
+    );
+    await cluster.docker(["network", "rm", "hab-local"]);
   });
 
   test.each(["host1", "host2"])("a container on %s shows its aliases", async (host) => {

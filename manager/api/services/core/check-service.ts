@@ -8,7 +8,7 @@ import type {
   UpdateConfig,
 } from "../../../../shared/docker-api/service-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
-import { areBoundPortsValid, BOUND_PORTS_LABEL } from "../../../../shared/model/bound-ports.js";
+import { BOUND_PORTS_LABEL, boundPortsProblem } from "../../../../shared/model/bound-ports.js";
 import { LOCAL_PORTS_LABEL, localPorts } from "../../../../shared/model/local-ports.js";
 import { VOLUMES_STAY_LABEL, volumesStay } from "../../../../shared/model/local-volumes.js";
 import { isJob } from "../../../../shared/model/service.js";
@@ -37,9 +37,10 @@ export function checkService(spec: ServiceSpec): void {
     throw new InvalidArgumentError(
       `invalid label ${LOCAL_PORTS_LABEL}=${spec.Labels?.[LOCAL_PORTS_LABEL] ?? ""}: must be a list of published ports such as 8080,53/udp, or "all"`,
     );
-  if (!areBoundPortsValid(spec))
+  const problem = boundPortsProblem(spec);
+  if (problem !== undefined)
     throw new InvalidArgumentError(
-      `invalid label ${BOUND_PORTS_LABEL}=${spec.Labels?.[BOUND_PORTS_LABEL] ?? ""}: must be a list of addresses with ports that the service publishes, such as 127.0.0.1:5432,10.0.0.5:53/udp`,
+      `invalid label ${BOUND_PORTS_LABEL}=${spec.Labels?.[BOUND_PORTS_LABEL] ?? ""}: ${problem}`,
     );
   if (volumesStay(spec.Labels) === undefined)
     throw new InvalidArgumentError(

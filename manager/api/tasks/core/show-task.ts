@@ -5,6 +5,7 @@ import type {
 } from "../../../../shared/docker-api/task.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { genericResources } from "../../../../shared/model/generic-resources.js";
+import type { HostPortConfig } from "../../../../shared/model/revision.js";
 import { isJob } from "../../../../shared/model/service.js";
 import type { ContainerStatus, Task, TaskStatus } from "../../../../shared/model/task.js";
 import { isOnDownNode } from "../../../orchestrator/core/node-eligibility.js";
@@ -39,6 +40,7 @@ export function showTask(view: StoreView, task: Task): ShownTask {
       : { AssignedGenericResources: genericResources(task.generics) }),
     Status: {
       ...showStatus(withWait(view, task, revision?.template)),
+      PortStatus: portsOf(task.status, revision?.hostPorts),
       ...(isOnDownNode(view, task) && { NodeDown: true }),
     },
     DesiredState: task.desired,
@@ -74,7 +76,6 @@ function showStatus(status: TaskStatus): ShownStatus {
     Message: status.message,
     ...(status.error === undefined || status.error === "" ? {} : { Err: status.error }),
     ...(status.container === undefined ? {} : { ContainerStatus: showContainer(status.container) }),
-    PortStatus: portsOf(status),
   };
 }
 
@@ -86,15 +87,27 @@ function showContainer(container: ContainerStatus): NonNullable<ShownStatus["Con
   };
 }
 
-function portsOf(status: TaskStatus): NonNullable<ShownStatus["PortStatus"]> {
-  const ports = status.ports ?? [];
+function portsOf(
+  { ports = [] }: TaskStatus,
+  specified: readonly HostPortConfig[] = [],
+): NonNullable<ShownStatus["PortStatus"]> {
   if (ports.length === 0) return {};
   return {
-    Ports: ports.map((port) => ({
-      Protocol: port.protocol,
-      TargetPort: port.targetPort,
-      PublishedPort: port.publishedPort,
-      PublishMode: "host",
-    })),
+    Ports: ports.map(({ protocol, publishedPort, targetPort }) => {
+      const candidates = specified.filter(
+        ({ Protocol = "tcp", TargetPort }) => Protocol === protocol && TargetPort === targetPort,
+      );
+      const { HostAddresses } =
+        candidates.find(({ PublishedPort }) => PublishedPort === publishedPort) ??
+        candidates.find(({ PublishedPort = 0 }) => PublishedPort === 0) ??
+        {};
+      return {
+        Protocol: protocol,
+        TargetPort: targetPort,
+        PublishedPort: publishedPort,
+        PublishMode: "host",
+        ...(HostAddresses && { HostAddresses: [...HostAddresses] }),
+      };
+    }),
   };
 }
