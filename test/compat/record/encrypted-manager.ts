@@ -64,6 +64,8 @@ export async function recordSecrets(folder: string): Promise<void> {
   const sample = join(folder, "backup-passphrase");
   writeDescription(sample, { state: await settledState(skepd), hidden, passphrase, unlockKey });
   await skep(skepd, `swarm backup --passphrase-file - "${sample}.skep"`, `${passphrase}\n`);
+  // The agent of a copy has this address, and would take it for a manager of its cluster.
+  await skepd.kill("SIGTERM");
 }
 
 /** The sample `locked`. Its new root waits for a worker that is down, so the state has two roots. */
