@@ -78,9 +78,18 @@ export default defineConfig({
           maxWorkers: availableParallelism() + 1,
         },
       },
-      { test: { ...common, name: "tidy", include: [TIDY] } },
-      { test: { ...common, name: "aws-cdk", include: [CDK_TESTS] } },
-      { test: { ...common, name: "slow", include: SLOW_TESTS, maxWorkers: 1 } },
+      // Projects with another number of workers cannot run in the turn of the unit tests.
+      { test: { ...common, name: "tidy", include: [TIDY], sequence: { groupOrder: 5 } } },
+      { test: { ...common, name: "aws-cdk", include: [CDK_TESTS], sequence: { groupOrder: 5 } } },
+      {
+        test: {
+          ...common,
+          name: "slow",
+          include: SLOW_TESTS,
+          maxWorkers: 1,
+          sequence: { groupOrder: 6 },
+        },
+      },
       // These files share only an engine, in which each finds its own containers by label.
       {
         test: { ...endToEnd("e2e", "e2e/{one-host,process-clusters,kernel}", 1), maxWorkers: 2 },
