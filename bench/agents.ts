@@ -10,8 +10,7 @@ import { join } from "node:path";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { Fleets } from "./agents/fleets.js";
 import { ManagerProcess } from "./agents/manager-process.js";
-import type { Progress } from "./main.js";
-import { median, type Report } from "./report.js";
+import { median, type Progress, type Report } from "./report.js";
 import { waitUntil } from "./wait-until.js";
 
 const AGENTS = 1_000;

@@ -6,10 +6,9 @@ import { setMaxListeners } from "node:events";
 
 import { systemClock } from "../shared/ports/system-clock.js";
 import { EngineCalls } from "./engine-calls.js";
-import type { Progress, Storage } from "./main.js";
 import { runLoad } from "./raft/load.js";
 import type { LoadRequest } from "./raft/member-messages.js";
-import { median, type Report } from "./report.js";
+import { median, type Progress, type Report, type Storage } from "./report.js";
 import { ThreeManagers } from "./three-managers.js";
 
 const IN_FLIGHT = 64;

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-import type { Progress } from "./main.js";
+import type { Progress } from "./report.js";
 
 export interface BenchEngine {
   readonly socket: string;

@@ -8,10 +8,9 @@ import { assert } from "../shared/errors/assert.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { benchEngine } from "./bench-engine.js";
 import { EngineCalls } from "./engine-calls.js";
-import type { Progress, Storage } from "./main.js";
 import { OneHost } from "./one-host.js";
 import { RawContainers } from "./raw-containers.js";
-import { median, type Report } from "./report.js";
+import { median, type Progress, type Report, type Storage } from "./report.js";
 import { RunContainers } from "./run-containers.js";
 import { RUN_LABEL, StartEvents } from "./start-events.js";
 

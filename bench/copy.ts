@@ -9,8 +9,7 @@ import { join } from "node:path";
 import { Laboratory } from "../deploy/lab/laboratory.js";
 import { runProgram } from "../deploy/lab/run-program.js";
 import { assert } from "../shared/errors/assert.js";
-import type { Progress } from "./main.js";
-import { type Figure, median, type Report } from "./report.js";
+import { type Figure, median, type Progress, type Report } from "./report.js";
 import { waitUntil } from "./wait-until.js";
 
 const FILE_MB = 1_000;

@@ -3,8 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { type Part, processorSeconds } from "./cost/host-usage.js";
 import { MeasuredService, type Networking, NETWORKINGS, TASKS } from "./cost/measured-service.js";
-import type { Progress } from "./main.js";
-import type { Figure, Report } from "./report.js";
+import type { Figure, Progress, Report } from "./report.js";
 
 /** For what follows the last container: names, statuses, removals. */
 const SETTLE_MS = 3_000;

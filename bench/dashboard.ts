@@ -10,8 +10,7 @@ import type { Browser, Page } from "playwright-core";
 import { DashboardProxy } from "../cli/dashboard/dashboard-proxy.js";
 import { launchChromium } from "../test/browser/chromium.js";
 import { LargeCluster } from "./large/large-cluster.js";
-import type { Progress } from "./main.js";
-import { median, type Report } from "./report.js";
+import { median, type Progress, type Report } from "./report.js";
 import { waitUntil } from "./wait-until.js";
 
 const SERVICES = 500;

@@ -9,8 +9,7 @@ import { DemoFailure } from "../deploy/demo/demo-failure.js";
 import { assert } from "../shared/errors/assert.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { EngineCalls } from "./engine-calls.js";
-import type { Progress } from "./main.js";
-import type { Report } from "./report.js";
+import type { Progress, Report } from "./report.js";
 import { ThreeManagers } from "./three-managers.js";
 
 const UPDATES = 1_000_000;

@@ -3,8 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { memoryMb, type Part, processorSeconds } from "./cost/host-usage.js";
 import { MeasuredService } from "./cost/measured-service.js";
-import type { Progress } from "./main.js";
-import type { Figure, Report } from "./report.js";
+import type { Figure, Progress, Report } from "./report.js";
 
 const SETTLE_MS = 30_000;
 /** A multiple of the periods of the daemon's checks. In a single minute, one burst would dominate. */

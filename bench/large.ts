@@ -3,10 +3,9 @@
  * manager process. Services are scaled one by one while a client lists them continuously.
  */
 import { systemClock } from "../shared/ports/system-clock.js";
+import type { LoopDelay } from "./agents/loop-probe.js";
 import { LargeCluster } from "./large/large-cluster.js";
-import type { LoopDelay } from "./large/loop-probe.js";
-import type { Progress } from "./main.js";
-import { median, type Report } from "./report.js";
+import { median, type Progress, type Report } from "./report.js";
 
 const SERVICES = 1_000;
 const REPLICAS = 10;

@@ -14,17 +14,11 @@ import { benchLarge } from "./large.js";
 import { benchNetwork } from "./network.js";
 import { benchRaft } from "./raft.js";
 import { benchRecover } from "./recover.js";
-import { jsonReport, type Report, textReport } from "./report.js";
+import { jsonReport, type Progress, type Report, type Storage, textReport } from "./report.js";
 import { benchSchedule } from "./schedule.js";
 import { benchShells } from "./shells.js";
 import { benchSteady } from "./steady.js";
 import { benchUpdate } from "./update.js";
-
-/** Written to standard error, so that standard output has the report only. */
-export type Progress = (line: string) => void;
-
-/** Of the managers' logs and snapshots. */
-export type Storage = "plain" | "encrypted";
 
 type Bench = (progress: Progress, storage: Storage) => Promise<Report>;
 

@@ -7,10 +7,9 @@ import { spawnSync } from "node:child_process";
 import { hasApt } from "../deploy/provision/apt.mjs";
 import { ENGINE_PACKAGES, installMissing } from "../deploy/provision/packages.mjs";
 import { PATH } from "../test/network/namespaces.js";
-import type { Progress } from "./main.js";
 import { measurePaths } from "./network/paths.js";
 import { measureProgramming } from "./network/programming.js";
-import type { Report } from "./report.js";
+import type { Progress, Report } from "./report.js";
 
 const LOCAL_TASKS = 30;
 /** Programs that the measurement and the networks need. */

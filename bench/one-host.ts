@@ -3,7 +3,7 @@ import type { Daemon } from "../deploy/demo/daemon.js";
 import type { ServiceSpec } from "../shared/docker-api/service-spec.js";
 import type { SwarmInitRequest } from "../shared/docker-api/swarm-spec.js";
 import { BenchCluster, START_LIMIT_MS } from "./bench-cluster.js";
-import type { Storage } from "./main.js";
+import type { Storage } from "./report.js";
 import { waitUntil } from "./wait-until.js";
 
 const LISTEN: SwarmInitRequest = { ListenAddr: "127.0.0.1:0", AdvertiseAddr: "127.0.0.1" };

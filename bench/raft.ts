@@ -8,11 +8,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { LabError } from "../deploy/lab/lab-error.js";
-import type { Progress, Storage } from "./main.js";
 import { EtcdMembers, provideEtcd } from "./raft/etcd.js";
 import type { LoadFigures } from "./raft/member-messages.js";
 import { Members } from "./raft/members.js";
-import { type Figure, median, type Report } from "./report.js";
+import { type Figure, median, type Progress, type Report, type Storage } from "./report.js";
 
 const IN_FLIGHT = [1, 16, 64, 256, 1_024] as const;
 const ENTRY_BYTES = 256;

@@ -8,12 +8,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { Laboratory } from "../deploy/lab/laboratory.js";
-import type { Progress } from "./main.js";
 import { type ClientRound, loseServers } from "./recover/client-loss.js";
 import { LeaderLoss, type LeaderRound } from "./recover/leader-loss.js";
 import { loseSwarmHost } from "./recover/swarm-loss.js";
 import { WorkerLoss, type WorkerRound } from "./recover/worker-loss.js";
-import { type Figure, median, type Report } from "./report.js";
+import { type Figure, median, type Progress, type Report } from "./report.js";
 
 /** Enough hosts that none is lost often enough to count as flapping. */
 const HOSTS = 5;

@@ -1,6 +1,12 @@
 /** Output of a benchmark: its figures with their targets, and the machine. */
 import { cpus, release, totalmem } from "node:os";
 
+/** Written to standard error, so that standard output has the report only. */
+export type Progress = (line: string) => void;
+
+/** Of the managers' logs and snapshots. */
+export type Storage = "plain" | "encrypted";
+
 export interface Figure {
   /** As in the tables of `docs/benchmarks.md`. */
   readonly name: string;

@@ -2,7 +2,7 @@
  * Scheduling speed with the cluster sizes of SwarmKit's scheduler benchmark: from the start of the
  * scheduler to the last assignment committed in the store, with an in-memory log as in SwarmKit's.
  */
-import { Scheduler } from "../manager/scheduler/scheduler.js";
+import { Scheduler } from "../manager/orchestration/scheduler/scheduler.js";
 import type { Change } from "../manager/store/core/change.js";
 import { createMemoryStore } from "../manager/store/memory-store.js";
 import type { StoreAccess } from "../manager/store/store-access.js";
@@ -14,8 +14,7 @@ import { revisionHash } from "../shared/model/revision.js";
 import type { Task } from "../shared/model/task.js";
 import { silentLogger } from "../shared/ports/logger.js";
 import { systemClock } from "../shared/ports/system-clock.js";
-import type { Progress } from "./main.js";
-import { type Figure, median, type Report } from "./report.js";
+import { type Figure, median, type Progress, type Report } from "./report.js";
 
 interface Shape {
   readonly name: string;

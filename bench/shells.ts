@@ -13,8 +13,7 @@ import { IMAGE } from "../deploy/provision/image.mjs";
 import { assert } from "../shared/errors/assert.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { EngineCalls } from "./engine-calls.js";
-import type { Progress } from "./main.js";
-import { median, type Report } from "./report.js";
+import { median, type Progress, type Report } from "./report.js";
 
 const TASKS = 20;
 const SHELLS = 100;

@@ -14,7 +14,6 @@ import { systemClock } from "../shared/ports/system-clock.js";
 import { startBusyLoops } from "./busy-loops.js";
 import { EngineCalls } from "./engine-calls.js";
 import { HostContainers } from "./host-containers.js";
-import type { Progress } from "./main.js";
 import {
   LIMIT_MS,
   REPLICAS_PER_HOST,
@@ -22,7 +21,7 @@ import {
   serviceSpec,
   untilAllReady,
 } from "./recover/recovering-service.js";
-import type { Figure, Report } from "./report.js";
+import type { Figure, Progress, Report } from "./report.js";
 
 const RUN = "steady";
 const PHASE_MS = 120_000;

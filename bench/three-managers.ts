@@ -7,7 +7,7 @@ import type { RaftReport } from "../shared/docker-api/raft-report.js";
 import type { SwarmInitRequest, SwarmSpec } from "../shared/docker-api/swarm-spec.js";
 import { assert } from "../shared/errors/assert.js";
 import { BenchCluster, START_LIMIT_MS } from "./bench-cluster.js";
-import type { Storage } from "./main.js";
+import type { Storage } from "./report.js";
 import { waitUntil } from "./wait-until.js";
 
 const HERE = { ListenAddr: "127.0.0.1:0", AdvertiseAddr: "127.0.0.1" };

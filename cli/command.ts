@@ -1,7 +1,7 @@
 /** Definition of a command: its flags, its arguments, and the function that runs it. */
-import type { CompletionSource } from "./completion/sources.js";
 import type { CommandContext } from "./context.js";
 import { UsageError } from "./errors.js";
+import type { CompletionSource } from "./flags/completion-sources.js";
 import type { FlagSet, FlagValues } from "./flags/flag.js";
 import { type FlagPosition, parseLine } from "./flags/parse-line.js";
 

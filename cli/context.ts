@@ -5,7 +5,8 @@
 import type { Readable } from "node:stream";
 
 import type { Clock } from "../shared/ports/clock.js";
-import type { Client } from "./client.js";
+import type { Client } from "./daemon/client.js";
+import type { Environment } from "./daemon/endpoint.js";
 
 export interface OutputStream {
   /** Bytes, such as those of a task's log, are written unchanged. */
@@ -37,8 +38,6 @@ export interface InputStream {
   /** @returns a function that ends it */
   onResize(listener: () => void): () => void;
 }
-
-export type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface CommandContext {
   readonly stdout: OutputStream;

@@ -3,18 +3,18 @@ import { ClusterError } from "../shared/errors/cluster-error.js";
 import type { Clock } from "../shared/ports/clock.js";
 import { SKEP_VERSION } from "../shared/skep-version.js";
 import { decodeText } from "../shared/text-file.js";
-import { API_VERSION, Client } from "./client.js";
 import type { Command, CommandGroup } from "./command.js";
 import { COMMAND_TREE, findSubcommand } from "./command-tree.js";
-import type { CommandContext, Environment, OutputStream } from "./context.js";
-import { chooseAddress, parseAddress } from "./endpoint.js";
+import type { CommandContext, OutputStream } from "./context.js";
+import { API_VERSION, Client } from "./daemon/client.js";
+import { chooseAddress, type Environment, parseAddress } from "./daemon/endpoint.js";
+import { waitForSocket } from "./daemon/wait-for-socket.js";
 import { exitStatusOf, UsageError } from "./errors.js";
 import { type FlagSet, text } from "./flags/flag.js";
 import { toggle } from "./flags/numbers.js";
 import { parseLine } from "./flags/parse-line.js";
 import { commandHelp, nounHelp, programHelp } from "./help.js";
 import { printableOutput } from "./printable-output.js";
-import { waitForSocket } from "./wait-for-socket.js";
 
 const PROGRAM = "skep";
 

@@ -1,11 +1,11 @@
 /** The loops that a manager starts in each term in which it leads. */
-import { RootRotator } from "./ca/root-rotator.js";
-import type { Consensus, ConsensusOptions } from "./consensus.js";
-import type { LeaderLoop } from "./leader-loops.js";
-import { TaskStartMeter } from "./metrics/task-start-meter.js";
-import { KeyRotator } from "./network-keys/key-rotator.js";
-import { NodeReplacer } from "./node-replacement/node-replacer.js";
-import { MembershipReconciler } from "./raft-membership/membership-reconciler.js";
+import type { Consensus, ConsensusOptions } from "./consensus/consensus.js";
+import { MembershipReconciler } from "./consensus/membership/membership-reconciler.js";
+import { NodeReplacer } from "./consensus/node-replacement/node-replacer.js";
+import type { LeaderLoop } from "./loops/leader-loops.js";
+import { TaskStartMeter } from "./monitoring/metrics/task-start-meter.js";
+import { KeyRotator } from "./networks/keys/key-rotator.js";
+import { RootRotator } from "./trust/ca/root-rotator.js";
 
 /** @param ofTasks the dispatcher and the loops of tasks, which other parts of the manager use, too */
 export function loopsOfLeader(

@@ -14,40 +14,44 @@ import type { HostPort } from "../shared/rpc/host-port.js";
 import { FIND_NAMED_IMAGES } from "../shared/rpc/images-rpc.js";
 import type { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { CertifiedNode } from "../shared/rpc/tls-identity.js";
-import { RecentlyReleased } from "./allocator/core/recently-released.js";
-import type { ApiManager, Backup, ManagerAddress, ManagerReachability } from "./api/api-host.js";
-import { AttachmentService } from "./attachments/attachment-service.js";
-import { Autolock } from "./autolock/autolock.js";
-import { KeyConfirmation } from "./autolock/key-confirmation.js";
-import { SpareKeys } from "./autolock/spare-keys.js";
-import { Issuer } from "./ca/issuer.js";
-import { Consensus, type ConsensusOptions } from "./consensus.js";
-import { Dispatcher } from "./dispatcher/dispatcher.js";
-import { answers } from "./dispatcher/restarting-daemons.js";
-import { EventLog } from "./events/event-log.js";
-import { type LeaderObservations, NO_OBSERVATIONS } from "./explain/core/leader-observations.js";
-import { createBackup } from "./force-new-cluster.js";
-import { CallForwarder } from "./forward/call-forwarder.js";
-import { CallerAccess } from "./forward/caller-access.js";
-import { type HttpAnswer, type HttpRequest, REQUEST } from "./forward/forward-rpc.js";
-import { LeaderClient, type LeaderLocation } from "./forward/leader-client.js";
-import { findNamedImages } from "./images/named-images.js";
-import { LeaderLoops } from "./leader-loops.js";
-import { loopsOfLeader } from "./loops-of-leader.js";
-import type { LeaderFigures } from "./metrics/core/cluster-metrics.js";
-import { NodeAccess } from "./node-access.js";
-import { replacementObstacle } from "./node-replacement/node-replacer.js";
+import type { ApiManager } from "./api/api-host.js";
+import { Consensus, type ConsensusOptions } from "./consensus/consensus.js";
+import { type Backup, createBackup } from "./consensus/force-new-cluster.js";
+import type { ManagerAddress, ManagerReachability } from "./consensus/membership/manager-list.js";
 import {
   JOIN_RAFT,
   type JoinRaftRequest,
   type JoinRaftResponse,
   LEAVE_RAFT,
-} from "./raft-membership/membership-rpc.js";
-import { MembershipService } from "./raft-membership/membership-service.js";
-import { publishAddress } from "./raft-membership/publish-address.js";
-import { raftReport } from "./raft-membership/raft-report.js";
+} from "./consensus/membership/membership-rpc.js";
+import { MembershipService } from "./consensus/membership/membership-service.js";
+import { publishAddress } from "./consensus/membership/publish-address.js";
+import { replacementObstacle } from "./consensus/node-replacement/node-replacer.js";
+import { raftReport } from "./consensus/raft-report.js";
+import { Dispatcher } from "./dispatcher/dispatcher.js";
+import { answers } from "./dispatcher/restarting-daemons.js";
+import { CallForwarder } from "./forward/call-forwarder.js";
+import { CallerAccess } from "./forward/caller-access.js";
+import { type HttpAnswer, type HttpRequest, REQUEST } from "./forward/forward-rpc.js";
+import { LeaderClient, type LeaderLocation } from "./forward/leader-client.js";
+import { LeaderLoops } from "./loops/leader-loops.js";
+import { loopsOfLeader } from "./loops-of-leader.js";
+import { EventLog } from "./monitoring/events/event-log.js";
+import type { LeaderFigures } from "./monitoring/metrics/core/cluster-metrics.js";
+import { AttachmentService } from "./networks/attachments/attachment-service.js";
+import { NodeAccess } from "./node-access/node-access.js";
+import { RecentlyReleased } from "./orchestration/allocator/core/recently-released.js";
+import { findNamedImages } from "./orchestration/named-images.js";
+import {
+  type LeaderObservations,
+  NO_OBSERVATIONS,
+} from "./orchestration/orchestrator/core/leader-observations.js";
+import { TaskLoops } from "./orchestration/task-loops.js";
 import type { Store } from "./store/store.js";
-import { TaskLoops } from "./task-loops.js";
+import { Autolock } from "./trust/autolock/autolock.js";
+import { KeyConfirmation } from "./trust/autolock/key-confirmation.js";
+import { SpareKeys } from "./trust/autolock/spare-keys.js";
+import { Issuer } from "./trust/ca/issuer.js";
 
 export interface ManagerOptions extends Omit<ConsensusOptions, "onLeader" | "onLeadership"> {
   /** Answers public API requests that other managers forward. */

@@ -4,7 +4,7 @@
  */
 import { join } from "node:path";
 
-import type { ManagerAddress } from "../manager/api/api-host.js";
+import type { ManagerAddress } from "../manager/consensus/membership/manager-list.js";
 import type { Manager, ManagerOptions } from "../manager/manager.js";
 import { EngineUnavailableError } from "../shared/errors/engine-errors.js";
 import type { NodeId } from "../shared/model/ids.js";
@@ -16,17 +16,17 @@ import type { AttachmentReconciler } from "../worker/agent/attachment-reconciler
 import { runConcurrently } from "../worker/agent/run-concurrently.js";
 import { TaskDb } from "../worker/agent/task-db.js";
 import { answerProbes } from "../worker/witness/answer-probes.js";
-import { selfAddress } from "./addresses.js";
-import { removeClusterState } from "./cluster-state.js";
-import { FormerEngine } from "./former-engine.js";
-import type { NodeIdentity } from "./identity.js";
-import { reportLocked } from "./lock-reporter.js";
-import { ManagerClient, type ManagerClientOptions } from "./manager-client.js";
-import { ManagerRole } from "./manager-role.js";
-import { type NodeSettings, writeNodeSettings } from "./node-settings.js";
-import { ownPorts, type ServedAddresses } from "./own-ports.js";
-import { RootFollower } from "./root-follower.js";
-import { type LeaveManner, Worker, type WorkerOptions } from "./worker.js";
+import { selfAddress } from "./addresses/addresses.js";
+import { ownPorts, type ServedAddresses } from "./addresses/own-ports.js";
+import { ManagerRole } from "./as-manager/manager-role.js";
+import { FormerEngine } from "./as-worker/former-engine.js";
+import { type LeaveManner, Worker, type WorkerOptions } from "./as-worker/worker.js";
+import { removeClusterState } from "./data-folder/cluster-state.js";
+import { type NodeSettings, writeNodeSettings } from "./data-folder/node-settings.js";
+import type { NodeIdentity } from "./identity/identity.js";
+import { RootFollower } from "./identity/root-follower.js";
+import { reportLocked } from "./manager-calls/lock-reporter.js";
+import { ManagerClient, type ManagerClientOptions } from "./manager-calls/manager-client.js";
 
 export interface ClusterNodeOptions
   extends

@@ -5,23 +5,23 @@
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 
-import type { RemoteListener } from "../manager/api/access/remote-listener.js";
 import type { ApiHost } from "../manager/api/api-host.js";
 import { notAManager, notInSwarm, swarmLocked } from "../manager/api/core/not-a-manager.js";
+import type { RemoteListener } from "../manager/api/remote-listener.js";
 import { type ApiServer, createApiServer } from "../manager/api/server.js";
 import type { Manager } from "../manager/manager.js";
 import { EngineClient } from "../shared/engine-client.js";
 import { ClusterError, NoLeaderError } from "../shared/errors/cluster-error.js";
 import type { Measurements } from "../shared/metrics/measurements.js";
 import type { HostPort } from "../shared/rpc/host-port.js";
-import { apiNames } from "./api-names.js";
-import { type DataLock, lockDataDir } from "./data-lock.js";
-import { EngineSelection, type EngineSelectionOptions } from "./engine-selection.js";
-import { interfaceAddresses } from "./interface-addresses.js";
-import type { AutomaticJoin, JoinAutomation } from "./join-automation.js";
+import { apiNames } from "./addresses/api-names.js";
+import { interfaceAddresses } from "./addresses/interface-addresses.js";
+import type { AutomaticJoin, JoinAutomation } from "./automatic-join/join-automation.js";
+import { type DataLock, lockDataDir } from "./data-folder/data-lock.js";
+import { EngineSelection, type EngineSelectionOptions } from "./engine/engine-selection.js";
+import { NodeLifecycle, type NodeLifecycleOptions } from "./lifecycle/node-lifecycle.js";
 import { MetricsServer } from "./monitoring/metrics-server.js";
 import { Monitoring } from "./monitoring/monitoring.js";
-import { NodeLifecycle, type NodeLifecycleOptions } from "./node-lifecycle.js";
 import type { ActivatedSocket } from "./systemd/activated-socket.js";
 
 /** The agent checks its engine every two seconds, and waits for an answer for three. */
@@ -101,7 +101,7 @@ export class Skepd {
       skepd.#remoteApi = await listenRemotely(api, membership, options);
       const { automaticJoin } = options;
       if (automaticJoin !== undefined) {
-        const { JoinAutomation: Automation } = await import("./join-automation.js");
+        const { JoinAutomation: Automation } = await import("./automatic-join/join-automation.js");
         skepd.#joining = new Automation({ ...options, ...automaticJoin, lifecycle: membership });
       }
       return skepd;
@@ -178,7 +178,7 @@ async function listenRemotely(
   { clock, hostname, logger, remoteApi }: SkepdOptions,
 ): Promise<RemoteListener | undefined> {
   if (remoteApi === undefined) return undefined;
-  const { RemoteListener: Listener } = await import("../manager/api/access/remote-listener.js");
+  const { RemoteListener: Listener } = await import("../manager/api/remote-listener.js");
   return await Listener.listen(remoteApi.address, {
     api,
     manager: () => managerOf(membership),

@@ -7,8 +7,12 @@ import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, test } from "vitest";
 import { parse } from "yaml";
 
-import { configurableOptions, DEFAULT_CONFIG_PATH, isRepeatable } from "../node/config-file.js";
-import { flagParser, type Flags, readFlags } from "../node/flags.js";
+import {
+  configurableOptions,
+  DEFAULT_CONFIG_PATH,
+  isRepeatable,
+} from "../node/config/config-file.js";
+import { flagParser, type Flags, readFlags } from "../node/config/flags.js";
 
 const folder = mkdtempSync(join(tmpdir(), "skep-config-"));
 afterAll(() => {

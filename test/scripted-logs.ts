@@ -1,6 +1,6 @@
 /** Nodes whose tasks have scripted logs, connected to a manager's log streams by real gRPC. */
-import { LOG_STREAMS, type LogStreams } from "../manager/logs/log-streams.js";
-import { MessageStreams } from "../manager/message-streams.js";
+import { LOG_STREAMS, type LogStreams } from "../manager/node-access/logs/log-streams.js";
+import { MessageStreams } from "../manager/node-access/message-streams.js";
 import { UnavailableError } from "../shared/errors/cluster-error.js";
 import type { NodeId, TaskId } from "../shared/model/ids.js";
 import type { LogLine, LogLines, LogOptions, LogStream } from "../shared/model/task-log.js";

@@ -4,9 +4,9 @@
  */
 // A host loads these late. Compiling them takes seconds, which must not count as a test's waiting.
 import "../node/cluster-node.js";
-import "../node/create-cluster.js";
-import "../node/join-cluster.js";
-import "../node/local-manager.js";
+import "../node/lifecycle/create-cluster.js";
+import "../node/lifecycle/join-cluster.js";
+import "../node/as-manager/local-manager.js";
 
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -14,7 +14,7 @@ import { join } from "node:path";
 
 import { onTestFinished } from "vitest";
 
-import { NodeLifecycle, type NodeLifecycleOptions } from "../node/node-lifecycle.js";
+import { NodeLifecycle, type NodeLifecycleOptions } from "../node/lifecycle/node-lifecycle.js";
 import type { SwarmInitRequest } from "../shared/docker-api/swarm-spec.js";
 import { systemRandom } from "../shared/ports/system-random.js";
 import { RELAXED_DISPATCHER, RELAXED_ELECTION_TICKS } from "./e2e/failure-detection.js";

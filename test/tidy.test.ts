@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 
 import { expect, test } from "vitest";
 
+import { importCycles } from "./tidy/cycles.js";
 import { deadFiles, entriesWithoutFile } from "./tidy/dead-files.js";
 import { earlyReturns } from "./tidy/early-returns.js";
 import { earlyImports } from "./tidy/late-code.js";
@@ -22,6 +23,7 @@ const RULES: readonly (readonly [name: string, rule: (tree: Tree) => readonly Fi
   ["files start with a comment on their purpose", filesWithoutHeader],
   ["file names are specific", vagueFileNames],
   ["imports respect the layers", wrongImports],
+  ["no imports run in a circle", importCycles],
   ["skepd loads the code of a node, and of a manager, when it needs it", earlyImports],
   ["core/ uses no clock and no randomness", globalClockAndRandom],
   ["no unfinished work, disabled tests or machine-specific paths", forbiddenWords],

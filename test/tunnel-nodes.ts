@@ -1,8 +1,8 @@
 /** Nodes whose containers are reached through a manager's tunnels, over real gRPC. */
 import type { Duplex } from "node:stream";
 
-import type { AgentStreamsOptions } from "../manager/agent-streams.js";
-import { type TunnelLimits, Tunnels } from "../manager/tunnels/tunnels.js";
+import type { AgentStreamsOptions } from "../manager/node-access/agent-streams.js";
+import { type TunnelLimits, Tunnels } from "../manager/node-access/tunnels/tunnels.js";
 import type { NodeReport } from "../shared/docker-api/cluster-usage.js";
 import { EngineClient } from "../shared/engine-client.js";
 import { UnavailableError } from "../shared/errors/cluster-error.js";

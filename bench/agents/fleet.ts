@@ -6,7 +6,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 
-import { joinCluster } from "../../node/identity.js";
+import { joinCluster } from "../../node/identity/identity.js";
 import { silentLogger } from "../../shared/ports/logger.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { systemClock } from "../../shared/ports/system-clock.js";

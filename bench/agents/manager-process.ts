@@ -6,10 +6,10 @@ import { join } from "node:path";
 import { SKEPD } from "../../deploy/lab/built-programs.js";
 import { endProcess, freePorts } from "../child-processes.js";
 import { EngineCalls } from "../engine-calls.js";
-import type { LoopDelay } from "../large/loop-probe.js";
 import { waitUntil } from "../wait-until.js";
+import type { LoopDelay } from "./loop-probe.js";
 
-const PROBE = new URL("../large/loop-probe.js", import.meta.url).href;
+const PROBE = new URL("./loop-probe.js", import.meta.url).href;
 const START_LIMIT_MS = 30_000;
 /** `sysconf(_SC_CLK_TCK)`, which is 100 on every Linux that Node supports. */
 const TICKS_PER_SECOND = 100;

@@ -6,8 +6,8 @@ import { Laboratory } from "../../deploy/lab/laboratory.js";
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { EngineCalls } from "../engine-calls.js";
 import { HostContainers } from "../host-containers.js";
-import type { Progress } from "../main.js";
 import { LIMIT_MS, serviceSpec } from "../recover/recovering-service.js";
+import type { Progress } from "../report.js";
 
 export const TASKS = 30;
 const NAME = "measured";

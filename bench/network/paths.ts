@@ -21,7 +21,7 @@ import {
   serviceOf,
   type TestNetwork,
 } from "../../test/network/two-hosts.js";
-import { bridgeName } from "../../worker/network/overlay/core/link-names.js";
+import { bridgeName } from "../../worker/network/kernel/core/link-names.js";
 import { VipReconciler } from "../../worker/network/vip/vip-reconciler.js";
 import { median } from "../report.js";
 import { installHandWrittenRules, removeHandWrittenRules } from "./hand-written-rules.js";

@@ -1,5 +1,5 @@
 /** IPC messages between the benchmark and the process of one manager. */
-import type { Storage } from "../main.js";
+import type { Storage } from "../report.js";
 
 export interface StartRequest {
   readonly kind: "start";

@@ -7,14 +7,14 @@ import {
   createAuthority,
   createCertificateRequest,
   issueCertificate,
-} from "../../manager/ca/authority.js";
+} from "../../manager/trust/ca/authority.js";
 import { assert } from "../../shared/errors/assert.js";
 import type { Authority } from "../../shared/model/cluster.js";
 import { type ClusterId, newId, type NodeId } from "../../shared/model/ids.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { systemRandom } from "../../shared/ports/system-random.js";
 import { askProcess, endProcess, freePorts } from "../child-processes.js";
-import type { Storage } from "../main.js";
+import type { Storage } from "../report.js";
 import type { LoadFigures, LoadRequest, MemberRequest, MemberResponse } from "./member-messages.js";
 
 const PROGRAM = fileURLToPath(new URL("./member-process.js", import.meta.url));

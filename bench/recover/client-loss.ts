@@ -7,7 +7,7 @@ import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.
 import { GREETER, LastingClient } from "../../test/network/lasting-client.js";
 import { EngineCalls } from "../engine-calls.js";
 import { HostContainers } from "../host-containers.js";
-import type { Progress } from "../main.js";
+import type { Progress } from "../report.js";
 import { waitUntil } from "../wait-until.js";
 import { LIMIT_MS, serviceSpec, untilAllReady } from "./recovering-service.js";
 

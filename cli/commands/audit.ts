@@ -4,7 +4,8 @@ import { defineCommand, NO_ARGUMENTS } from "../command.js";
 import { type FlagSet, text } from "../flags/flag.js";
 import { unixTime } from "../flags/unix-time.js";
 import { ellipsis } from "../output/human.js";
-import { LIST_FORMAT_FLAG, type ListView, printList } from "../output/list-format.js";
+import { LIST_FORMAT_FLAG, printList } from "../output/list-format.js";
+import type { ListView } from "../output/table.js";
 
 /** Keeps a row on one line of most terminals. */
 const FIELDS_WIDTH = 50;

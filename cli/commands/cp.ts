@@ -11,9 +11,9 @@ import {
 } from "../archive/copy-target.js";
 import { packFiles } from "../archive/pack-files.js";
 import { unpackFiles } from "../archive/unpack-files.js";
-import type { Client } from "../client.js";
 import { defineCommand } from "../command.js";
 import { type CommandContext, printLine } from "../context.js";
+import type { Client } from "../daemon/client.js";
 import { BadValueError, DaemonResponseError, UsageError } from "../errors.js";
 import { toggle } from "../flags/numbers.js";
 import { containerReference } from "./task-reference.js";

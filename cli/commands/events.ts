@@ -2,8 +2,8 @@
 
 import { textLines } from "../../shared/text-lines.js";
 import { defineCommand, NO_ARGUMENTS } from "../command.js";
-import { words } from "../completion/sources.js";
 import { printLine } from "../context.js";
+import { words } from "../flags/completion-sources.js";
 import { filter, filterQuery } from "../flags/filter.js";
 import { type FlagSet, text } from "../flags/flag.js";
 import { unixTime } from "../flags/unix-time.js";

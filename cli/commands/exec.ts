@@ -4,11 +4,11 @@ import { finished } from "node:stream/promises";
 
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import type { Clock } from "../../shared/ports/clock.js";
-import type { Client } from "../client.js";
 import { defineCommand } from "../command.js";
-import { namesOf } from "../completion/sources.js";
 import type { CommandContext } from "../context.js";
+import type { Client } from "../daemon/client.js";
 import { CommandLostError, CommandStatusError } from "../errors.js";
+import { namesOf } from "../flags/completion-sources.js";
 import { repeatable, text } from "../flags/flag.js";
 import { collectVariables, parseVariable } from "../flags/key-values.js";
 import { toggle } from "../flags/numbers.js";

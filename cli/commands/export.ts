@@ -1,6 +1,6 @@
 /** `skep export`: writes the services of the swarm as stack files for Docker Swarm. */
 import { defineCommand, NO_ARGUMENTS } from "../command.js";
-import { namesOf } from "../completion/sources.js";
+import { namesOf } from "../flags/completion-sources.js";
 import { type FlagSet, list, text } from "../flags/flag.js";
 import { toggle } from "../flags/numbers.js";
 

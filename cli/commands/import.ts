@@ -1,8 +1,8 @@
 /** `skep import`: takes over the services of a Docker Swarm. */
 import { defineCommand, NO_ARGUMENTS } from "../command.js";
-import { words } from "../completion/sources.js";
 import { BadValueError, UsageError } from "../errors.js";
 import { positiveDuration } from "../flags/amounts.js";
+import { words } from "../flags/completion-sources.js";
 import { type FlagSet, list, repeatable, single, text } from "../flags/flag.js";
 import { toggle } from "../flags/numbers.js";
 

@@ -1,7 +1,7 @@
 /** Commands that take a task also take the name of a service with one running task. */
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
-import type { Client } from "../client.js";
+import type { Client } from "../daemon/client.js";
 import { UsageError } from "../errors.js";
 import { filterQuery } from "../flags/filter.js";
 import { unless } from "../optional-answer.js";

@@ -1,10 +1,10 @@
 /** Computes shell completions: commands, flags, values of flags, and names of cluster objects. */
 import type { Command, Subcommand } from "../command.js";
 import { COMMAND_TREE, findSubcommand } from "../command-tree.js";
-import type { Environment } from "../context.js";
+import type { Environment } from "../daemon/endpoint.js";
+import type { CompletionSource, NamedObject } from "../flags/completion-sources.js";
 import type { Flag, FlagSet } from "../flags/flag.js";
 import { cut } from "../flags/parse-line.js";
-import type { CompletionSource, NamedObject } from "./sources.js";
 
 export interface Candidate {
   readonly word: string;

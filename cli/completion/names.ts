@@ -11,9 +11,9 @@ import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { STACK_LABEL } from "../../shared/model/stack.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { printable } from "../../shared/printable-text.js";
-import type { Client } from "../client.js";
+import type { Client } from "../daemon/client.js";
 import { UsageError } from "../errors.js";
-import type { NamedObject } from "./sources.js";
+import type { NamedObject } from "../flags/completion-sources.js";
 
 /** A completion that takes longer is of no use at a prompt. */
 const TIMEOUT_MS = 2000;

@@ -17,7 +17,7 @@ import { type Duplex, pipeline } from "node:stream";
 
 import type { VersionedPath } from "../../shared/docker-api/core/versioned-path.js";
 import { type ErrorReply, HttpProxy, responseOn, sendError } from "../../shared/http-proxy.js";
-import { USER_AGENT } from "../client.js";
+import { USER_AGENT } from "../daemon/client.js";
 
 const LOOPBACK = "127.0.0.1";
 const REFUSAL = { status: 403, message: "open the address that skep dashboard has printed" };

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import type { Environment } from "../context.js";
+import type { Environment } from "../daemon/endpoint.js";
 
 /** Through a private file that leads there, because all users can read the arguments of a program. */
 export function openBrowser(url: string, env: Environment): void {

@@ -92,3 +92,23 @@ export function parseDnsSearch(input: string): string {
   if (!valid) throw new BadValueError(`${input} is not a valid domain`);
   return domain;
 }
+
+/**
+ * Reads the Linux capabilities that a user adds or drops.
+ * Adding wins over dropping, and `ALL` replaces all other names. Without duplicates, sorted.
+ */
+export function capabilities(
+  added: readonly string[],
+  dropped: readonly string[],
+): { add: string[]; drop: string[] } {
+  const add = capabilityList(added);
+  const drop = capabilityList(dropped).filter((capability) => !add.includes(capability));
+  return { add, drop };
+}
+
+function capabilityList(input: readonly string[]): string[] {
+  const names = new Set(input.map(normalizeCapability));
+  // `RESET` has no meaning for a new service.
+  names.delete("RESET");
+  return names.has("ALL") ? ["ALL"] : [...names].sort();
+}

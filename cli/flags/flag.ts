@@ -1,7 +1,7 @@
 /**
  * Flags as data: name, type, parser. The parser, `--help` and shell completion use the same table.
  */
-import type { CompletionSource } from "../completion/sources.js";
+import type { CompletionSource } from "./completion-sources.js";
 
 export interface Flag<T> {
   /** One letter, without its dash. */

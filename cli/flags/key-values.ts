@@ -1,5 +1,5 @@
 /** Labels and environment variables: `key=value`, in flags and in files. */
-import type { Environment } from "../context.js";
+import type { Environment } from "../daemon/endpoint.js";
 import { BadValueError } from "../errors.js";
 import { cut } from "./parse-line.js";
 

@@ -9,7 +9,7 @@ import type { Secret } from "../../shared/docker-api/secret.js";
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { SystemInfo } from "../../shared/docker-api/system.js";
 import type { Task } from "../../shared/docker-api/task.js";
-import type { Client } from "../client.js";
+import type { Client } from "../daemon/client.js";
 import { DaemonResponseError } from "../errors.js";
 import { filterQuery } from "../flags/filter.js";
 import { withNamedReferences } from "./named-references.js";

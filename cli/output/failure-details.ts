@@ -3,7 +3,7 @@ import type { ServiceExplanation } from "../../shared/docker-api/plan-and-explai
 import type { Task } from "../../shared/docker-api/task.js";
 import { type ContainerHealth, failedCheck } from "../../shared/model/container-health.js";
 import { printable, withoutColours } from "../../shared/printable-text.js";
-import type { Client } from "../client.js";
+import type { Client } from "../daemon/client.js";
 import { unless } from "../optional-answer.js";
 import { logFrames } from "./log-frames.js";
 

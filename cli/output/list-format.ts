@@ -4,21 +4,7 @@
  */
 import type { OutputStream } from "../context.js";
 import { text } from "../flags/flag.js";
-import { renderTable } from "./table.js";
-
-export type Printable = string | number | boolean;
-
-/** The fields of one kind of list, by the names that templates use. */
-export interface ListView<Row> {
-  readonly fields: Readonly<Record<string, ListField<Row>>>;
-  /** Columns of the default table: names of fields, or fields of their own. */
-  readonly columns: readonly (string | ListField<Row>)[];
-}
-
-export interface ListField<Row> {
-  readonly header: string;
-  of(row: Row): Printable;
-}
+import { type ListView, renderTable } from "./table.js";
 
 export const LIST_FORMAT_FLAG = text(
   "Format output using a custom template: 'table' (the default), 'table TEMPLATE', 'json', or 'TEMPLATE', where TEMPLATE is a Go template",

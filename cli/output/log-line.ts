@@ -1,7 +1,7 @@
 /** Formats log lines as Docker does: `web.1.x4rlbiqfxbso@host1    | text`. */
 import type { Task } from "../../shared/docker-api/task.js";
 import { printable } from "../../shared/printable-text.js";
-import type { Client } from "../client.js";
+import type { Client } from "../daemon/client.js";
 import { DaemonResponseError } from "../errors.js";
 import { shortId } from "./human.js";
 import type { NameResolver } from "./name-resolver.js";

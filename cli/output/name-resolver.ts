@@ -4,7 +4,7 @@
  */
 import type { Node } from "../../shared/docker-api/node-spec.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
-import type { Client } from "../client.js";
+import type { Client } from "../daemon/client.js";
 import { DaemonResponseError } from "../errors.js";
 
 export interface NameResolver {

@@ -4,6 +4,20 @@
  */
 import { printable } from "../../shared/printable-text.js";
 
+export type Printable = string | number | boolean;
+
+/** The fields of one kind of list, by the names that templates use. */
+export interface ListView<Row> {
+  readonly fields: Readonly<Record<string, ListField<Row>>>;
+  /** Columns of the default table: names of fields, or fields of their own. */
+  readonly columns: readonly (string | ListField<Row>)[];
+}
+
+export interface ListField<Row> {
+  readonly header: string;
+  of(row: Row): Printable;
+}
+
 const CELL_WIDTH_MIN = 10;
 const GAP = 3;
 

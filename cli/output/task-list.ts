@@ -5,8 +5,7 @@
 import type { Task } from "../../shared/docker-api/task.js";
 import type { OutputStream } from "../context.js";
 import { filter } from "../flags/filter.js";
-import type { FlagSet, FlagValues } from "../flags/flag.js";
-import { text } from "../flags/flag.js";
+import { type FlagSet, type FlagValues, text } from "../flags/flag.js";
 import { toggle } from "../flags/numbers.js";
 import {
   capitalized,
@@ -16,9 +15,10 @@ import {
   shortId,
   shortImage,
 } from "./human.js";
-import { type ListView, printList } from "./list-format.js";
+import { printList } from "./list-format.js";
 import type { NameResolver } from "./name-resolver.js";
 import { hostPorts } from "./ports.js";
+import type { ListView } from "./table.js";
 
 const ERROR_WIDTH = 30;
 const PAST_INDENT = " \\_ ";

@@ -5,8 +5,7 @@
 import { printable } from "../../shared/printable-text.js";
 import { asJson, TEXT_FUNCTIONS } from "../../shared/template/core/functions.js";
 import { Template } from "../../shared/template/core/template.js";
-import type { ListView, Printable } from "./list-format.js";
-import { renderTable } from "./table.js";
+import { type ListView, type Printable, renderTable } from "./table.js";
 
 const TABLE = "table";
 

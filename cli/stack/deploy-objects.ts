@@ -8,8 +8,8 @@ import type {
 import type { Secret } from "../../shared/docker-api/secret.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { FileStep } from "../../shared/docker-api/stack-plan.js";
-import type { Client } from "../client.js";
 import { type CommandContext, printLine } from "../context.js";
+import type { Client } from "../daemon/client.js";
 import { UsageError } from "../errors.js";
 import { unless } from "../optional-answer.js";
 import type { StackNetworks } from "./specs/networks.js";

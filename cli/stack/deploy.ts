@@ -1,9 +1,9 @@
 /** Deploys the stack of a project: its networks, secrets and configs, then its services. */
 import type { SystemInfo } from "../../shared/docker-api/system.js";
-import { idsIn } from "../commands/service/resolve-references.js";
-import type { DeployFlags } from "../commands/stack/deploy-flags.js";
 import { type CommandContext, printLine } from "../context.js";
 import { UsageError } from "../errors.js";
+import { idsIn } from "../operations/resolve-references.js";
+import type { DeployFlags } from "./deploy-flags.js";
 import { createNetworks, deployFiles, missingNetworks, unusedServices } from "./deploy-objects.js";
 import { planStack, stackPlanPage } from "./plan-stack.js";
 import { readProject } from "./read-project.js";

@@ -4,7 +4,7 @@
  */
 import { dirname, isAbsolute, resolve } from "node:path";
 
-import type { Environment } from "../context.js";
+import type { Environment } from "../daemon/endpoint.js";
 import { BadValueError } from "../errors.js";
 import { resolveExtends } from "./core/extends.js";
 import { addIncluded } from "./core/included.js";

@@ -10,7 +10,7 @@ import type {
   StackPlan,
   StackPlanRequest,
 } from "../../shared/docker-api/stack-plan.js";
-import type { Client } from "../client.js";
+import type { Client } from "../daemon/client.js";
 import { DaemonResponseError, UsageError } from "../errors.js";
 import { planPage } from "../output/plan-page.js";
 import { NAMES_AS_IDS, resolveServices } from "./resolve-services.js";

@@ -1,7 +1,7 @@
 /** Reads the Compose files that the flags of a command select. */
-import type { FileFlags } from "../commands/stack/file-flags.js";
 import { type CommandContext, printLine } from "../context.js";
 import { BadValueError, UsageError } from "../errors.js";
+import type { FileFlags } from "./file-flags.js";
 import type { FileSource } from "./load-files.js";
 import { loadProject, type Project } from "./project.js";
 

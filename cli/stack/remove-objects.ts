@@ -1,6 +1,6 @@
 /** Removes objects of a stack; a failure does not stop the remaining ones. */
-import { collectFailures } from "../commands/for-each.js";
 import { type CommandContext, printLine } from "../context.js";
+import { collectFailures } from "../operations/for-each.js";
 
 interface RemovedObject {
   readonly id: string;

@@ -4,7 +4,7 @@ import {
   resolveConfigs,
   resolveSecrets,
   withCredentialSpec,
-} from "../commands/service/resolve-references.js";
+} from "../operations/resolve-references.js";
 import type { ServiceRequest, StackService } from "./specs/stack-spec.js";
 
 /** For a dry run, which finds them by their names: some do not exist yet. */

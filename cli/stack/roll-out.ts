@@ -5,8 +5,8 @@
 import type { Node } from "../../shared/docker-api/node-spec.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
-import type { Client } from "../client.js";
 import type { CommandContext } from "../context.js";
+import type { Client } from "../daemon/client.js";
 import { PartialFailureError } from "../errors.js";
 import { filterQuery } from "../flags/filter.js";
 import { failureDetails } from "../output/failure-details.js";

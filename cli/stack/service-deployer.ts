@@ -6,11 +6,11 @@ import type {
 } from "../../shared/docker-api/service-spec.js";
 import type { ServiceStep } from "../../shared/docker-api/stack-plan.js";
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
-import { inspectService, updateRequest } from "../commands/service/apply-update.js";
-import { registryAuthFor } from "../commands/service/registry-auth.js";
-import { pinImage, withFormerDigest } from "../commands/service/resolve-image.js";
-import type { ImageResolution } from "../commands/stack/deploy-flags.js";
 import { type CommandContext, printLine } from "../context.js";
+import { inspectService, updateRequest } from "../operations/apply-update.js";
+import { registryAuthFor } from "../operations/registry-auth.js";
+import { pinImage, withFormerDigest } from "../operations/resolve-image.js";
+import type { ImageResolution } from "./deploy-flags.js";
 import type { DeployedService } from "./roll-out.js";
 import { requestedImage } from "./specs/image-name.js";
 import { IMAGE_LABEL } from "./specs/stack-names.js";

@@ -4,7 +4,7 @@ import type { Network } from "../../shared/docker-api/network.js";
 import type { Secret } from "../../shared/docker-api/secret.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import { STACK_LABEL } from "../../shared/model/stack.js";
-import type { Client } from "../client.js";
+import type { Client } from "../daemon/client.js";
 import { filterQuery, type Filters, withFilter } from "../flags/filter.js";
 
 interface StackObjects {

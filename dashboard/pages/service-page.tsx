@@ -10,13 +10,13 @@ import { shortImage } from "../parts/format.js";
 import { Logs } from "../parts/logs.js";
 import { TaskList } from "../parts/object-lists.js";
 import { Waiting } from "../parts/plan.js";
-import { Revisions } from "../parts/revisions.js";
 import { Problem, Status } from "../parts/status.js";
 import { Tabs } from "../parts/tabs.js";
 import { UsagePlots } from "../parts/usage-plots.js";
 import { Waterfall } from "../parts/waterfall.js";
 import type { ClusterProps } from "../state/cluster.js";
 import { serviceHealth } from "../state/health.js";
+import { Revisions } from "./revisions.js";
 
 const TABS = { "": "Tasks", update: "Last update", revisions: "Revisions", logs: "Logs" };
 /** Each explanation is a dry run on the leader. */

@@ -1,4 +1,5 @@
 /** The cluster as the overview has described it so far. */
+import type { ClientRole } from "../../shared/docker-api/client-certificate.js";
 import type {
   NodeSummary,
   OverviewUpdate,
@@ -6,7 +7,7 @@ import type {
   TaskSummary,
 } from "../../shared/docker-api/overview.js";
 import type { RaftReport } from "../../shared/docker-api/raft-report.js";
-import { type ClientRole, includesRole } from "../../shared/model/client-certificate.js";
+import { includesRole } from "../../shared/model/client-certificate.js";
 
 const NATURAL_ORDER = new Intl.Collator("en", { numeric: true });
 

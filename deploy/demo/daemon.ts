@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { API_VERSION, type CallOptions, Client, type Method } from "../../cli/client.js";
+import { API_VERSION, type CallOptions, Client, type Method } from "../../cli/daemon/client.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { SKEPD } from "../lab/built-programs.js";
 import { DemoFailure } from "./demo-failure.js";

@@ -1,5 +1,5 @@
 /** Joins the hosts into one cluster through the API that `swarm init` and `swarm join` use. */
-import { Client } from "../../cli/client.js";
+import { Client } from "../../cli/daemon/client.js";
 import type { Node } from "../../shared/docker-api/node-spec.js";
 import type {
   Swarm,

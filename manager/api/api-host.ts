@@ -3,7 +3,6 @@
  * including workers and hosts outside a swarm; there `manager()` throws Docker's error.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { Readable } from "node:stream";
 
 import type { RaftReport } from "../../shared/docker-api/raft-report.js";
 import type { GenericResource } from "../../shared/docker-api/resources.js";
@@ -13,15 +12,17 @@ import type { AttachRequest } from "../../shared/model/attachment.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import type { Node } from "../../shared/model/node.js";
 import type { OverlayNetwork } from "../../shared/model/node-networks.js";
-import type { Issuer } from "../ca/issuer.js";
-import type { AccessLog, EventSource } from "../events/event-log.js";
-import type { LeaderObservations } from "../explain/core/leader-observations.js";
+import type { Backup } from "../consensus/force-new-cluster.js";
+import type { ManagerReachability } from "../consensus/membership/manager-list.js";
 import type { HttpAnswer, HttpRequest } from "../forward/forward-rpc.js";
-import type { LogReader } from "../logs/log-reader.js";
+import type { AccessLog, EventSource } from "../monitoring/events/event-log.js";
+import type { LogReader } from "../node-access/logs/log-reader.js";
+import type { Tunnels } from "../node-access/tunnels/tunnels.js";
+import type { UsageReader } from "../node-access/tunnels/usage-reader.js";
+import type { VolumeAccess } from "../node-access/volumes/volume-access.js";
+import type { LeaderObservations } from "../orchestration/orchestrator/core/leader-observations.js";
 import type { AuditReader, StoreReader, StoreWatcher, StoreWriter } from "../store/store-access.js";
-import type { Tunnels } from "../tunnels/tunnels.js";
-import type { UsageReader } from "../tunnels/usage-reader.js";
-import type { VolumeAccess } from "../volumes/volume-access.js";
+import type { Issuer } from "../trust/ca/issuer.js";
 
 export interface ApiHost {
   /** The host's own name; the engine may report another. */
@@ -163,25 +164,4 @@ export interface ApiManager {
   managerStatus(nodeId: NodeId): ManagerReachability | undefined;
   /** Why the node has not replaced another one yet, as a phrase that follows its name. */
   replacementObstacle(node: Node): string | undefined;
-}
-
-export interface Backup {
-  readonly content: Readable;
-  /** It must not reach a disk unencrypted. */
-  readonly hasSecrets: boolean;
-}
-
-/** A manager and its advertised address (`host:port`). */
-export interface ManagerAddress {
-  readonly nodeId: NodeId;
-  readonly address: string;
-}
-
-export interface ManagerReachability {
-  readonly leader: boolean;
-  readonly reachability: "unknown" | "unreachable" | "reachable";
-  /** `host:port` */
-  readonly address: string;
-  /** It is unreachable because it waits for its unlock key. */
-  readonly locked?: boolean;
 }

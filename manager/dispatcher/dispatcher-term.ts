@@ -10,19 +10,19 @@ import {
 } from "../../shared/errors/cluster-error.js";
 import type { Fence } from "../../shared/model/fence.js";
 import { newId, type NodeId } from "../../shared/model/ids.js";
+import { livenessLimits } from "../../shared/model/liveness-limits.js";
 import { effectiveRole, type Node } from "../../shared/model/node.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { ConnectAgentRequest, StreamPurpose } from "../../shared/rpc/stream-target.js";
-import { NetworkStatePublisher } from "../network-state/network-state.js";
+import { NetworkStatePublisher } from "../networks/state/network-state.js";
 import type { Leadership } from "../raft/replicated-log.js";
 import type { StoreView } from "../store/core/view.js";
 import type { CommittedBatch, StoreAccess } from "../store/store-access.js";
 import { AgentConnection, type SessionStream } from "./agent-connection.js";
 import { affectedNode } from "./core/assignments.js";
 import { Liveness } from "./core/liveness.js";
-import { livenessLimits } from "./core/liveness-limits.js";
 import { hasOtherRoots, trustedRoots } from "./core/trusted-roots.js";
 import {
   acceptedStreams,

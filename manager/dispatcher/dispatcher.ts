@@ -11,7 +11,7 @@ import { authenticatedNode } from "../../shared/rpc/caller.js";
 import { LEAVE, SESSION } from "../../shared/rpc/dispatcher-rpc.js";
 import type { RpcServer } from "../../shared/rpc/rpc-server.js";
 import type { ConnectAgentRequest, StreamPurpose } from "../../shared/rpc/stream-target.js";
-import type { LeaderLoop } from "../leader-loops.js";
+import type { LeaderLoop } from "../loops/leader-loops.js";
 import { type DispatcherOptions, DispatcherTerm } from "./dispatcher-term.js";
 
 export class Dispatcher implements LeaderLoop {

@@ -4,7 +4,7 @@
  */
 import type { NodeId, ServiceId } from "../../shared/model/ids.js";
 import type { Clock } from "../../shared/ports/clock.js";
-import { isUpdateInProgress } from "../orchestrator/core/updater/update-settings.js";
+import { isUpdateInProgress } from "../orchestration/orchestrator/core/updater/update-settings.js";
 import type { StoreEvent } from "../store/core/change.js";
 import type { StoreReader } from "../store/store-access.js";
 import type { AgentConnection } from "./agent-connection.js";

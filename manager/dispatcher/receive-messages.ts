@@ -2,7 +2,7 @@
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { AgentMessage } from "../../shared/rpc/dispatcher-messages.js";
-import type { NetworkStatePublisher } from "../network-state/network-state.js";
+import type { NetworkStatePublisher } from "../networks/state/network-state.js";
 import type { AgentConnection } from "./agent-connection.js";
 import type { Liveness } from "./core/liveness.js";
 import type { NodeMonitor } from "./node-monitor.js";

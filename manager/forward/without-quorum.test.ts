@@ -7,10 +7,10 @@ import type { UnaryMethod } from "../../shared/rpc/rpc-method.js";
 import type { IdentitySource } from "../../shared/rpc/tls-identity.js";
 import { sampleNode } from "../../test/samples/objects.js";
 import { type ApiContext, readCommitted } from "../api/api-context.js";
+import { ManagerList } from "../consensus/membership/manager-list.js";
 import type { MemberId } from "../raft/core/member-id.js";
 import { NO_MEMBERS } from "../raft/core/membership.js";
 import type { RaftStatus } from "../raft/core/node.js";
-import { ManagerList } from "../raft-membership/manager-list.js";
 import type { StoreReader } from "../store/store-access.js";
 import { LeaderClient } from "./leader-client.js";
 

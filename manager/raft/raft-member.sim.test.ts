@@ -14,7 +14,7 @@ import {
   SimulatedDisk,
 } from "../../test/sim/simulated-disk.js";
 import type { MemberId } from "./core/member-id.js";
-import { StorageFailedError } from "./log/log-errors.js";
+import { StorageFailedError } from "./files/log-errors.js";
 import type { Peers } from "./peers.js";
 import { RaftMember } from "./raft-member.js";
 

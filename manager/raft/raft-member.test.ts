@@ -16,7 +16,7 @@ import { LineStore } from "../../test/sim/line-store.js";
 import { loseAll } from "../../test/sim/power-cut.js";
 import { SimulatedDisk } from "../../test/sim/simulated-disk.js";
 import type { MemberId } from "./core/member-id.js";
-import { DamagedLogError, StorageFailedError } from "./log/log-errors.js";
+import { DamagedLogError, StorageFailedError } from "./files/log-errors.js";
 import { LogFile } from "./log/log-file.js";
 import type { Peers } from "./peers.js";
 import { RaftMember } from "./raft-member.js";

@@ -19,10 +19,10 @@ import { type Membership, type MembershipChange, votersOf } from "./core/members
 import type { EntryId, Message, SnapshotId, SnapshotMessage } from "./core/message.js";
 import { RaftNode, type RaftStatus } from "./core/node.js";
 import type { Ready, Write } from "./core/ready.js";
-import { LockableFiles } from "./encryption/lockable-files.js";
 import { EntryApplier } from "./entry-applier.js";
+import { StorageFailedError } from "./files/log-errors.js";
 import { LeadershipTracker, transferCandidate } from "./leadership-tracker.js";
-import { StorageFailedError } from "./log/log-errors.js";
+import { LockableFiles } from "./lockable-files.js";
 import type { AppendRequest } from "./log/log-file.js";
 import { LogSpace } from "./log-space.js";
 import type { PeerListener } from "./peers.js";

@@ -9,7 +9,7 @@ import type { MemberId } from "./core/member-id.js";
 import { NO_MEMBERS } from "./core/membership.js";
 import type { Disk } from "./disk.js";
 import { DiskEncryption, type EncryptionPolicy } from "./encryption/disk-encryption.js";
-import type { StorageFailedError } from "./log/log-errors.js";
+import type { StorageFailedError } from "./files/log-errors.js";
 import { LogFile } from "./log/log-file.js";
 import { finishInstall } from "./recover-member.js";
 import type { StateMachine } from "./replicated-log.js";

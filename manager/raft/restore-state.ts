@@ -4,7 +4,7 @@
  */
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Entry } from "./core/message.js";
-import { DamagedLogError } from "./log/log-errors.js";
+import { DamagedLogError } from "./files/log-errors.js";
 import type { LogFile } from "./log/log-file.js";
 import { type StateMachine, toCommitted } from "./replicated-log.js";
 import type { SnapshotFile } from "./snapshots/core/snapshot-format.js";

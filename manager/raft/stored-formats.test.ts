@@ -10,7 +10,7 @@ import { seededRandom } from "../../shared/ports/random.js";
 import { LineStore } from "../../test/sim/line-store.js";
 import { SimulatedDisk } from "../../test/sim/simulated-disk.js";
 import type { MemberId } from "./core/member-id.js";
-import { sealHeader } from "./log/core/file-header.js";
+import { sealHeader } from "./files/core/file-header.js";
 import { SEGMENT_HEADER_BYTES } from "./log/core/segment-header.js";
 import { RaftMember } from "./raft-member.js";
 import { SNAPSHOT_HEADER_BYTES } from "./snapshots/core/snapshot-format.js";

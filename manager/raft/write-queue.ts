@@ -8,7 +8,7 @@ import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { SnapshotId } from "./core/message.js";
 import type { Write } from "./core/ready.js";
-import { StorageFullError } from "./log/log-errors.js";
+import { StorageFullError } from "./files/log-errors.js";
 import type { AppendRequest, LogFile } from "./log/log-file.js";
 
 export interface WriteQueueOptions {

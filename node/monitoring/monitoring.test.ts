@@ -7,7 +7,7 @@ import { Measurements } from "../../shared/metrics/measurements.js";
 import { silentLogger } from "../../shared/ports/logger.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { createHost, temporaryFolder } from "../../test/test-host.js";
-import type { NodeLifecycle } from "../node-lifecycle.js";
+import type { NodeLifecycle } from "../lifecycle/node-lifecycle.js";
 import { MetricsServer } from "./metrics-server.js";
 import { Monitoring } from "./monitoring.js";
 

@@ -6,16 +6,16 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 
 import type { MonitoringHandler } from "../../manager/api/api-host.js";
-import { clusterMetrics } from "../../manager/metrics/core/cluster-metrics.js";
-import { raftMetrics } from "../../manager/metrics/core/raft-metrics.js";
+import { clusterMetrics } from "../../manager/monitoring/metrics/core/cluster-metrics.js";
+import { raftMetrics } from "../../manager/monitoring/metrics/core/raft-metrics.js";
 import { gauge, type Metric } from "../../shared/metrics/core/metric.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { SKEP_VERSION } from "../../shared/skep-version.js";
 import { workerMetrics } from "../../worker/metrics/core/worker-metrics.js";
-import { obstacles } from "../core/readiness.js";
-import type { NodeLifecycle } from "../node-lifecycle.js";
+import { obstacles } from "../lifecycle/core/readiness.js";
+import type { NodeLifecycle } from "../lifecycle/node-lifecycle.js";
 import { EventLoopMeter } from "./event-loop-meter.js";
 import { type Exposition, MetricRegistry } from "./metric-registry.js";
 

@@ -1,5 +1,6 @@
 /** The audit log. All of it is an extension of Skep. */
-import type { AuditOutcome } from "../model/audit-entry.js";
+
+export type AuditOutcome = "done" | "failed" | "refused";
 
 /** An entry of `GET /skep/v1/audit`. */
 export interface ShownAuditEntry {

@@ -1,8 +1,9 @@
 /** Certificates of clients that use the API over TCP. All of it is an extension of Skep. */
 import type { Static } from "@sinclair/typebox";
 
-import type { ClientRole } from "../model/client-certificate.js";
 import { choice, Nanoseconds, struct, Text } from "./schema.js";
+
+export type ClientRole = "viewer" | "operator" | "admin";
 
 /** The body of `POST /skep/v1/client-certs`. */
 export const ClientCertificateRequest = struct({

@@ -1,7 +1,7 @@
 /** An entry of the audit log: one change by a user, or an attempt that was refused. */
+import type { AuditOutcome } from "../docker-api/audit.js";
 
-export const AUDIT_OUTCOMES = ["done", "failed", "refused"] as const;
-export type AuditOutcome = (typeof AUDIT_OUTCOMES)[number];
+export const AUDIT_OUTCOMES = ["done", "failed", "refused"] as const satisfies AuditOutcome[];
 
 export interface AuditEntry {
   /** Wall clock (ms). Set by the store from the command. */
@@ -56,3 +56,5 @@ export function limitedEntry(entry: AuditEntry): AuditEntry {
   });
   return { ...entry, ...(Object.fromEntries(texts) as unknown as AuditTexts) };
 }
+
+export type AuditedClient = Pick<AuditEntry, "address" | "agent" | "role" | "user">;

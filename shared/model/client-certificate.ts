@@ -2,10 +2,10 @@
  * Certificates of clients that use the API over TCP. The state decides whether one counts and which
  * role it has, not the certificate: one that is not listed, or was revoked, opens nothing.
  */
+import type { ClientRole } from "../docker-api/client-certificate.js";
 
 /** Each role may do what the ones before it may. */
-export const CLIENT_ROLES = ["viewer", "operator", "admin"] as const;
-export type ClientRole = (typeof CLIENT_ROLES)[number];
+export const CLIENT_ROLES = ["viewer", "operator", "admin"] as const satisfies ClientRole[];
 
 export interface ClientCertificate {
   /** SHA-256 of the certificate, in hexadecimal digits. */

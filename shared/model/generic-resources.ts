@@ -6,14 +6,7 @@
 import type { GenericResource } from "../docker-api/resources.js";
 import type { TaskSpec } from "../docker-api/task-spec.js";
 import type { Node } from "./node.js";
-
-/** The resources of one kind that a node has or that a task was assigned. */
-export interface GenericShare {
-  readonly kind: string;
-  readonly count: number;
-  /** Names of the individual resources; absent if they are only counted. */
-  readonly names?: readonly string[];
-}
+import type { GenericShare } from "./task.js";
 
 /** The number of resources of a kind that a task reserves. Lists are ordered by kind. */
 export type GenericDemand = Pick<GenericShare, "kind" | "count">;

@@ -2,7 +2,6 @@
  * A task: one run of a service's slot on one node. It refers to its service's revision instead of
  * copying the spec, which keeps it small. Tasks never move to another node; they are replaced.
  */
-import type { GenericShare } from "./generic-resources.js";
 import type { NodeId, ServiceId, TaskId } from "./ids.js";
 import type { NetworkAddresses } from "./network.js";
 import { type DesiredState, observedRank, type ObservedState } from "./task-state.js";
@@ -88,4 +87,12 @@ export interface PublishedPort {
   readonly protocol: PortProtocol;
   readonly targetPort: number;
   readonly publishedPort: number;
+}
+
+/** The resources of one kind that a node has or that a task was assigned. */
+export interface GenericShare {
+  readonly kind: string;
+  readonly count: number;
+  /** Names of the individual resources; absent if they are only counted. */
+  readonly names?: readonly string[];
 }

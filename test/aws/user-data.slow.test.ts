@@ -8,7 +8,7 @@ import { parse } from "yaml";
 
 import { parseSettings } from "../../deploy/aws/host/settings.js";
 import { hasApt } from "../../deploy/provision/apt.mjs";
-import { readFlags } from "../../node/flags.js";
+import { readFlags } from "../../node/config/flags.js";
 import { commandLine } from "../setup/command-line.js";
 import { describeIf } from "../setup/requirements.js";
 import { fillUserData, provideCloudInit, USER_DATA, type UserData } from "./cloud-init.js";

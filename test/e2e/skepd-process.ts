@@ -19,7 +19,7 @@ import { join } from "node:path";
 import { onTestFailed, TestRunner } from "vitest";
 
 import { BUNDLE, SKEPD } from "../../deploy/lab/built-programs.js";
-import { loadIdentity } from "../../node/identity.js";
+import { loadIdentity } from "../../node/identity/identity.js";
 import { type ApiAnswer, type ApiCall, callApi, requestApi } from "../setup/api-client.js";
 import { watchLog } from "../setup/bug-watch.js";
 import { type CommandLine, commandLine, type CommandResult } from "../setup/command-line.js";

@@ -2,7 +2,7 @@
  * Every parser of text and bytes that come from users, files, other hosts or programs, with parts of
  * its language from which inputs are made.
  */
-import { parseAddress } from "../../cli/endpoint.js";
+import { parseAddress } from "../../cli/daemon/endpoint.js";
 import { parseExtraHost, parseIp, parseSubnets } from "../../cli/flags/addresses.js";
 import { parseBytes, parseDuration, parseNanoCpus } from "../../cli/flags/amounts.js";
 import { parseFileReference, parseNetwork } from "../../cli/flags/attachments.js";
@@ -26,12 +26,12 @@ import { parseFilters } from "../../manager/api/core/filters.js";
 import { parseEventQuery } from "../../manager/api/events/core/event-query.js";
 import { readRegistryAuth } from "../../manager/api/registries/registry-auth.js";
 import { parseImageReference } from "../../manager/api/services/core/image-reference.js";
-import { parseJoinToken } from "../../manager/ca/core/join-token.js";
 import { scanSegment } from "../../manager/raft/log/core/scan-segment.js";
 import { decodeSnapshotHeader } from "../../manager/raft/snapshots/core/snapshot-format.js";
-import { splitPort } from "../../node/addresses.js";
-import { parseGenericResources } from "../../node/generic-resources.js";
-import { parseJoinDocument } from "../../node/join-source/join-document.js";
+import { parseJoinToken } from "../../manager/trust/ca/core/join-token.js";
+import { splitPort } from "../../node/addresses/addresses.js";
+import { parseJoinDocument } from "../../node/automatic-join/sources/join-document.js";
+import { parseGenericResources } from "../../node/config/generic-resources.js";
 import { parseContainerRoute } from "../../shared/docker-api/container-routes.js";
 import { splitVersion } from "../../shared/docker-api/core/versioned-path.js";
 import { parseUnlockKey } from "../../shared/encryption/unlock-key.js";

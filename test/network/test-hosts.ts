@@ -2,8 +2,8 @@
 import type { NodeId } from "../../shared/model/ids.js";
 import type { IngressPort } from "../../shared/model/node-networks.js";
 import { IngressReconciler } from "../../worker/network/ingress/ingress-reconciler.js";
+import { bridgeName } from "../../worker/network/kernel/core/link-names.js";
 import { Kernel } from "../../worker/network/kernel/kernel.js";
-import { bridgeName } from "../../worker/network/overlay/core/link-names.js";
 import { OverlayReconciler } from "../../worker/network/overlay/overlay-reconciler.js";
 import type { Namespaces } from "./namespaces.js";
 import { namespacePath, PATH } from "./namespaces.js";

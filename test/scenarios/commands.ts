@@ -2,7 +2,7 @@
 import { planDrain } from "../../manager/api/nodes/core/node-changes.js";
 import { planRebalanceRequest } from "../../manager/api/services/core/rebalance-request.js";
 import type { Change } from "../../manager/store/core/change.js";
-import { parseGenericResources } from "../../node/generic-resources.js";
+import { parseGenericResources } from "../../node/config/generic-resources.js";
 import type { RebalanceConfig, SwarmSpec } from "../../shared/docker-api/swarm-spec.js";
 import type { NodeId, ServiceId } from "../../shared/model/ids.js";
 import type { Availability, NodeState } from "../../shared/model/node.js";

@@ -6,8 +6,11 @@ import {
   showServiceExplanation,
   showTaskExplanation,
 } from "../../manager/api/explain/core/show-explanation.js";
-import { type ExplainContext, explainService } from "../../manager/explain/core/explain-service.js";
-import { explainTask } from "../../manager/explain/core/explain-task.js";
+import {
+  type ExplainContext,
+  explainService,
+} from "../../manager/orchestration/explain/core/explain-service.js";
+import { explainTask } from "../../manager/orchestration/explain/core/explain-task.js";
 import type { Change } from "../../manager/store/core/change.js";
 import type { Task } from "../../shared/model/task.js";
 import type { World } from "./world.js";

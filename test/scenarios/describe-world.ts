@@ -7,9 +7,9 @@
  */
 import { historyPage } from "../../cli/output/history-page.js";
 import { showHistory } from "../../manager/api/services/core/show-history.js";
-import { backOffSettings } from "../../manager/orchestrator/core/orchestration-settings.js";
-import { describeBackOff } from "../../manager/orchestrator/core/restart.js";
-import { groupBySlot, type Slot } from "../../manager/orchestrator/core/slot.js";
+import { backOffSettings } from "../../manager/orchestration/orchestrator/core/orchestration-settings.js";
+import { describeBackOff } from "../../manager/orchestration/orchestrator/core/restart.js";
+import { groupBySlot, type Slot } from "../../manager/orchestration/orchestrator/core/slot.js";
 import type { Task } from "../../shared/model/task.js";
 import { isTerminal } from "../../shared/model/task-state.js";
 import { genericEnvironment } from "../../worker/engine/core/generic-environment.js";

@@ -4,7 +4,7 @@
  * `missing` cannot be pulled, and all others run until they are stopped. With a health check,
  * `warms-up-20s` passes it from its 20th second, `sick` never, and all others from the first check.
  */
-import { volumeNamesOn } from "../../manager/scheduler/core/slot-volumes.js";
+import { volumeNamesOn } from "../../manager/orchestration/scheduler/core/slot-volumes.js";
 import type { StoreAccess, Transaction } from "../../manager/store/store-access.js";
 import type { ContainerSpec, HealthConfig } from "../../shared/docker-api/container-spec.js";
 import { ProposalDroppedError } from "../../shared/errors/cluster-error.js";

@@ -5,7 +5,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
-import { groupBySlot } from "../../manager/orchestrator/core/slot.js";
+import { groupBySlot } from "../../manager/orchestration/orchestrator/core/slot.js";
 import type { Task } from "../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import { byTier } from "../setup/tier.js";

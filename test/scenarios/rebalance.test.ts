@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
-import { Spread } from "../../manager/orchestrator/core/rebalancer/spread.js";
+import { Spread } from "../../manager/orchestration/orchestrator/core/rebalancer/spread.js";
 import type { StoreEvent } from "../../manager/store/core/change.js";
 import type { Task } from "../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";

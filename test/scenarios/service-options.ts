@@ -2,7 +2,7 @@
  * Applies the options of `create` and `update` to a service's spec, with the names of Docker's
  * flags.
  */
-import { parseGenericResources } from "../../node/generic-resources.js";
+import { parseGenericResources } from "../../node/config/generic-resources.js";
 import type { HealthConfig } from "../../shared/docker-api/container-spec.js";
 import type { Mount } from "../../shared/docker-api/mount.js";
 import type {

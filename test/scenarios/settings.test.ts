@@ -4,15 +4,15 @@
  */
 import { expect, test } from "vitest";
 
-import { certificateLifetimeMs } from "../../manager/ca/issuer.js";
 import { heartbeatPeriodMs } from "../../manager/dispatcher/core/heartbeat-period.js";
 import { Liveness } from "../../manager/dispatcher/core/liveness.js";
-import { livenessLimits } from "../../manager/dispatcher/core/liveness-limits.js";
 import { compactionOf, tickTimingOf } from "../../manager/raft/cluster-settings.js";
+import { certificateLifetimeMs } from "../../manager/trust/ca/issuer.js";
 import { completeSwarmSpec, mergeSwarmSpec } from "../../shared/docker-api/defaults.js";
 import type { SwarmSpec } from "../../shared/docker-api/swarm-spec.js";
 import type { Cluster } from "../../shared/model/cluster.js";
 import type { NodeId } from "../../shared/model/ids.js";
+import { livenessLimits } from "../../shared/model/liveness-limits.js";
 import { sampleCluster } from "../samples/objects.js";
 import { runCommand } from "./commands.js";
 import { World } from "./world.js";

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
-import { groupBySlot, type Slot } from "../../manager/orchestrator/core/slot.js";
+import { groupBySlot, type Slot } from "../../manager/orchestration/orchestrator/core/slot.js";
 import type { UpdateState } from "../../shared/docker-api/service-spec.js";
 import { byTier } from "../setup/tier.js";
 import { runCommand } from "./commands.js";

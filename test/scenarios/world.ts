@@ -2,20 +2,25 @@
  * The orchestrator, allocator and scheduler of a leader in simulated time, with a store in memory
  * and simulated hosts.
  */
-import { Allocator } from "../../manager/allocator/allocator.js";
-import { RecentlyReleased } from "../../manager/allocator/core/recently-released.js";
 import {
   planRollbackToRevision,
   planServiceRollback,
 } from "../../manager/api/services/core/service-changes.js";
+import { Allocator } from "../../manager/orchestration/allocator/allocator.js";
+import { RecentlyReleased } from "../../manager/orchestration/allocator/core/recently-released.js";
 import {
   type LeaderObservations,
   NO_OBSERVATIONS,
-} from "../../manager/explain/core/leader-observations.js";
-import { latestTask, slotKey, slotOf, tasksOfSlot } from "../../manager/orchestrator/core/slot.js";
-import { Orchestrator } from "../../manager/orchestrator/orchestrator.js";
+} from "../../manager/orchestration/orchestrator/core/leader-observations.js";
+import {
+  latestTask,
+  slotKey,
+  slotOf,
+  tasksOfSlot,
+} from "../../manager/orchestration/orchestrator/core/slot.js";
+import { Orchestrator } from "../../manager/orchestration/orchestrator/orchestrator.js";
+import { Scheduler } from "../../manager/orchestration/scheduler/scheduler.js";
 import type { MemoryLog } from "../../manager/raft/memory-log.js";
-import { Scheduler } from "../../manager/scheduler/scheduler.js";
 import type { Change } from "../../manager/store/core/change.js";
 import type { StoreView } from "../../manager/store/core/view.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";

@@ -1,7 +1,7 @@
 /** A bug that the product catches and survives is a violation in every simulation. */
 import { afterEach, expect, test, vi } from "vitest";
 
-import { Orchestrator } from "../../manager/orchestrator/orchestrator.js";
+import { Orchestrator } from "../../manager/orchestration/orchestrator/orchestrator.js";
 import { type CompactionSettings, Compactor } from "../../manager/raft/snapshots/compactor.js";
 import { AssertionError } from "../../shared/errors/assert.js";
 import { simulationOf } from "./cluster/fault-scenarios.js";

@@ -5,10 +5,10 @@
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import type { NetworkKey } from "../../shared/model/network-key.js";
 import type { NodeNetworks } from "../../shared/model/node-networks.js";
-import { probeNetwork } from "../../worker/network/capability.js";
 import { IngressReconciler } from "../../worker/network/ingress/ingress-reconciler.js";
 import type { Kernel } from "../../worker/network/kernel/kernel.js";
 import { OverlayReconciler } from "../../worker/network/overlay/overlay-reconciler.js";
+import { probeNetwork } from "../../worker/network/probe/capability.js";
 import { Namespaces, PATH, resultInside, runInside } from "../network/namespaces.js";
 import { countPackets, type PacketCounts } from "../network/packet-counters.js";
 import { createHosts, nameOf } from "../network/test-hosts.js";

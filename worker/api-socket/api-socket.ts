@@ -10,8 +10,8 @@ import { readReplaceableJson, replaceFile } from "../../shared/durable-file.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
-import { isAlive, type ProcessIdentity } from "../engine/process/process-identity.js";
-import { startDetached } from "../engine/process/start-detached.js";
+import { isAlive, type ProcessIdentity } from "../processes/process-identity.js";
+import { startDetached } from "../processes/start-detached.js";
 
 export interface ApiSocketOptions {
   readonly folder: string;

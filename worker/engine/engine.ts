@@ -10,9 +10,9 @@
 import type { EndpointPortConfig } from "../../shared/docker-api/endpoint.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import type { TaskDependencies, TaskTemplate } from "../../shared/model/assignment.js";
-import type { GenericShare } from "../../shared/model/generic-resources.js";
 import type { ClusterId, NetworkId, NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";
 import type { ImageRequest } from "../../shared/model/image-request.js";
+import type { GenericShare } from "../../shared/model/task.js";
 import type { LogLines, LogOptions } from "../../shared/model/task-log.js";
 import type { TaskObservation } from "./core/observation.js";
 

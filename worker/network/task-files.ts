@@ -13,7 +13,7 @@ import {
   type ProcessIdentity,
   startTimeOf,
   UNKNOWN_START,
-} from "../engine/process/process-identity.js";
+} from "../processes/process-identity.js";
 import { ENGINE_RESOLVER } from "./dns/core/dns-state.js";
 import { hostSearchDomains } from "./dns/host-resolvers.js";
 import type { TaskDnsConfig } from "./network-plane.js";

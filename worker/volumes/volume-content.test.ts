@@ -6,8 +6,8 @@ import type { ClusterId, NodeId } from "../../shared/model/ids.js";
 import { silentLogger } from "../../shared/ports/logger.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { reply, ScriptedEngine } from "../../test/scripted-engine.js";
+import { VolumeList } from "../engine/docker/volume-list.js";
 import { VolumeContent } from "./volume-content.js";
-import { VolumeList } from "./volume-list.js";
 
 const NEVER = new AbortController().signal;
 const TASK = { "skep.cluster.id": "c1", "skep.node.id": "n1", "skep.task.id": "t1" };

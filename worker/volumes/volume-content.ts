@@ -25,8 +25,8 @@ import {
 } from "../../shared/tar/volume-archive.js";
 import { taskOf } from "../engine/docker/container-labels.js";
 import { isConflict, isMissing } from "../engine/docker/response-status.js";
+import { UNFINISHED_VOLUME_LABEL, type VolumeList } from "../engine/docker/volume-list.js";
 import type { EngineIdentity } from "../engine/engine.js";
-import { UNFINISHED_VOLUME_LABEL, type VolumeList } from "./volume-list.js";
 
 /** An image without files, created where it is missing: it needs no registry. */
 const EMPTY_IMAGE = "skep/empty:1";

@@ -5,15 +5,16 @@ import { join, resolve } from "node:path";
 import { createCertificateRequest } from "../../../shared/certificate-request.js";
 import type {
   ClientCertificateRequest,
+  ClientRole,
   IssuedClientCertificate,
 } from "../../../shared/docker-api/client-certificate.js";
-import { CLIENT_ROLES, type ClientRole } from "../../../shared/model/client-certificate.js";
-import type { Client } from "../../client.js";
+import { CLIENT_ROLES } from "../../../shared/model/client-certificate.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { words } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
+import type { Client } from "../../daemon/client.js";
 import { BadValueError, UsageError } from "../../errors.js";
 import { positiveDuration } from "../../flags/amounts.js";
+import { words } from "../../flags/completion-sources.js";
 import { type FlagSet, single, text } from "../../flags/flag.js";
 
 const FLAGS = {

@@ -2,7 +2,8 @@
 import type { ShownClientCertificate } from "../../../shared/docker-api/client-certificate.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { compareNaturally, humanDuration } from "../../output/human.js";
-import { LIST_FORMAT_FLAG, type ListView, printList } from "../../output/list-format.js";
+import { LIST_FORMAT_FLAG, printList } from "../../output/list-format.js";
+import type { ListView } from "../../output/table.js";
 
 /** As many characters as `revoke` needs. */
 export const ID_WIDTH = 12;

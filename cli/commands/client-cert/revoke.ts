@@ -1,7 +1,7 @@
 /** `skep client-cert revoke`: ends the access of clients, on open connections too. */
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { printLine } from "../../context.js";
-import { forEachReference } from "../for-each.js";
+import { forEachReference } from "../../operations/for-each.js";
 
 export const revokeCommand = defineCommand({
   name: "revoke",

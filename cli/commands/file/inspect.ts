@@ -1,9 +1,9 @@
 /** `skep secret inspect`, `skep config inspect`. */
 import type { Config } from "../../../shared/docker-api/config.js";
 import type { Secret } from "../../../shared/docker-api/secret.js";
-import { parseResponse } from "../../client.js";
 import { AT_LEAST_ONE_ARGUMENT, type Command, defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
+import { parseResponse } from "../../daemon/client.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { goTimestamp } from "../../output/human.js";
 import { INSPECT_FLAGS, printInspected } from "../../output/inspect.js";
 import { line, page, pairLines, section } from "../../output/page.js";

@@ -1,8 +1,8 @@
 /** `skep secret rm`, `skep config rm`. */
 import { AT_LEAST_ONE_ARGUMENT, type Command, defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
-import { forEachReference } from "../for-each.js";
+import { namesOf } from "../../flags/completion-sources.js";
+import { forEachReference } from "../../operations/for-each.js";
 
 export function removeCommand(kind: "secret" | "config"): Command {
   const noun = kind.toUpperCase();

@@ -4,12 +4,12 @@
  */
 import type { FileRotateResponse } from "../../../shared/docker-api/file-rotation.js";
 import { type Command, defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { PartialFailureError } from "../../errors.js";
+import { namesOf } from "../../flags/completion-sources.js";
+import { WAIT_FLAGS } from "../../operations/apply-update.js";
+import { collectFailures } from "../../operations/for-each.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
-import { collectFailures } from "../for-each.js";
-import { WAIT_FLAGS } from "../service/shared-flags.js";
 import { readData } from "./read-data.js";
 
 export function rotateCommand(kind: "secret" | "config"): Command {

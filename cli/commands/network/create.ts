@@ -7,8 +7,8 @@ import type {
   NetworkCreateResponse,
 } from "../../../shared/docker-api/network.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { namesOf, words } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
+import { namesOf, words } from "../../flags/completion-sources.js";
 import { type FlagSet, list, repeatable, text } from "../../flags/flag.js";
 import { parseLabel, toMap } from "../../flags/key-values.js";
 import { toggle } from "../../flags/numbers.js";

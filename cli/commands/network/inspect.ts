@@ -3,7 +3,7 @@
  * tasks.
  */
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import type { FlagSet } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { INSPECT_FLAGS, printInspected } from "../../output/inspect.js";

@@ -12,11 +12,11 @@ import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { TaskExplanation } from "../../../shared/docker-api/plan-and-explain.js";
 import type { SystemInfo } from "../../../shared/docker-api/system.js";
 import type { Task } from "../../../shared/docker-api/task.js";
-import type { Client } from "../../client.js";
 import { defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
+import type { Client } from "../../daemon/client.js";
 import { BadValueError, PartialFailureError } from "../../errors.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { runningTasks } from "../task-reference.js";
 import { describePath, findTarget, type TracedNetwork, type TraceTarget } from "./trace-path.js";
 

@@ -1,9 +1,9 @@
 /** `skep network update`: adds subnets to a network whose addresses are used up. */
 import type { NetworkUpdateRequest } from "../../../shared/docker-api/network.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import type { FlagSet } from "../../flags/flag.js";
 import { SUBNET_FLAGS, subnetsFrom } from "./subnets.js";
 

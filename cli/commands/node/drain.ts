@@ -1,10 +1,10 @@
 /** `skep node drain`: moves a node's tasks to other nodes, optionally with a deadline. */
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
 import { positiveDuration } from "../../flags/amounts.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { omitUndefined } from "../../omit-undefined.js";
-import { forEachReference } from "../for-each.js";
+import { forEachReference } from "../../operations/for-each.js";
 import { volumeEffects } from "./volume-effects.js";
 
 export const drainCommand = defineCommand({

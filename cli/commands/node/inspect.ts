@@ -1,8 +1,8 @@
 /** `skep node inspect`: nodes as JSON, through a template, or as a readable page. */
 import type { Node } from "../../../shared/docker-api/node-spec.js";
-import { parseResponse } from "../../client.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
+import { parseResponse } from "../../daemon/client.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { INSPECT_FLAGS, printInspected } from "../../output/inspect.js";
 import { nodeReference } from "./self.js";
 

@@ -8,7 +8,8 @@ import { filter, filterQuery } from "../../flags/filter.js";
 import type { FlagSet } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { capitalized, compareNaturally } from "../../output/human.js";
-import { LIST_FORMAT_FLAG, type ListView, printList } from "../../output/list-format.js";
+import { LIST_FORMAT_FLAG, printList } from "../../output/list-format.js";
+import type { ListView } from "../../output/table.js";
 
 interface NodeRow {
   readonly node: Node;

@@ -2,12 +2,12 @@
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { Task } from "../../../shared/docker-api/task.js";
 import { ANY_ARGUMENTS, defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { PartialFailureError } from "../../errors.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { filterQuery, withFilter } from "../../flags/filter.js";
+import { collectFailures } from "../../operations/for-each.js";
 import { createNameResolver, IDS_AS_NAMES } from "../../output/name-resolver.js";
 import { printTasks, TASK_LIST_FLAGS } from "../../output/task-list.js";
-import { collectFailures } from "../for-each.js";
 import { nodeReference } from "./self.js";
 
 export const psCommand = defineCommand({

@@ -1,11 +1,11 @@
 /** `skep node rm`: removes nodes that are down from the swarm. */
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import type { FlagSet } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
-import { forEachReference } from "../for-each.js";
+import { forEachReference } from "../../operations/for-each.js";
 import { volumeEffects } from "./volume-effects.js";
 
 const FLAGS = {

@@ -1,8 +1,8 @@
 /** `skep node promote` and `skep node demote`: change the role of nodes. */
 import { AT_LEAST_ONE_ARGUMENT, type Command, defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
-import { updateNode } from "./update-node.js";
+import { namesOf } from "../../flags/completion-sources.js";
+import { updateNode } from "../../operations/update-node.js";
 
 interface RoleChange {
   readonly name: string;

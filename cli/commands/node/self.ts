@@ -1,6 +1,6 @@
 /** Resolves `self` to the id of the node that the daemon runs on. */
 import type { SystemInfo } from "../../../shared/docker-api/system.js";
-import type { Client } from "../../client.js";
+import type { Client } from "../../daemon/client.js";
 import { UsageError } from "../../errors.js";
 import type { Filters } from "../../flags/filter.js";
 

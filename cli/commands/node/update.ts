@@ -1,14 +1,14 @@
 /** `skep node update`: changes a node's availability, role and labels. */
 import type { NodeSpec } from "../../../shared/docker-api/node-spec.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { namesOf, words } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
+import { namesOf, words } from "../../flags/completion-sources.js";
 import { type FlagSet, type FlagValues, list, repeatable, text } from "../../flags/flag.js";
 import { parseLabel, toMap } from "../../flags/key-values.js";
 import { omitUndefined } from "../../omit-undefined.js";
+import { updateNode } from "../../operations/update-node.js";
 import { AVAILABILITIES } from "../swarm/availability.js";
-import { updateNode } from "./update-node.js";
 import { volumeEffects } from "./volume-effects.js";
 
 const FLAGS = {

@@ -1,7 +1,7 @@
 /** What happens to the services with local volumes on a node that is drained or removed. */
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
-import type { Client } from "../../client.js";
+import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError } from "../../errors.js";
 
 /** One sentence per volume; none for a node that the request itself will report as unknown. */

@@ -5,9 +5,9 @@
 import type { RegistryAuth } from "../../../shared/docker-api/registry.js";
 import { DOCKER_HUB, registryHost } from "../../../shared/model/registry-host.js";
 import { decodeText } from "../../../shared/text-file.js";
-import type { Client } from "../../client.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
+import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError, UsageError } from "../../errors.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";

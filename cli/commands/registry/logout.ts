@@ -1,8 +1,8 @@
 /** `skep registry logout`: removes a registry's credential from the cluster. */
 import { registryHost } from "../../../shared/model/registry-host.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
+import { namesOf } from "../../flags/completion-sources.js";
 
 export const logoutCommand = defineCommand({
   name: "logout",

@@ -2,7 +2,8 @@
 import type { RegistryLogin } from "../../../shared/docker-api/registry.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { compareNaturally, ellipsis, humanDuration } from "../../output/human.js";
-import { LIST_FORMAT_FLAG, type ListView, printList } from "../../output/list-format.js";
+import { LIST_FORMAT_FLAG, printList } from "../../output/list-format.js";
+import type { ListView } from "../../output/table.js";
 
 /** Keeps a row on one line of most terminals. */
 const SERVICES_WIDTH = 40;

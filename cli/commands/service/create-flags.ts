@@ -1,8 +1,8 @@
 /** The flags of `service create`. */
 import type { EndpointPortConfig } from "../../../shared/docker-api/endpoint.js";
-import { namesOf, words } from "../../completion/sources.js";
 import { parseExtraHost, parseIp } from "../../flags/addresses.js";
 import { parseFileReference, parseNetwork } from "../../flags/attachments.js";
+import { namesOf, words } from "../../flags/completion-sources.js";
 import {
   parseDnsSearch,
   parseGenericResource,

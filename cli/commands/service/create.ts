@@ -5,21 +5,21 @@ import type {
   ServiceSpec,
 } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
-import type { CallOptions, Client } from "../../client.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
+import type { CallOptions, Client } from "../../daemon/client.js";
 import { collectVariables } from "../../flags/key-values.js";
-import { waitForService } from "../../output/progress/wait-for-service.js";
-import { CREATE_FLAGS, type CreateFlags } from "./create-flags.js";
-import { registryAuthFor } from "./registry-auth.js";
-import { pinImage, withDefaultTag } from "./resolve-image.js";
+import { registryAuthFor } from "../../operations/registry-auth.js";
+import { pinImage, withDefaultTag } from "../../operations/resolve-image.js";
 import {
   idsIn,
   resolveConfigs,
   resolveNetworks,
   resolveSecrets,
   withCredentialSpec,
-} from "./resolve-references.js";
+} from "../../operations/resolve-references.js";
+import { waitForService } from "../../output/progress/wait-for-service.js";
+import { CREATE_FLAGS, type CreateFlags } from "./create-flags.js";
 import { specFromFlags } from "./spec-from-flags.js";
 
 export const createCommand = defineCommand({

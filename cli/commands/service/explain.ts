@@ -1,8 +1,8 @@
 /** `skep service explain`: a service's state, pending conditions and next steps. */
 import type { ServiceExplanation } from "../../../shared/docker-api/plan-and-explain.js";
-import { parseResponse } from "../../client.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
+import { parseResponse } from "../../daemon/client.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { printResponse, RESPONSE_FORMAT_FLAGS } from "../../output/print-response.js";
 
 export const explainCommand = defineCommand({

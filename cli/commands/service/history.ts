@@ -1,9 +1,9 @@
 /** `skep service history`: the revisions of a service, their authors and changes. */
 import type { ServiceRevision } from "../../../shared/docker-api/service-history.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
+import { namesOf } from "../../flags/completion-sources.js";
+import { inspectService } from "../../operations/apply-update.js";
 import { historyPage } from "../../output/history-page.js";
-import { inspectService } from "./apply-update.js";
 
 export const historyCommand = defineCommand({
   name: "history",

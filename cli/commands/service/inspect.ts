@@ -1,10 +1,10 @@
 /** `skep service inspect`: services as JSON, through a template, or as a readable page. */
 import type { Network } from "../../../shared/docker-api/network.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
-import { type Client, parseResponse } from "../../client.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
+import { type Client, parseResponse } from "../../daemon/client.js";
 import { DaemonResponseError, UsageError } from "../../errors.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { INSPECT_FLAGS, printInspected } from "../../output/inspect.js";
 
 export const inspectCommand = defineCommand({

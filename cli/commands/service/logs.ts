@@ -1,11 +1,11 @@
 /** `skep service logs`: prints the logs of a service's tasks, or of one task, from all nodes. */
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { Task } from "../../../shared/docker-api/task.js";
-import type { Client } from "../../client.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import type { CommandContext } from "../../context.js";
+import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError, PartialFailureError, UsageError } from "../../errors.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { unixTime } from "../../flags/unix-time.js";

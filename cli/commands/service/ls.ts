@@ -7,13 +7,9 @@ import { filter, filterQuery } from "../../flags/filter.js";
 import type { FlagSet } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { compareNaturally, shortId, shortImage } from "../../output/human.js";
-import {
-  LIST_FORMAT_FLAG,
-  type ListOptions,
-  type ListView,
-  printList,
-} from "../../output/list-format.js";
+import { LIST_FORMAT_FLAG, type ListOptions, printList } from "../../output/list-format.js";
 import { publishedPorts } from "../../output/ports.js";
+import type { ListView } from "../../output/table.js";
 
 const VIEW: ListView<Service> = {
   fields: {

@@ -1,16 +1,16 @@
 /** `skep service plan`: a dry run of `service create` and `service update` with the same flags. */
 import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
-import { type CallOptions, parseResponse } from "../../client.js";
 import {
   AT_LEAST_ONE_ARGUMENT,
   type CommandGroup,
   defineCommand,
   ONE_ARGUMENT,
 } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { type CommandContext, printLine } from "../../context.js";
+import { type CallOptions, parseResponse } from "../../daemon/client.js";
+import { namesOf } from "../../flags/completion-sources.js";
+import { updateRequest } from "../../operations/apply-update.js";
 import { printResponse, RESPONSE_FORMAT_FLAGS } from "../../output/print-response.js";
-import { updateRequest } from "./apply-update.js";
 import { createRequest } from "./create.js";
 import { CREATE_FLAGS } from "./create-flags.js";
 import { buildUpdate } from "./update.js";

@@ -1,10 +1,10 @@
 /** `skep service ps`: lists the tasks of services with their nodes, states and errors. */
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { Task } from "../../../shared/docker-api/task.js";
-import type { Client } from "../../client.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
+import type { Client } from "../../daemon/client.js";
 import { PartialFailureError } from "../../errors.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { filterQuery, withFilter } from "../../flags/filter.js";
 import { createNameResolver, IDS_AS_NAMES } from "../../output/name-resolver.js";
 import { printTasks, TASK_LIST_FLAGS } from "../../output/task-list.js";

@@ -1,10 +1,9 @@
 /** `skep service rebalance`: moves tasks to nodes with fewer tasks of the service. */
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
+import { namesOf } from "../../flags/completion-sources.js";
+import { inspectService, WAIT_FLAGS } from "../../operations/apply-update.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
-import { inspectService } from "./apply-update.js";
-import { WAIT_FLAGS } from "./shared-flags.js";
 
 export const rebalanceCommand = defineCommand({
   name: "rebalance",

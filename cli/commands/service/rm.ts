@@ -1,8 +1,8 @@
 /** `skep service rm`: removes services and their tasks. */
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
-import { forEachReference } from "../for-each.js";
+import { namesOf } from "../../flags/completion-sources.js";
+import { forEachReference } from "../../operations/for-each.js";
 
 export const removeCommand = defineCommand({
   name: "rm",

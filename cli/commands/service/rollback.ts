@@ -1,11 +1,10 @@
 /** `skep service rollback`: returns a service to an earlier revision. */
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { uint } from "../../flags/numbers.js";
+import { applyUpdate, inspectService, WAIT_FLAGS } from "../../operations/apply-update.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
-import { applyUpdate, inspectService } from "./apply-update.js";
-import { WAIT_FLAGS } from "./shared-flags.js";
 
 export const rollbackCommand = defineCommand({
   name: "rollback",

@@ -6,10 +6,9 @@ import { BadValueError, PartialFailureError, UsageError } from "../../errors.js"
 import type { FlagSet } from "../../flags/flag.js";
 import { parseUint } from "../../flags/numbers.js";
 import { cut } from "../../flags/parse-line.js";
+import { applyUpdate, inspectService, WAIT_FLAGS } from "../../operations/apply-update.js";
+import { collectFailures } from "../../operations/for-each.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
-import { collectFailures } from "../for-each.js";
-import { applyUpdate, inspectService } from "./apply-update.js";
-import { WAIT_FLAGS } from "./shared-flags.js";
 
 const FLAGS = { detach: WAIT_FLAGS.detach } satisfies FlagSet;
 

@@ -1,20 +1,14 @@
 /** The flags that `service create` and `service update` have in common. */
-import { words } from "../../completion/sources.js";
 import { bytes, cpus, duration, positiveDuration } from "../../flags/amounts.js";
+import { words } from "../../flags/completion-sources.js";
 import { parseCredentialSpec } from "../../flags/container-values.js";
 import { type FlagSet, list, repeatable, single, text } from "../../flags/flag.js";
 import { parseVariable } from "../../flags/key-values.js";
 import { float, int, toggle, uint } from "../../flags/numbers.js";
 import { shellWords } from "../../flags/shell-words.js";
+import { WAIT_FLAGS } from "../../operations/apply-update.js";
 
 const ORDERS = words("start-first", "stop-first");
-
-export const WAIT_FLAGS = {
-  detach: toggle("Exit immediately instead of waiting for the service to converge", {
-    short: "d",
-  }),
-  quiet: toggle("Suppress progress output", { short: "q" }),
-} satisfies FlagSet;
 
 const RESOURCE_FLAGS = {
   "limit-cpu": cpus("Limit CPUs"),

@@ -13,7 +13,7 @@ import type {
   TaskSpec,
 } from "../../../shared/docker-api/task-spec.js";
 import { UsageError } from "../../errors.js";
-import { normalizeCapability } from "../../flags/container-values.js";
+import { capabilities } from "../../flags/container-values.js";
 import type { FlagValues } from "../../flags/flag.js";
 import { toMap } from "../../flags/key-values.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
@@ -182,23 +182,6 @@ function placement(flags: CreateFlags): Placement | undefined {
     Preferences: flags["placement-pref"],
     MaxReplicas: flags["replicas-max-per-node"],
   });
-}
-
-/** Adding wins over dropping, and `ALL` replaces all other names. Without duplicates, sorted. */
-export function capabilities(
-  added: readonly string[],
-  dropped: readonly string[],
-): { add: string[]; drop: string[] } {
-  const add = capabilityList(added);
-  const drop = capabilityList(dropped).filter((capability) => !add.includes(capability));
-  return { add, drop };
-}
-
-function capabilityList(input: readonly string[]): string[] {
-  const names = new Set(input.map(normalizeCapability));
-  // `RESET` has no meaning for a new service.
-  names.delete("RESET");
-  return names.has("ALL") ? ["ALL"] : [...names].sort();
 }
 
 function lastByName<T extends { readonly Name: string }>(limits: readonly T[]): T[] {

@@ -1,12 +1,13 @@
 /** `skep service stats`: CPU and memory of services, or of the tasks of some services. */
 import type { ClusterUsage } from "../../../shared/docker-api/cluster-usage.js";
 import { ANY_ARGUMENTS, defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import type { CommandContext } from "../../context.js";
 import { UsageError } from "../../errors.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { toggle } from "../../flags/numbers.js";
 import { compareNaturally, humanSize } from "../../output/human.js";
-import { LIST_FORMAT_FLAG, type ListView, printList } from "../../output/list-format.js";
+import { LIST_FORMAT_FLAG, printList } from "../../output/list-format.js";
+import type { ListView } from "../../output/table.js";
 import { writeControls } from "../../printable-output.js";
 import {
   type ServiceRow,

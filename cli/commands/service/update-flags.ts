@@ -1,7 +1,7 @@
 /** The flags of `service update`, with `…-add` and `…-rm` for single entries of lists. */
-import { namesOf } from "../../completion/sources.js";
 import { parseExtraHost, parseIp } from "../../flags/addresses.js";
 import { parseFileReference, parseNetwork } from "../../flags/attachments.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import {
   parseDnsSearch,
   parseGenericResource,

@@ -1,16 +1,14 @@
 /** `skep service update`: updates a service and shows its progress. */
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
-import type { Client } from "../../client.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { type CommandContext, printLine } from "../../context.js";
+import type { Client } from "../../daemon/client.js";
 import { UsageError } from "../../errors.js";
-import { waitForService } from "../../output/progress/wait-for-service.js";
-import { applyUpdate, inspectService, type ServiceUpdate } from "./apply-update.js";
-import { editedSpec } from "./edit-spec.js";
-import { registryAuthFor } from "./registry-auth.js";
-import { pinImage, withDefaultTag } from "./resolve-image.js";
+import { namesOf } from "../../flags/completion-sources.js";
+import { applyUpdate, inspectService, type ServiceUpdate } from "../../operations/apply-update.js";
+import { registryAuthFor } from "../../operations/registry-auth.js";
+import { pinImage, withDefaultTag } from "../../operations/resolve-image.js";
 import {
   idsIn,
   networkId,
@@ -18,7 +16,9 @@ import {
   resolveNetworks,
   resolveSecrets,
   withCredentialSpec,
-} from "./resolve-references.js";
+} from "../../operations/resolve-references.js";
+import { waitForService } from "../../output/progress/wait-for-service.js";
+import { editedSpec } from "./edit-spec.js";
 import { UPDATE_COMMAND_FLAGS, type UpdateFlags } from "./update-flags.js";
 
 /** The only flags that `--rollback` can be combined with. */

@@ -1,7 +1,7 @@
 /** `skep stack config`: prints the merged Compose files with all variables replaced. */
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { toggle } from "../../flags/numbers.js";
-import { FILE_FLAGS } from "./file-flags.js";
+import { FILE_FLAGS } from "../../stack/file-flags.js";
 
 export const configCommand = defineCommand({
   name: "config",

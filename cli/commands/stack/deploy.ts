@@ -1,7 +1,7 @@
 /** `skep stack deploy`: creates or updates a stack, and waits until its services run. */
 import { type ArgumentCount, defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
-import { DEPLOY_FLAGS } from "./deploy-flags.js";
+import { namesOf } from "../../flags/completion-sources.js";
+import { DEPLOY_FLAGS } from "../../stack/deploy-flags.js";
 
 const NAME_OR_NONE: ArgumentCount = { min: 0, max: 1 };
 

@@ -1,9 +1,9 @@
 /** `skep stack logs`: prints the logs of all services of a stack, or of some. */
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
 import { PartialFailureError, UsageError } from "../../errors.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { scopedName } from "../../stack/specs/stack-names.js";
 import { findStackObjects } from "../../stack/stack-objects.js";
 import { LOG_FLAGS, logTargetOf, printLogs } from "../service/logs.js";

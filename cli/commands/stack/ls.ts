@@ -4,7 +4,8 @@ import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { filterQuery } from "../../flags/filter.js";
 import { compareNaturally } from "../../output/human.js";
-import { LIST_FORMAT_FLAG, type ListView, printList } from "../../output/list-format.js";
+import { LIST_FORMAT_FLAG, printList } from "../../output/list-format.js";
+import type { ListView } from "../../output/table.js";
 
 interface StackRow {
   readonly name: string;

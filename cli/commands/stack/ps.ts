@@ -1,8 +1,8 @@
 /** `skep stack ps`: lists the tasks of a stack. */
 import type { Task } from "../../../shared/docker-api/task.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { PartialFailureError } from "../../errors.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { createNameResolver, IDS_AS_NAMES } from "../../output/name-resolver.js";
 import { printTasks, TASK_LIST_FLAGS } from "../../output/task-list.js";
 import { stackQuery } from "../../stack/stack-objects.js";

@@ -1,9 +1,9 @@
 /** `skep stack rm`: removes the services, secrets, configs and networks of stacks. */
 import type { Task } from "../../../shared/docker-api/task.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { PartialFailureError } from "../../errors.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { toggle } from "../../flags/numbers.js";
 import { Poller } from "../../output/progress/poller.js";
 import { removeObjects } from "../../stack/remove-objects.js";

@@ -1,8 +1,8 @@
 /** `skep stack services`: lists the services of a stack. */
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { stackQuery } from "../../stack/stack-objects.js";
 import { printServices, SERVICE_LIST_FLAGS } from "../service/ls.js";
 

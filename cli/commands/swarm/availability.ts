@@ -1,6 +1,6 @@
 /** The `--availability` flag of `swarm init` and `swarm join`. */
-import { words } from "../../completion/sources.js";
 import { BadValueError } from "../../errors.js";
+import { words } from "../../flags/completion-sources.js";
 import { single } from "../../flags/flag.js";
 
 export type Availability = "active" | "pause" | "drain";

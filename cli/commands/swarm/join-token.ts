@@ -2,9 +2,9 @@
 import type { Swarm } from "../../../shared/docker-api/swarm-spec.js";
 import type { SystemInfo } from "../../../shared/docker-api/system.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { words } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
+import { words } from "../../flags/completion-sources.js";
 import type { FlagSet } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { type JoinRole, printJoinCommands } from "./join-instructions.js";

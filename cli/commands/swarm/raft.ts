@@ -4,7 +4,8 @@ import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { printLine } from "../../context.js";
 import type { FlagSet } from "../../flags/flag.js";
 import { capitalized, humanSize } from "../../output/human.js";
-import { LIST_FORMAT_FLAG, type ListView, printList } from "../../output/list-format.js";
+import { LIST_FORMAT_FLAG, printList } from "../../output/list-format.js";
+import type { ListView } from "../../output/table.js";
 
 interface MemberRow {
   readonly member: RaftMemberReport;

@@ -8,9 +8,9 @@ import type {
   SwarmSpec,
 } from "../../../shared/docker-api/swarm-spec.js";
 import { decodeText } from "../../../shared/text-file.js";
-import { words } from "../../completion/sources.js";
 import { BadValueError } from "../../errors.js";
 import { duration } from "../../flags/amounts.js";
+import { words } from "../../flags/completion-sources.js";
 import { csvPairs } from "../../flags/csv.js";
 import { type FlagSet, type FlagValues, repeatable, text } from "../../flags/flag.js";
 import { int, toggle, uint } from "../../flags/numbers.js";

@@ -8,7 +8,8 @@ import { PartialFailureError } from "../../errors.js";
 import type { FlagSet } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { capitalized } from "../../output/human.js";
-import { LIST_FORMAT_FLAG, type ListView, printList } from "../../output/list-format.js";
+import { LIST_FORMAT_FLAG, printList } from "../../output/list-format.js";
+import type { ListView } from "../../output/table.js";
 import { type HostState, upgradeState } from "./upgrade-state.js";
 
 const VIEW: ListView<HostState> = {

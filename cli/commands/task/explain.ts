@@ -2,9 +2,9 @@
  * `skep task explain`: a task's history, pending conditions, and the next steps of its slot.
  */
 import type { TaskExplanation } from "../../../shared/docker-api/plan-and-explain.js";
-import { parseResponse } from "../../client.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
+import { parseResponse } from "../../daemon/client.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { printResponse, RESPONSE_FORMAT_FLAGS } from "../../output/print-response.js";
 
 export const explainCommand = defineCommand({

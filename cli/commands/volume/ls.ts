@@ -2,7 +2,8 @@
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { compareNaturally } from "../../output/human.js";
-import { LIST_FORMAT_FLAG, type ListView, printList } from "../../output/list-format.js";
+import { LIST_FORMAT_FLAG, printList } from "../../output/list-format.js";
+import type { ListView } from "../../output/table.js";
 
 const VIEW: ListView<ClusterVolume> = {
   fields: {

@@ -2,9 +2,9 @@
 import type { VolumeCreateResponse } from "../../../shared/docker-api/volume.js";
 import { VOLUME_ARCHIVE_TYPE } from "../../../shared/tar/volume-archive.js";
 import { defineCommand } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
 import { inputFile } from "../../file-streams.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { type FlagSet, text } from "../../flags/flag.js";
 import { VOLUME_AND_FILE, volumePath } from "./volume-path.js";
 

@@ -1,7 +1,7 @@
 /** `skep volume rm VOLUME`: removes a volume with its content. */
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
 import { printLine } from "../../context.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { NODE_FLAG, volumePath } from "./volume-path.js";
 
 export const removeCommand = defineCommand({

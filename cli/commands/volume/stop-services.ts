@@ -2,10 +2,10 @@
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
-import type { Client } from "../../client.js";
 import { type CommandContext, printLine } from "../../context.js";
+import type { Client } from "../../daemon/client.js";
 import { UsageError } from "../../errors.js";
-import { applyUpdate, inspectService } from "../service/apply-update.js";
+import { applyUpdate, inspectService } from "../../operations/apply-update.js";
 
 /** Containers stop after their grace period, which is part of the service. */
 const POLL_MS = 250;

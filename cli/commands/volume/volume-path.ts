@@ -1,6 +1,6 @@
 /** What the commands for a volume's content share. */
 import type { ArgumentCount } from "../../command.js";
-import { namesOf } from "../../completion/sources.js";
+import { namesOf } from "../../flags/completion-sources.js";
 import { type FlagSet, text } from "../../flags/flag.js";
 
 export const VOLUME_AND_FILE: ArgumentCount = { min: 2, max: 2 };

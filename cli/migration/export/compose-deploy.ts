@@ -13,7 +13,7 @@ import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
 import { goDuration } from "../../output/human.js";
 import { IMAGE_LABEL } from "../../stack/specs/stack-names.js";
-import type { ComposeSection } from "./compose-service.js";
+import type { ComposeSection } from "./compose-volumes.js";
 
 const NANO_CPUS = 1e9;
 

@@ -16,11 +16,8 @@ import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
 import { goDuration } from "../../output/human.js";
 import { scopedName } from "../../stack/specs/stack-names.js";
 import { composeDeploy } from "./compose-deploy.js";
-import { composeVolume } from "./compose-volumes.js";
+import { type ComposeSection, composeVolume } from "./compose-volumes.js";
 import type { ObjectKeys, StackKeys } from "./object-keys.js";
-
-/** A part of a stack file. */
-export type ComposeSection = Readonly<Record<string, unknown>>;
 
 const READABLE_BY_ALL = 0o444;
 const STOP_GRACE_PERIOD_NS = 10e9;

@@ -2,8 +2,10 @@
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
-import type { ComposeSection } from "./compose-service.js";
 import type { ObjectKeys, StackKeys } from "./object-keys.js";
+
+/** A part of a stack file. */
+export type ComposeSection = Readonly<Record<string, unknown>>;
 
 export function composeVolume(mount: Mount, volumes: ObjectKeys): ComposeSection {
   const { Type: type = "volume", Source: source = "", VolumeOptions, TmpfsOptions } = mount;

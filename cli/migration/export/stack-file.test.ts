@@ -14,7 +14,7 @@ import { findDockerCli } from "../../../test/setup/cli.mjs";
 import { dockerCommand } from "../../../test/setup/docker-command.js";
 import { FakeDaemon } from "../../../test/setup/fake-daemon.js";
 import { describeStackCases } from "../../../test/stacks/stack-cases.js";
-import { parseResponse } from "../../client.js";
+import { parseResponse } from "../../daemon/client.js";
 import { withNamedReferences } from "../named-references.js";
 import { networkSettings } from "../network-settings.js";
 import { lostSettings, ownSettings } from "./lost-settings.js";

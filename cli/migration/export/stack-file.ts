@@ -11,8 +11,8 @@ import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
 import { yamlText } from "../../stack/print-yaml.js";
 import { scopedName } from "../../stack/specs/stack-names.js";
 import type { ClusterObjects } from "../cluster-objects.js";
-import { type ComposeSection, composeService } from "./compose-service.js";
-import { composeVolumes } from "./compose-volumes.js";
+import { composeService } from "./compose-service.js";
+import { type ComposeSection, composeVolumes } from "./compose-volumes.js";
 import { type StackKeys, stackKeys } from "./object-keys.js";
 
 /** Relative to the stack file. */

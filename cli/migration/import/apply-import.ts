@@ -7,12 +7,12 @@ import type {
   ServiceSpec,
 } from "../../../shared/docker-api/service-spec.js";
 import { isJob } from "../../../shared/model/service.js";
-import type { Client } from "../../client.js";
-import { updateNode } from "../../commands/node/update-node.js";
-import { applyUpdate, inspectService } from "../../commands/service/apply-update.js";
-import { registryAuthFor } from "../../commands/service/registry-auth.js";
 import { type CommandContext, printLine } from "../../context.js";
+import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError } from "../../errors.js";
+import { applyUpdate, inspectService } from "../../operations/apply-update.js";
+import { registryAuthFor } from "../../operations/registry-auth.js";
+import { updateNode } from "../../operations/update-node.js";
 import { unless } from "../../optional-answer.js";
 import { withIds } from "../named-references.js";
 import { waiting } from "./hand-over-marks.js";

@@ -3,8 +3,8 @@ import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { isJob } from "../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
-import type { Client } from "../../client.js";
 import { type CommandContext, printLine } from "../../context.js";
+import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError, PartialFailureError, UsageError } from "../../errors.js";
 import { renderTable } from "../../output/table.js";
 import { type ClusterObjects, readCluster } from "../cluster-objects.js";

@@ -4,11 +4,11 @@
  */
 import type { Service, ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { SystemInfo } from "../../../shared/docker-api/system.js";
-import { Client } from "../../client.js";
-import { applyUpdate, inspectService } from "../../commands/service/apply-update.js";
 import type { CommandContext } from "../../context.js";
-import { parseAddress } from "../../endpoint.js";
+import { Client } from "../../daemon/client.js";
+import { parseAddress } from "../../daemon/endpoint.js";
 import { DaemonUnreachableError, UsageError } from "../../errors.js";
+import { applyUpdate, inspectService } from "../../operations/apply-update.js";
 import { beforeHandOver, handedOver } from "./hand-over-marks.js";
 import { waitUntilStopped } from "./wait-until-stopped.js";
 

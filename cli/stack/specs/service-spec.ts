@@ -13,8 +13,8 @@ import type {
 } from "../../../shared/docker-api/task-spec.js";
 import { BOUND_PORTS_LABEL } from "../../../shared/model/bound-ports.js";
 import { serviceNameProblem } from "../../../shared/model/service-name.js";
-import { capabilities } from "../../commands/service/spec-from-flags.js";
 import { parseDuration, parseNanoCpus } from "../../flags/amounts.js";
+import { capabilities } from "../../flags/container-values.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
 import { ComposeFileError } from "../core/problems.js";
 import type { ComposeFile } from "../schema/compose-file.js";

@@ -1,8 +1,8 @@
 /** The cluster of this host, through the API of its `skepd`. */
-import { API_VERSION, Client } from "../../../cli/client.js";
-import { updateNode } from "../../../cli/commands/node/update-node.js";
-import { chooseAddress, parseAddress } from "../../../cli/endpoint.js";
+import { API_VERSION, Client } from "../../../cli/daemon/client.js";
+import { chooseAddress, parseAddress } from "../../../cli/daemon/endpoint.js";
 import { DaemonResponseError } from "../../../cli/errors.js";
+import { updateNode } from "../../../cli/operations/update-node.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { RaftReport } from "../../../shared/docker-api/raft-report.js";
 import type { RegistryLogin } from "../../../shared/docker-api/registry.js";

@@ -1,5 +1,5 @@
 /** Requests to a daemon that may be broken: Skep, Docker Swarm or an engine. */
-import { type CallOptions, Client, type Method } from "../../../cli/client.js";
+import { type CallOptions, Client, type Method } from "../../../cli/daemon/client.js";
 import { DemoFailure } from "../demo-failure.js";
 
 const TIMEOUT_MS = 5_000;

@@ -1,7 +1,7 @@
 /** One run of a demonstration: a new service under load, what a scenario does to it, and its removal. */
 import { randomUUID } from "node:crypto";
 
-import type { CallOptions, Method } from "../../../cli/client.js";
+import type { CallOptions, Method } from "../../../cli/daemon/client.js";
 import type { Service, ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { pollUntil } from "../../lab/poll-until.js";

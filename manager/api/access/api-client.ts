@@ -6,9 +6,10 @@ import type { IncomingMessage } from "node:http";
 
 import type { FastifyRequest } from "fastify";
 
+import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
-import { type ClientRole, includesRole } from "../../../shared/model/client-certificate.js";
-import type { AuditedClient } from "../audit/core/observed-requests.js";
+import type { AuditedClient } from "../../../shared/model/audit-entry.js";
+import { includesRole } from "../../../shared/model/client-certificate.js";
 
 export interface ApiClient {
   /** Of the certificate; `local` for users of the unix socket. */

@@ -1,11 +1,11 @@
 /** Refuses operators the services whose tasks have access to their hosts. */
+import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
-import type { ClientRole } from "../../../shared/model/client-certificate.js";
+import { addedPorts } from "../../../shared/model/added-ports.js";
 import { nodeHostname } from "../../../shared/model/node.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
-import { addedPorts } from "../services/core/check-endpoint.js";
 import { hostAccessOf } from "./host-access.js";
 
 interface ClientWithRole {

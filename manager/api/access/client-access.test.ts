@@ -5,12 +5,9 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
+import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { UnauthenticatedError } from "../../../shared/errors/cluster-error.js";
-import {
-  CLIENT_ROLES,
-  type ClientRole,
-  includesRole,
-} from "../../../shared/model/client-certificate.js";
+import { CLIENT_ROLES, includesRole } from "../../../shared/model/client-certificate.js";
 import { type ApiAnswer, type ApiCall, callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
 import { waitFor } from "../../../test/setup/wait-for.js";

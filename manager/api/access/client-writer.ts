@@ -6,9 +6,9 @@ import type { FastifyRequest } from "fastify";
 
 import type { StoreWriter } from "../../store/store-access.js";
 import type { ApiContext } from "../api-context.js";
-import { describeChanges } from "../audit/core/describe-changes.js";
 import { auditedClient, clientOf } from "./api-client.js";
 import { checkServiceChanges } from "./check-service-changes.js";
+import { describeChanges } from "./core/describe-changes.js";
 
 /** @throws NotAManagerError */
 export function writerFor(request: FastifyRequest, { host }: ApiContext): StoreWriter {

@@ -5,7 +5,7 @@
 import type { ContainerSpec, Privileges } from "../../../shared/docker-api/container-spec.js";
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import { TaskSpec } from "../../../shared/docker-api/task-spec.js";
-import { unknownField } from "../../../shared/docker-api/unknown-field.js";
+import { unknownField } from "./unknown-field.js";
 
 /** Capabilities that containers have without asking for them. */
 const USUAL_CAPABILITIES: ReadonlySet<string> = new Set([

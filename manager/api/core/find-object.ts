@@ -13,8 +13,8 @@ import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import type { Config, Secret } from "../../../shared/model/secret.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
-import { slotName } from "../../explain/core/task-name.js";
-import { groupBySlot, latestTask } from "../../orchestrator/core/slot.js";
+import { slotName } from "../../orchestration/explain/core/task-name.js";
+import { groupBySlot, latestTask } from "../../orchestration/orchestrator/core/slot.js";
 import { taskName } from "../../store/core/task-name.js";
 import type { StoreView } from "../../store/core/view.js";
 

@@ -4,7 +4,7 @@ import { type Node, nodeHostname, nodeRole } from "../../../shared/model/node.js
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
 import { DESIRED_STATES, OBSERVED_STATES } from "../../../shared/model/task-state.js";
-import { ServiceContext } from "../../orchestrator/core/service-context.js";
+import { ServiceContext } from "../../orchestration/orchestrator/core/service-context.js";
 import { taskName } from "../../store/core/task-name.js";
 import type { StoreView } from "../../store/core/view.js";
 import { checkKeywords, type Filters, passes, passesKeyword, passesLabels } from "./filters.js";

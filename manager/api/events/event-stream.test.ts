@@ -8,8 +8,8 @@ import { expect, test } from "vitest";
 
 import { type LogFields, silentLogger } from "../../../shared/ports/logger.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
-import type { ClusterEvent } from "../../events/core/cluster-event.js";
-import type { EventListener } from "../../events/event-log.js";
+import type { ClusterEvent } from "../../monitoring/events/core/cluster-event.js";
+import type { EventListener } from "../../monitoring/events/event-log.js";
 import { chooseFormat } from "./core/stream-format.js";
 import { EventStream, UNREAD_BYTES_MAX } from "./event-stream.js";
 

@@ -5,9 +5,12 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
-import { type ExplainContext, explainService } from "../../explain/core/explain-service.js";
-import { explainTask } from "../../explain/core/explain-task.js";
-import { SimulatedState } from "../../explain/core/simulated-state.js";
+import {
+  type ExplainContext,
+  explainService,
+} from "../../orchestration/explain/core/explain-service.js";
+import { explainTask } from "../../orchestration/explain/core/explain-task.js";
+import { SimulatedState } from "../../orchestration/explain/core/simulated-state.js";
 import type { StoreView } from "../../store/core/view.js";
 import { clientOf } from "../access/api-client.js";
 import { checkServiceChange } from "../access/check-service-changes.js";

@@ -5,7 +5,7 @@
 import { frameHeader } from "../../../shared/docker-api/stream-frame.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import type { LogLine } from "../../../shared/model/task-log.js";
-import type { LogOrigin } from "../../logs/node-log-reader.js";
+import type { LogOrigin } from "../../node-access/logs/node-log-reader.js";
 
 export interface LogFormat {
   readonly serviceId: ServiceId;

@@ -3,7 +3,7 @@ import type { ServerResponse } from "node:http";
 
 import type { LogLine, LogOptions } from "../../../shared/model/task-log.js";
 import type { Clock } from "../../../shared/ports/clock.js";
-import type { LogOrigin, LogOutput } from "../../logs/node-log-reader.js";
+import type { LogOrigin, LogOutput } from "../../node-access/logs/node-log-reader.js";
 import { formatError, formatLines, type LogFormat } from "./log-format.js";
 
 export interface LogResponseOptions {

@@ -4,7 +4,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { splitVersion } from "../../../shared/docker-api/core/versioned-path.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
-import type { LogSelection } from "../../logs/core/log-selection.js";
+import type { LogSelection } from "../../node-access/logs/core/log-selection.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { hasVersion } from "../core/api-version.js";

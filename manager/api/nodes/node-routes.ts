@@ -7,6 +7,7 @@ import {
   UncheckedNodeSpec,
 } from "../../../shared/docker-api/node-spec.js";
 import type { Node } from "../../../shared/model/node.js";
+import { planNodeRemoval } from "../../consensus/node-replacement/core/plan-node-removal.js";
 import { waitForState } from "../../store/wait-for-state.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
@@ -27,7 +28,6 @@ import {
   isBeingDemoted,
   isDemotion,
   planDrain,
-  planNodeRemoval,
   planNodeUpdate,
 } from "./core/node-changes.js";
 import { showNode } from "./core/show-node.js";

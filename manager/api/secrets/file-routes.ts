@@ -12,6 +12,7 @@ import { newId, type SecretId } from "../../../shared/model/ids.js";
 import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
+import { CONFIG, type FileKind, SECRET } from "../core/file-kind.js";
 import { parseFilters } from "../core/filters.js";
 import { findFile } from "../core/find-object.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
@@ -24,7 +25,6 @@ import {
   userAgentOf,
 } from "../request-input.js";
 import { checkFileSpec, type FileData, planFileUpdate } from "./core/file-changes.js";
-import { CONFIG, type FileKind, SECRET } from "./core/file-kind.js";
 import { FILE_FILTERS, selectFiles, showFile } from "./core/show-file.js";
 import { rotate } from "./rotate.js";
 

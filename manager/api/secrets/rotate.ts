@@ -7,15 +7,15 @@ import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { newId, type SecretId, type ServiceId } from "../../../shared/model/ids.js";
 import { VERSION_OF_LABEL } from "../../../shared/model/secret.js";
 import { serviceName } from "../../../shared/model/service.js";
-import { planServiceCredential } from "../../orchestrator/core/updater/service-credential.js";
+import { planServiceCredential } from "../../orchestration/orchestrator/core/updater/service-credential.js";
 import { updateInBatches } from "../../store/batches.js";
 import type { StoreWriter, Transaction } from "../../store/store-access.js";
 import type { ApiClient } from "../access/api-client.js";
 import { checkService } from "../access/check-service-changes.js";
 import type { ApiContext } from "../api-context.js";
+import type { FileKind, StoredFile } from "../core/file-kind.js";
 import { findFile } from "../core/find-object.js";
 import { checkSize, type FileData } from "./core/file-changes.js";
-import type { FileKind, StoredFile } from "./core/file-kind.js";
 import { planCleanup, planNewVersion, planServiceRotation, usersOf } from "./core/rotation.js";
 
 export interface RotationRequest {

@@ -4,7 +4,7 @@
  */
 import type { FastifyInstance } from "fastify";
 
-import { planServiceCredential } from "../../orchestrator/core/updater/service-credential.js";
+import { planServiceCredential } from "../../orchestration/orchestrator/core/updater/service-credential.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { findService } from "../core/find-object.js";

@@ -3,9 +3,9 @@
  * time; a large one is built once for all of them until the state changes.
  */
 import type { Service } from "../../../shared/model/service.js";
+import { countTasks } from "../../orchestration/orchestrator/core/count-tasks.js";
 import type { StoreView } from "../../store/core/view.js";
 import { serializeServices } from "./core/serialize-services.js";
-import { countTasks } from "./core/show-service.js";
 
 /** Smaller ones need less than a millisecond. */
 const KEPT_LENGTH_MIN = 128 * 1024;

@@ -11,16 +11,16 @@ import { isJob, type Service } from "../../../shared/model/service.js";
 import {
   type NextCredential,
   planServiceCredential,
-} from "../../orchestrator/core/updater/service-credential.js";
+} from "../../orchestration/orchestrator/core/updater/service-credential.js";
 import type { Change } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { ApiContext } from "../api-context.js";
+import { withCurrentFiles } from "../core/file-kind.js";
 import { findService } from "../core/find-object.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import { withNetworkIds } from "../networks/core/network-changes.js";
 import { readRegistryAuth } from "../registries/registry-auth.js";
 import { pathId, queryText, queryVersion, readJson, userAgentOf } from "../request-input.js";
-import { withCurrentFiles } from "../secrets/core/rotation.js";
 import { checkEngines } from "./core/check-engines.js";
 import { checkService } from "./core/check-service.js";
 import { randomServiceName } from "./core/random-service-name.js";

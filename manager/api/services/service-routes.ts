@@ -3,6 +3,7 @@ import type { FastifyInstance } from "fastify";
 
 import { completeUpdates } from "../../../shared/docker-api/defaults.js";
 import type { Service } from "../../../shared/model/service.js";
+import { countTasks } from "../../orchestration/orchestrator/core/count-tasks.js";
 import type { Transaction } from "../../store/store-access.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
@@ -13,7 +14,7 @@ import { idempotent, pathId, queryBoolean, queryText } from "../request-input.js
 import { serializeServices } from "./core/serialize-services.js";
 import { changedService } from "./core/service-changes.js";
 import { serviceWarnings } from "./core/service-warnings.js";
-import { countTasks, showService } from "./core/show-service.js";
+import { showService } from "./core/show-service.js";
 import { ServiceList } from "./service-list.js";
 import { readServiceCreate, readServiceUpdate, type ServiceRequest } from "./service-request.js";
 

@@ -1,7 +1,7 @@
 /** Refuses operators the containers of tasks that have access to their host. */
 import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
 import type { Task } from "../../../shared/model/task.js";
-import { taskName } from "../../explain/core/task-name.js";
+import { taskName } from "../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../store/core/view.js";
 import { hostAccessOf } from "../access/host-access.js";
 import { MalformedRequestError } from "../core/malformed-request.js";

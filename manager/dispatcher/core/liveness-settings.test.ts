@@ -2,8 +2,11 @@
 import { expect, test } from "vitest";
 
 import type { NodeId } from "../../../shared/model/ids.js";
+import {
+  DEFAULT_LIVENESS_LIMITS,
+  type LivenessLimits,
+} from "../../../shared/model/liveness-limits.js";
 import { Liveness } from "./liveness.js";
-import { DEFAULT_LIVENESS_LIMITS, type LivenessLimits } from "./liveness-limits.js";
 
 const N1 = "n1" as NodeId;
 

@@ -9,8 +9,11 @@
  */
 import type { EngineHealth } from "../../../shared/model/engine-health.js";
 import type { NodeId } from "../../../shared/model/ids.js";
+import {
+  DEFAULT_LIVENESS_LIMITS,
+  type LivenessLimits,
+} from "../../../shared/model/liveness-limits.js";
 import type { NodeState } from "../../../shared/model/node.js";
-import { DEFAULT_LIVENESS_LIMITS, type LivenessLimits } from "./liveness-limits.js";
 import { type ContactSummary, MassFailureGuard } from "./mass-failure-guard.js";
 import {
   type Contact,

@@ -9,11 +9,11 @@ import { nodeAvailability } from "../../../shared/model/node.js";
 import { authsFor } from "../../../shared/model/registry-credential.js";
 import { registryOfImage } from "../../../shared/model/registry-host.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
-import { groupBySlot } from "../../orchestrator/core/slot.js";
+import { groupBySlot } from "../../orchestration/orchestrator/core/slot.js";
 import {
   isUpdateInProgress,
   updateSettings,
-} from "../../orchestrator/core/updater/update-settings.js";
+} from "../../orchestration/orchestrator/core/updater/update-settings.js";
 import type { StoreView } from "../../store/core/view.js";
 
 export interface NextImage {

@@ -4,9 +4,9 @@
  */
 import { assertNever } from "../../../shared/errors/assert.js";
 import type { EngineHealth } from "../../../shared/model/engine-health.js";
+import { type LivenessLimits, SILENCE_LIMIT_MS } from "../../../shared/model/liveness-limits.js";
 import type { NodeState } from "../../../shared/model/node.js";
 import { FailureHistory } from "./failure-history.js";
-import { type LivenessLimits, SILENCE_LIMIT_MS } from "./liveness-limits.js";
 import { SilenceEvidence } from "./silence-evidence.js";
 
 /** With a longer heartbeat period a node may still miss two heartbeats. */

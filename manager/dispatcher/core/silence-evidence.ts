@@ -1,5 +1,5 @@
 /** What is known about a node since its last message: whether the fault is the node's or the path's. */
-import type { LivenessLimits } from "./liveness-limits.js";
+import type { LivenessLimits } from "../../../shared/model/liveness-limits.js";
 import type { Verdict } from "./witnesses.js";
 
 /** Three rounds of probes, and enough for an agent to reconnect. */

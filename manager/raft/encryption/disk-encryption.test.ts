@@ -11,8 +11,8 @@ import { keepBytes, loseAll } from "../../../test/sim/power-cut.js";
 import { SimulatedDisk } from "../../../test/sim/simulated-disk.js";
 import type { MemberId } from "../core/member-id.js";
 import { NO_MEMBERS } from "../core/membership.js";
+import { DamagedLogError, MissingKeyError } from "../files/log-errors.js";
 import { decodeSegmentHeader } from "../log/core/segment-header.js";
-import { DamagedLogError, MissingKeyError } from "../log/log-errors.js";
 import { type AppendRequest, LogFile } from "../log/log-file.js";
 import { RaftMember } from "../raft-member.js";
 import {

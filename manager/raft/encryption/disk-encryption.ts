@@ -18,8 +18,8 @@ import {
 } from "../../../shared/encryption/encrypted-file.js";
 import type { FileCipher } from "../../../shared/ports/file-cipher.js";
 import type { DiskFile } from "../disk.js";
-import { crc32c } from "../log/core/crc32c.js";
-import { DamagedLogError, MissingKeyError } from "../log/log-errors.js";
+import { crc32c } from "../files/core/crc32c.js";
+import { DamagedLogError, MissingKeyError } from "../files/log-errors.js";
 import { KeyStore, type KeyStoreOptions } from "./key-store.js";
 
 /** Which content must not reach a disk unencrypted. Raft does not know what entries mean. */

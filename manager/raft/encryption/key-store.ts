@@ -18,7 +18,7 @@ import { assert } from "../../../shared/errors/assert.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { type Disk, isDiskFull } from "../disk.js";
-import { StorageFailedError } from "../log/log-errors.js";
+import { StorageFailedError } from "../files/log-errors.js";
 
 export interface KeyStoreOptions {
   readonly disk: Disk;

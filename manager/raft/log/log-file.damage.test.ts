@@ -12,7 +12,7 @@ import {
   SimulatedDisk,
 } from "../../../test/sim/simulated-disk.js";
 import type { MemberId } from "../core/member-id.js";
-import { DamagedLogError, StorageFailedError, StorageFullError } from "./log-errors.js";
+import { DamagedLogError, StorageFailedError, StorageFullError } from "../files/log-errors.js";
 import { type AppendRequest, LogFile } from "./log-file.js";
 
 /** Three entries per segment, as `entry` makes them. */

@@ -24,7 +24,7 @@ import {
 import type { MemberId } from "../core/member-id.js";
 import type { Entry } from "../core/message.js";
 import { type EncryptionPolicy, NO_ENCRYPTION } from "../encryption/disk-encryption.js";
-import { StorageFailedError, StorageFullError } from "./log-errors.js";
+import { StorageFailedError, StorageFullError } from "../files/log-errors.js";
 import { type AppendRequest, LogFile } from "./log-file.js";
 
 const SEEDS = byTier({ gate: 150, release: 1_200 });

@@ -14,9 +14,9 @@ import type { Logger } from "../../../shared/ports/logger.js";
 import type { Entry, HardState } from "../core/message.js";
 import { type Disk, isDiskFull } from "../disk.js";
 import type { DiskEncryption } from "../encryption/disk-encryption.js";
+import { StorageFailedError, StorageFullError } from "../files/log-errors.js";
 import { batchBytes } from "./core/batch.js";
 import { type LogRecord, MAX_PAYLOAD_BYTES, recordBytes } from "./core/record.js";
-import { StorageFailedError, StorageFullError } from "./log-errors.js";
 import { SEGMENT_SIZES, type SegmentSizes } from "./segment.js";
 import { SegmentChain } from "./segment-chain.js";
 

@@ -1,10 +1,10 @@
 /** Reads entries from the segments: for the replay at startup, and for lagging members. */
 import { assert } from "../../../shared/errors/assert.js";
 import type { Entry } from "../core/message.js";
+import { DamagedLogError } from "../files/log-errors.js";
 import { entryIn } from "./core/entry-groups.js";
 import type { EntryIndex, EntryPosition } from "./core/entry-index.js";
 import { byteView, type LogRecord, readHeader, readPayload } from "./core/record.js";
-import { DamagedLogError } from "./log-errors.js";
 import type { Segment } from "./segment.js";
 
 export interface EntryRange {

@@ -6,6 +6,7 @@ import type { FileCipher } from "../../../shared/ports/file-cipher.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { Disk, DiskFile } from "../disk.js";
 import { type DiskEncryption, ENCRYPTION_HEADER_BYTES } from "../encryption/disk-encryption.js";
+import { DamagedLogError, headerError } from "../files/log-errors.js";
 import { LogState } from "./core/log-state.js";
 import { type ScannedRecord, scanSegment, type SegmentScan } from "./core/scan-segment.js";
 import {
@@ -14,7 +15,6 @@ import {
   SEGMENT_HEADER_BYTES,
   type SegmentHeader,
 } from "./core/segment-header.js";
-import { DamagedLogError, headerError } from "./log-errors.js";
 import { Segment, type SegmentSizes, syncFolder, UNFINISHED_SUFFIX } from "./segment.js";
 
 export interface RecoveredLog {

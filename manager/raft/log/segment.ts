@@ -6,10 +6,10 @@ import type { FileCipher } from "../../../shared/ports/file-cipher.js";
 import type { HardState } from "../core/message.js";
 import { type Disk, type DiskFile, isDiskFull } from "../disk.js";
 import type { DiskEncryption } from "../encryption/disk-encryption.js";
+import { StorageFailedError } from "../files/log-errors.js";
 import { batchBytes, encodeBatch, type EncodedBatch } from "./core/batch.js";
 import type { LogRecord } from "./core/record.js";
 import { encodeSegmentHeader, type SegmentHeader, segmentName } from "./core/segment-header.js";
-import { StorageFailedError } from "./log-errors.js";
 
 export interface SegmentSizes {
   /**

@@ -11,8 +11,8 @@ import { decodeMembership } from "../core/membership-codec.js";
 import type { EntryId, SnapshotId } from "../core/message.js";
 import type { Disk, DiskFile } from "../disk.js";
 import { type DiskEncryption, ENCRYPTION_HEADER_BYTES } from "../encryption/disk-encryption.js";
-import { crc32c } from "../log/core/crc32c.js";
-import { DamagedLogError, headerError } from "../log/log-errors.js";
+import { crc32c } from "../files/core/crc32c.js";
+import { DamagedLogError, headerError } from "../files/log-errors.js";
 import {
   CHUNK_HEADER_BYTES,
   chunkContext,

@@ -11,8 +11,8 @@ import type { Membership } from "../core/membership.js";
 import { encodeMembership } from "../core/membership-codec.js";
 import type { EntryId } from "../core/message.js";
 import type { DiskEncryption } from "../encryption/disk-encryption.js";
-import { crc32c } from "../log/core/crc32c.js";
-import { laterFormatError } from "../log/log-errors.js";
+import { crc32c } from "../files/core/crc32c.js";
+import { laterFormatError } from "../files/log-errors.js";
 import {
   CHUNK_HEADER_BYTES,
   chunkContext,

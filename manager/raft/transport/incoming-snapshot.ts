@@ -8,7 +8,7 @@ import {
   UnavailableError,
 } from "../../../shared/errors/cluster-error.js";
 import type { Clock, Timer } from "../../../shared/ports/clock.js";
-import { crc32c } from "../log/core/crc32c.js";
+import { crc32c } from "../files/core/crc32c.js";
 import type { PeerListener } from "../peers.js";
 import { TRANSFER_TIMEOUT_MS } from "./outgoing-snapshot.js";
 import type { Piece, SnapshotBegin, SnapshotEnd } from "./snapshot-rpc.js";

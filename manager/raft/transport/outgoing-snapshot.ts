@@ -13,7 +13,7 @@ import type { Random } from "../../../shared/ports/random.js";
 import { type ClientStream, RpcClient } from "../../../shared/rpc/rpc-client.js";
 import type { IdentitySource } from "../../../shared/rpc/tls-identity.js";
 import type { SnapshotMessage } from "../core/message.js";
-import { crc32c } from "../log/core/crc32c.js";
+import { crc32c } from "../files/core/crc32c.js";
 import type { Hello } from "./raft-rpc.js";
 import { redialDelayMs } from "./redial.js";
 import { repliesOf } from "./replies.js";

@@ -13,7 +13,6 @@ import type { Attachment } from "../../../shared/model/attachment.js";
 import type { AuditEntry } from "../../../shared/model/audit-entry.js";
 import type { ClientCertificate } from "../../../shared/model/client-certificate.js";
 import type { Authority, Cluster, DataPath, JoinTokens } from "../../../shared/model/cluster.js";
-import type { GenericShare } from "../../../shared/model/generic-resources.js";
 import type {
   ConfigId,
   NetworkId,
@@ -39,7 +38,7 @@ import type {
   Service,
   UpdateProgress,
 } from "../../../shared/model/service.js";
-import type { Task, TaskStatus } from "../../../shared/model/task.js";
+import type { GenericShare, Task, TaskStatus } from "../../../shared/model/task.js";
 import type { DesiredState } from "../../../shared/model/task-state.js";
 
 export interface Command {

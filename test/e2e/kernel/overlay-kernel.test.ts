@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 
-import { freeVni } from "../../../manager/allocator/core/vni-pool.js";
+import { freeVni } from "../../../manager/orchestration/allocator/core/vni-pool.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { NodeNetworks } from "../../../shared/model/node-networks.js";
 import { IngressReconciler } from "../../../worker/network/ingress/ingress-reconciler.js";
+import { bridgeName } from "../../../worker/network/kernel/core/link-names.js";
 import { Kernel } from "../../../worker/network/kernel/kernel.js";
-import { bridgeName } from "../../../worker/network/overlay/core/link-names.js";
 import { OverlayReconciler } from "../../../worker/network/overlay/overlay-reconciler.js";
 import { VipReconciler } from "../../../worker/network/vip/vip-reconciler.js";
 import { namespacePath, Namespaces, PATH, runInside } from "../../network/namespaces.js";

@@ -2,7 +2,7 @@
 // which need no containers.
 import { expect, test } from "vitest";
 
-import { COOLDOWN_MS } from "../../../manager/allocator/core/cooldowns.js";
+import { COOLDOWN_MS } from "../../../manager/orchestration/allocator/core/cooldowns.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
 import { eventually, eventuallyPasses, WAIT_TIMEOUT_MS } from "../../e2e/eventually.js";
 import { callApi } from "../../setup/api-client.js";

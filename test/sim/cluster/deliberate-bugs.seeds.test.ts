@@ -10,8 +10,8 @@ import { NodeWriter } from "../../../manager/dispatcher/node-writer.js";
 import {
   type NodeEligibility,
   nodeEligibility,
-} from "../../../manager/orchestrator/core/node-eligibility.js";
-import { ServiceContext } from "../../../manager/orchestrator/core/service-context.js";
+} from "../../../manager/orchestration/orchestrator/core/node-eligibility.js";
+import { ServiceContext } from "../../../manager/orchestration/orchestrator/core/service-context.js";
 import type { Task } from "../../../shared/model/task.js";
 import { ManagerSelector } from "../../../worker/agent/manager-selector.js";
 import { SimulatedEngine } from "../simulated-engine.js";

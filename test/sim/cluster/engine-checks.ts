@@ -2,8 +2,8 @@
  * Invariants for unavailable engines: the node soon gets no new tasks, its tasks are replaced after
  * a timeout but not before, and it is ready again as soon as the engine responds.
  */
-import { ENGINE_LIMIT_MS } from "../../../manager/dispatcher/core/liveness-limits.js";
 import type { NodeId } from "../../../shared/model/ids.js";
+import { ENGINE_LIMIT_MS } from "../../../shared/model/liveness-limits.js";
 import type { NodeStatus } from "../../../shared/model/node.js";
 import {
   type ActualNodeState,

@@ -3,11 +3,8 @@
  * time, a returning node becomes ready at once or after its flapping delay, and agents reconnect
  * promptly.
  */
-import {
-  CLOSED_LIMIT_MS,
-  SILENCE_LIMIT_MS,
-} from "../../../manager/dispatcher/core/liveness-limits.js";
 import type { NodeId } from "../../../shared/model/ids.js";
+import { CLOSED_LIMIT_MS, SILENCE_LIMIT_MS } from "../../../shared/model/liveness-limits.js";
 import type { NodeStatus } from "../../../shared/model/node.js";
 import { PROBE_ATTEMPTS, PROBE_INTERVAL_MS } from "../../../shared/model/probe.js";
 import { ActualReach } from "./actual-reach.js";

@@ -2,12 +2,12 @@
  * A simulated manager with the real dispatcher, orchestrator, allocator and scheduler, started and
  * stopped by the real leadership code. Consensus is provided from outside.
  */
-import { RecentlyReleased } from "../../../manager/allocator/core/recently-released.js";
 import { Dispatcher } from "../../../manager/dispatcher/dispatcher.js";
-import { LeaderLoops } from "../../../manager/leader-loops.js";
+import { LeaderLoops } from "../../../manager/loops/leader-loops.js";
+import { RecentlyReleased } from "../../../manager/orchestration/allocator/core/recently-released.js";
+import { TaskLoops } from "../../../manager/orchestration/task-loops.js";
 import type { Leadership } from "../../../manager/raft/replicated-log.js";
 import type { StoreAccess } from "../../../manager/store/store-access.js";
-import { TaskLoops } from "../../../manager/task-loops.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import type { ClusterId, NodeId } from "../../../shared/model/ids.js";
 import type { Clock } from "../../../shared/ports/clock.js";

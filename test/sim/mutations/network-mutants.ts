@@ -6,13 +6,13 @@ type Bug = readonly [name: string, file: string, find: string, replace: string];
 const BUGS: readonly Bug[] = [
   [
     "DNS includes stopping tasks",
-    "manager/network-state/core/service-endpoints.ts",
+    "manager/networks/state/core/service-endpoints.ts",
     'return status.state === "running" && isHealthy && shouldRun(desired);',
     'return status.state === "running" && isHealthy;',
   ],
   [
     "a worker receives endpoints of other networks",
-    "manager/network-state/core/service-endpoints.ts",
+    "manager/networks/state/core/service-endpoints.ts",
     "const addresses = all.find((one) => one.networkId === networkId)?.addresses ?? [];",
     "const addresses = all[0]?.addresses ?? [];",
   ],

@@ -4,13 +4,13 @@
  */
 import type { MemberId } from "../../../manager/raft/core/member-id.js";
 import { ENCRYPTION_HEADER_BYTES } from "../../../manager/raft/encryption/disk-encryption.js";
+import { DamagedLogError } from "../../../manager/raft/files/log-errors.js";
 import { bytesOf, byteView, readHeader } from "../../../manager/raft/log/core/record.js";
 import {
   decodeSegmentHeader,
   parseSegmentName,
   SEGMENT_HEADER_BYTES,
 } from "../../../manager/raft/log/core/segment-header.js";
-import { DamagedLogError } from "../../../manager/raft/log/log-errors.js";
 import { LogFile } from "../../../manager/raft/log/log-file.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { encryptionOf } from "../disk-encryption.js";

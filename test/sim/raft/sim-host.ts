@@ -9,7 +9,7 @@ import {
   DamagedLogError,
   StorageFailedError,
   StorageFullError,
-} from "../../../manager/raft/log/log-errors.js";
+} from "../../../manager/raft/files/log-errors.js";
 import { RaftMember } from "../../../manager/raft/raft-member.js";
 import { reportingBugs } from "../../../shared/errors/bugs.js";
 import { TryAgainError } from "../../../shared/errors/cluster-error.js";

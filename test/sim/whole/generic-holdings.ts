@@ -4,13 +4,10 @@
  */
 import type { StoreView } from "../../../manager/store/core/view.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
-import {
-  genericCapacity,
-  genericDemand,
-  type GenericShare,
-} from "../../../shared/model/generic-resources.js";
+import { genericCapacity, genericDemand } from "../../../shared/model/generic-resources.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
+import type { GenericShare } from "../../../shared/model/task.js";
 import { holdersOn } from "./holdings.js";
 
 /** The generic resources of this kind that tasks on the node hold. */

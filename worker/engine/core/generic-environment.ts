@@ -1,5 +1,5 @@
 /** The environment variables that name a task's generic resources, as in Docker. */
-import type { GenericShare } from "../../../shared/model/generic-resources.js";
+import type { GenericShare } from "../../../shared/model/task.js";
 
 /**
  * `DOCKER_RESOURCE_GPU=UUID1,UUID2` for named resources, `DOCKER_RESOURCE_SSD=2` for discrete ones.

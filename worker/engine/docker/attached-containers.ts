@@ -5,9 +5,9 @@
  */
 import type { EngineClient } from "../../../shared/engine-client.js";
 import { EngineUnavailableError } from "../../../shared/errors/engine-errors.js";
+import { Limiter } from "../../../shared/limiter.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { EngineIdentity } from "../engine.js";
-import { Limiter } from "../limiter.js";
 import {
   type AliasesByNetwork,
   aliasesOf,

@@ -7,11 +7,11 @@ import type { ContainerSpec, Privileges } from "../../../shared/docker-api/conta
 import type { EndpointPortConfig } from "../../../shared/docker-api/endpoint.js";
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
-import type { GenericShare } from "../../../shared/model/generic-resources.js";
 import { localVolumes, VOLUME_SLOT_LABEL } from "../../../shared/model/local-volumes.js";
 import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
 import { portKey } from "../../../shared/model/port-key.js";
 import type { HostPortConfig } from "../../../shared/model/revision.js";
+import type { GenericShare } from "../../../shared/model/task.js";
 import {
   fillEnvironment,
   fillPlaceholders,

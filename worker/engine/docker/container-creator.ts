@@ -1,6 +1,7 @@
 /** Creates the containers of tasks, and pulls their images. */
 import type { EngineClient, EngineResponseError } from "../../../shared/engine-client.js";
 import { TaskRefusedError } from "../../../shared/errors/engine-errors.js";
+import { Limiter } from "../../../shared/limiter.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import { engineImageName } from "../../../shared/model/image-name.js";
 import { imageRequestOf } from "../../../shared/model/image-request.js";
@@ -8,7 +9,6 @@ import type { Logger } from "../../../shared/ports/logger.js";
 import type { PulledImages } from "../../disk/pulled-images.js";
 import type { TaskObservation } from "../core/observation.js";
 import type { EngineIdentity, TaskRun } from "../engine.js";
-import { Limiter } from "../limiter.js";
 import type { ContainerConfig } from "./container-config.js";
 import { taskOf } from "./container-labels.js";
 import { type ContainerInspect, observationOf } from "./container-state.js";

@@ -1,8 +1,8 @@
 /** Reads the CPU time and memory of containers from the engine. */
 import type { EngineClient } from "../../../shared/engine-client.js";
+import { Limiter } from "../../../shared/limiter.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { TaskUsage } from "../engine.js";
-import { Limiter } from "../limiter.js";
 import { isMissing } from "./response-status.js";
 
 /** Each request takes the engine about a millisecond. */

@@ -10,6 +10,7 @@ import {
   EngineResponseError,
 } from "../../../shared/engine-client.js";
 import { EngineUnavailableError, TaskRefusedError } from "../../../shared/errors/engine-errors.js";
+import { Limiter } from "../../../shared/limiter.js";
 import type { Measurements } from "../../../shared/metrics/measurements.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import { localVolumes } from "../../../shared/model/local-volumes.js";
@@ -21,7 +22,6 @@ import type { ApiSocket } from "../../api-socket/api-socket.js";
 import type { PulledImages } from "../../disk/pulled-images.js";
 import { describeNetwork, type NetworkCapability } from "../../network/core/network-capability.js";
 import type { NetworkPlane } from "../../network/network-plane.js";
-import type { VolumeList } from "../../volumes/volume-list.js";
 import { ABSENT, type TaskObservation } from "../core/observation.js";
 import type {
   Engine,
@@ -34,7 +34,6 @@ import type {
   TaskUsage,
   UsageSource,
 } from "../engine.js";
-import { Limiter } from "../limiter.js";
 import type { Owner } from "../memory-files.js";
 import { AttachedContainers } from "./attached-containers.js";
 import { containerConfig } from "./container-config.js";
@@ -56,6 +55,7 @@ import { configuredNetwork, OverlayNetworks, type PreparedNetworks } from "./ove
 import { requireApi } from "./required-api.js";
 import { isConflict, isMissing } from "./response-status.js";
 import { TaskContainers } from "./task-containers.js";
+import type { VolumeList } from "./volume-list.js";
 
 /** Added to a task's grace period: after it the engine kills the container and cleans up. */
 const STOP_MARGIN_MS = 60_000;

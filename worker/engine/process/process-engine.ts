@@ -16,6 +16,7 @@ import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import { placeholderValues } from "../../../shared/template/core/placeholders.js";
 import { describeNetwork, unavailable } from "../../network/core/network-capability.js";
+import { isAlive, type ProcessIdentity, signalGroup } from "../../processes/process-identity.js";
 import { genericEnvironment } from "../core/generic-environment.js";
 import { ABSENT, type TaskObservation } from "../core/observation.js";
 import type {
@@ -33,7 +34,6 @@ import { planLaunch } from "./core/launch-plan.js";
 import { readGroupUsage } from "./group-usage.js";
 import { refuseOnHostError, retryOnHostError } from "./host-errors.js";
 import { readOutputLog } from "./output-log.js";
-import { isAlive, type ProcessIdentity, signalGroup } from "./process-identity.js";
 import { listTaskFolders, TaskFolder, WORK_DIR } from "./task-folder.js";
 import { truncateOutput } from "./task-output.js";
 import { writeTaskFiles } from "./task-variables.js";

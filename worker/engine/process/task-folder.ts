@@ -13,9 +13,9 @@ import {
 } from "../../../shared/durable-file.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { Logger } from "../../../shared/ports/logger.js";
+import type { ProcessIdentity } from "../../processes/process-identity.js";
 import type { Owner } from "../memory-files.js";
 import type { LaunchPlan } from "./core/launch-plan.js";
-import type { ProcessIdentity } from "./process-identity.js";
 
 export interface StoredTask {
   readonly plan: LaunchPlan;

@@ -5,7 +5,7 @@
 import { type FileHandle, open, stat, writeFile } from "node:fs/promises";
 
 import { readFileIfExists } from "../../../shared/durable-file.js";
-import { Limiter } from "../limiter.js";
+import { Limiter } from "../../../shared/limiter.js";
 import { retryOnHostError } from "./host-errors.js";
 
 /** Largest part that is read at once; longer lines are split. */

@@ -11,7 +11,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { systemClock } from "../../../shared/ports/system-clock.js";
-import { type ProcessIdentity, signalGroup } from "../../engine/process/process-identity.js";
+import { type ProcessIdentity, signalGroup } from "../../processes/process-identity.js";
 import { GATEWAY_PORT, parseDnsState, PROCESS_FILE } from "./core/dns-state.js";
 import { DnsServer } from "./dns-server.js";
 import { STATISTICS_SOCKET } from "./dns-statistics.js";

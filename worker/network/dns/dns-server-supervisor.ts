@@ -15,12 +15,8 @@ import {
 import type { Sample } from "../../../shared/metrics/core/metric.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import { SKEP_VERSION } from "../../../shared/skep-version.js";
-import {
-  isAlive,
-  type ProcessIdentity,
-  signalGroup,
-} from "../../engine/process/process-identity.js";
-import { startDetached } from "../../engine/process/start-detached.js";
+import { isAlive, type ProcessIdentity, signalGroup } from "../../processes/process-identity.js";
+import { startDetached } from "../../processes/start-detached.js";
 import type { Repairs } from "../kernel/nft-table-reconciler.js";
 import { type DnsState, PROCESS_FILE } from "./core/dns-state.js";
 import { readDnsStatistics, STATISTICS_SOCKET } from "./dns-statistics.js";

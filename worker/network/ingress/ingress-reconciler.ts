@@ -5,11 +5,11 @@
  */
 import type { NodeId } from "../../../shared/model/ids.js";
 import { hasIpv6, isIpv6, type NodeNetworks } from "../../../shared/model/node-networks.js";
+import { bridgeName } from "../kernel/core/link-names.js";
 import type { NftTable } from "../kernel/core/nft-table.js";
 import type { Kernel } from "../kernel/kernel.js";
 import { NftRuleset } from "../kernel/nft-ruleset.js";
 import { NftTableReconciler, type Repairs } from "../kernel/nft-table-reconciler.js";
-import { bridgeName } from "../overlay/core/link-names.js";
 import { HOST_TABLE, hostTable, hostTable6, removedPortBackends } from "./core/ingress-rules.js";
 import { repairFirewall } from "./host-firewall.js";
 

@@ -10,10 +10,10 @@ import type {
   FdbEntry,
   IpLink,
   IpRoute,
+  IpRule,
   NeighbourEntry,
   OverlayListing,
-} from "../overlay/core/parse-overlay.js";
-import type { IpRule } from "../vip/core/task-routes.js";
+} from "./core/parse-overlay.js";
 import { linkNft } from "./nft-alias.js";
 import { ProgramRunner } from "./program-runner.js";
 import type { ProgramOutcome } from "./shell-session.js";

@@ -5,8 +5,8 @@
  */
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { Clock } from "../../../shared/ports/clock.js";
-import type { OverlayState } from "../overlay/core/overlay-state.js";
 import { hintsAtForwarding, hintsAtHostRoutes, hintsAtLinks } from "./core/monitor-output.js";
+import type { OverlayState } from "./core/parse-overlay.js";
 import { type Kernel, type Namespace, namespaceOf } from "./kernel.js";
 import { NFT_ALIAS } from "./nft-alias.js";
 

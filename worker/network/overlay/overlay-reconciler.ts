@@ -5,10 +5,11 @@
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { isIpv6, type NodeNetworks } from "../../../shared/model/node-networks.js";
 import { EncryptionReconciler } from "../encryption/encryption-reconciler.js";
+import { bridgeName } from "../kernel/core/link-names.js";
+import { type IpLink, type OverlayState, parseOverlay } from "../kernel/core/parse-overlay.js";
 import { type InteractiveCommand, InteractiveProcess } from "../kernel/interactive-process.js";
 import type { Kernel } from "../kernel/kernel.js";
 import type { Repairs } from "../kernel/nft-table-reconciler.js";
-import { bridgeName } from "./core/link-names.js";
 import {
   desiredOverlay,
   diffOverlay,
@@ -16,9 +17,7 @@ import {
   NO_OVERLAY,
   type OverlayBatches,
   overlayMtu,
-  type OverlayState,
 } from "./core/overlay-state.js";
-import { type IpLink, parseOverlay } from "./core/parse-overlay.js";
 
 interface KnownState {
   readonly state: OverlayState;

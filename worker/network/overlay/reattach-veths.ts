@@ -5,8 +5,8 @@
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { NodeNetworks } from "../../../shared/model/node-networks.js";
 import { attachmentsOf } from "../core/task-attachments.js";
+import { bridgeName } from "../kernel/core/link-names.js";
 import { type Kernel, namespaceOf } from "../kernel/kernel.js";
-import { bridgeName } from "./core/link-names.js";
 
 /** @param pids of the tasks running on this host @throws KernelRefusedError */
 export async function reattachVeths(

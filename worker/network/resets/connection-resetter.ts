@@ -10,10 +10,10 @@
 import { readFile } from "node:fs/promises";
 import { connect } from "node:net";
 
+import { Limiter } from "../../../shared/limiter.js";
 import { isIpv6, type NodeNetworks } from "../../../shared/model/node-networks.js";
 import type { Clock, Timer } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
-import { Limiter } from "../../engine/limiter.js";
 import { type Kernel, namespaceOf } from "../kernel/kernel.js";
 import {
   type Flow,

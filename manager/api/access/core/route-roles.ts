@@ -2,7 +2,7 @@
  * Which role a request needs. Whatever is not in this table, such as a new route or most requests to
  * the host's engine, is for administrators.
  */
-import type { ClientRole } from "../../../../shared/model/client-certificate.js";
+import type { ClientRole } from "../../../../shared/docker-api/client-certificate.js";
 
 /**
  * `task-operator`: an operator, for the container of a task that has no access to its host; an

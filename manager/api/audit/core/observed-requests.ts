@@ -1,9 +1,7 @@
 /** Entries of the audit log for requests that change no object of the state. */
-import type { AuditEntry } from "../../../../shared/model/audit-entry.js";
+import type { AuditedClient, AuditEntry } from "../../../../shared/model/audit-entry.js";
 
 export type ObservedRequest = Omit<AuditEntry, "atMs" | "attempts">;
-export type AuditedClient = Pick<AuditEntry, "address" | "agent" | "role" | "user">;
-
 /** Parts of `docker run` and `docker exec` that say nothing new after the container or command. */
 const FOLLOWING_ACTIONS: ReadonlySet<string> = new Set([
   "auth",

@@ -4,7 +4,7 @@
  * the ones that exist. Requests that need an engine fail with a clear message.
  */
 import { PREDEFINED_NETWORKS } from "../../../../shared/model/network.js";
-import { showPredefinedNetwork } from "../../networks/core/show-network.js";
+import { showPredefinedNetwork } from "../../core/predefined-network.js";
 
 export interface FallbackResponse {
   readonly status: number;

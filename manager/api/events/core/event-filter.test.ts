@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import type { ClusterEvent } from "../../../events/core/cluster-event.js";
+import type { ClusterEvent } from "../../../monitoring/events/core/cluster-event.js";
 import { selects } from "./event-filter.js";
 
 const attributes = { name: "web", object: "service", by: "alice" };

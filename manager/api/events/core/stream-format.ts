@@ -1,5 +1,5 @@
 /** The formats of an event stream: JSON objects, each on a line of its own. */
-import type { ClusterEvent } from "../../../events/core/cluster-event.js";
+import type { ClusterEvent } from "../../../monitoring/events/core/cluster-event.js";
 
 export interface StreamFormat {
   readonly contentType: string;

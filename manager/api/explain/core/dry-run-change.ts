@@ -7,11 +7,14 @@ import type { ServiceId } from "../../../../shared/model/ids.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
-import { dryRun } from "../../../explain/core/dry-run.js";
-import { dryRunService, type ExplainContext } from "../../../explain/core/explain-service.js";
-import type { PlannedStep } from "../../../explain/core/planned-steps.js";
-import { SimulatedState } from "../../../explain/core/simulated-state.js";
-import { waitingTasks } from "../../../explain/core/waiting-tasks.js";
+import { dryRun } from "../../../orchestration/explain/core/dry-run.js";
+import {
+  dryRunService,
+  type ExplainContext,
+} from "../../../orchestration/explain/core/explain-service.js";
+import type { PlannedStep } from "../../../orchestration/explain/core/planned-steps.js";
+import { SimulatedState } from "../../../orchestration/explain/core/simulated-state.js";
+import { waitingTasks } from "../../../orchestration/explain/core/waiting-tasks.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { changedService } from "../../services/core/service-changes.js";

@@ -11,10 +11,10 @@ import type {
 import { nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
-import type { ServiceExplanation } from "../../../explain/core/explain-service.js";
-import type { TaskExplanation } from "../../../explain/core/explain-task.js";
-import { signalOf } from "../../../explain/core/last-failure.js";
-import { taskName } from "../../../explain/core/task-name.js";
+import type { ServiceExplanation } from "../../../orchestration/explain/core/explain-service.js";
+import type { TaskExplanation } from "../../../orchestration/explain/core/explain-task.js";
+import { signalOf } from "../../../orchestration/explain/core/last-failure.js";
+import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { formatTime } from "../../core/format-time.js";
 import { showSteps, showWaiting } from "./show-steps.js";

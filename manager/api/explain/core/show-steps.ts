@@ -6,10 +6,13 @@ import type {
 } from "../../../../shared/docker-api/plan-and-explain.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
-import type { NodeRefusal } from "../../../explain/core/explain-placement.js";
-import type { PlannedAction, PlannedStep } from "../../../explain/core/planned-steps.js";
-import { slotName } from "../../../explain/core/task-name.js";
-import type { WaitingTasks } from "../../../explain/core/waiting-tasks.js";
+import type { NodeRefusal } from "../../../orchestration/explain/core/explain-placement.js";
+import type {
+  PlannedAction,
+  PlannedStep,
+} from "../../../orchestration/explain/core/planned-steps.js";
+import { slotName } from "../../../orchestration/explain/core/task-name.js";
+import type { WaitingTasks } from "../../../orchestration/explain/core/waiting-tasks.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 const NS_PER_MS = 1e6;

@@ -32,8 +32,8 @@ import {
 } from "../../../../shared/model/network.js";
 import { isIpv6 } from "../../../../shared/model/node-networks.js";
 import { checkResolverNames } from "../../../../shared/model/resolver-names.js";
-import { freeSubnet, subnetCount } from "../../../allocator/core/subnet-pool.js";
-import { freeVni } from "../../../allocator/core/vni-pool.js";
+import { freeSubnet, subnetCount } from "../../../orchestration/allocator/core/subnet-pool.js";
+import { freeVni } from "../../../orchestration/allocator/core/vni-pool.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { findNetwork } from "../../core/find-object.js";

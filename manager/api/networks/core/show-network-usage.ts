@@ -11,8 +11,8 @@ import { portKey } from "../../../../shared/model/port-key.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
-import { aliasesOn, hostnameOf } from "../../../network-state/core/service-endpoints.js";
-import { isOnDownNode } from "../../../orchestrator/core/node-eligibility.js";
+import { aliasesOn, hostnameOf } from "../../../networks/state/core/service-endpoints.js";
+import { isOnDownNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
 import { taskName } from "../../../store/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
 

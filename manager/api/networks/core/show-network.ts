@@ -16,7 +16,7 @@ import {
   networkName,
 } from "../../../../shared/model/network.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
-import { poolSize } from "../../../allocator/core/address-pool.js";
+import { poolSize } from "../../../orchestration/allocator/core/address-pool.js";
 import { taskName } from "../../../store/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { formatTime } from "../../core/format-time.js";
@@ -24,49 +24,6 @@ import { formatTime } from "../../core/format-time.js";
 export const VNI_OPTION = "com.docker.network.driver.overlay.vxlanid_list";
 
 type AttachedSpec = NonNullable<AttachedNetwork["Spec"]>;
-
-export interface ShownNetwork {
-  readonly Name: string;
-  readonly Id: string;
-  readonly Created: string;
-  readonly Scope: "local" | "swarm";
-  readonly Driver: string;
-  readonly EnableIPv6: boolean;
-  readonly IPAM: {
-    readonly Driver: string;
-    readonly Options: null;
-    readonly Config: readonly never[];
-  };
-  readonly Internal: boolean;
-  readonly Attachable: boolean;
-  readonly Ingress: boolean;
-  readonly ConfigFrom: { readonly Network: "" };
-  readonly ConfigOnly: boolean;
-  readonly Containers: Readonly<Record<string, never>>;
-  readonly Options: Readonly<Record<string, never>>;
-  readonly Labels: Readonly<Record<string, never>>;
-}
-
-/** A predefined network's name is also its id, because it exists on every host. */
-export function showPredefinedNetwork(name: string): ShownNetwork {
-  return {
-    Name: name,
-    Id: name,
-    Created: formatTime(Number.NaN),
-    Scope: "swarm",
-    Driver: name === "none" ? "null" : name,
-    EnableIPv6: false,
-    IPAM: { Driver: "default", Options: null, Config: [] },
-    Internal: false,
-    Attachable: false,
-    Ingress: false,
-    ConfigFrom: { Network: "" },
-    ConfigOnly: false,
-    Containers: {},
-    Options: {},
-    Labels: {},
-  };
-}
 
 /** A cluster network, with the usage of its subnets. */
 export function showNetwork(view: StoreView, network: Network): NetworkInspect {

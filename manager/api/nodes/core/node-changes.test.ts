@@ -5,8 +5,8 @@ import type { NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js"
 import type { Node } from "../../../../shared/model/node.js";
 import type { Task } from "../../../../shared/model/task.js";
 import type { ObservedState } from "../../../../shared/model/task-state.js";
+import { planNodeRemoval } from "../../../consensus/node-replacement/core/plan-node-removal.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { planNodeRemoval } from "./node-changes.js";
 
 const node: Node = {
   id: "n1" as NodeId,

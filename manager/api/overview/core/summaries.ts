@@ -20,9 +20,9 @@ import {
 } from "../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
-import { taskName } from "../../../explain/core/task-name.js";
+import { taskName } from "../../../orchestration/explain/core/task-name.js";
+import { countTasks } from "../../../orchestration/orchestrator/core/count-tasks.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { countTasks } from "../../services/core/show-service.js";
 
 export function summarizeNode(node: Node): NodeSummary {
   return {

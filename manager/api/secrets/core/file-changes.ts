@@ -7,7 +7,7 @@ import {
 } from "../../../../shared/errors/cluster-error.js";
 import { VERSION_OF_LABEL } from "../../../../shared/model/secret.js";
 import type { Change } from "../../../store/core/change.js";
-import type { FileKind, StoredFile } from "./file-kind.js";
+import type { FileKind, StoredFile } from "../../core/file-kind.js";
 
 const NAME = /^[a-z\d](?:[\w.-]*[a-z\d])?$/i;
 const NAME_LENGTH_MAX = 64;

@@ -10,8 +10,8 @@ import { isJob, type Service, serviceName } from "../../../../shared/model/servi
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
+import type { FileKind, FileReference, StoredFile } from "../../core/file-kind.js";
 import { type PlannedUpdate, planServiceUpdate } from "../../services/core/service-changes.js";
-import { CONFIG, type FileKind, type FileReference, SECRET, type StoredFile } from "./file-kind.js";
 
 /** @returns no changes if the current version has this data */
 export function planNewVersion(
@@ -106,23 +106,6 @@ export function planServiceRotation(
   };
   const planned = { ...authorship, expectedVersion: service.version };
   return planServiceUpdate(view, service, { frame: service.frame, template }, planned);
-}
-
-/** Each reference leads to the secret or config that has its name now, if there is one. */
-export function withCurrentFiles(view: StoreView, template: TaskSpec): TaskSpec {
-  const { ContainerSpec: container } = template;
-  if (container === undefined) return template;
-  const ContainerSpec = [SECRET, CONFIG]
-    .filter((kind) => kind.references(container).length > 0)
-    .reduce(
-      (mapped, kind) =>
-        kind.mapReferences(mapped, ({ name }) => {
-          const id = kind.byName(view, name)?.id;
-          return id === undefined ? undefined : { id, name };
-        }),
-      container,
-    );
-  return { ...template, ContainerSpec };
 }
 
 function currentTemplate(view: StoreView, { id, revision }: Service): TaskSpec {

@@ -2,9 +2,9 @@
 import type { Config as ShownConfig } from "../../../../shared/docker-api/config.js";
 import type { Secret as ShownSecret } from "../../../../shared/docker-api/secret.js";
 import type { StoreView } from "../../../store/core/view.js";
+import type { FileKind, StoredFile } from "../../core/file-kind.js";
 import { type Filters, passesLabels } from "../../core/filters.js";
 import { formatTime } from "../../core/format-time.js";
-import type { FileKind, StoredFile } from "./file-kind.js";
 
 export const FILE_FILTERS = ["id", "name", "names", "label"] as const;
 

@@ -1,8 +1,9 @@
 /** Validates the published ports of a service, on their own and against those of other services. */
-import type { EndpointPortConfig, EndpointSpec } from "../../../../shared/docker-api/endpoint.js";
+import type { EndpointSpec } from "../../../../shared/docker-api/endpoint.js";
 import type { ServiceFrame } from "../../../../shared/docker-api/service-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
-import { BOUND_PORTS_LABEL, boundPorts } from "../../../../shared/model/bound-ports.js";
+import { addedPorts, isFixed, publishedPortKey } from "../../../../shared/model/added-ports.js";
+import { BOUND_PORTS_LABEL } from "../../../../shared/model/bound-ports.js";
 import { dataPathOf } from "../../../../shared/model/cluster.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { portKey } from "../../../../shared/model/port-key.js";
@@ -26,12 +27,12 @@ export function checkEndpoint(endpoint: EndpointSpec): void {
       );
     }
     if (!isFixed(port)) continue;
-    if (seen.has(keyOf(port))) {
+    if (seen.has(publishedPortKey(port))) {
       throw new InvalidArgumentError(
-        `EndpointSpec: duplicate published ports provided: ${keyOf(port)}`,
+        `EndpointSpec: duplicate published ports provided: ${publishedPortKey(port)}`,
       );
     }
-    seen.add(keyOf(port));
+    seen.add(publishedPortKey(port));
   }
 }
 
@@ -52,14 +53,14 @@ function checkNumber(which: "target" | "published", port: number, least: 0 | 1):
 export function checkPortsFree(endpoint: EndpointSpec, others: () => readonly Service[]): void {
   const requested = (endpoint.Ports ?? []).filter(isFixed);
   if (requested.length === 0) return;
-  const modes = new Map(requested.map((port) => [keyOf(port), port.PublishMode]));
+  const modes = new Map(requested.map((port) => [publishedPortKey(port), port.PublishMode]));
   for (const other of others()) {
     // Includes the ports that the cluster assigned.
     for (const port of [
       ...(other.frame.EndpointSpec?.Ports ?? []),
       ...(other.endpoint?.ports ?? []),
     ]) {
-      const mode = isFixed(port) ? modes.get(keyOf(port)) : undefined;
+      const mode = isFixed(port) ? modes.get(publishedPortKey(port)) : undefined;
       if (mode === undefined || (mode === "host" && port.PublishMode === "host")) continue;
       const how = port.PublishMode === "host" ? "a host-published" : "an ingress";
       throw new InvalidArgumentError(
@@ -106,30 +107,4 @@ export function checkAddressesKnown(
 export function portsOfSkepd({ description, manager }: Node): readonly string[] {
   const [port] = /(?<=:)\d+$/.exec(manager?.address ?? "") ?? [];
   return description?.Ports?.Own ?? (port === undefined ? [] : [`${port}/tcp`, `${port}/udp`]);
-}
-
-/** The ports with a number that are new, or have another mode or further addresses, by `80/tcp`. */
-export function addedPorts(
-  frame: ServiceFrame,
-  before: ServiceFrame = {},
-): ReadonlyMap<string, EndpointPortConfig> {
-  const earlier = new Map(before.EndpointSpec?.Ports?.map((port) => [keyOf(port), port]));
-  const [bound, boundBefore] = [boundPorts(frame), boundPorts(before)];
-  const isAdded = (port: EndpointPortConfig): boolean => {
-    const former = earlier.get(keyOf(port));
-    if (former === undefined || former.PublishMode !== port.PublishMode) return true;
-    const addresses = boundBefore(former);
-    return addresses !== undefined && bound(port)?.every((one) => addresses.includes(one)) !== true;
-  };
-  const added = (frame.EndpointSpec?.Ports ?? []).filter(isFixed).filter(isAdded);
-  return new Map(added.map((port) => [keyOf(port), port]));
-}
-
-/** False if the cluster assigns the port; then it conflicts with none. */
-function isFixed(port: EndpointPortConfig): boolean {
-  return (port.PublishedPort ?? 0) > 0;
-}
-
-function keyOf({ PublishedPort, Protocol }: EndpointPortConfig): string {
-  return portKey(PublishedPort, Protocol);
 }

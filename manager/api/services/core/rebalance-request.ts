@@ -4,7 +4,7 @@
  */
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
-import { startedRebalance } from "../../../orchestrator/core/rebalancer/rebalance-progress.js";
+import { startedRebalance } from "../../../orchestration/orchestrator/core/rebalancer/rebalance-progress.js";
 import type { ChangeOf } from "../../../store/core/change.js";
 
 /**

@@ -1,8 +1,9 @@
 import { describe, expect, test } from "vitest";
 
 import { World } from "../../../../test/scenarios/world.js";
+import { countTasks } from "../../../orchestration/orchestrator/core/count-tasks.js";
 import { serializeServices } from "./serialize-services.js";
-import { countTasks, showService } from "./show-service.js";
+import { showService } from "./show-service.js";
 
 /** The services serialized one by one. */
 function shown({ view }: World): unknown {

@@ -27,7 +27,7 @@ import {
 import {
   nextRevision,
   restoreRevision,
-} from "../../../orchestrator/core/updater/restore-revision.js";
+} from "../../../orchestration/orchestrator/core/updater/restore-revision.js";
 import type { Change } from "../../../store/core/change.js";
 import { missingFiles } from "../../../store/core/missing-files.js";
 import type { StoreView } from "../../../store/core/view.js";

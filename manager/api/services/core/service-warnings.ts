@@ -1,5 +1,6 @@
 /** Settings of a service that are accepted, but do not have the effect that a user may expect. */
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { addedPorts } from "../../../../shared/model/added-ports.js";
 import { boundPorts } from "../../../../shared/model/bound-ports.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
@@ -7,7 +8,7 @@ import { isIpv6 } from "../../../../shared/model/node-networks.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { hasSpreadEffect } from "../../../../shared/model/spread-label.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { addedPorts, portsOfSkepd } from "./check-endpoint.js";
+import { portsOfSkepd } from "./check-endpoint.js";
 import { volumeWarnings } from "./volume-warnings.js";
 
 /** @param view with the service as it was just created or updated */

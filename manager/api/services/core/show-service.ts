@@ -9,7 +9,6 @@ import type {
   Service as ShownService,
   ServiceFrame,
   ServiceSpec,
-  ServiceStatus,
   UpdateStatus,
 } from "../../../../shared/docker-api/service-spec.js";
 import {
@@ -18,8 +17,6 @@ import {
   type Service,
   type UpdateProgress,
 } from "../../../../shared/model/service.js";
-import type { Task } from "../../../../shared/model/task.js";
-import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { formatTime } from "../../core/format-time.js";
 import { withPrefixLength } from "../../networks/core/show-network.js";
@@ -71,49 +68,6 @@ function jobStatusOf(view: StoreView, { id, revision: run }: Service): JobStatus
   return {
     JobIteration: { Index: run },
     ...(startedAtMs === undefined ? {} : { LastExecution: formatTime(startedAtMs) }),
-  };
-}
-
-/** Task counts of a service, as in `service ls`. */
-export function countTasks(view: StoreView, service: Service): ServiceStatus {
-  const { ReplicatedJob: job, Replicated: replicated } = service.frame.Mode ?? {};
-  if (isJob(service.frame)) {
-    const tasks = view.tasksOfService(service.id).filter((task) => isCounted(view, task));
-    return countJobTasks(service, tasks, job?.MaxConcurrent);
-  }
-  let running = 0;
-  let desired = 0;
-  view.visitTasksOfService(service.id, (task) => {
-    if (!isCounted(view, task)) return;
-    if (task.status.state === "running") running++;
-    if (task.desired === "running") desired++;
-  });
-  return {
-    RunningTasks: running,
-    DesiredTasks: replicated?.Replicas ?? desired,
-    CompletedTasks: 0,
-  };
-}
-
-/** Tasks on nodes that are down are not counted, although they may still be running. */
-function isCounted(view: StoreView, { nodeId }: Task): boolean {
-  return nodeId === undefined || view.node(nodeId)?.status.state !== "down";
-}
-
-/**
- * Counts the tasks of a job's current run. As in Docker, the desired number of a replicated job is
- * its maximum concurrency, and that of a global job is the number of tasks that are not complete.
- */
-function countJobTasks(service: Service, all: readonly Task[], concurrent?: number): ServiceStatus {
-  const tasks = all.filter((task) => task.revision === service.revision);
-  const completed = tasks.filter((task) => task.status.state === "complete").length;
-  const desired = tasks.filter(
-    (task) => shouldRun(task.desired) && task.status.state !== "complete",
-  );
-  return {
-    RunningTasks: tasks.filter((task) => task.status.state === "running").length,
-    DesiredTasks: concurrent ?? desired.length,
-    CompletedTasks: completed,
   };
 }
 

@@ -6,8 +6,11 @@ import type { Node } from "../../../../shared/model/node.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { isPlaced } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
-import { hasOneCopy, volumePeers } from "../../../orchestrator/core/shared-volumes.js";
-import { volumePlace } from "../../../orchestrator/core/volume-node.js";
+import {
+  hasOneCopy,
+  volumePeers,
+} from "../../../orchestration/orchestrator/core/shared-volumes.js";
+import { volumePlace } from "../../../orchestration/orchestrator/core/volume-node.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 /** @param view with the service as it was just created or updated */

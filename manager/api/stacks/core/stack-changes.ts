@@ -4,9 +4,9 @@ import type { NetworkId } from "../../../../shared/model/ids.js";
 import { networkName } from "../../../../shared/model/network.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
-import { groupBySlot } from "../../../orchestrator/core/slot.js";
+import { groupBySlot } from "../../../orchestration/orchestrator/core/slot.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { CONFIG, SECRET } from "../../secrets/core/file-kind.js";
+import { CONFIG, SECRET } from "../../core/file-kind.js";
 
 /** Nothing of it runs or will run, and not all of it has completed: a deployment runs it again. */
 export function hasFailedForGood(view: StoreView, { id }: Service): boolean {

@@ -4,7 +4,7 @@
  */
 import type { SwarmSpec } from "../../../../shared/docker-api/swarm-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
-import { FAILURES_COUNTED_MAX } from "../../../scheduler/core/failure-log.js";
+import { FAILURES_COUNTED_MAX } from "../../../orchestration/scheduler/core/failure-log.js";
 
 const MS = 1e6;
 const SECOND = 1_000 * MS;

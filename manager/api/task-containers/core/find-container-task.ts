@@ -7,8 +7,12 @@ import type { TaskId } from "../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
-import { slotName, taskName } from "../../../explain/core/task-name.js";
-import { groupBySlot, latestTask, type Slot } from "../../../orchestrator/core/slot.js";
+import { slotName, taskName } from "../../../orchestration/explain/core/task-name.js";
+import {
+  groupBySlot,
+  latestTask,
+  type Slot,
+} from "../../../orchestration/orchestrator/core/slot.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { MalformedRequestError } from "../../core/malformed-request.js";
 

@@ -1,7 +1,7 @@
 /** A task that has no container yet, or none any more. */
 import { ClusterError } from "../../../../shared/errors/cluster-error.js";
 import type { Task } from "../../../../shared/model/task.js";
-import { taskName } from "../../../explain/core/task-name.js";
+import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 export class NoContainerError extends ClusterError {

@@ -8,10 +8,10 @@ import { genericResources } from "../../../../shared/model/generic-resources.js"
 import type { HostPortConfig } from "../../../../shared/model/revision.js";
 import { isJob } from "../../../../shared/model/service.js";
 import type { ContainerStatus, Task, TaskStatus } from "../../../../shared/model/task.js";
-import { isOnDownNode } from "../../../orchestrator/core/node-eligibility.js";
-import { backOffSettings } from "../../../orchestrator/core/orchestration-settings.js";
-import { describeBackOff } from "../../../orchestrator/core/restart.js";
-import { describeAbsence } from "../../../orchestrator/core/volume-node.js";
+import { isOnDownNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
+import { backOffSettings } from "../../../orchestration/orchestrator/core/orchestration-settings.js";
+import { describeBackOff } from "../../../orchestration/orchestrator/core/restart.js";
+import { describeAbsence } from "../../../orchestration/orchestrator/core/volume-node.js";
 import { shownSlot, taskName } from "../../../store/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { formatTime } from "../../core/format-time.js";

@@ -10,8 +10,8 @@ import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
-import { taskName } from "../../../explain/core/task-name.js";
-import { isOnDownNode } from "../../../orchestrator/core/node-eligibility.js";
+import { taskName } from "../../../orchestration/explain/core/task-name.js";
+import { isOnDownNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 /** A node's report, or why it has none. */

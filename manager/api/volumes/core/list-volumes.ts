@@ -6,9 +6,9 @@ import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import { isPlaced } from "../../../../shared/model/task.js";
 import { type DesiredState, isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
-import { slotKey } from "../../../orchestrator/core/slot.js";
-import { volumePlace } from "../../../orchestrator/core/volume-node.js";
-import { volumeNamesOn } from "../../../scheduler/core/slot-volumes.js";
+import { slotKey } from "../../../orchestration/orchestrator/core/slot.js";
+import { volumePlace } from "../../../orchestration/orchestrator/core/volume-node.js";
+import { volumeNamesOn } from "../../../orchestration/scheduler/core/slot-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 /** Ordered by name, then by host. */

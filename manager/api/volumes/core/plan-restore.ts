@@ -5,7 +5,7 @@
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { isGlobal, type Service, serviceName } from "../../../../shared/model/service.js";
-import { volumeNamesOn } from "../../../scheduler/core/slot-volumes.js";
+import { volumeNamesOn } from "../../../orchestration/scheduler/core/slot-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { listVolumes } from "./list-volumes.js";
 

@@ -24,7 +24,7 @@ import type { FileCipher } from "../../../../shared/ports/file-cipher.js";
 import type { MemberId } from "../../core/member-id.js";
 import { decodeMembershipChange, encodeMembershipChange } from "../../core/membership-codec.js";
 import type { Entry, HardState } from "../../core/message.js";
-import { crc32c } from "./crc32c.js";
+import { crc32c } from "../../files/core/crc32c.js";
 
 export type LogRecord =
   | { readonly kind: "entry"; readonly entry: Entry }

@@ -20,7 +20,7 @@ import {
   type HeaderProblem,
   readFileHeader,
   sealHeader,
-} from "./file-header.js";
+} from "../../files/core/file-header.js";
 import { getUint64, setUint64 } from "./record.js";
 
 export interface SegmentHeader {

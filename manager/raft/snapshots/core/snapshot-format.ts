@@ -17,14 +17,14 @@
  * (`../../encryption/disk-encryption.ts`), and lengths and checksums are those of encrypted chunks.
  */
 import type { EntryId } from "../../core/message.js";
-import { crc32c } from "../../log/core/crc32c.js";
+import { crc32c } from "../../files/core/crc32c.js";
 import {
   beginHeader,
   type HeaderLayout,
   type HeaderProblem,
   readFileHeader,
   sealHeader,
-} from "../../log/core/file-header.js";
+} from "../../files/core/file-header.js";
 import { getUint64, setUint64 } from "../../log/core/record.js";
 
 export const SNAPSHOT_HEADER_BYTES = 32;

@@ -9,7 +9,7 @@
 import { type NetworkKey, sendingKey } from "../../../../shared/model/network-key.js";
 import { isIpv6, type NodeNetworks } from "../../../../shared/model/node-networks.js";
 import { stableHash } from "../../../../shared/model/stable-hash.js";
-import { ENCRYPTED_SOURCE_PORT } from "../../overlay/core/overlay-state.js";
+import { ENCRYPTED_SOURCE_PORT } from "../../kernel/core/parse-overlay.js";
 
 export interface XfrmState {
   /** Security associations: `src ADDRESS dst ADDRESS proto esp spi 0x…` to the key. */

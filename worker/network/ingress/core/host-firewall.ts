@@ -9,7 +9,7 @@
  */
 import { isIpv6, type NodeNetworks } from "../../../../shared/model/node-networks.js";
 import { GATEWAY_PORT } from "../../dns/core/dns-state.js";
-import { bridgeName } from "../../overlay/core/link-names.js";
+import { bridgeName } from "../../kernel/core/link-names.js";
 
 /** The chain that Docker leaves to its users, and calls first. */
 const USER_CHAIN = "DOCKER-USER";

@@ -18,8 +18,8 @@ import {
 import { portKey } from "../../../../shared/model/port-key.js";
 import { PORT_PROTOCOLS, type PortProtocol } from "../../../../shared/model/task.js";
 import { GATEWAY_PORT } from "../../dns/core/dns-state.js";
+import { bridgeName } from "../../kernel/core/link-names.js";
 import type { NftChain, NftSet, NftTable } from "../../kernel/core/nft-table.js";
-import { bridgeName } from "../../overlay/core/link-names.js";
 
 export const HOST_TABLE = "skep";
 

@@ -2,8 +2,8 @@
  * Subnets that the host reaches through its own routes, from the output of `ip -json route`. An
  * overlay network on one of them would make it unreachable.
  */
-import { LINK_NAME } from "../../overlay/core/link-names.js";
-import type { IpRoute } from "../../overlay/core/parse-overlay.js";
+import { LINK_NAME } from "./link-names.js";
+import type { IpRoute } from "./parse-overlay.js";
 
 /**
  * Bounds the node description, because a router may hold the full Internet table. The widest

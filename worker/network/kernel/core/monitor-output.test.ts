@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
-import type { OverlayState } from "../../overlay/core/overlay-state.js";
 import { hintsAtForwarding, hintsAtHostRoutes, hintsAtLinks } from "./monitor-output.js";
+import type { OverlayState } from "./parse-overlay.js";
 
 const WANTED: OverlayState = {
   bridges: new Map(),

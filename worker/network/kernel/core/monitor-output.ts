@@ -2,7 +2,7 @@
  * Compares the output of `ip monitor label` and `bridge monitor` with the desired overlay state.
  * Our own changes appear there too; only a difference hints at drift.
  */
-import type { DeviceEntries, OverlayState } from "../../overlay/core/overlay-state.js";
+import type { DeviceEntries, OverlayState } from "./parse-overlay.js";
 
 const OURS = /\bskep\d|\bskvx\d/;
 /**

@@ -8,13 +8,8 @@ import {
   nodeNetworksFor,
   type TestNetwork,
 } from "../../../../test/network/two-hosts.js";
-import {
-  desiredOverlay,
-  diffOverlay,
-  keepMtus,
-  overlayMtu,
-  type OverlayState,
-} from "./overlay-state.js";
+import type { OverlayState } from "../../kernel/core/parse-overlay.js";
+import { desiredOverlay, diffOverlay, keepMtus, overlayMtu } from "./overlay-state.js";
 
 const NOTHING: OverlayState = {
   bridges: new Map(),

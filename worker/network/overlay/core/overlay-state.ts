@@ -8,49 +8,20 @@ import {
   type NodeNetworks,
   type OverlayNetwork,
 } from "../../../../shared/model/node-networks.js";
-import { ALIAS_PREFIX, bridgeAltNames, bridgeName, vxlanName } from "./link-names.js";
-
-export interface OverlayState {
-  readonly bridges: ReadonlyMap<string, BridgeLink>;
-  readonly tunnels: ReadonlyMap<string, TunnelLink>;
-  /** FDB: MAC address to the remote host (VTEP). */
-  readonly forwarding: DeviceEntries;
-  /** Neighbour entries: IP address to MAC address. */
-  readonly neighbours: DeviceEntries;
-  /** Separate bridges whose names match the pattern of our altnames. */
-  readonly conflictingBridges: readonly string[];
-}
-
-/** Keyed by device: there are tens of thousands of entries, compared on every change. */
-export type DeviceEntries = ReadonlyMap<string, Entries>;
-type Entries = ReadonlyMap<string, string>;
-
-export interface BridgeLink {
-  readonly mac: string;
-  readonly mtu: number;
-  /** With prefix length. */
-  readonly addresses: readonly string[];
-  /** Subnets routed to the bridge. The kernel adds a route with each address. */
-  readonly routes: readonly string[];
-  /** Sorted. */
-  readonly altNames: readonly string[];
-  readonly alias: string;
-  readonly isUp: boolean;
-}
-
-export interface TunnelLink {
-  readonly vni: number;
-  readonly local: string;
-  readonly port: number;
-  /** 0: chosen by the kernel for each flow. */
-  readonly sourcePort: number;
-  /** `static`: no learning, and the device answers ARP from its neighbour entries (`proxy`). */
-  readonly mode: "static" | "other";
-  readonly bridge: string;
-  readonly mtu: number;
-  readonly alias: string;
-  readonly isUp: boolean;
-}
+import {
+  ALIAS_PREFIX,
+  bridgeAltNames,
+  bridgeName,
+  vxlanName,
+} from "../../kernel/core/link-names.js";
+import {
+  type BridgeLink,
+  type DeviceEntries,
+  ENCRYPTED_SOURCE_PORT,
+  type Entries,
+  type OverlayState,
+  type TunnelLink,
+} from "../../kernel/core/parse-overlay.js";
 
 export const NO_OVERLAY: OverlayState = {
   bridges: new Map(),
@@ -67,12 +38,6 @@ const OVERHEAD_BYTES = { ipv4: 50, ipv6: 70 } as const;
  * check value (16); RFC 4303 and 4106.
  */
 const ESP_OVERHEAD_BYTES = 37;
-
-/**
- * VXLAN packets of encrypted networks leave from this port, by which the kernel's IPsec policies
- * recognize them. The kernel chooses no source port below 1024.
- */
-export const ENCRYPTED_SOURCE_PORT = 478;
 
 /** @param underlayMtu of the device with the underlay address */
 export function desiredOverlay(node: NodeNetworks, underlayMtu: number): OverlayState {

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 
 import type { NodeId, TaskId } from "../../../../shared/model/ids.js";
 import type { Endpoint, NodeNetworks } from "../../../../shared/model/node-networks.js";
-import type { IpLink } from "../../overlay/core/parse-overlay.js";
+import type { IpLink } from "../../kernel/core/parse-overlay.js";
 import { macCommands, requiredMacs } from "./task-routes.js";
 
 const TASK = "t1" as TaskId;

@@ -7,7 +7,7 @@
 import type { TaskId } from "../../../../shared/model/ids.js";
 import { isIpv6, type NodeNetworks } from "../../../../shared/model/node-networks.js";
 import { type Attachment, attachmentsOf, subnetsOf } from "../../core/task-attachments.js";
-import type { IpLink } from "../../overlay/core/parse-overlay.js";
+import type { IpLink, IpRule } from "../../kernel/core/parse-overlay.js";
 
 export interface TaskRoute {
   readonly cidr: string;
@@ -83,11 +83,6 @@ export function replyRoutesOf(node: NodeNetworks, taskId: TaskId): readonly Repl
 
 /** Number of the routing table and priority of the rules, before those of the main table. */
 const REPLY_TABLE = 4_096;
-
-/** An entry of `ip -json rule show`. */
-export interface IpRule {
-  readonly priority?: number;
-}
 
 /** For `ip -batch`. @param links, rules of the namespace */
 export function replyCommands(

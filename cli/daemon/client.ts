@@ -1,0 +1,304 @@
+/**
+ * HTTP client for the Docker API of skepd, over a unix socket or TCP. Failures become errors with a
+ * hint for the user.
+ */
+import { type Agent, type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
+import { hostname, userInfo } from "node:os";
+import type { Duplex, Readable } from "node:stream";
+
+import { ClusterError } from "../../shared/errors/cluster-error.js";
+import { DaemonResponseError, DaemonUnreachableError, TlsError } from "../errors.js";
+import { type ConnectionOptions, Connector } from "./connection.js";
+import type { Endpoint } from "./endpoint.js";
+
+/** Docker API version of all requests, which every release serves; `DOCKER_API_VERSION` overrides it. */
+export const API_VERSION = "1.50";
+
+/** The service history records this as the author of a change. */
+export const USER_AGENT = `${userName()}@${hostname()} (skep)`.replace(/[^\x20-\x7e]/g, "?");
+
+/** Falls back to the numeric uid for an account without a name. */
+function userName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    return String(process.getuid?.() ?? "unknown");
+  }
+}
+
+/**
+ * Responses of a daemon stay far below this; the limit bounds memory when something else answers.
+ */
+const RESPONSE_BYTES_MAX = 512 * 2 ** 20;
+
+export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
+
+export interface CallOptions {
+  readonly query?: Query;
+  readonly body?: unknown;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Aborts this request only. */
+  readonly signal?: AbortSignal;
+}
+
+export interface ClientOptions {
+  readonly endpoint: Endpoint;
+  /** Empty for the newest version of the daemon, whichever that is. */
+  readonly apiVersion: string;
+  /** Aborts every request. */
+  readonly signal: AbortSignal;
+  /** Called before the first request to a unix socket. */
+  readonly waitForSocket?: (path: string) => Promise<void>;
+  /** For connections with TLS or through SSH. */
+  readonly connection?: ConnectionOptions;
+}
+
+export type Method = "DELETE" | "GET" | "HEAD" | "POST" | "PUT";
+
+export interface Download {
+  readonly headers: IncomingHttpHeaders;
+  readonly content: AsyncIterable<Buffer>;
+}
+
+export class Client {
+  readonly #endpoint: Endpoint;
+  readonly #apiVersion: string;
+  readonly #signal: AbortSignal;
+  readonly #connector: Connector;
+  readonly #agent: Agent;
+  readonly #waitForSocket: ClientOptions["waitForSocket"];
+  #socketWait: Promise<void> | undefined;
+
+  constructor({ endpoint, apiVersion, connection, signal, waitForSocket }: ClientOptions) {
+    this.#connector = new Connector(endpoint, connection);
+    this.#agent = this.#connector.agent();
+    this.#endpoint = endpoint;
+    this.#apiVersion = apiVersion;
+    this.#signal = signal;
+    this.#waitForSocket = waitForSocket;
+  }
+
+  get address(): string {
+    return this.#endpoint.address;
+  }
+
+  get apiVersion(): string {
+    return this.#apiVersion;
+  }
+
+  get #versionPrefix(): string {
+    return this.#apiVersion === "" ? "" : `/v${this.#apiVersion}`;
+  }
+
+  /**
+   * The parsed response without `null` properties, as Docker's Go clients read it; undefined for an
+   * empty body.
+   *
+   * @throws DaemonUnreachableError, DaemonResponseError, the signal's reason
+   */
+  async call<T>(method: Method, path: string, options: CallOptions = {}): Promise<T> {
+    const text = await this.callRaw(method, path, options);
+    // Responses are not validated: client and daemon share the types of shared/docker-api.
+    return parseResponse(text) as T;
+  }
+
+  /** The response body as received. @throws as `call` */
+  async callRaw(method: Method, path: string, options: CallOptions = {}): Promise<string> {
+    const signal =
+      options.signal === undefined ? this.#signal : AbortSignal.any([this.#signal, options.signal]);
+    signal.throwIfAborted();
+    const response = await this.#send(method, path, { ...options, signal });
+    return await this.#readResponse(response, signal);
+  }
+
+  /** @throws as `call`, also while the content is read */
+  async download(path: string, query: Query = {}): Promise<Download> {
+    const signal = this.#signal;
+    const response = await this.#send("GET", path, { signal, query });
+    if (!isSuccess(response.statusCode ?? 0)) await this.#readResponse(response, signal);
+    return { headers: response.headers, content: this.#chunksOf(response, signal) };
+  }
+
+  /** Only the headers. @throws as `call` */
+  async head(path: string, query: Query): Promise<IncomingHttpHeaders> {
+    const signal = this.#signal;
+    const response = await this.#send("HEAD", path, { signal, query });
+    await this.#readResponse(response, signal);
+    return response.headers;
+  }
+
+  /** Streams `content` as the request body. @throws as `call` */
+  async upload<T>(
+    path: string,
+    { content, type }: { readonly content: Readable; readonly type: string },
+    query: Query,
+    method: "POST" | "PUT" = "POST",
+  ): Promise<T> {
+    const signal = this.#signal;
+    const headers = { "content-type": type };
+    const response = await this.#send(method, path, { signal, headers, query, content });
+    return parseResponse(await this.#readResponse(response, signal)) as T;
+  }
+
+  /**
+   * Turns the request into a connection, as for `docker exec`. Each direction ends by itself.
+   * @throws as `call`
+   */
+  async hijack(
+    path: string,
+    { body, query }: Pick<CallOptions, "body" | "query">,
+  ): Promise<Duplex> {
+    const signal = this.#signal;
+    signal.throwIfAborted();
+    const text = body === undefined ? "" : JSON.stringify(body);
+    const outgoing = request({
+      createConnection: () => this.connect(),
+      method: "POST",
+      path: `/v${this.#apiVersion}${path}${queryString(query ?? {})}`,
+      headers: {
+        "user-agent": USER_AGENT,
+        connection: "Upgrade",
+        upgrade: "tcp",
+        ...(text !== "" && { "content-type": "application/json" }),
+        "content-length": Buffer.byteLength(text),
+      },
+    });
+    return await new Promise((resolve, reject) => {
+      outgoing.on("upgrade", (_response, socket, head) => {
+        if (head.length > 0) socket.unshift(head);
+        // An error is followed by the end of the connection.
+        socket.on("error", () => undefined);
+        const abort = (): unknown => socket.destroy(signal.reason as Error);
+        signal.addEventListener("abort", abort, { once: true });
+        socket.once("close", () => signal.removeEventListener("abort", abort));
+        resolve(socket);
+      });
+      outgoing.on("response", (response) => {
+        this.#readResponse(response, signal).then(
+          () => reject(new DaemonResponseError(500, "the daemon did not open a connection")),
+          reject,
+        );
+      });
+      outgoing.on("error", (cause) => reject(this.#unreachable(cause, signal)));
+      outgoing.end(text);
+    });
+  }
+
+  /** A connection without any request. Each direction ends by itself. */
+  connect(): Duplex {
+    return this.#connector.open("halves");
+  }
+
+  close(): void {
+    this.#agent.destroy();
+  }
+
+  /** @throws DaemonResponseError */
+  async #readResponse(response: IncomingMessage, signal: AbortSignal): Promise<string> {
+    const text = await this.#readBody(response, signal);
+    const status = response.statusCode ?? 0;
+    if (isSuccess(status)) return text;
+    throw new DaemonResponseError(status, errorMessageOf(text, response));
+  }
+
+  async #send(
+    method: Method,
+    path: string,
+    options: CallOptions & { readonly signal: AbortSignal; readonly content?: Readable },
+  ): Promise<IncomingMessage> {
+    const body = options.body === undefined ? undefined : JSON.stringify(options.body);
+    const { target } = this.#endpoint;
+    if (target.kind === "unix") {
+      // Before the request, because a streamed body cannot be sent twice.
+      await (this.#socketWait ??= this.#waitForSocket?.(target.socketPath));
+    }
+    return await new Promise((resolve, reject) => {
+      const outgoing = request(
+        {
+          ...(target.kind === "unix"
+            ? { socketPath: target.socketPath, host: "skepd" }
+            : { host: target.host, port: target.port ?? null }),
+          agent: this.#agent,
+          method,
+          path: `${this.#versionPrefix}${path}${queryString(options.query ?? {})}`,
+          headers: {
+            "user-agent": USER_AGENT,
+            ...options.headers,
+            ...(body === undefined
+              ? {}
+              : { "content-type": "application/json", "content-length": Buffer.byteLength(body) }),
+          },
+          signal: options.signal,
+        },
+        resolve,
+      );
+      outgoing.on("error", (cause) => {
+        reject(this.#unreachable(cause, options.signal));
+      });
+      if (options.content === undefined) outgoing.end(body);
+      else options.content.on("error", reject).pipe(outgoing);
+    });
+  }
+
+  async #readBody(response: IncomingMessage, signal: AbortSignal): Promise<string> {
+    const chunks: Buffer[] = [];
+    let size = 0;
+    for await (const chunk of this.#chunksOf(response, signal)) {
+      size += chunk.length;
+      if (size > RESPONSE_BYTES_MAX) {
+        const cause = new Error(`the response exceeds ${RESPONSE_BYTES_MAX} bytes`);
+        throw this.#unreachable(cause, signal);
+      }
+      chunks.push(chunk);
+    }
+    return Buffer.concat(chunks).toString("utf8");
+  }
+
+  async *#chunksOf(response: IncomingMessage, signal: AbortSignal): AsyncIterable<Buffer> {
+    try {
+      yield* response as AsyncIterable<Buffer>;
+    } catch (cause) {
+      throw this.#unreachable(cause, signal);
+    }
+  }
+
+  #unreachable(cause: unknown, signal: AbortSignal): Error {
+    if (signal.aborted) return signal.reason as Error;
+    if (cause instanceof ClusterError) return cause;
+    const { address, target } = this.#endpoint;
+    if (target.kind === "tls" && cause instanceof Error) return new TlsError(address, cause);
+    return new DaemonUnreachableError(address, { cause });
+  }
+}
+
+function isSuccess(status: number): boolean {
+  return status >= 200 && status < 300;
+}
+
+/** Parses JSON and drops `null` properties; undefined for an empty text. */
+export function parseResponse(text: string): unknown {
+  return text === "" ? undefined : JSON.parse(text, withoutNulls);
+}
+
+function withoutNulls(_key: string, value: unknown): unknown {
+  return value === null ? undefined : value;
+}
+
+function queryString(query: Query): string {
+  const parameters = new URLSearchParams();
+  for (const [key, value] of Object.entries(query)) {
+    if (value !== undefined) parameters.set(key, String(value));
+  }
+  return parameters.size === 0 ? "" : `?${parameters.toString()}`;
+}
+
+/** Docker returns `{"message": …}`; proxies and older engines return plain text. */
+function errorMessageOf(text: string, response: IncomingMessage): string {
+  try {
+    const { message } = JSON.parse(text) as { message?: unknown };
+    if (typeof message === "string" && message.trim() !== "") return message.trim();
+  } catch {
+    // Not JSON: the text itself is the message.
+  }
+  return text.trim() === "" ? (response.statusMessage ?? "no reason given") : text.trim();
+}

@@ -1,0 +1,83 @@
+/** The address of the daemon: `--host`, `SKEP_HOST`, `DOCKER_HOST`, or the default socket. */
+import { UsageError } from "../errors.js";
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+const DEFAULT_ADDRESS = "unix:///run/skep/skep.sock";
+
+/** Docker's default ports for a `tcp://` address, without and with TLS. */
+const DEFAULT_TCP_PORT = 2375;
+const DEFAULT_TLS_PORT = 2376;
+
+export interface Endpoint {
+  /** As given by the user, for messages. */
+  readonly address: string;
+  readonly target: Target;
+}
+
+export type Target =
+  | { readonly kind: "unix"; readonly socketPath: string }
+  | { readonly kind: "tcp" | "tls"; readonly host: string; readonly port: number }
+  | SshTarget;
+
+export interface SshTarget {
+  readonly kind: "ssh";
+  readonly host: string;
+  readonly port?: number;
+  readonly user?: string;
+  /** On the other host; absent: the one that `skep` uses there. */
+  readonly socketPath?: string;
+}
+
+export function chooseAddress(flag: string | undefined, env: Environment): string {
+  const candidates = [flag, env["SKEP_HOST"], env["DOCKER_HOST"]];
+  return candidates.find((address) => address !== undefined && address !== "") ?? DEFAULT_ADDRESS;
+}
+
+/**
+ * @param env decides on TLS: as for `docker`, if `DOCKER_TLS_VERIFY` has any value
+ * @throws UsageError
+ */
+export function parseAddress(address: string, env: Environment = {}): Endpoint {
+  if (address.startsWith("unix://")) {
+    const socketPath = address.slice("unix://".length);
+    if (socketPath === "") throw new UsageError(`missing path in host address "${address}"`);
+    return { address, target: { kind: "unix", socketPath } };
+  }
+  if (address.startsWith("ssh://")) return { address, target: parseSshAddress(address) };
+  // Unlike tcp, http needs a host.
+  const webAddress = address.replace(/^tcp:/, "http:");
+  if (/^(tcp|http):\/\//.test(address) && URL.canParse(webAddress)) {
+    const usesTls = address.startsWith("tcp:") && (env["DOCKER_TLS_VERIFY"] ?? "") !== "";
+    // URL drops an explicit port 80, the default of http: read the port from the text.
+    const url = new URL(webAddress);
+    const host = url.hostname.replace(/^\[(.*)\]$/, "$1");
+    const explicitPort = /:(\d+)\/*$/.exec(address)?.[1];
+    const defaultPort = usesTls ? DEFAULT_TLS_PORT : DEFAULT_TCP_PORT;
+    const port = explicitPort === undefined ? defaultPort : Number(explicitPort);
+    return { address, target: { kind: usesTls ? "tls" : "tcp", host, port } };
+  }
+  throw new UsageError(
+    `invalid host address "${address}" (use unix:///path/to/socket, tcp://host:port or ssh://user@host)`,
+  );
+}
+
+/** A shell of the other host reads the path. */
+const PLAIN_PATH = /^(\/[\w./@-]*)?$/;
+
+/** @throws UsageError */
+function parseSshAddress(address: string): SshTarget {
+  if (!URL.canParse(address)) throw new UsageError(`invalid host address "${address}"`);
+  const { hostname, password, pathname, port, search, username } = new URL(address);
+  if (hostname === "" || password !== "" || search !== "" || !PLAIN_PATH.test(pathname))
+    throw new UsageError(
+      `invalid host address "${address}": an SSH address is ssh://[USER@]HOST[:PORT][/PATH/TO/SOCKET]`,
+    );
+  return {
+    kind: "ssh",
+    host: hostname.replace(/^\[(.*)\]$/, "$1"),
+    ...(port !== "" && { port: Number(port) }),
+    ...(username !== "" && { user: decodeURIComponent(username) }),
+    ...(pathname.length > 1 && { socketPath: pathname }),
+  };
+}

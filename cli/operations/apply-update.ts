@@ -1,0 +1,61 @@
+/** Reads a service and sends its updated spec. */
+import type {
+  Service,
+  ServiceSpec,
+  ServiceUpdateResponse,
+} from "../../shared/docker-api/service-spec.js";
+import { type CommandContext, printLine } from "../context.js";
+import type { CallOptions, Client } from "../daemon/client.js";
+import type { FlagSet } from "../flags/flag.js";
+import { toggle } from "../flags/numbers.js";
+
+export const WAIT_FLAGS = {
+  detach: toggle("Exit immediately instead of waiting for the service to converge", {
+    short: "d",
+  }),
+  quiet: toggle("Suppress progress output", { short: "q" }),
+} satisfies FlagSet;
+
+export function inspectService(client: Client, reference: string): Promise<Service> {
+  return client.call("GET", `/services/${encodeURIComponent(reference)}`);
+}
+
+export interface ServiceUpdate {
+  /** As read before the update: the daemon rejects the update if the service has changed since. */
+  readonly before: Service;
+  readonly spec: ServiceSpec;
+  readonly rollback?: "previous";
+  /** Undefined keeps the credentials of the current spec. */
+  readonly registryAuth?: string | undefined;
+}
+
+export async function applyUpdate(
+  { client, stderr }: CommandContext,
+  update: ServiceUpdate,
+): Promise<void> {
+  const path = `/services/${update.before.ID}/update`;
+  const updated = await client.call<ServiceUpdateResponse | undefined>(
+    "POST",
+    path,
+    updateRequest(update),
+  );
+  for (const warning of updated?.Warnings ?? []) printLine(stderr, warning);
+}
+
+/** The request of an update, for the update itself and for its dry run. */
+export function updateRequest({
+  before,
+  spec,
+  rollback,
+  registryAuth,
+}: ServiceUpdate): CallOptions {
+  return {
+    query: {
+      version: before.Version.Index,
+      rollback,
+      registryAuthFrom: registryAuth === undefined ? "spec" : undefined,
+    },
+    body: spec,
+    headers: registryAuth === undefined ? {} : { "x-registry-auth": registryAuth },
+  };
+}

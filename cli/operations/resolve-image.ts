@@ -1,0 +1,98 @@
+/**
+ * Resolves an image tag to its digest, so that every node runs the same image, and reads the
+ * supported platforms.
+ */
+import type { Platform } from "../../shared/docker-api/platform.js";
+import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
+import type { CommandContext } from "../context.js";
+import { DaemonResponseError } from "../errors.js";
+
+/** Limits how long an unreachable registry delays the creation of a service. */
+const LOOKUP_TIMEOUT_MS = 15_000;
+const HTTP_NOT_IMPLEMENTED = 501;
+
+interface Distribution {
+  readonly Descriptor?: { readonly digest?: string };
+  readonly Platforms?: readonly { readonly architecture?: string; readonly os?: string }[];
+}
+
+/** `nginx` → `nginx:latest`; an image with a tag or digest is unchanged. */
+export function withDefaultTag(image: string): string {
+  const name = image.slice(image.lastIndexOf("/") + 1);
+  return image === "" || /[:@]/.test(name) ? image : `${image}:latest`;
+}
+
+/**
+ * Pins the image. If the registry lookup fails, the same image keeps its digest: otherwise an outage
+ * of the registry would replace the tasks by ones that cannot pull it.
+ * @param before the template that `task` replaces
+ */
+export async function pinImage(
+  context: CommandContext,
+  task: TaskSpec,
+  registryAuth: string | undefined,
+  before?: TaskSpec,
+): Promise<TaskSpec> {
+  const image = task.ContainerSpec?.Image ?? "";
+  if (image === "" || image.includes("@")) return task;
+  const found = await lookUp(context, image, registryAuth);
+  if (found === "no-engine") return task;
+  const digest = found?.Descriptor?.digest;
+  if (digest !== undefined)
+    return pinned(task, `${image}@${digest}`, (found?.Platforms ?? []).map(platformOf));
+  const kept = withFormerDigest(task, before);
+  context.stderr.write(
+    kept === task
+      ? `image ${image} could not be accessed on a registry to record its digest. Each node will access ` +
+          `it independently, possibly leading to different nodes running different versions of it.\n`
+      : `image ${image} could not be accessed on a registry. It keeps the digest that it has.\n`,
+  );
+  return kept;
+}
+
+/** With the digest and platforms of `before`, if that has the same image; otherwise `task` itself. */
+export function withFormerDigest(task: TaskSpec, before: TaskSpec | undefined): TaskSpec {
+  const former = before?.ContainerSpec?.Image ?? "";
+  if (!former.startsWith(`${task.ContainerSpec?.Image ?? ""}@`)) return task;
+  return pinned(task, former, before?.Placement?.Platforms ?? []);
+}
+
+function pinned(task: TaskSpec, image: string, platforms: Platform[]): TaskSpec {
+  return {
+    ...task,
+    ContainerSpec: { ...task.ContainerSpec, Image: image },
+    ...(platforms.length === 0 ? {} : { Placement: { ...task.Placement, Platforms: platforms } }),
+  };
+}
+
+/** `no-engine`: the host has no container engine, so the image name is not used. */
+async function lookUp(
+  { client, clock }: CommandContext,
+  image: string,
+  registryAuth: string | undefined,
+): Promise<Distribution | "no-engine" | undefined> {
+  const timeout = new AbortController();
+  const timer = clock.after(LOOKUP_TIMEOUT_MS, () => {
+    timeout.abort(new DaemonResponseError(504, "the registry did not answer in time"));
+  });
+  try {
+    return await client.call<Distribution>("GET", `/distribution/${image}/json`, {
+      signal: timeout.signal,
+      headers: registryAuth === undefined ? {} : { "x-registry-auth": registryAuth },
+    });
+  } catch (error) {
+    if (!(error instanceof DaemonResponseError)) throw error;
+    return error.httpStatus === HTTP_NOT_IMPLEMENTED ? "no-engine" : undefined;
+  } finally {
+    timer.cancel();
+  }
+}
+
+/** Manifests say "arm" where nodes report "armv7l": an empty architecture matches all of them. */
+function platformOf(platform: { readonly architecture?: string; readonly os?: string }): Platform {
+  const architecture = platform.architecture ?? "";
+  return {
+    Architecture: architecture.toLowerCase() === "arm" ? "" : architecture,
+    OS: platform.os ?? "",
+  };
+}

@@ -1,0 +1,37 @@
+/** The flags of `skep stack deploy`. */
+import { BadValueError } from "../errors.js";
+import { positiveDuration } from "../flags/amounts.js";
+import { words } from "../flags/completion-sources.js";
+import { type FlagSet, type FlagValues, single } from "../flags/flag.js";
+import { toggle } from "../flags/numbers.js";
+import { WAIT_FLAGS } from "../operations/apply-update.js";
+import { FILE_FLAGS } from "./file-flags.js";
+
+const IMAGE_RESOLUTIONS = ["always", "changed", "never"] as const;
+export type ImageResolution = (typeof IMAGE_RESOLUTIONS)[number];
+
+export const DEPLOY_FLAGS = {
+  ...FILE_FLAGS,
+  ...WAIT_FLAGS,
+  detach: toggle("Exit immediately instead of waiting for the stack services to converge", {
+    short: "d",
+  }),
+  plan: toggle("Show what would change, and change nothing"),
+  prune: toggle("Prune services that are no longer referenced"),
+  "resolve-image": single<ImageResolution>(
+    "string",
+    'Query the registry to resolve image digest and supported platforms ("always", "changed", "never") (default "always")',
+    parseResolution,
+    { completion: words(...IMAGE_RESOLUTIONS) },
+  ),
+  timeout: positiveDuration("Fail after this time without progress (default 10m)"),
+  "with-registry-auth": toggle("Send registry authentication details to Swarm agents"),
+} satisfies FlagSet;
+
+function parseResolution(input: string): ImageResolution {
+  const found = IMAGE_RESOLUTIONS.find((one) => one === input);
+  if (found === undefined) throw new BadValueError(`must be ${IMAGE_RESOLUTIONS.join(", ")}`);
+  return found;
+}
+
+export type DeployFlags = FlagValues<typeof DEPLOY_FLAGS>;

@@ -1,0 +1,47 @@
+/** The revisions of a service, each with its differences from the one before. */
+import type { VNode } from "preact";
+
+import { differences } from "../../shared/differences.js";
+import type { ServiceSummary } from "../../shared/docker-api/overview.js";
+import type { ServiceRevision } from "../../shared/docker-api/service-history.js";
+import { RollBack } from "../actions/service-actions.js";
+import { usePolled } from "../api/use-api.js";
+import { formatTime } from "../parts/format.js";
+import { Problem, Status } from "../parts/status.js";
+import type { ClusterProps } from "../state/cluster.js";
+
+const PERIOD_MS = 5_000;
+
+export function Revisions({
+  cluster,
+  service,
+}: ClusterProps & { readonly service: ServiceSummary }): VNode {
+  const path = `/skep/v1/services/${service.ID}/history`;
+  const { error, value = [] } = usePolled<ServiceRevision[]>(path, PERIOD_MS, service.Revision);
+  const revisions = value.toSorted((a, b) => b.Revision - a.Revision);
+  return (
+    <>
+      <Problem text={error} />
+      {revisions.map((revision, index) => (
+        <section class="card" key={revision.Revision}>
+          <div class="row">
+            <h2>Revision {revision.Revision}</h2>
+            {revision.Current && <Status tone="good" text="current" />}
+            {!revision.Current && cluster.permits("operator") && (
+              <RollBack service={service} revision={revision.Revision} />
+            )}
+          </div>
+          <small>
+            {formatTime(Date.parse(revision.CreatedAt))}, by {revision.By ?? "the cluster"}
+            {revision.RollbackOf !== undefined && `; restores revision ${revision.RollbackOf}`}
+          </small>
+          <pre>{differences(contentOf(revisions[index + 1]), contentOf(revision)).join("\n")}</pre>
+        </section>
+      ))}
+    </>
+  );
+}
+
+function contentOf(revision: ServiceRevision | undefined): object {
+  return { ...revision?.TaskTemplate, HostPorts: revision?.HostPorts ?? [] };
+}

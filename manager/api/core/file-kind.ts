@@ -1,0 +1,114 @@
+/** Secrets and configs differ only in where they are stored, their size, and who can read them. */
+import type { ContainerSpec } from "../../../shared/docker-api/container-spec.js";
+import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import type { ConfigId, SecretId } from "../../../shared/model/ids.js";
+import type { Config, Secret } from "../../../shared/model/secret.js";
+import type { Change } from "../../store/core/change.js";
+import type { StoreView } from "../../store/core/view.js";
+
+export type StoredFile = Secret | Config;
+
+export interface FileReference {
+  readonly id: string;
+  readonly name: string;
+}
+
+export interface FileKind {
+  readonly kind: "secret" | "config";
+  /** The data must be smaller. */
+  readonly bytesLimit: number;
+  /** Whether the API returns the data. */
+  readonly isReadable: boolean;
+  readonly all: (view: StoreView) => readonly StoredFile[];
+  readonly byName: (view: StoreView, name: string) => StoredFile | undefined;
+  readonly create: (file: StoredFile) => Change;
+  readonly update: (id: string, spec: StoredFile["spec"], expectedVersion?: number) => Change;
+  readonly remove: (id: string) => Change;
+  readonly references: (container: ContainerSpec) => readonly FileReference[];
+  /** Replaces the references for which `replace` returns one. */
+  readonly mapReferences: (container: ContainerSpec, replace: ReplaceReference) => ContainerSpec;
+}
+
+export type ReplaceReference = (reference: FileReference) => FileReference | undefined;
+
+export const SECRET: FileKind = {
+  kind: "secret",
+  bytesLimit: 500 * 1024,
+  isReadable: false,
+  all: (view) => view.secrets(),
+  byName: (view, name) => view.secretByName(name),
+  create: (file) => ({ kind: "create-secret", secret: file as Secret }),
+  update: (id, spec, expectedVersion) => ({
+    kind: "update-secret",
+    secretId: id as SecretId,
+    spec,
+    ...(expectedVersion !== undefined && { expectedVersion }),
+  }),
+  remove: (id) => ({ kind: "remove-secret", secretId: id as SecretId }),
+  references: ({ Secrets: secrets = [] }) =>
+    secrets.map(({ SecretID: id = "", SecretName: name = "" }) => ({ id, name })),
+  mapReferences: ({ Secrets: secrets = [], ...container }, replace) => ({
+    ...container,
+    Secrets: secrets.map((one) => {
+      const found = replace({ id: one.SecretID ?? "", name: one.SecretName ?? "" });
+      return found === undefined ? one : { ...one, SecretID: found.id, SecretName: found.name };
+    }),
+  }),
+};
+
+export const CONFIG: FileKind = {
+  kind: "config",
+  bytesLimit: 1000 * 1024,
+  isReadable: true,
+  all: (view) => view.configs(),
+  byName: (view, name) => view.configByName(name),
+  create: (file) => ({ kind: "create-config", config: file as Config }),
+  update: (id, spec, expectedVersion) => ({
+    kind: "update-config",
+    configId: id as ConfigId,
+    spec,
+    ...(expectedVersion !== undefined && { expectedVersion }),
+  }),
+  remove: (id) => ({ kind: "remove-config", configId: id as ConfigId }),
+  references: ({ Configs: configs = [] }) =>
+    configs.map(({ ConfigID: id = "", ConfigName: name = "" }) => ({ id, name })),
+  mapReferences: replaceConfigs,
+};
+
+/** The credential spec of a Windows container refers to one of its configs by id. */
+function replaceConfigs(container: ContainerSpec, replace: ReplaceReference): ContainerSpec {
+  const { Configs: configs = [], Privileges: privileges } = container;
+  const newIds = new Map<string, string>();
+  const Configs = configs.map((one) => {
+    const { ConfigID: id = "", ConfigName: name = "" } = one;
+    const found = replace({ id, name });
+    if (found === undefined) return one;
+    newIds.set(id, found.id);
+    return { ...one, ConfigID: found.id, ConfigName: found.name };
+  });
+  const credentials = privileges?.CredentialSpec;
+  const credentialsId = newIds.get(credentials?.Config ?? "");
+  if (credentialsId === undefined) return { ...container, Configs };
+  const CredentialSpec = { ...credentials, Config: credentialsId };
+  return { ...container, Configs, Privileges: { ...privileges, CredentialSpec } };
+}
+
+/**
+ * Makes a task template refer to the current versions of its secrets and configs.
+ * Each reference leads to the secret or config that has its name now, if there is one.
+ */
+export function withCurrentFiles(view: StoreView, template: TaskSpec): TaskSpec {
+  const { ContainerSpec: container } = template;
+  if (container === undefined) return template;
+  const ContainerSpec = [SECRET, CONFIG]
+    .filter((kind) => kind.references(container).length > 0)
+    .reduce(
+      (mapped, kind) =>
+        kind.mapReferences(mapped, ({ name }) => {
+          const id = kind.byName(view, name)?.id;
+          return id === undefined ? undefined : { id, name };
+        }),
+      container,
+    );
+  return { ...template, ContainerSpec };
+}

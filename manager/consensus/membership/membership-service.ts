@@ -1,0 +1,113 @@
+/**
+ * The leader's side of joining and leaving the Raft group. It only records the desired state; the
+ * membership reconciler acts on it.
+ */
+import {
+  FailedPreconditionError,
+  MemberRemovedError,
+  NotFoundError,
+} from "../../../shared/errors/cluster-error.js";
+import type { NodeId } from "../../../shared/model/ids.js";
+import { type Node, nodeRole } from "../../../shared/model/node.js";
+import type { Logger } from "../../../shared/ports/logger.js";
+import { authenticatedNode, type Caller } from "../../../shared/rpc/caller.js";
+import { formatHostPort } from "../../../shared/rpc/host-port.js";
+import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
+import type { MemberId } from "../../raft/core/member-id.js";
+import type { StoreAccess, Transaction } from "../../store/store-access.js";
+import { nextMemberId } from "./core/member-ids.js";
+import { checkRemovalKeepsQuorum } from "./core/quorum-guard.js";
+import type { ManagerList } from "./manager-list.js";
+import type { JoinRaftRequest, JoinRaftResponse, KnownMember } from "./membership-rpc.js";
+
+export interface MembershipServiceOptions {
+  readonly store: StoreAccess;
+  readonly managers: ManagerList;
+  readonly logger: Logger;
+  /** The newest format that the replicated state has needed. */
+  readonly stateFormat: () => number;
+}
+
+export class MembershipService {
+  readonly #options: MembershipServiceOptions;
+
+  constructor(options: MembershipServiceOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * @throws NotFoundError, FailedPreconditionError if the node has the worker role or cannot read the
+   *   state, MemberRemovedError if the member in the request was removed.
+   */
+  async join(request: JoinRaftRequest, caller: Caller): Promise<JoinRaftResponse> {
+    const { nodeId } = authenticatedNode(caller);
+    const { stateFormat = STATE_FORMAT } = request;
+    if (stateFormat < this.#options.stateFormat())
+      throw new FailedPreconditionError(
+        "the state of this cluster was written by a newer release of Skep; update this host before it becomes a manager",
+      );
+    const address = formatHostPort({ host: request.host || caller.address, port: request.port });
+    const response = await this.#options.store.update((tx) => {
+      const memberId = request.memberId ?? nextMemberId(tx.view);
+      this.#setManager(tx, nodeId, { memberId, address }, request.memberId);
+      return {
+        self: { memberId, address },
+        others: managersIn(tx).filter((other) => other.memberId !== memberId),
+      };
+    });
+    this.#options.logger.info(
+      { nodeId, ...response.self },
+      "a manager joined or changed its address",
+    );
+    return response;
+  }
+
+  /** @throws FailedPreconditionError if the others would lose their quorum. */
+  async leave(_request: object, caller: Caller): Promise<object> {
+    const { nodeId } = authenticatedNode(caller);
+    await this.#options.store.update((tx) => {
+      const node = existing(tx, nodeId);
+      if (nodeRole(node) !== "manager") return;
+      this.checkDemotion(node);
+      tx.apply({ kind: "update-node", nodeId, spec: { ...node.spec, Role: "worker" } });
+    });
+    return {};
+  }
+
+  /** @throws FailedPreconditionError with Docker's message. */
+  checkDemotion({ manager }: Node): void {
+    const { voters, reachableVoters } = this.#options.managers;
+    if (manager !== undefined)
+      checkRemovalKeepsQuorum(manager.memberId as MemberId, voters, reachableVoters);
+  }
+
+  #setManager(
+    tx: Transaction,
+    nodeId: NodeId,
+    manager: KnownMember,
+    currentId: MemberId | undefined,
+  ): void {
+    const present = existing(tx, nodeId).manager;
+    if (currentId !== undefined && present?.memberId !== currentId) {
+      throw new MemberRemovedError(`${currentId} was removed from the raft group`);
+    }
+    if (currentId === undefined && nodeRole(existing(tx, nodeId)) !== "manager") {
+      throw new FailedPreconditionError(`node ${nodeId} has the worker role`);
+    }
+    if (present?.memberId === manager.memberId && present.address === manager.address) return;
+    tx.apply({ kind: "set-manager", nodeId, manager });
+  }
+}
+
+function managersIn({ view }: Transaction): KnownMember[] {
+  return view
+    .nodes()
+    .flatMap(({ manager }) => (manager === undefined ? [] : [manager]))
+    .map(({ memberId, address }) => ({ memberId: memberId as MemberId, address }));
+}
+
+function existing({ view }: Transaction, nodeId: NodeId): Node {
+  const node = view.node(nodeId);
+  if (node === undefined) throw new NotFoundError("node", nodeId);
+  return node;
+}

@@ -1,0 +1,51 @@
+/**
+ * Publishes the address of this manager in the replicated state, after a start at another address
+ * too.
+ */
+import { ClusterError } from "../../../shared/errors/cluster-error.js";
+import type { NodeId } from "../../../shared/model/ids.js";
+import type { Clock } from "../../../shared/ports/clock.js";
+import type { Logger } from "../../../shared/ports/logger.js";
+import { formatHostPort, type HostPort } from "../../../shared/rpc/host-port.js";
+import type { LeaderClient } from "../../forward/leader-client.js";
+import type { MemberId } from "../../raft/core/member-id.js";
+import type { StoreReader } from "../../store/store-access.js";
+import { JOIN_RAFT, type JoinRaftRequest, type JoinRaftResponse } from "./membership-rpc.js";
+
+export interface PublishAddressOptions {
+  readonly store: StoreReader;
+  readonly link: LeaderClient;
+  readonly nodeId: NodeId;
+  readonly memberId: MemberId;
+  readonly address: HostPort;
+  /** Handles the request locally, if this manager leads. */
+  readonly join: (request: JoinRaftRequest) => Promise<JoinRaftResponse>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+const RETRY_MS = 1_000;
+
+/** Resolves once the address is published, this member was removed, or the signal is aborted. */
+export async function publishAddress(
+  options: PublishAddressOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  const { clock, join, link, logger, memberId, nodeId, store } = options;
+  const { host, port } = options.address;
+  const request = { memberId, host, port };
+  while (!signal.aborted) {
+    const known = store.committed.node(nodeId)?.manager;
+    if (known?.memberId === memberId && known.address === formatHostPort(options.address)) return;
+    try {
+      const handleLocally = (): Promise<JoinRaftResponse> => join(request);
+      await link.call({ method: JOIN_RAFT, request, handleLocally, idempotent: "yes" });
+      return;
+    } catch (error) {
+      if (!(error instanceof ClusterError)) throw error;
+      if (error.code === "member-removed") return;
+      logger.warn({ reason: error.message }, "the address of this manager is not published yet");
+    }
+    await clock.sleep(RETRY_MS, signal).catch(() => undefined);
+  }
+}

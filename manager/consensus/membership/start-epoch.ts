@@ -1,0 +1,64 @@
+/**
+ * Starts a new epoch with a single manager after a reset of the log (force new cluster). The
+ * restored state still lists the former managers; the first command of the epoch removes them.
+ * Agents reject managers of an earlier epoch.
+ */
+import { assert } from "../../../shared/errors/assert.js";
+import type { NodeId } from "../../../shared/model/ids.js";
+import { type Node, nodeRole } from "../../../shared/model/node.js";
+import type { MemberId } from "../../raft/core/member-id.js";
+import type { Change, ChangeOf } from "../../store/core/change.js";
+import type { StoreView } from "../../store/core/view.js";
+import type { StoreAccess } from "../../store/store-access.js";
+import { epochOfMember, formatMemberId } from "./core/member-ids.js";
+
+/** Id of the member that starts the next epoch of this state. */
+export function nextEpochMemberId(view: StoreView): MemberId {
+  const cluster = view.cluster();
+  assert(cluster !== undefined, "a new epoch needs a cluster");
+  return formatMemberId(cluster.epoch + 1, 0);
+}
+
+export interface NewEpoch {
+  readonly member: MemberId;
+  readonly nodeId: NodeId;
+  /** This host's node, if the state lacks it. */
+  readonly node?: Node;
+  /** Replaces a root whose key is not in the state. */
+  readonly root?: NewRoot;
+}
+
+export type NewRoot = Required<Pick<ChangeOf<"update-cluster">, "authority" | "joinTokens">>;
+
+/** No effect if the epoch has already started. */
+export async function startEpoch(store: StoreAccess, self: NewEpoch): Promise<void> {
+  if ((store.committed.cluster()?.epoch ?? 0) >= epochOfMember(self.member)) return;
+  await store.update((tx) => {
+    for (const change of epochChanges(tx.view, self)) tx.apply(change);
+  });
+}
+
+function epochChanges(view: StoreView, { member, node, nodeId, root }: NewEpoch): Change[] {
+  const manager = { memberId: member, address: "" };
+  const known = view.node(nodeId);
+  const own: Change[] =
+    known !== undefined
+      ? [...role(known, "manager"), { kind: "set-manager", nodeId, manager }]
+      : node === undefined
+        ? []
+        : [{ kind: "create-node", node: { ...node, manager } }];
+  const former = view.nodes().filter(({ id }) => id !== nodeId);
+  return [
+    { kind: "update-cluster", epoch: epochOfMember(member), ...root },
+    ...former.flatMap((other): Change[] => [
+      ...role(other, "worker"),
+      ...(other.manager === undefined ? [] : [{ kind: "set-manager", nodeId: other.id } as const]),
+    ]),
+    ...own,
+  ];
+}
+
+function role(node: Node, desired: "worker" | "manager"): Change[] {
+  if (nodeRole(node) === desired) return [];
+  return [{ kind: "update-node", nodeId: node.id, spec: { ...node.spec, Role: desired } }];
+}

@@ -1,0 +1,89 @@
+/**
+ * Runs the loops of the leader (orchestrator, scheduler, dispatcher and others) while this manager
+ * leads. Each term gets new loops, and those of the previous term have all ended before, so that a
+ * deposed leader no longer acts.
+ */
+import { setMaxListeners } from "node:events";
+
+import type { Logger } from "../../shared/ports/logger.js";
+import type { Leadership } from "../raft/replicated-log.js";
+
+export interface LeaderLoop {
+  readonly name: string;
+  /** Runs until aborted, and resolves once all of its work has ended. */
+  run(options: { readonly signal: AbortSignal }): Promise<void>;
+}
+
+export class LeaderLoops {
+  readonly #loops: () => readonly LeaderLoop[];
+  readonly #logger: Logger;
+  readonly #onFailed: (error: unknown) => void;
+  #leadershipLost: AbortController | undefined;
+  /** The loops of the current term, or of the last one until they have ended. */
+  #running: Promise<void> = Promise.resolve();
+
+  /**
+   * @param options.loops creates the loops of a term, without state of an earlier one.
+   * @param options.onFailed a loop ended by itself, which is a bug: the process should exit.
+   */
+  constructor(options: {
+    readonly loops: () => readonly LeaderLoop[];
+    readonly logger: Logger;
+    readonly onFailed: (error: unknown) => void;
+  }) {
+    this.#loops = options.loops;
+    this.#logger = options.logger;
+    this.#onFailed = options.onFailed;
+  }
+
+  leadershipChanged(leadership: Leadership): void {
+    this.#leadershipLost?.abort(
+      new Error(`leadership of an earlier term was lost in term ${leadership.term}`),
+    );
+    this.#leadershipLost = undefined;
+    if (leadership.kind === "follower") return;
+    const leadershipLost = new AbortController();
+    this.#leadershipLost = leadershipLost;
+    this.#running = this.#running
+      .then(() => this.#runTerm(leadership.term, leadershipLost.signal))
+      .catch((error: unknown) => {
+        this.#onFailed(error);
+      });
+  }
+
+  /** Stops the loops, and resolves once all of them have ended. */
+  async close(): Promise<void> {
+    this.#leadershipLost?.abort(new Error("the manager is stopping"));
+    this.#leadershipLost = undefined;
+    await this.#running;
+  }
+
+  async #runTerm(term: number, leadershipLost: AbortSignal): Promise<void> {
+    if (leadershipLost.aborted) return;
+    this.#logger.info({ term }, "leading: starting the leader's loops");
+    await runWhileLeader(this.#loops(), leadershipLost);
+    this.#logger.info({ term }, "no longer leading: the leader's loops have ended");
+  }
+}
+
+/** A loop that fails stops all others; the first failure is thrown once every loop has ended. */
+async function runWhileLeader(
+  loops: readonly LeaderLoop[],
+  leadershipLost: AbortSignal,
+): Promise<void> {
+  const failed = new AbortController();
+  const signal = AbortSignal.any([leadershipLost, failed.signal]);
+  setMaxListeners(0, signal); // one for each loop
+  const ends = await Promise.allSettled(
+    loops.map(async (loop) => {
+      try {
+        await loop.run({ signal });
+      } catch (cause) {
+        if (leadershipLost.aborted) return;
+        failed.abort(cause);
+        throw new Error(`the ${loop.name} failed`, { cause });
+      }
+    }),
+  );
+  for (const end of ends) if (end.status === "rejected") throw end.reason;
+}

@@ -1,0 +1,47 @@
+/** An event of the cluster, in the terms of `docker events`. */
+import type { ServiceId } from "../../../../shared/model/ids.js";
+import type { Service } from "../../../../shared/model/service.js";
+import type { StoreView } from "../../../store/core/view.js";
+
+export type EventType = "node" | "service" | "network" | "secret" | "config" | "task" | "audit";
+
+export interface ClusterEvent {
+  readonly type: EventType;
+  /** `create`, `update` or `remove`, as in Docker; for tasks see `task-events.ts`. */
+  readonly action: string;
+  /** Id of the object. */
+  readonly id: string;
+  readonly attributes: Attributes;
+  /** Wall clock, ms. */
+  readonly atMs: number;
+  /** Names and ids of a task's service and nodes: filters for these also select the task. */
+  readonly related?: Readonly<Record<"service" | "node", readonly string[]>>;
+}
+
+export type Attributes = Readonly<Record<string, string>>;
+
+/** An object before and after a command; at least one of the two is defined. */
+export interface Change<T> {
+  readonly before?: T | undefined;
+  readonly after?: T | undefined;
+}
+
+export interface EventContext {
+  /** The state after the change. */
+  readonly view: StoreView;
+  /** Wall clock, for removals: the store does not record their time. */
+  readonly nowMs: number;
+  /** Also finds a removed service as long as it has tasks. */
+  service(id: ServiceId): Service | undefined;
+}
+
+/** `state.old` and `state.new`, as in Docker; empty if there is no new value or no change. */
+export function difference(
+  name: string,
+  before: string | undefined,
+  after: string | undefined,
+): Attributes {
+  if (after === undefined || before === after) return {};
+  const old: Attributes = before === undefined ? {} : { [`${name}.old`]: before };
+  return { ...old, [`${name}.new`]: after };
+}

@@ -1,0 +1,38 @@
+/** Translates the changes of the store into events, by type of object. */
+import { isRemoved, type Network } from "../../../../shared/model/network.js";
+import type { ObjectType, StoreEvent } from "../../../store/core/change.js";
+import type { ClusterEvent, EventContext } from "./cluster-event.js";
+import { nodeEvents, serviceEvents, specEvents } from "./object-events.js";
+import { taskEvents } from "./task-events.js";
+
+type Describe<Type extends ObjectType> = (
+  change: Extract<StoreEvent, { readonly type: Type }>,
+  context: EventContext,
+) => readonly ClusterEvent[];
+
+const NONE = (): readonly ClusterEvent[] => [];
+
+const DESCRIBE: { readonly [Type in ObjectType]: Describe<Type> } = {
+  node: nodeEvents,
+  service: serviceEvents,
+  network: ({ before, after }, context) =>
+    specEvents("network", { before: visible(before), after: visible(after) }, context),
+  task: taskEvents,
+  cluster: NONE,
+  revision: NONE,
+  attachment: NONE,
+  secret: (change, context) => specEvents("secret", change, context),
+  config: (change, context) => specEvents("config", change, context),
+  registryCredential: NONE,
+};
+
+export function describeChange(change: StoreEvent, context: EventContext): readonly ClusterEvent[] {
+  // TypeScript does not relate the type of the change to that of the function.
+  const describe = DESCRIBE[change.type] as Describe<ObjectType>;
+  return describe(change, context);
+}
+
+/** Users see a network as removed before its last task has ended. */
+function visible(network: Network | undefined): Network | undefined {
+  return network === undefined || isRemoved(network) ? undefined : network;
+}

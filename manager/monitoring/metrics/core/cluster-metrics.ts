@@ -1,0 +1,94 @@
+/**
+ * The state of the cluster as metrics: nodes, tasks, services and their updates. Only the leader
+ * reports it, so that sums over all hosts are right.
+ */
+import {
+  gauge,
+  type Metric,
+  oneSample,
+  type Sample,
+} from "../../../../shared/metrics/core/metric.js";
+import { NODE_STATES } from "../../../../shared/model/node.js";
+import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
+import { OBSERVED_STATES } from "../../../../shared/model/task-state.js";
+import { countTasks } from "../../../orchestration/orchestrator/core/count-tasks.js";
+import { isOnDownNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
+import type { WaitingReason } from "../../../orchestration/scheduler/core/count-waiting.js";
+import type { StoreView } from "../../../store/core/view.js";
+
+export interface LeaderFigures {
+  readonly view: StoreView;
+  /** Number of nodes with a session. */
+  readonly sessions: number;
+  /** Tasks that wait for a node. */
+  readonly waiting: ReadonlyMap<WaitingReason, number>;
+}
+
+/** @param figures undefined unless this manager leads: the metrics then have no samples */
+export function clusterMetrics(figures: LeaderFigures | undefined): readonly Metric[] {
+  const view = figures?.view;
+  const services = view?.services() ?? [];
+  const longRunning = services.filter(({ frame }) => !isJob(frame));
+  const counts = view && longRunning.map((service) => ({ service, ...countTasks(view, service) }));
+  return [
+    gauge("skep_nodes", "Nodes by state.", view ? nodeSamples(view) : []),
+    gauge("skep_sessions", "Nodes that are connected to the leader.", oneSample(figures?.sessions)),
+    gauge(
+      "skep_tasks",
+      "Tasks by state, ended ones included; lost: their node is down.",
+      view ? taskSamples(view) : [],
+    ),
+    gauge(
+      "skep_scheduler_pending_tasks",
+      "Tasks that wait for a node, by the filter that rejects most nodes; ready: they are down, paused or drained.",
+      [...(figures?.waiting ?? [])].map(([reason, value]) => ({ value, labels: { reason } })),
+    ),
+    gauge(
+      "skep_service_tasks_desired",
+      "Tasks that a service should have; without jobs.",
+      (counts ?? []).map(({ service, DesiredTasks }) => ofService(service, DesiredTasks)),
+    ),
+    gauge(
+      "skep_service_tasks_running",
+      "Running tasks of a service; without jobs.",
+      (counts ?? []).map(({ service, RunningTasks }) => ofService(service, RunningTasks)),
+    ),
+    gauge(
+      "skep_service_update_state",
+      "1 for the state of the service's last update or rollback.",
+      services.flatMap((service) =>
+        service.update === undefined ? [] : ofService(service, 1, { state: service.update.state }),
+      ),
+    ),
+  ];
+}
+
+function nodeSamples(view: StoreView): readonly Sample[] {
+  const states = view.nodes().map(({ status }) => status.state);
+  return NODE_STATES.map((state) => ({
+    value: states.filter((one) => one === state).length,
+    labels: { state },
+  }));
+}
+
+function taskSamples(view: StoreView): readonly Sample[] {
+  const lost = view
+    .nodes()
+    .filter(({ status }) => status.state === "down")
+    .flatMap(({ id }) => view.tasksOfNode(id))
+    .filter((task) => isOnDownNode(view, task));
+  const samples = OBSERVED_STATES.map((state) => ({
+    value:
+      view.tasksInState(state).length - lost.filter(({ status }) => status.state === state).length,
+    labels: { state },
+  }));
+  return [...samples, { value: lost.length, labels: { state: "lost" } }];
+}
+
+function ofService(
+  { frame }: Service,
+  value: number,
+  labels: Readonly<Record<string, string>> = {},
+): Sample {
+  return { value, labels: { service: serviceName(frame), ...labels } };
+}

@@ -1,0 +1,34 @@
+/**
+ * The endpoints of containers that users attached to a network. They have an address while
+ * attached, and DNS names while running: the container's name, as in Docker.
+ */
+import type { Attachment } from "../../../../shared/model/attachment.js";
+import type { NetworkId } from "../../../../shared/model/ids.js";
+import { macOf } from "../../../../shared/model/mac-address.js";
+import type { Endpoint } from "../../../../shared/model/node-networks.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { SHORT_ID_LENGTH } from "./service-endpoints.js";
+
+/** Sorted by id. */
+export function attachedEndpoints(view: StoreView, networkId: NetworkId): readonly Endpoint[] {
+  return view.attachments().flatMap((attachment) => {
+    const { id: taskId, nodeId, addresses: all = [] } = attachment;
+    const addresses = all.find((one) => one.networkId === networkId)?.addresses ?? [];
+    if (addresses.length === 0) return [];
+    const isNodeUp = view.node(nodeId)?.status.state !== "down";
+    const state = isNodeUp ? attachment.state : "silent";
+    const names = state === "serving" ? namesOn(attachment, networkId) : [];
+    const kind = "attachment";
+    const node = isNodeUp ? {} : ({ node: "down" } as const);
+    return [{ taskId, nodeId, mac: macOf(addresses), addresses, names, state, kind, ...node }];
+  });
+}
+
+function namesOn(
+  { containerId, containerName, networks }: Attachment,
+  networkId: NetworkId,
+): readonly string[] {
+  const aliases = networks.find((one) => one.networkId === networkId)?.aliases ?? [];
+  const all = [containerName, containerId.slice(0, SHORT_ID_LENGTH), ...aliases];
+  return [...new Set(all.filter((name) => name !== ""))];
+}

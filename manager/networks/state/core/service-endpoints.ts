@@ -1,0 +1,246 @@
+/**
+ * The endpoints of one service: on each network its tasks' addresses, its VIPs and the DNS names of
+ * both, and its published ports. Only running, healthy tasks that are not about to stop are found
+ * by a service's names and receive its connections.
+ */
+import type { EndpointPortConfig } from "../../../../shared/docker-api/endpoint.js";
+import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import { boundPorts, isRequestedBy } from "../../../../shared/model/bound-ports.js";
+import type { NetworkId, ServiceId } from "../../../../shared/model/ids.js";
+import { localPorts } from "../../../../shared/model/local-ports.js";
+import { macOf } from "../../../../shared/model/mac-address.js";
+import {
+  isIngress,
+  isRemoved,
+  type Network,
+  overlayTargets,
+} from "../../../../shared/model/network.js";
+import { nodeHostname } from "../../../../shared/model/node.js";
+import type {
+  Endpoint,
+  IngressPort,
+  NetworkService,
+} from "../../../../shared/model/node-networks.js";
+import { serviceName } from "../../../../shared/model/service.js";
+import { canonicalText } from "../../../../shared/model/stable-hash.js";
+import { isPlaced, type Task } from "../../../../shared/model/task.js";
+import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import {
+  fillPlaceholders,
+  placeholderValues,
+} from "../../../../shared/template/core/placeholders.js";
+import { taskName } from "../../../store/core/task-name.js";
+import type { StoreView } from "../../../store/core/view.js";
+
+export interface ServiceEndpoints {
+  readonly networks: ReadonlyMap<NetworkId, ServiceNetworkEndpoints>;
+  readonly ports: readonly IngressPort[];
+}
+
+/** The service's endpoints on one network. */
+export interface ServiceNetworkEndpoints {
+  readonly endpoints: readonly Endpoint[];
+  /** Absent on the ingress network, which has no DNS, and for a removed service. */
+  readonly service?: NetworkService;
+}
+
+/** Length of a short container id, the default host name of a container. */
+export const SHORT_ID_LENGTH = 12;
+
+export const NO_ENDPOINTS: ServiceEndpoints = { networks: new Map(), ports: [] };
+
+/** Tasks are sorted by id; ports are in the service's order. */
+export function endpointsOfService(view: StoreView, serviceId: ServiceId): ServiceEndpoints {
+  const placed = view.tasksOfService(serviceId).filter(hasActiveEndpoint).map(toPlacedTask(view));
+  const networkIds = new Set([
+    ...placed.flatMap(({ task }) => (task.addresses ?? []).map(({ networkId }) => networkId)),
+    ...specNetworks(view, serviceId),
+  ]);
+  const networks = new Map<NetworkId, ServiceNetworkEndpoints>();
+  for (const networkId of networkIds) {
+    const network = view.network(networkId);
+    if (network === undefined) continue;
+    const endpoints = placed.flatMap((one) => endpointOn(networkId, one));
+    if (isIngress(network)) {
+      networks.set(networkId, { endpoints: endpoints.map((one) => ({ ...one, names: [] })) });
+      continue;
+    }
+    const service = serviceOn(view, serviceId, networkId, endpoints);
+    networks.set(networkId, { endpoints, ...(service && { service }) });
+  }
+  return { networks, ports: portsOf(view, serviceId, networks) };
+}
+
+/** Whether a change of the task can affect its service's endpoints. */
+export function hasEndpoints(task: Task | undefined): boolean {
+  return task?.addresses !== undefined && task.nodeId !== undefined;
+}
+
+/**
+ * Whether the task receives connections, if its node is up. A task with a health check is only
+ * reported as running once it is healthy.
+ */
+export function isServing({ status, desired }: Task): boolean {
+  const isHealthy = status.container?.isUnhealthy !== true;
+  return status.state === "running" && isHealthy && shouldRun(desired);
+}
+
+interface PlacedTask {
+  readonly task: Task & Required<Pick<Task, "nodeId">>;
+  readonly names: readonly string[];
+  readonly state: Endpoint["state"];
+  readonly node?: "down";
+}
+
+function hasActiveEndpoint(task: Task): task is PlacedTask["task"] {
+  return hasEndpoints(task) && isPlaced(task) && !isTerminal(task.status.state);
+}
+
+function toPlacedTask(view: StoreView): (task: PlacedTask["task"]) => PlacedTask {
+  return (task) => {
+    if (view.node(task.nodeId)?.status.state === "down")
+      return { task, names: [], state: "silent", node: "down" };
+    if (!isServing(task)) {
+      // Members of a cluster such as etcd become healthy only once they have found each other.
+      const isStarting = shouldRun(task.desired) && task.desired !== "ready";
+      const hostname = isStarting ? hostnameOf(view, task) : undefined;
+      return { task, names: hostname === undefined ? [] : [hostname], state: "silent" };
+    }
+    const containerId = task.status.container?.containerId.slice(0, SHORT_ID_LENGTH);
+    const names = [taskName(view, task), containerId, hostnameOf(view, task)];
+    return { task, names: names.filter((name) => name !== undefined), state: "serving" };
+  };
+}
+
+/** The host name that the service's spec gives the task's container, as its engine expands it. */
+export function hostnameOf(view: StoreView, task: Task): string | undefined {
+  const { id: taskId, serviceId, slot, nodeId } = task;
+  const { ContainerSpec } = view.revision(serviceId, task.revision)?.template ?? {};
+  const frame = view.service(serviceId)?.frame;
+  const node = nodeId && view.node(nodeId);
+  if (!ContainerSpec?.Hostname || frame === undefined || !node) return undefined;
+  const template = { serviceName: serviceName(frame), serviceLabels: frame.Labels ?? {} };
+  const values = placeholderValues(
+    { taskId, serviceId, slot, template },
+    { nodeId: node.id, hostname: nodeHostname(node) },
+    node.description?.Platform ?? {},
+  );
+  try {
+    return fillPlaceholders(ContainerSpec.Hostname, values);
+  } catch (cause) {
+    if (cause instanceof InvalidArgumentError) return undefined; // refused by the task's engine
+    throw cause;
+  }
+}
+
+function endpointOn(networkId: NetworkId, { task, ...shown }: PlacedTask): readonly Endpoint[] {
+  const { id: taskId, nodeId, addresses: all = [] } = task;
+  const addresses = all.find((one) => one.networkId === networkId)?.addresses ?? [];
+  if (addresses.length === 0) return [];
+  return [{ taskId, nodeId, mac: macOf(addresses), addresses, ...shown }];
+}
+
+/** The networks of the current spec; tasks of an older revision may be on others. */
+function specNetworks(view: StoreView, serviceId: ServiceId): readonly NetworkId[] {
+  const template = currentTemplate(view, serviceId);
+  return template === undefined ? [] : overlayTargets(template);
+}
+
+function currentTemplate(view: StoreView, serviceId: ServiceId): TaskSpec | undefined {
+  const service = view.service(serviceId);
+  return service && view.revision(serviceId, service.revision)?.template;
+}
+
+function serviceOn(
+  view: StoreView,
+  serviceId: ServiceId,
+  networkId: NetworkId,
+  endpoints: readonly Endpoint[],
+): NetworkService | undefined {
+  const service = view.service(serviceId);
+  if (service === undefined) return undefined;
+  return {
+    serviceId,
+    name: serviceName(service.frame),
+    aliases: aliasesOn(view, serviceId, networkId),
+    vips: service.endpoint?.vips.find((vip) => vip.networkId === networkId)?.addresses ?? [],
+    backends: servingAddresses(endpoints),
+  };
+}
+
+export function aliasesOn(
+  view: StoreView,
+  serviceId: ServiceId,
+  networkId: NetworkId,
+): readonly string[] {
+  const { Networks: attachments = [] } = currentTemplate(view, serviceId) ?? {};
+  const own = attachments.filter(({ Target: target }) => target === networkId);
+  return [...new Set(own.flatMap(({ Aliases: aliases = [] }) => aliases))];
+}
+
+function servingAddresses(endpoints: readonly Endpoint[]): readonly string[] {
+  return endpoints.flatMap(({ state, addresses }) => (state === "serving" ? addresses : []));
+}
+
+function portsOf(
+  view: StoreView,
+  serviceId: ServiceId,
+  networks: ReadonlyMap<NetworkId, ServiceNetworkEndpoints>,
+): readonly IngressPort[] {
+  const service = view.service(serviceId);
+  const published = (service?.endpoint?.ports ?? []).filter(isInMesh);
+  if (service === undefined || published.length === 0) return [];
+  const local = localPorts(service.frame.Labels);
+  const share = [...networks].find(([id]) => isActiveIngress(view.network(id)))?.[1];
+  const backends = (share?.endpoints ?? [])
+    .filter(({ state }) => state === "serving")
+    .flatMap(({ nodeId, addresses }) => addresses.map((address) => ({ address, nodeId })));
+  const bound = boundPorts(service.frame);
+  return published.filter(isRequestedBy(service.frame)).map((port) => {
+    const { Protocol: protocol = "tcp", PublishedPort: publishedPort = 0 } = port;
+    const isLocal = local?.has({ published: publishedPort, protocol }) === true;
+    const hostAddresses = bound(port);
+    return {
+      protocol,
+      publishedPort,
+      targetPort: port.TargetPort ?? 0,
+      spread: isLocal ? "local" : "cluster",
+      backends,
+      ...(hostAddresses && { hostAddresses }),
+    };
+  });
+}
+
+function isActiveIngress(network: Network | undefined): boolean {
+  return network !== undefined && isIngress(network) && !isRemoved(network);
+}
+
+function isInMesh({ PublishMode, PublishedPort = 0 }: EndpointPortConfig): boolean {
+  return PublishMode !== "host" && PublishedPort > 0;
+}
+
+/**
+ * Replaces the parts of `after` that equal those of `before` by the same objects, so that derived
+ * data stays valid. Returns `before` itself if nothing has changed.
+ */
+export function reuseUnchanged(
+  before: ServiceEndpoints,
+  after: ServiceEndpoints,
+): ServiceEndpoints {
+  const networks = new Map<NetworkId, ServiceNetworkEndpoints>();
+  for (const [id, share] of after.networks) {
+    const known = before.networks.get(id);
+    networks.set(id, known !== undefined && isSame(known, share) ? known : share);
+  }
+  const ports = isSame(before.ports, after.ports) ? before.ports : after.ports;
+  const isUnchanged =
+    ports === before.ports &&
+    networks.size === before.networks.size &&
+    [...networks].every(([id, share]) => before.networks.get(id) === share);
+  return isUnchanged ? before : { networks, ports };
+}
+
+function isSame(before: unknown, after: unknown): boolean {
+  return canonicalText(before) === canonicalText(after);
+}

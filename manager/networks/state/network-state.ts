@@ -1,0 +1,124 @@
+/**
+ * Publishes the network state to the agents during one term: follows the store, determines the
+ * affected nodes, and holds back orders to stop until the endpoints of the tasks are drained.
+ * Changes in quick succession are combined.
+ */
+import type { NodeId, TaskId } from "../../../shared/model/ids.js";
+import type { NodeNetworks } from "../../../shared/model/node-networks.js";
+import type { Clock } from "../../../shared/ports/clock.js";
+import type { Logger } from "../../../shared/ports/logger.js";
+import type { StoreEvent } from "../../store/core/change.js";
+import type { StoreReader, StoreWatcher, Watch } from "../../store/store-access.js";
+import { DRAIN_TIMEOUT_MS, EndpointDrains, taskToDrain } from "./core/endpoint-drains.js";
+import { NodeNetworksIndex } from "./core/node-networks.js";
+
+/** Combines the commands of one decision. */
+const BATCH_DELAY_MS = 3;
+
+/** A node's session, as far as it concerns the networks. */
+export interface NetworkStateRecipient {
+  /** The node's network state has changed: send it. */
+  networksChanged(): void;
+  /** The task can be stopped now: send its desired state. */
+  taskChanged(taskId: TaskId): void;
+}
+
+export interface NetworkStatePublisherOptions {
+  readonly store: StoreReader & StoreWatcher;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** The current session of each node; kept up to date by the dispatcher. */
+  readonly sessions: ReadonlyMap<NodeId, NetworkStateRecipient>;
+}
+
+export class NetworkStatePublisher {
+  readonly #options: NetworkStatePublisherOptions;
+  readonly #index: NodeNetworksIndex;
+  readonly #drains = new EndpointDrains();
+  readonly #watch: Watch;
+  #update: "idle" | "scheduled" = "idle";
+  #ended = false;
+
+  /** Must be created before the dispatcher watches the store, which asks `isDraining`. */
+  constructor(options: NetworkStatePublisherOptions) {
+    const { store } = options;
+    this.#options = options;
+    this.#index = new NodeNetworksIndex(store.committed);
+    this.#watch = store.watch(({ events }) => {
+      for (const event of events) this.#observe(event);
+    });
+  }
+
+  close(): void {
+    this.#ended = true;
+    this.#watch.close();
+  }
+
+  /** The node's current network state; the same object as long as it has not changed. */
+  of(nodeId: NodeId): NodeNetworks | undefined {
+    this.#publish();
+    return this.#index.of(nodeId);
+  }
+
+  /** Whether the order to stop the task must not be sent yet; it follows later. */
+  isDraining(taskId: TaskId): boolean {
+    return this.#drains.isDraining(taskId);
+  }
+
+  /** The node has applied the network state of `sequence`. */
+  applied(nodeId: NodeId, sequence: number): void {
+    this.#releaseStops(this.#drains.applied(nodeId, sequence));
+  }
+
+  nodeDisconnected(nodeId: NodeId): void {
+    this.#releaseStops(this.#drains.nodeDisconnected(nodeId));
+  }
+
+  #observe(event: StoreEvent): void {
+    this.#index.observe(event, this.#options.store.committed);
+    const draining = taskToDrain(event);
+    if (draining !== undefined) this.#drains.start(draining);
+    if (event.type === "task" && event.before !== undefined && event.after === undefined)
+      this.#drains.taskRemoved(event.before.id);
+    if (this.#update === "scheduled" || !this.#index.isDirty) return;
+    this.#update = "scheduled";
+    this.#options.clock.after(BATCH_DELAY_MS, () => {
+      this.#update = "idle";
+      if (!this.#ended) this.#publish();
+    });
+  }
+
+  #publish(): void {
+    if (!this.#index.isDirty) return;
+    const { clock, sessions, store } = this.#options;
+    const changed = this.#index.update(store.committed);
+    const recipients = [...sessions.keys()].filter((nodeId) => changed.has(nodeId));
+    for (const nodeId of recipients) sessions.get(nodeId)?.networksChanged();
+    const { sequence } = store.committed;
+    const released = this.#drains.published(sequence, recipients, clock.nowMs());
+    this.#releaseStops(released);
+    if (this.#drains.isIdle) return;
+    clock.after(DRAIN_TIMEOUT_MS, () => {
+      if (!this.#ended) this.#releaseOverdue();
+    });
+  }
+
+  #releaseOverdue(): void {
+    const { clock, logger } = this.#options;
+    const { taskIds, late } = this.#drains.timedOut(clock.nowMs());
+    if (taskIds.length === 0) return;
+    logger.warn(
+      { tasks: taskIds.length, nodes: late, afterMs: DRAIN_TIMEOUT_MS },
+      "stopping tasks that some nodes may still route connections to",
+    );
+    this.#releaseStops(taskIds);
+  }
+
+  #releaseStops(taskIds: readonly TaskId[]): void {
+    const { sessions, store } = this.#options;
+    for (const taskId of taskIds) {
+      const nodeId = store.committed.task(taskId)?.nodeId;
+      if (nodeId !== undefined) sessions.get(nodeId)?.taskChanged(taskId);
+    }
+  }
+}

@@ -1,0 +1,111 @@
+/**
+ * Allocates virtual IPs and ports to services, addresses to tasks (new → pending), and to each node
+ * its own address on every network that it serves. Runs on the leader only, and is the only writer
+ * of these fields.
+ *
+ * The pools are computed from the store (`core/allocated-resources.ts`) at the beginning of each term, and
+ * follow its events from then on. A released address or port is not reused for a minute, even if
+ * another manager was leader when it was released. If an allocation fails, the reason is stored on
+ * the task and the allocation is retried.
+ */
+import type { Clock } from "../../../shared/ports/clock.js";
+import type { Logger } from "../../../shared/ports/logger.js";
+import { ControlLoop } from "../../loops/control-loop.js";
+import type { LeaderLoop } from "../../loops/leader-loops.js";
+import type { StoreAccess } from "../../store/store-access.js";
+import { decideAllocation } from "./core/allocate.js";
+import { type AllocationKey, PendingAllocations } from "./core/pending-allocations.js";
+import type { RecentlyReleased } from "./core/recently-released.js";
+
+/** Per command: some 40 kB in the log. */
+const KEYS_PER_COMMAND = 400;
+/** Retry interval of failed allocations; a released address becomes available after a minute. */
+const TRY_AGAIN_MS = 5_000;
+
+type Key = "pending" | "blocked";
+
+export interface AllocatorOptions {
+  readonly store: StoreAccess;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Tracked by this manager since it started, whether it is leader or not. */
+  readonly recentlyReleased: RecentlyReleased;
+}
+
+export class Allocator implements LeaderLoop {
+  readonly name = "allocator";
+  readonly #options: AllocatorOptions;
+  readonly #loop: ControlLoop<Key>;
+  /** Set once it runs. */
+  #pending: PendingAllocations | undefined;
+
+  constructor(options: AllocatorOptions) {
+    this.#options = options;
+    this.#loop = new ControlLoop<Key>({
+      name: this.name,
+      clock: options.clock,
+      logger: options.logger.child({ part: this.name }),
+      reconcile: (key) => this.#pass(key),
+    });
+  }
+
+  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
+    const { store, clock, recentlyReleased } = this.#options;
+    this.#pending = new PendingAllocations(store.committed, clock.nowMs(), { recentlyReleased });
+    const watch = store.watch(({ events }) => {
+      this.#pending?.observe(events, clock.nowMs());
+      this.#enqueueWork();
+    });
+    try {
+      this.#enqueueWork();
+      await this.#loop.run({ signal });
+    } finally {
+      watch.close();
+    }
+  }
+
+  /** Proposes one command before it returns. The objects need not be committed yet. */
+  allocate(keys: readonly AllocationKey[]): Promise<void> {
+    return this.#write(keys).finally(() => this.#enqueueWork());
+  }
+
+  async #write(keys: readonly AllocationKey[]): Promise<void> {
+    const { store, clock } = this.#options;
+    const pending = this.#pending;
+    if (pending === undefined || keys.length === 0) return;
+    const transaction = { hasRun: false };
+    try {
+      await store.update((tx) => {
+        transaction.hasRun = true;
+        const { view, atMs } = tx;
+        const allocation = { view, resources: pending.resources, nowMs: clock.nowMs(), atMs };
+        for (const key of keys) {
+          const { change, outcome } = decideAllocation(allocation, key);
+          if (change !== undefined) tx.apply(change);
+          if (outcome === "blocked") pending.markBlocked(key);
+        }
+      });
+    } catch (error) {
+      if (!transaction.hasRun) {
+        // The pools are intact, and may hold the addresses of another command in flight.
+        for (const key of keys) pending.markBlocked(key);
+        pending.retryBlocked();
+        throw error;
+      }
+      const former = this.#pending ?? pending;
+      this.#pending = new PendingAllocations(store.committed, clock.nowMs(), { former });
+      throw error;
+    }
+  }
+
+  async #pass(key: Key): Promise<void> {
+    if (key === "blocked") this.#pending?.retryBlocked();
+    await this.#write(this.#pending?.take(KEYS_PER_COMMAND) ?? []);
+    this.#enqueueWork();
+    if (this.#pending?.hasBlocked === true) this.#loop.enqueueAfter("blocked", TRY_AGAIN_MS);
+  }
+
+  #enqueueWork(): void {
+    if (this.#pending?.hasWork === true) this.#loop.enqueue("pending");
+  }
+}

@@ -1,0 +1,137 @@
+/** Describes why the orchestrator takes an action. */
+import type { NodeId } from "../../../../shared/model/ids.js";
+import { type Node, nodeAvailability, nodeHostname } from "../../../../shared/model/node.js";
+import { isJob } from "../../../../shared/model/service.js";
+import type { Task } from "../../../../shared/model/task.js";
+import { isTerminal, type ObservedState } from "../../../../shared/model/task-state.js";
+import type { Action } from "../../orchestrator/core/action.js";
+import { startDelayMs } from "../../orchestrator/core/restart.js";
+import type { ServiceContext } from "../../orchestrator/core/service-context.js";
+import {
+  latestTask,
+  type SlotKey,
+  slotKey,
+  slotOf,
+  tasksOfSlot,
+} from "../../orchestrator/core/slot.js";
+
+export function actionReason(action: Action, context: ServiceContext): string {
+  const { view } = context;
+  switch (action.kind) {
+    case "create-task":
+      return createReason(action.task.slot, context);
+    case "replace-task": {
+      const old = view.task(action.taskId);
+      if (old === undefined) return "";
+      if (action.successor.move !== undefined) return "rebalanced to a node with fewer tasks";
+      return replaceReason(old, action.successor.revision, context);
+    }
+    case "start-task": {
+      const task = view.task(action.taskId);
+      return task === undefined ? "" : startReason(task, context);
+    }
+    case "stop-task":
+    case "remove-task": {
+      const task = view.task(action.taskId);
+      return task === undefined ? "" : stopReason(task, context);
+    }
+    case "forget-task":
+      return "it has stopped";
+    case "observe-update":
+    case "roll-back":
+      return action.update.message;
+    case "observe-rebalance":
+      return action.rebalance.message;
+  }
+}
+
+function createReason(key: SlotKey, context: ServiceContext): string {
+  const { view, service } = context;
+  const slot = slotOf(key, tasksOfSlot(view, service.id, key));
+  const latest = latestTask(slot);
+  if (latest !== undefined && !context.isCurrent(latest)) return updateReason(service.revision);
+  if (typeof key === "string") return `no task on ${hostname(view.node(key), key)}`;
+  if (isJob(service.frame)) return "more completions needed";
+  return slot.removing.length > 0 ? "the previous task was removed" : "replica missing";
+}
+
+function updateReason(revision: number): string {
+  return `update to revision ${revision}`;
+}
+
+function replaceReason(old: Task, revision: number, context: ServiceContext): string {
+  if (old.revision !== revision) return updateReason(revision);
+  if (isTerminal(old.status.state)) return describeTaskEnd(old);
+  return evictionReason(old, context) ?? "its node no longer has the capacity";
+}
+
+const END_REASONS: Readonly<Partial<Record<ObservedState, string>>> = {
+  complete: "task completed",
+  shutdown: "task was shut down",
+  rejected: "task was rejected",
+  orphaned: "task was orphaned",
+};
+
+export function describeTaskEnd({ status }: Task): string {
+  const { state, error } = status;
+  const message = END_REASONS[state] ?? `task ${state}`;
+  return error === undefined || error === "" ? message : `${message}: ${error}`;
+}
+
+/** Undefined if the task may stay on its node. */
+function evictionReason(task: Task, context: ServiceContext): string | undefined {
+  if (task.nodeId === undefined) return undefined;
+  const node = context.view.node(task.nodeId);
+  const name = hostname(node, task.nodeId);
+  switch (context.eligibilityOf(task)) {
+    case "eligible":
+      return undefined;
+    case "lost":
+      return node === undefined ? `node ${name} was removed` : `${name} is down`;
+    case "leaving":
+      return node !== undefined && nodeAvailability(node) === "drain"
+        ? `${name} is drained`
+        : `${name} no longer satisfies its constraints`;
+  }
+}
+
+function startReason(task: Task, context: ServiceContext): string {
+  const delayMs = startDelayMs(task, context.policyOf(task), context.backOff);
+  return delayMs > 0 ? "restart delay elapsed" : "previous task has stopped";
+}
+
+function stopReason(task: Task, context: ServiceContext): string {
+  const { view, service } = context;
+  const key = slotKey(task);
+  const { active } = slotOf(key, tasksOfSlot(view, service.id, key));
+  const newest = active.at(-1);
+  if (active.length > 1 && newest !== undefined) return replacementReason(task, newest, context);
+  if (isJob(service.frame) && !context.isCurrent(task)) return "a new run of the job started";
+  if (isTerminal(task.status.state))
+    return `${describeTaskEnd(task)}; not restarted by its restart policy`;
+  return evictionReason(task, context) ?? ineligibleReason(task, context) ?? "scaled down";
+}
+
+/** Two tasks in one slot: one replaces the other. */
+function replacementReason(task: Task, newest: Task, context: ServiceContext): string {
+  if (newest.id === task.id) return "superseded before it was running";
+  if (newest.status.state === "running" || newest.status.state === "complete") {
+    return "its replacement is running";
+  }
+  const deadlineInMs = context.drainDeadlineInMs(task);
+  const reason = evictionReason(task, context) ?? "it is being replaced";
+  return deadlineInMs !== undefined && deadlineInMs <= 0
+    ? `${reason}, and the drain deadline has passed`
+    : reason;
+}
+
+/** The constraints of a global service determine its nodes. */
+function ineligibleReason(task: Task, context: ServiceContext): string | undefined {
+  const node = task.nodeId === undefined ? undefined : context.view.node(task.nodeId);
+  if (typeof slotKey(task) === "number" || node === undefined) return undefined;
+  return `${nodeHostname(node)} is not eligible for the service`;
+}
+
+function hostname(node: Node | undefined, id: NodeId): string {
+  return node === undefined ? id : nodeHostname(node);
+}

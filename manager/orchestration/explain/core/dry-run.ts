@@ -1,0 +1,105 @@
+/**
+ * Dry run of a service: executes the plans of the orchestrator, updater, allocator and scheduler on
+ * a copy of the state, with agents that do what they are assigned and a clock that jumps to the
+ * next timer. Each pass runs every component once, in the order in which store events reach them.
+ */
+import type { ServiceId } from "../../../../shared/model/ids.js";
+import type { Task } from "../../../../shared/model/task.js";
+import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import type { StoreView } from "../../../store/core/view.js";
+import type { Action } from "../../orchestrator/core/action.js";
+import { actionChanges } from "../../orchestrator/core/action-changes.js";
+import type { LeaderObservations } from "../../orchestrator/core/leader-observations.js";
+import { reconcileService } from "../../orchestrator/core/reconcile-service.js";
+import { ServiceContext } from "../../orchestrator/core/service-context.js";
+import { isUpdatePaused } from "../../orchestrator/core/updater/update-settings.js";
+import { PlanRecorder } from "./plan-recorder.js";
+import type { Outlook, PlannedStep } from "./planned-steps.js";
+import { simulateReports, simulateShutdowns } from "./simulate-agents.js";
+import type { SimulatedState } from "./simulated-state.js";
+
+export interface DryRunResult {
+  readonly steps: readonly PlannedStep[];
+  readonly outlook: Outlook;
+}
+
+/**
+ * Tasks read in total, about 40 ms of work on what may be the leader's event loop. Enough for a
+ * rolling update of a hundred replicas, one at a time; a longer plan is truncated.
+ */
+const TASK_READS_MAX = 15_000;
+/** Minimum cost of a pass. */
+const TASK_READS_PER_PASS = 20;
+/** Upper bound on the length of the answer. */
+const STEPS_MAX = 500;
+/** A plan further ahead is unlikely to hold. */
+const HORIZON_MS = 7 * 24 * 3_600_000;
+
+/** Modifies `simulation`. */
+export function dryRun(
+  simulation: SimulatedState,
+  serviceId: ServiceId,
+  observations: LeaderObservations,
+): DryRunResult {
+  const recorder = new PlanRecorder(simulation.view.tasksOfService(serviceId));
+  let timers = observations.timersOf(serviceId);
+  let taskReads = 0;
+  simulation.update(({ view, apply }) => {
+    simulateShutdowns(view, serviceId, simulation.time.atMs).forEach(apply);
+  });
+  for (;;) {
+    const { steps } = recorder;
+    taskReads += TASK_READS_PER_PASS + simulation.view.tasksOfService(serviceId).length;
+    if (taskReads > TASK_READS_MAX || steps.length >= STEPS_MAX) return { steps, outlook: "more" };
+    const { view, time } = simulation;
+    const ready = observations.readyTimesAt(time.nowMs);
+    const plan = reconcileService(view, serviceId, time, timers, ready);
+    timers = plan.timers;
+    const executed = executeActions(simulation, serviceId, plan.actions, recorder);
+    const allocated = simulation.allocate();
+    const placed = simulation.schedule();
+    recorder.recordPlacements(simulation.view);
+    const reported = simulation.update(({ view, apply }) => {
+      simulateReports(view, serviceId, simulation.time.atMs).forEach(apply);
+    });
+    if (reported) recorder.recordAgentReports();
+    if (executed || allocated || placed || reported) continue;
+    const { wakeInMs } = plan;
+    if (wakeInMs === undefined) return { steps, outlook: outlookOf(simulation.view, serviceId) };
+    if (simulation.elapsedMs + wakeInMs > HORIZON_MS) return { steps, outlook: "more" };
+    simulation.advance(wakeInMs);
+  }
+}
+
+function executeActions(
+  simulation: SimulatedState,
+  serviceId: ServiceId,
+  actions: readonly Action[],
+  recorder: PlanRecorder,
+): boolean {
+  const service = simulation.view.service(serviceId);
+  if (service === undefined) return false;
+  const { time } = simulation;
+  recorder.beginStep(simulation.elapsedMs);
+  const context = new ServiceContext(simulation.view, service, time, new Map());
+  return simulation.update(({ view, apply }) => {
+    for (const action of actions) {
+      const newTaskId = simulation.newTaskId();
+      const changes = actionChanges(view, action, {
+        serviceId,
+        atMs: time.atMs,
+        newTaskId: () => newTaskId,
+      });
+      if (changes.length === 0) continue;
+      recorder.record(action, newTaskId, context);
+      changes.forEach(apply);
+    }
+  });
+}
+
+function outlookOf(view: StoreView, serviceId: ServiceId): Outlook {
+  if (isUpdatePaused(view.service(serviceId)?.update)) return "waiting";
+  const isUnfinished = ({ desired, status: { state } }: Task): boolean =>
+    shouldRun(desired) && state !== "running" && !isTerminal(state);
+  return view.tasksOfService(serviceId).some(isUnfinished) ? "waiting" : "rest";
+}

@@ -1,0 +1,96 @@
+/**
+ * Explains the state of a service: its tasks, the conditions that affect all of them, and the next
+ * steps that the orchestrator and the scheduler will take.
+ */
+import type { ServiceId } from "../../../../shared/model/ids.js";
+import type { Service } from "../../../../shared/model/service.js";
+import type { Task } from "../../../../shared/model/task.js";
+import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import type { State } from "../../../store/core/state.js";
+import type { LeaderObservations } from "../../orchestrator/core/leader-observations.js";
+import { isOnDownNode } from "../../orchestrator/core/node-eligibility.js";
+import { type PlanTime, ServiceContext } from "../../orchestrator/core/service-context.js";
+import { groupBySlot } from "../../orchestrator/core/slot.js";
+import { describeMode } from "./describe-mode.js";
+import { dryRun, type DryRunResult } from "./dry-run.js";
+import { lastFailure } from "./last-failure.js";
+import { serviceConditions } from "./service-conditions.js";
+import { SimulatedState } from "./simulated-state.js";
+import { summarizeTask } from "./summarize-task.js";
+import { type WaitingTasks, waitingTasks } from "./waiting-tasks.js";
+
+export interface ServiceExplanation {
+  readonly service: Service;
+  readonly modeDescription: string;
+  readonly running: number;
+  /** Tasks that should run and tasks that have not ended yet, ordered by slot. */
+  readonly tasks: readonly { readonly task: Task; readonly standing: string }[];
+  readonly conditions: readonly string[];
+  /** At the time of the request, not after the dry run. */
+  readonly waiting: readonly WaitingTasks[];
+  readonly failure: Task | undefined;
+  readonly dryRun: DryRunResult;
+}
+
+export interface ExplainContext {
+  /** Returns a fresh copy of the committed state: the dry run writes to it. */
+  readonly copyState: () => State;
+  readonly time: PlanTime;
+  readonly observations: LeaderObservations;
+}
+
+export function explainService(
+  explainContext: ExplainContext,
+  service: Service,
+): ServiceExplanation {
+  const { time, observations } = explainContext;
+  const simulation = new SimulatedState(explainContext.copyState(), time);
+  const context = contextFor(simulation, service, observations);
+  const tasks = simulation.view.tasksOfService(service.id);
+  return {
+    service,
+    modeDescription: describeMode(service),
+    running: tasks.filter((task) => isRunning(task) && !isOnDownNode(simulation.view, task)).length,
+    tasks: shownTasks(tasks).map((task) => ({
+      task,
+      standing: summarizeTask(task, context, observations),
+    })),
+    conditions: serviceConditions(simulation, context),
+    waiting: waitingTasks(simulation, service.id).filter(findsNoNode),
+    failure: lastFailure(context),
+    // The dry run changes `simulation`, so it comes last. One instance is used for both because
+    // building the node loads is expensive.
+    dryRun: dryRun(simulation, service.id, observations),
+  };
+}
+
+export function contextFor(
+  { view, time }: SimulatedState,
+  service: Service,
+  observations: LeaderObservations,
+): ServiceContext {
+  return new ServiceContext(view, service, time, observations.timersOf(service.id).readySince);
+}
+
+export function dryRunService(
+  { copyState, time, observations }: ExplainContext,
+  serviceId: ServiceId,
+): DryRunResult {
+  return dryRun(new SimulatedState(copyState(), time), serviceId, observations);
+}
+
+/** A task that some node accepts is waiting for the scheduler's next pass only. */
+function findsNoNode({ placement }: WaitingTasks): boolean {
+  return placement !== undefined && placement.eligible.length === 0;
+}
+
+function isRunning({ desired, status }: Task): boolean {
+  return shouldRun(desired) && status.state === "running";
+}
+
+function shownTasks(tasks: readonly Task[]): readonly Task[] {
+  return groupBySlot(tasks).flatMap(({ active, past, removing }) => [
+    ...active,
+    ...[...past, ...removing].filter(({ status }) => !isTerminal(status.state)),
+  ]);
+}

@@ -1,0 +1,75 @@
+/** Explains one task: why it was created, its current state, and what comes next in its slot. */
+import type { Service } from "../../../../shared/model/service.js";
+import { isPlaced, type Task } from "../../../../shared/model/task.js";
+import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { slotKey, tasksOfSlot } from "../../orchestrator/core/slot.js";
+import { dryRun, type DryRunResult } from "./dry-run.js";
+import type { PlacementExplanation } from "./explain-placement.js";
+import { contextFor, type ExplainContext } from "./explain-service.js";
+import { SimulatedState } from "./simulated-state.js";
+import { summarizeTask } from "./summarize-task.js";
+import { taskTimeline, type TimelineEntry, timelineWithoutService } from "./task-timeline.js";
+import { explainTaskPlacement } from "./waiting-tasks.js";
+
+export interface TaskExplanation {
+  readonly task: Task;
+  readonly timeline: readonly TimelineEntry[];
+  readonly summary: string;
+  /** Set if no node accepts the task. */
+  readonly placement?: PlacementExplanation;
+  /** Limited to the task's slot. */
+  readonly dryRun: DryRunResult;
+  /** The task that replaces or replaced this one, if any. */
+  readonly successor?: Task;
+}
+
+/** @param service the task's service; undefined if it was removed */
+export function explainTask(
+  explainContext: ExplainContext,
+  service: Service | undefined,
+  task: Task,
+): TaskExplanation {
+  if (service === undefined) {
+    const summary = `${task.status.state}; its service was removed`;
+    return {
+      task,
+      timeline: timelineWithoutService(task),
+      summary,
+      dryRun: { steps: [], outlook: "rest" },
+    };
+  }
+  const simulation = new SimulatedState(explainContext.copyState(), explainContext.time);
+  const context = contextFor(simulation, service, explainContext.observations);
+  const key = slotKey(task);
+  const placement = isUnplaced(task) ? explainTaskPlacement(simulation, task).placement : undefined;
+  const next = successorOf(simulation.view, task);
+  const explained = {
+    task,
+    timeline: taskTimeline(task, context),
+    summary: summarizeTask(task, context, explainContext.observations),
+  };
+  // The dry run changes `simulation`, so it comes last.
+  const { steps, outlook } = dryRun(simulation, service.id, explainContext.observations);
+  const ofSlot = steps.map((step) => ({
+    ...step,
+    actions: step.actions.filter(({ slot }) => slot === key),
+  }));
+  return {
+    ...explained,
+    ...(placement !== undefined && placement.eligible.length === 0 ? { placement } : {}),
+    dryRun: { steps: ofSlot.filter(({ actions }) => actions.length > 0), outlook },
+    ...(next === undefined ? {} : { successor: next }),
+  };
+}
+
+function isUnplaced(task: Task): boolean {
+  return shouldRun(task.desired) && !isPlaced(task) && !isTerminal(task.status.state);
+}
+
+function successorOf(view: StoreView, task: Task): Task | undefined {
+  if (shouldRun(task.desired)) return undefined;
+  return tasksOfSlot(view, task.serviceId, slotKey(task))
+    .filter(({ createdAtMs, id }) => id !== task.id && createdAtMs >= task.createdAtMs)
+    .sort((a, b) => a.createdAtMs - b.createdAtMs || a.version - b.version)[0];
+}

@@ -1,0 +1,179 @@
+/**
+ * Translates actions into changes of the store. A plan may be split over several commands, with
+ * other commands in between: each action is checked against the current view, and skipped if it no
+ * longer fits. The next plan covers what was skipped.
+ */
+import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
+import type { Service, UpdateProgress } from "../../../../shared/model/service.js";
+import { HELD_BACK, isPlaced, type Task, type TaskStatus } from "../../../../shared/model/task.js";
+import {
+  desiredRank,
+  type DesiredState,
+  isTerminal,
+  shouldRun,
+} from "../../../../shared/model/task-state.js";
+import type { Change } from "../../../store/core/change.js";
+import { missingFiles } from "../../../store/core/missing-files.js";
+import { NO_SLOT } from "../../../store/core/slot-index.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { needsAddresses } from "../../allocator/core/allocate.js";
+import type { Action, NewTask } from "./action.js";
+import { hasStopped, type SlotKey, slotKey, tasksOfSlot } from "./slot.js";
+import { restoreRevision } from "./updater/restore-revision.js";
+import { planServiceCredential } from "./updater/service-credential.js";
+import { volumePlace } from "./volume-node.js";
+
+export interface CommandContext {
+  readonly serviceId: ServiceId;
+  /** Wall clock of the command (ms). */
+  readonly atMs: number;
+  readonly newTaskId: () => TaskId;
+}
+
+/** @returns no changes if the action no longer fits the view */
+export function actionChanges(view: StoreView, action: Action, context: CommandContext): Change[] {
+  const { serviceId } = context;
+  switch (action.kind) {
+    case "create-task":
+      if (activeTasks(view, serviceId, action.task.slot).length > 0) return [];
+      if (!nodeExists(view, action.task.slot)) return [];
+      return [create(view, action.task, context)];
+    case "replace-task": {
+      const old = view.task(action.taskId);
+      if (old === undefined || !shouldRun(old.desired)) return [];
+      if (!nodeExists(view, action.successor.move?.to ?? action.successor.slot)) return [];
+      const created = create(view, action.successor, context);
+      if (action.order === "stop-first") return [stop(old, "shutdown"), created];
+      return activeTasks(view, serviceId, slotKey(old)).length === 1 ? [created] : [];
+    }
+    case "start-task":
+      return advance(view.task(action.taskId), action.goal, setDesired);
+    case "stop-task":
+      return advance(view.task(action.taskId), "shutdown", stop);
+    case "remove-task":
+      return advance(view.task(action.taskId), "remove", stop);
+    case "forget-task":
+      return forget(view.task(action.taskId));
+    case "observe-rebalance": {
+      const { kind, basis, rebalance } = action;
+      if (view.service(serviceId)?.rebalance?.startedAtMs !== basis) return [];
+      return view.service(serviceId) === undefined ? [] : [{ kind, serviceId, rebalance }];
+    }
+    case "observe-update":
+    case "roll-back": {
+      const service = view.service(serviceId);
+      return service?.version === action.basis
+        ? updateServiceChanges(view, service, action, context)
+        : [];
+    }
+  }
+}
+
+function updateServiceChanges(
+  view: StoreView,
+  service: Service,
+  { kind, update, basis }: Extract<Action, { readonly update: UpdateProgress }>,
+  { atMs }: CommandContext,
+): Change[] {
+  const { id: serviceId, previous } = service;
+  if (kind === "observe-update") return [{ kind, serviceId, expectedVersion: basis, update }];
+  const template = previous && view.revision(serviceId, previous.revision)?.template;
+  if (previous === undefined || missingFiles(view, template ?? {}) !== undefined) return [];
+  return [
+    {
+      kind: "update-service",
+      serviceId,
+      expectedVersion: basis,
+      frame: previous.frame,
+      ...restoreRevision(view, service, previous.revision, { createdAtMs: atMs }),
+      update,
+    },
+    ...planServiceCredential(view, serviceId, "previous"),
+  ];
+}
+
+/** In a global service the slot is a node, which may have left the cluster. */
+function nodeExists(view: StoreView, slot: SlotKey): boolean {
+  return typeof slot === "number" || view.node(slot) !== undefined;
+}
+
+function activeTasks(view: StoreView, serviceId: ServiceId, slot: SlotKey): readonly Task[] {
+  return tasksOfSlot(view, serviceId, slot).filter((task) => shouldRun(task.desired));
+}
+
+function advance<Desired extends DesiredState>(
+  task: Task | undefined,
+  desired: Desired,
+  change: (task: Task, desired: Desired) => Change,
+): Change[] {
+  if (task === undefined || desiredRank(task.desired) >= desiredRank(desired)) return [];
+  return [change(task, desired)];
+}
+
+function setDesired(task: Task, desired: DesiredState): Change {
+  return { kind: "want-task", taskId: task.id, desired };
+}
+
+/**
+ * A task that was never placed has nothing to stop and no history worth keeping: it is deleted at
+ * once.
+ */
+function stop(task: Task, desired: "shutdown" | "remove"): Change {
+  const neverPlaced = !isPlaced(task) && !isTerminal(task.status.state);
+  return neverPlaced ? { kind: "remove-task", taskId: task.id } : setDesired(task, desired);
+}
+
+function forget(task: Task | undefined): Change[] {
+  if (task === undefined || shouldRun(task.desired) || !hasStopped(task)) return [];
+  return [{ kind: "remove-task", taskId: task.id }];
+}
+
+function create(
+  view: StoreView,
+  task: NewTask,
+  { serviceId, atMs, newTaskId }: CommandContext,
+): Change {
+  const { earlierMs, counts } = task.restarts;
+  const restartsAtMs = counts === "now" ? [...earlierMs, atMs] : earlierMs;
+  return {
+    kind: "create-task",
+    task: {
+      id: newTaskId(),
+      version: 0,
+      createdAtMs: atMs,
+      updatedAtMs: atMs,
+      serviceId,
+      revision: task.revision,
+      desired: task.desired,
+      status: initialStatus(view, serviceId, task.revision, atMs),
+      ...placementOf(view, { serviceId, atMs }, task),
+      ...(restartsAtMs.length === 0 ? {} : { restartsAtMs }),
+    },
+  };
+}
+
+/** A task that needs no addresses skips the allocator and goes straight to the scheduler. */
+function initialStatus(
+  view: StoreView,
+  serviceId: ServiceId,
+  number: number,
+  atMs: number,
+): TaskStatus {
+  const revision = view.revision(serviceId, number);
+  return revision !== undefined && needsAddresses(view, revision)
+    ? { state: "new", atMs, message: "created" }
+    : { state: "pending", atMs, message: "pending task scheduling" };
+}
+
+function placementOf(
+  view: StoreView,
+  { atMs, serviceId }: Omit<CommandContext, "newTaskId">,
+  { slot, move, revision }: NewTask,
+): Pick<Task, "slot" | "nodeId" | "relieves"> & Partial<Pick<Task, "status">> {
+  if (typeof slot !== "number") return { slot: NO_SLOT, nodeId: slot };
+  if (move !== undefined) return { slot, nodeId: move.to, relieves: move.from };
+  const service = view.service(serviceId);
+  const { nodeId, wait } = service === undefined ? {} : volumePlace(view, service, slot, revision);
+  if (wait === undefined) return nodeId === undefined ? { slot } : { slot, nodeId };
+  return { slot, status: { state: "new", atMs, message: HELD_BACK, error: wait.reason } };
+}

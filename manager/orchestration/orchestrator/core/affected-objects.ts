@@ -1,0 +1,106 @@
+/**
+ * Selects the services and nodes that a store event affects. Most status changes of a task on its
+ * way to `running` cannot change a plan, and reconciling a large service reads all of its tasks.
+ */
+import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
+import { type Node, nodeAvailability } from "../../../../shared/model/node.js";
+import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.js";
+import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import type { StoreEvent } from "../../../store/core/change.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { affectsEligibility } from "./node-eligibility.js";
+import { slotKey, tasksOfSlot } from "./slot.js";
+
+/** Objects to reconcile. */
+export interface AffectedObjects {
+  readonly services: readonly ServiceId[];
+  /** Nodes whose eligibility for tasks may have changed. */
+  readonly nodes: readonly NodeId[];
+}
+
+const NONE: AffectedObjects = { services: [], nodes: [] };
+
+/** @param isUpdating whether an update or a rebalance of the service is waiting for tasks to run */
+export function affectedBy(
+  event: StoreEvent,
+  view: StoreView,
+  isUpdating: (serviceId: ServiceId) => boolean,
+): AffectedObjects {
+  switch (event.type) {
+    case "service": {
+      const service = event.after ?? event.before;
+      return service === undefined ? NONE : { services: [service.id], nodes: [] };
+    }
+    case "task":
+      return affectedByTask(event.before, event.after, view, isUpdating);
+    case "node":
+      return affectedByNode(event.before, event.after);
+    case "cluster":
+      return event.before?.spec === event.after?.spec ? NONE : allObjects(view);
+    case "revision":
+    case "network":
+    case "attachment":
+    case "secret":
+    case "config":
+    case "registryCredential":
+      return NONE;
+  }
+}
+
+export function allObjects(view: StoreView): AffectedObjects {
+  const existing = view.services().map((service) => service.id);
+  return {
+    services: [...new Set([...existing, ...view.servicesWithTasks()])],
+    nodes: view.nodes().map((node) => node.id),
+  };
+}
+
+function affectedByTask(
+  before: Task | undefined,
+  after: Task | undefined,
+  view: StoreView,
+  isUpdating: (serviceId: ServiceId) => boolean,
+): AffectedObjects {
+  if (after === undefined) {
+    // Deleting the last task of a removed service also deletes its revisions.
+    return before === undefined ? NONE : { services: [before.serviceId], nodes: [] };
+  }
+  const { state } = after.status;
+  const isRelevant =
+    before === undefined
+      ? after.desired === "ready" || isHeldBack(after) // starts its restart delay, or its wait
+      : before.desired !== after.desired ||
+        (isTerminal(state) && !isTerminal(before.status.state)) ||
+        (state === "running" &&
+          before.status.state !== state &&
+          (isUpdating(after.serviceId) || hasPredecessor(after, view))) ||
+        wasRefused(before, after) ||
+        placedOnUnavailable(before, after, view);
+  return isRelevant ? { services: [after.serviceId], nodes: [] } : NONE;
+}
+
+function affectedByNode(before: Node | undefined, after: Node | undefined): AffectedObjects {
+  const node = after ?? before;
+  if (node === undefined) return NONE;
+  const isRelevant =
+    before === undefined || after === undefined || affectsEligibility(before, after);
+  return isRelevant ? { services: [], nodes: [node.id] } : NONE;
+}
+
+/** The task replaces another start-first, which can now be stopped. */
+function hasPredecessor(task: Task, view: StoreView): boolean {
+  const others = tasksOfSlot(view, task.serviceId, slotKey(task));
+  return others.filter(({ desired }) => shouldRun(desired)).length > 1;
+}
+
+/** The scheduler rejected the task of a rebalance. */
+function wasRefused(before: Task, after: Task): boolean {
+  return after.relieves !== undefined && after.status.error !== before.status.error;
+}
+
+/** The task was placed by a decision based on an outdated node state. */
+function placedOnUnavailable(before: Task | undefined, after: Task, view: StoreView): boolean {
+  if (!isPlaced(after) || (before !== undefined && isPlaced(before))) return false;
+  const node = after.nodeId && view.node(after.nodeId);
+  return !node || node.status.state !== "ready" || nodeAvailability(node) !== "active";
+}

@@ -1,0 +1,52 @@
+/**
+ * Evicts tasks from a node whose capacity shrank, for example after a hardware change: the newest
+ * tasks go until the rest fits.
+ */
+import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
+import type { Task } from "../../../../shared/model/task.js";
+import type { StoreView } from "../../../store/core/view.js";
+import type { Action } from "./action.js";
+import { tasksBeyondCapacity } from "./node-eligibility.js";
+import { moveAway } from "./repair-slot.js";
+import { type PlanTime, ServiceContext } from "./service-context.js";
+import { slotKey, slotOf, tasksOfSlot } from "./slot.js";
+
+export interface Eviction {
+  readonly serviceId: ServiceId;
+  readonly action: Action;
+}
+
+export interface EvictionPlan {
+  readonly evictions: readonly Eviction[];
+  /** `retry`: check again later, even if no event occurs. */
+  readonly outcome: "fits" | "retry";
+}
+
+export function planEvictions(view: StoreView, nodeId: NodeId, time: PlanTime): EvictionPlan {
+  const excess = tasksBeyondCapacity(view, nodeId);
+  return {
+    evictions: excess.flatMap((task) => evict(task, view, time)),
+    outcome: excess.length === 0 ? "fits" : "retry",
+  };
+}
+
+function evict(task: Task, view: StoreView, time: PlanTime): Eviction[] {
+  const service = view.service(task.serviceId);
+  if (service === undefined) return [];
+  const slot = slotOf(slotKey(task), tasksOfSlot(view, service.id, slotKey(task)));
+  const newest = slot.active.at(-1);
+  const isBeingReplaced = newest !== undefined && newest.id !== task.id;
+  const actions = isBeingReplaced
+    ? stopIfReplacementIsStuck(task, newest)
+    : moveAway(task, slot, new ServiceContext(view, service, time, new Map())).actions;
+  return actions.map((action) => ({ serviceId: service.id, action }));
+}
+
+/**
+ * The old task stays until its start-first replacement runs. If no other node can take the
+ * replacement, the old task is stopped anyway, or the node would stay overcommitted for ever.
+ */
+function stopIfReplacementIsStuck(task: Task, successor: Task): readonly Action[] {
+  const isStuck = successor.status.state === "pending" && successor.status.error !== undefined;
+  return isStuck ? [{ kind: "stop-task", taskId: task.id }] : [];
+}

@@ -1,0 +1,118 @@
+/**
+ * Reconciles one service: compares its spec with its tasks and returns the actions that remove the
+ * difference. Level-triggered: computed from the current store view alone, and empty once the
+ * service has converged.
+ */
+import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
+import type { Task } from "../../../../shared/model/task.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { type Action, NO_RESTART_HISTORY } from "./action.js";
+import { planGlobalSlots } from "./global.js";
+import { planGlobalJobSlots, planReplicatedJobSlots } from "./job.js";
+import { historyLimit, reapSlot } from "./reap.js";
+import { planRebalance } from "./rebalancer/plan-rebalance.js";
+import { NO_READY_TIMES, type ReadyTimes } from "./rebalancer/ready-times.js";
+import { isOccupied, NO_REPAIR, repairSlot } from "./repair-slot.js";
+import { planReplicatedSlots } from "./replicated.js";
+import { type PlanTime, ServiceContext } from "./service-context.js";
+import { groupBySlot, type Slot } from "./slot.js";
+import { removeSlot, type SlotPlan } from "./slot-plan.js";
+import { NO_SETTLED_TIMES, planUpdate, type SettledTimes } from "./updater/plan-update.js";
+import { isNeededByUpdate } from "./updater/slot-progress.js";
+
+/** Times that the leader remembers per service between plans. A new leader starts with none. */
+export interface ServiceTimers {
+  /** When a task was first seen waiting with desired state `ready`. */
+  readonly readySince: ReadonlyMap<TaskId, number>;
+  readonly settledTimes: SettledTimes;
+}
+
+export const NO_TIMERS: ServiceTimers = { readySince: new Map(), settledTimes: NO_SETTLED_TIMES };
+
+export interface ServicePlan {
+  readonly actions: readonly Action[];
+  /** Reconcile again after this time (ms). */
+  readonly wakeInMs?: number;
+  readonly timers: ServiceTimers;
+}
+
+export function reconcileService(
+  view: StoreView,
+  serviceId: ServiceId,
+  time: PlanTime,
+  timers: ServiceTimers,
+  readyTimes: ReadyTimes = NO_READY_TIMES,
+): ServicePlan {
+  const service = view.service(serviceId);
+  const tasks = view.tasksOfService(serviceId);
+  const slots = groupBySlot(tasks);
+  const limit = historyLimit(view);
+  if (service === undefined) return removeService(slots, limit);
+  const deleted = slots.flatMap((slot) =>
+    reapSlot(slot, limit, (task) => isNeededByUpdate(task, service)),
+  );
+  const readySince = trackReady(tasks, timers, time);
+  const context = new ServiceContext(view, service, time, readySince);
+  const slotPlan = planSlots(view, slots, context);
+  const update = planUpdate(
+    context.withoutAbsent(slotPlan.updatable),
+    context,
+    timers.settledTimes,
+  );
+  const rebalance = planRebalance(slotPlan.kept, context, readyTimes);
+  const repairs = slotPlan.kept
+    .filter(({ key }) => !update.affectedSlots.has(key) && !rebalance.affectedSlots.has(key))
+    .map((slot) => repairSlot(slot, context))
+    .filter((repair) => repair !== NO_REPAIR);
+  const wakes = [update, rebalance, ...repairs].flatMap(({ wakeInMs }) => wakeInMs ?? []);
+  return {
+    actions: [
+      ...slotPlan.actions,
+      ...update.actions,
+      ...rebalance.actions,
+      ...repairs.flatMap(({ actions }) => actions),
+      ...fillSlots(slotPlan, context),
+      ...deleted,
+    ],
+    ...(wakes.length === 0 ? {} : { wakeInMs: wakes.reduce((a, b) => Math.min(a, b)) }),
+    timers: { readySince, settledTimes: update.settledTimes },
+  };
+}
+
+function planSlots(view: StoreView, slots: readonly Slot[], context: ServiceContext): SlotPlan {
+  const { Global: global, GlobalJob: globalJob, ...counted } = context.service.frame.Mode ?? {};
+  if (global !== undefined) return planGlobalSlots(view.nodes(), slots, context);
+  if (globalJob !== undefined) return planGlobalJobSlots(view.nodes(), slots, context);
+  const { Replicated: replicated, ReplicatedJob: job } = counted;
+  if (job !== undefined) return planReplicatedJobSlots(job, slots, context);
+  return planReplicatedSlots(replicated?.Replicas ?? 1, slots);
+}
+
+/** The service was removed: its tasks are stopped, then deleted. */
+function removeService(slots: readonly Slot[], limit: number): ServicePlan {
+  const deleted = slots.flatMap((slot) => reapSlot(slot, limit, () => false));
+  return { actions: [...slots.flatMap(removeSlot), ...deleted], timers: NO_TIMERS };
+}
+
+function fillSlots({ vacant, slots }: SlotPlan, context: ServiceContext): readonly Action[] {
+  if (vacant.length === 0) return [];
+  const slotsByKey = new Map(slots.map((slot) => [slot.key, slot]));
+  const { revision } = context.service;
+  return vacant.map((key) => {
+    const slot = slotsByKey.get(key);
+    const desired = slot !== undefined && isOccupied(slot, context) ? "ready" : context.goal;
+    return {
+      kind: "create-task",
+      task: { slot: key, revision, desired, restarts: NO_RESTART_HISTORY },
+    };
+  });
+}
+
+function trackReady(
+  tasks: readonly Task[],
+  timers: ServiceTimers,
+  { nowMs }: PlanTime,
+): ReadonlyMap<TaskId, number> {
+  const waiting = tasks.filter((task) => task.desired === "ready");
+  return new Map(waiting.map((task) => [task.id, timers.readySince.get(task.id) ?? nowMs]));
+}

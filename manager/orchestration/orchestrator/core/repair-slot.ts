@@ -1,0 +1,211 @@
+/**
+ * Keeps one slot running: restarts a task that ended according to its policy, replaces a task whose
+ * node is lost or no longer eligible, starts a prepared task when its delay is over, and finishes
+ * start-first replacements.
+ */
+import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.js";
+import { isTerminal } from "../../../../shared/model/task-state.js";
+import type { Action, NewTask, RestartHistory } from "./action.js";
+import { tasksBeyondCapacity } from "./node-eligibility.js";
+import { stopTimeoutMs } from "./orchestration-settings.js";
+import { neverRestarts, restartDelayMs, startDelayMs } from "./restart.js";
+import type { ServiceContext } from "./service-context.js";
+import { hasStopped, type Slot, slotKey } from "./slot.js";
+import { staysOnNode, type VolumePlace, volumePlace } from "./volume-node.js";
+
+export interface Repair {
+  readonly actions: readonly Action[];
+  /** Reconcile again after this time (ms). */
+  readonly wakeInMs?: number;
+}
+
+/** Nothing to do. */
+export const NO_REPAIR: Repair = { actions: [] };
+
+/** The placement of another service's task causes no event for this one. */
+const PEER_WAIT_MS = 100;
+
+export function repairSlot(slot: Slot, context: ServiceContext): Repair {
+  const newest = slot.active.at(-1);
+  if (newest === undefined) return NO_REPAIR;
+  if (slot.active.length === 1) return repairTask(newest, slot, context);
+  return finishReplacement(newest, slot.active.slice(0, -1), slot, context);
+}
+
+/** Two active tasks: the newer replaces the older. */
+function finishReplacement(
+  newest: Task,
+  older: readonly Task[],
+  slot: Slot,
+  context: ServiceContext,
+): Repair {
+  const { state } = newest.status;
+  const isUp = state === "running" || state === "complete";
+  const obsolete = older.filter(
+    (old) =>
+      isUp ||
+      isTerminal(old.status.state) ||
+      context.eligibilityOf(old) === "lost" ||
+      isOverdue(old, context),
+  );
+  if (obsolete.length > 0) return { actions: obsolete.map(stop) };
+  const stillNeeded = context.isCurrent(newest) || older.some((old) => mustMove(old, context));
+  // The service changed again before the newer task ran: the running task stays and is replaced
+  // again later.
+  if (!stillNeeded) return { actions: [stop(newest)] };
+  const deadlinesMs = older.flatMap((old) => context.drainDeadlineInMs(old) ?? []);
+  return withWakeUp(deadlinesMs, repairTask(newest, slot, context));
+}
+
+/** The drain deadline has passed. */
+function isOverdue(task: Task, context: ServiceContext): boolean {
+  return (context.drainDeadlineInMs(task) ?? 1) <= 0;
+}
+
+function withWakeUp(deadlinesMs: readonly number[], repair: Repair): Repair {
+  if (deadlinesMs.length === 0) return repair;
+  const { wakeInMs = Number.MAX_SAFE_INTEGER } = repair;
+  return { ...repair, wakeInMs: Math.min(wakeInMs, ...deadlinesMs) };
+}
+
+function mustMove(old: Task, context: ServiceContext): boolean {
+  return context.eligibilityOf(old) !== "eligible" || exceedsCapacity(old, context);
+}
+
+/** The node's capacity shrank, and the task no longer fits. */
+function exceedsCapacity(old: Task, { view }: ServiceContext): boolean {
+  if (old.nodeId === undefined) return false;
+  return tasksBeyondCapacity(view, old.nodeId).some(({ id }) => id === old.id);
+}
+
+/** @param task the newest active task of the slot */
+function repairTask(task: Task, slot: Slot, context: ServiceContext): Repair {
+  if (context.isCompleted(task)) return NO_REPAIR;
+  if (isTerminal(task.status.state)) return restartOrFinish(task, slot, context);
+  const place = placeIfWaiting(task, context);
+  if (place !== undefined && isBoundWrongly(task, place)) {
+    const restarts: RestartHistory = { earlierMs: task.restartsAtMs ?? [], counts: "not" };
+    const desired = task.desired === "ready" ? "ready" : context.goal;
+    return replace(task, "stop-first", successor(task, desired, restarts, context));
+  }
+  if (place?.wait?.for === "peer" && isHeldBack(task))
+    return { actions: [], wakeInMs: PEER_WAIT_MS };
+  switch (context.eligibilityOf(task)) {
+    case "lost":
+    case "leaving":
+      return moveAway(task, slot, context);
+    case "eligible":
+      return task.desired === "ready" ? startOrWait(task, slot, context) : NO_REPAIR;
+  }
+}
+
+function placeIfWaiting(task: Task, context: ServiceContext): VolumePlace | undefined {
+  if (isPlaced(task) || task.relieves !== undefined || typeof slotKey(task) !== "number")
+    return undefined;
+  return volumePlace(context.view, context.service, task.slot, context.revisionAfter(task));
+}
+
+/**
+ * While the task waited, its volumes were created, moved or removed, or the service's label has
+ * changed. Of two peers, the one that is on its way does not begin to wait for the other.
+ */
+function isBoundWrongly(task: Task, { nodeId, wait }: VolumePlace): boolean {
+  if (isHeldBack(task)) return wait?.reason !== task.status.error;
+  return wait?.for === "user" || task.nodeId !== nodeId;
+}
+
+/** The task ended by itself. */
+function restartOrFinish(task: Task, slot: Slot, context: ServiceContext): Repair {
+  // It failed while it was being prepared (for example: image not found): the restart delay still
+  // applies.
+  const remainingMs = task.desired === "ready" ? remainingDelayMs(task, context) : 0;
+  const eligible = context.eligibilityOf(task) === "eligible";
+  if (remainingMs > 0 && eligible) return { actions: [], wakeInMs: remainingMs };
+  const policy = context.policyOf(task);
+  const decision = context.decideRestart(task, context.time.atMs);
+  if (decision.kind === "finish") {
+    // A start-first replacement that must not be restarted stays active as a record of the failure,
+    // next to the old task.
+    return slot.active.length > 1 ? NO_REPAIR : { actions: [stop(task)] };
+  }
+  // A task that ended on a lost or drained node did not fail: no restart delay.
+  const { restarts } = decision;
+  const mustWait = eligible && restartDelayMs(policy) > 0;
+  const desired = mustWait || isOccupied(slot, context) ? "ready" : context.goal;
+  const counts = eligible ? "now" : "not";
+  return replace(task, "stop-first", successor(task, desired, { ...restarts, counts }, context));
+}
+
+/** The task's node is lost or no longer eligible. */
+export function moveAway(task: Task, slot: Slot, context: ServiceContext): Repair {
+  if (neverRestarts(context.policyOf(task))) return { actions: [stop(task)] };
+  const restarts: RestartHistory = { earlierMs: task.restartsAtMs ?? [], counts: "not" };
+  if (context.eligibilityOf(task) === "lost") {
+    const desired = isOccupied(slot, context) ? "ready" : context.goal;
+    return replace(task, "stop-first", successor(task, desired, restarts, context));
+  }
+  // In a global service the node is the slot, and volumes are on one node: there is no other one to
+  // start first on.
+  const startFirst =
+    context.updateConfig().Order === "start-first" &&
+    typeof slot.key === "number" &&
+    !staysOnNode(context.view, task) &&
+    task.status.state === "running" &&
+    slot.active.length === 1 &&
+    !isOverdue(task, context);
+  return startFirst
+    ? replace(task, "start-first", successor(task, context.goal, restarts, context))
+    : replace(task, "stop-first", successor(task, "ready", restarts, context));
+}
+
+function startOrWait(task: Task, slot: Slot, context: ServiceContext): Repair {
+  const remainingMs = Math.max(
+    remainingDelayMs(task, context),
+    remainingStopMs(task, slot, context),
+  );
+  if (remainingMs > 0) return { actions: [], wakeInMs: remainingMs };
+  return { actions: [{ kind: "start-task", taskId: task.id, goal: context.goal }] };
+}
+
+function remainingDelayMs(task: Task, context: ServiceContext): number {
+  const delayMs = startDelayMs(task, context.policyOf(task), context.backOff);
+  return delayMs - context.ageMs(task);
+}
+
+/** Remaining time that the task waits for its predecessors to stop (ms). */
+function remainingStopMs(task: Task, slot: Slot, context: ServiceContext): number {
+  const timeoutMs = stopTimeoutMs(context.view);
+  const remaining = stoppingTasks(slot, context).map(
+    (old) => context.stopGraceMs(old) + timeoutMs - context.waitedMs(task),
+  );
+  return Math.max(0, ...remaining);
+}
+
+/** Whether a container of an earlier task may still run in this slot, on a reachable node. */
+export function isOccupied(slot: Slot, context: ServiceContext): boolean {
+  return stoppingTasks(slot, context).length > 0;
+}
+
+function stoppingTasks(slot: Slot, context: ServiceContext): readonly Task[] {
+  if (slot.past.length === 0 && slot.removing.length === 0) return [];
+  return [...slot.past, ...slot.removing].filter(
+    (task) => !hasStopped(task) && context.eligibilityOf(task) !== "lost",
+  );
+}
+
+function successor(
+  task: Task,
+  desired: NewTask["desired"],
+  restarts: RestartHistory,
+  context: ServiceContext,
+): NewTask {
+  return { slot: slotKey(task), revision: context.revisionAfter(task), desired, restarts };
+}
+
+function replace(task: Task, order: "stop-first" | "start-first", next: NewTask): Repair {
+  return { actions: [{ kind: "replace-task", taskId: task.id, order, successor: next }] };
+}
+
+function stop(task: Task): Action {
+  return { kind: "stop-task", taskId: task.id };
+}

@@ -1,0 +1,207 @@
+/**
+ * The input of a plan for one service: the store view, the service, the time, and the times that
+ * this leader has observed. Templates are parsed once per revision, not once per task.
+ */
+import type { Platform } from "../../../../shared/docker-api/platform.js";
+import type { UpdateConfig } from "../../../../shared/docker-api/service-spec.js";
+import type { RestartPolicy, TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import {
+  type Constraint,
+  matchesNode,
+  parseConstraints,
+} from "../../../../shared/model/constraint.js";
+import type { TaskId } from "../../../../shared/model/ids.js";
+import { localVolumes } from "../../../../shared/model/local-volumes.js";
+import { drainDeadlineMs, type Node } from "../../../../shared/model/node.js";
+import { matchesPlatform } from "../../../../shared/model/platform.js";
+import { compareRevisions, type RevisionDifference } from "../../../../shared/model/revision.js";
+import { isJob, type Service } from "../../../../shared/model/service.js";
+import { isPlaced, type Task } from "../../../../shared/model/task.js";
+import type { StoreView } from "../../../store/core/view.js";
+import type { Goal } from "./action.js";
+import { type NodeEligibility, nodeEligibility } from "./node-eligibility.js";
+import { backOffSettings } from "./orchestration-settings.js";
+import { type BackOff, decideRestart, type RestartDecision } from "./restart.js";
+import type { Slot } from "./slot.js";
+import { staysOnNode } from "./volume-node.js";
+
+/** Time of the plan on both clocks. */
+export interface PlanTime {
+  /** Monotonic clock. */
+  readonly nowMs: number;
+  /** Wall clock of the command, for comparison with stored timestamps: restarts, deadlines. */
+  readonly atMs: number;
+}
+
+interface RevisionFacts {
+  readonly policy: RestartPolicy;
+  readonly constraints: readonly Constraint[];
+  readonly platforms: readonly Platform[];
+  readonly stopGraceMs: number;
+}
+
+const NS_PER_MS = 1e6;
+
+export class ServiceContext {
+  readonly view: StoreView;
+  readonly service: Service;
+  readonly time: PlanTime;
+  readonly #readySince: ReadonlyMap<TaskId, number>;
+  readonly #revisions = new Map<number, RevisionFacts>();
+  /** Of each revision from the current one. */
+  readonly #differences = new Map<number, RevisionDifference>();
+  readonly #isJob: boolean;
+  #backOff: BackOff | undefined;
+
+  /** @param readySince when this leader first saw a task waiting with desired state `ready` */
+  constructor(
+    view: StoreView,
+    service: Service,
+    time: PlanTime,
+    readySince: ReadonlyMap<TaskId, number>,
+  ) {
+    this.view = view;
+    this.service = service;
+    this.time = time;
+    this.#readySince = readySince;
+    this.#isJob = isJob(service.frame);
+  }
+
+  /**
+   * Whether the task matches the service's current template, whatever its revision number; for a
+   * job, whether it belongs to the current run. If only the placement has changed, a task is
+   * current as long as its node is still eligible. (As in Docker, preferences and replicas per node
+   * only affect new tasks.)
+   */
+  isCurrent(task: Task): boolean {
+    if (task.revision === this.service.revision) return true;
+    if (this.#isJob) return false;
+    const difference = this.#differenceOf(task.revision);
+    if (difference !== "placement") return difference === "none";
+    // A waiting task may be bound to a node that its own revision excludes.
+    const node = task.nodeId && isPlaced(task) ? this.view.node(task.nodeId) : undefined;
+    if (node === undefined || !this.acceptsNode(node)) return false;
+    return matchesPlatform(node, this.#factsOf(this.service.revision).platforms);
+  }
+
+  /**
+   * The revision of the task's successor. It is the task's own, because only the updater rolls out
+   * a new template. A task that is current except for its placement gets the service's revision:
+   * with its own, the successor could land on a node that the current constraints exclude.
+   */
+  revisionAfter(task: Task): number {
+    const isMoved = this.isCurrent(task) && this.#differenceOf(task.revision) === "placement";
+    return isMoved ? this.service.revision : task.revision;
+  }
+
+  /** The desired state of the service's tasks. */
+  get goal(): Goal {
+    return this.#isJob ? "complete" : "running";
+  }
+
+  /** Whether the task belongs to a job and has completed. */
+  isCompleted(task: Task): boolean {
+    return this.#isJob && task.status.state === "complete";
+  }
+
+  /**
+   * Decides what follows a task that has ended by itself.
+   * @param atMs wall clock of the decision
+   */
+  decideRestart(task: Task, atMs: number): RestartDecision {
+    return this.isCompleted(task)
+      ? { kind: "finish" }
+      : decideRestart(task, this.policyOf(task), atMs, this.backOff);
+  }
+
+  /** The cluster's back-off, added to the delay of the service's restart policy. */
+  get backOff(): BackOff {
+    return (this.#backOff ??= backOffSettings(this.view));
+  }
+
+  policyOf(task: Task): RestartPolicy {
+    return this.#factsOf(task.revision).policy;
+  }
+
+  /** Whether the node satisfies the service's current constraints. */
+  acceptsNode(node: Node): boolean {
+    return matchesNode(this.#factsOf(this.service.revision).constraints, node);
+  }
+
+  eligibilityOf(task: Task): NodeEligibility {
+    const node = task.nodeId === undefined ? undefined : this.view.node(task.nodeId);
+    const eligibility = nodeEligibility(task, node, this.#factsOf(task.revision).constraints);
+    // No other node has its volumes, and its container may well be alive.
+    return eligibility === "lost" && staysOnNode(this.view, task) ? "eligible" : eligibility;
+  }
+
+  /** Leaves out slots that wait for their volumes, because the node that has them is down. */
+  withoutAbsent(slots: readonly Slot[]): readonly Slot[] {
+    const { id, revision } = this.service;
+    // Fast path: most services have no volumes, and some have 100,000 slots.
+    const template = this.view.revision(id, revision)?.template ?? {};
+    if (localVolumes(template).length === 0) return slots;
+    const isAbsent = (task: Task): boolean => {
+      const node = task.nodeId === undefined ? undefined : this.view.node(task.nodeId);
+      return node?.status.state === "down" && staysOnNode(this.view, task, revision);
+    };
+    return slots.filter(({ active }) => !active.some(isAbsent));
+  }
+
+  /**
+   * Remaining time until the drain deadline of the task's node (ms); undefined without a deadline.
+   */
+  drainDeadlineInMs(task: Task): number | undefined {
+    const node = task.nodeId === undefined ? undefined : this.view.node(task.nodeId);
+    const deadlineMs = node === undefined ? undefined : drainDeadlineMs(node);
+    return deadlineMs === undefined ? undefined : deadlineMs - this.time.atMs;
+  }
+
+  stopGraceMs(task: Task): number {
+    return this.#factsOf(task.revision).stopGraceMs;
+  }
+
+  /** How long this leader has seen the task wait (ms). */
+  waitedMs(task: Task): number {
+    return this.time.nowMs - (this.#readySince.get(task.id) ?? this.time.nowMs);
+  }
+
+  /**
+   * Time since the task was created (ms). After a change of leader only the wall clock has this; if
+   * it was set back, the wait restarts and is no longer than a full one.
+   */
+  ageMs(task: Task): number {
+    return Math.max(this.waitedMs(task), this.time.atMs - task.createdAtMs);
+  }
+
+  updateConfig(): UpdateConfig {
+    return this.service.frame.UpdateConfig ?? {};
+  }
+
+  #differenceOf(number: number): RevisionDifference {
+    const { id, revision } = this.service;
+    const difference =
+      this.#differences.get(number) ??
+      compareRevisions(this.view.revision(id, number), this.view.revision(id, revision));
+    this.#differences.set(number, difference);
+    return difference;
+  }
+
+  #factsOf(number: number): RevisionFacts {
+    const known = this.#revisions.get(number);
+    if (known !== undefined) return known;
+    const revision = this.view.revision(this.service.id, number);
+    const facts = factsOf(revision?.template ?? {});
+    this.#revisions.set(number, facts);
+    return facts;
+  }
+}
+
+function factsOf(template: TaskSpec): RevisionFacts {
+  return {
+    policy: template.RestartPolicy ?? {},
+    constraints: parseConstraints(template.Placement?.Constraints ?? []),
+    platforms: template.Placement?.Platforms ?? [],
+    stopGraceMs: (template.ContainerSpec?.StopGracePeriod ?? 0) / NS_PER_MS,
+  };
+}

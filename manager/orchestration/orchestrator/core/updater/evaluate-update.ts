@@ -1,0 +1,121 @@
+/**
+ * Decides on a rolling update as a whole: start, complete, pause or roll back. Status messages are
+ * Docker's, because users and tools rely on them.
+ */
+import type { Service, UpdateProgress } from "../../../../../shared/model/service.js";
+import type { Task } from "../../../../../shared/model/task.js";
+import type { SlotProgress } from "./slot-progress.js";
+import {
+  isRollback,
+  isUpdateInProgress,
+  isUpdatePaused,
+  type UpdateSettings,
+} from "./update-settings.js";
+
+export type UpdateDecision =
+  /** Nothing to update, or the update is paused. */
+  | { readonly kind: "none" }
+  | { readonly kind: "start" }
+  | { readonly kind: "continue"; readonly wakeInMs?: number }
+  | { readonly kind: "complete" }
+  | { readonly kind: "pause"; readonly message: string }
+  | { readonly kind: "roll-back"; readonly message: string };
+
+/**
+ * @param findObstacle why the previous spec cannot be restored; called before a rollback. Undefined
+ * if it can.
+ */
+export function evaluateUpdate(
+  service: Service,
+  progress: readonly SlotProgress[],
+  rules: UpdateSettings,
+  findObstacle: () => string | undefined,
+): UpdateDecision {
+  const { update } = service;
+  if (isUpdatePaused(update)) return { kind: "none" };
+  if (!isUpdateInProgress(update)) {
+    return progress.some(({ kind }) => kind === "outdated") ? { kind: "start" } : { kind: "none" };
+  }
+  const failedTask = excessFailure(progress, rules);
+  if (failedTask !== undefined) return afterFailure(failedTask, service, rules, findObstacle);
+  return completion(progress, rules);
+}
+
+/** The latest failure, if failures exceed the allowed ratio. */
+function excessFailure(progress: readonly SlotProgress[], rules: UpdateSettings): Task | undefined {
+  if (rules.failureAction === "continue") return undefined;
+  const failed = progress.flatMap((slot) =>
+    slot.kind === "settled" && slot.failed ? [slot.task] : [],
+  );
+  const updated = progress.filter(({ kind }) => kind !== "untouched").length;
+  if (failed.length === 0 || failed.length / updated <= rules.maxFailureRatio) return undefined;
+  return failed.reduce((last, task) => (task.status.atMs > last.status.atMs ? task : last));
+}
+
+/** A failed rollback is not rolled back again. Without a previous spec the update is paused. */
+function afterFailure(
+  task: Task,
+  { update, previous }: Service,
+  rules: UpdateSettings,
+  findObstacle: () => string | undefined,
+): UpdateDecision {
+  const reason = `due to failure or early termination of task ${task.id}`;
+  if (rules.failureAction === "pause") {
+    return { kind: "pause", message: `update paused ${reason}` };
+  }
+  if (isRollback(update)) return { kind: "pause", message: `rollback paused ${reason}` };
+  if (previous === undefined) return { kind: "pause", message: `update paused ${reason}` };
+  const obstacle = findObstacle();
+  return obstacle === undefined
+    ? { kind: "roll-back", message: `update rolled back ${reason}` }
+    : { kind: "pause", message: `update paused ${reason}; it cannot be rolled back: ${obstacle}` };
+}
+
+/**
+ * An update completes once no task is outdated and every new task has run for the monitor period.
+ */
+function completion(
+  progress: readonly SlotProgress[],
+  { monitorMs }: UpdateSettings,
+): UpdateDecision {
+  let wakeInMs = 0;
+  for (const slot of progress) {
+    if (slot.kind === "outdated" || slot.kind === "starting") return { kind: "continue" };
+    if (slot.kind === "settled") wakeInMs = Math.max(wakeInMs, monitorMs - slot.agoMs);
+  }
+  return wakeInMs > 0 ? { kind: "continue", wakeInMs } : { kind: "complete" };
+}
+
+/**
+ * The update status after the decision.
+ * @param atMs wall clock of the command
+ */
+export function progressAfter(
+  decision: Extract<UpdateDecision, { kind: "start" | "complete" | "pause" | "roll-back" }>,
+  update: UpdateProgress | undefined,
+  atMs: number,
+): UpdateProgress {
+  const startedAtMs = update?.startedAtMs ?? atMs;
+  const rollback = isRollback(update);
+  switch (decision.kind) {
+    case "start":
+      return { state: "updating", message: "update in progress", startedAtMs: atMs };
+    case "complete":
+      return rollback
+        ? {
+            state: "rollback_completed",
+            message: "rollback completed",
+            startedAtMs,
+            completedAtMs: atMs,
+          }
+        : { state: "completed", message: "update completed", startedAtMs, completedAtMs: atMs };
+    case "pause":
+      return {
+        state: rollback ? "rollback_paused" : "paused",
+        message: decision.message,
+        startedAtMs,
+      };
+    case "roll-back":
+      return { state: "rollback_started", message: decision.message, startedAtMs };
+  }
+}

@@ -1,0 +1,203 @@
+/**
+ * The rolling update: replaces outdated tasks, `Parallelism` slots at a time. A slot counts as in
+ * progress until its new task runs (and is healthy) or has ended, and for `Delay` after that. The
+ * monitor period does not delay the next slot: a failure within it counts whenever it occurs. All
+ * progress is stored in the tasks and on the service, so that a new leader can continue.
+ */
+import type { TaskId } from "../../../../../shared/model/ids.js";
+import type { Task } from "../../../../../shared/model/task.js";
+import { isTerminal } from "../../../../../shared/model/task-state.js";
+import { missingFiles } from "../../../../store/core/missing-files.js";
+import { type Action, type NewTask, NO_RESTART_HISTORY } from "../action.js";
+import { isOccupied } from "../repair-slot.js";
+import type { ServiceContext } from "../service-context.js";
+import { compareSlots, type Slot, type SlotKey } from "../slot.js";
+import { evaluateUpdate, progressAfter, type UpdateDecision } from "./evaluate-update.js";
+import { firstSeenMs, isOutdated, type SlotProgress, slotProgress } from "./slot-progress.js";
+import {
+  isUpdateInProgress,
+  isUpdatePaused,
+  type UpdateSettings,
+  updateSettings,
+} from "./update-settings.js";
+
+/** When this leader first saw each new task running or ended (monotonic clock). */
+export type SettledTimes = ReadonlyMap<TaskId, number>;
+
+export const NO_SETTLED_TIMES: SettledTimes = new Map();
+
+export interface UpdatePlan {
+  readonly actions: readonly Action[];
+  /** Slots affected by `actions`: nothing else may change them in this plan. */
+  readonly affectedSlots: ReadonlySet<SlotKey>;
+  readonly settledTimes: SettledTimes;
+  readonly wakeInMs?: number;
+}
+
+const NOTHING: UpdatePlan = {
+  actions: [],
+  affectedSlots: new Set(),
+  settledTimes: NO_SETTLED_TIMES,
+};
+
+interface SlotState {
+  readonly slot: Slot;
+  readonly progress: SlotProgress;
+}
+
+/** @param slots the held slots that stay and may be updated */
+export function planUpdate(
+  slots: readonly Slot[],
+  context: ServiceContext,
+  known: SettledTimes,
+): UpdatePlan {
+  if (!needsUpdate(slots, context)) return NOTHING;
+  const rules = updateSettings(context.service);
+  const settledTimes = new Map<TaskId, number>();
+  const settledMs = (task: Task): number => {
+    const ms = known.get(task.id) ?? firstSeenMs(task, context.time);
+    settledTimes.set(task.id, ms);
+    return ms;
+  };
+  const states = slots.map((slot) => ({
+    slot,
+    progress: slotProgress(slot, context, { settledMs, rules }),
+  }));
+  const progress = states.map((state) => state.progress);
+  const decision = evaluateUpdate(context.service, progress, rules, () =>
+    missingForRollback(context),
+  );
+  return executeDecision(decision, { states, context, rules, settledTimes });
+}
+
+/** Secrets and configs can be removed while only the previous spec uses them. */
+function missingForRollback({
+  view,
+  service: { id, previous },
+}: ServiceContext): string | undefined {
+  const revision = previous && view.revision(id, previous.revision);
+  return revision && missingFiles(view, revision.template);
+}
+
+/** Fast path: most services are not being updated, and some have 100,000 slots. */
+function needsUpdate(slots: readonly Slot[], context: ServiceContext): boolean {
+  const { update } = context.service;
+  if (isUpdatePaused(update)) return false;
+  return isUpdateInProgress(update) || slots.some((slot) => isOutdated(slot, context));
+}
+
+interface UpdateInput {
+  readonly states: readonly SlotState[];
+  readonly context: ServiceContext;
+  readonly rules: UpdateSettings;
+  readonly settledTimes: SettledTimes;
+}
+
+function executeDecision(decision: UpdateDecision, input: UpdateInput): UpdatePlan {
+  const { service, time } = input.context;
+  switch (decision.kind) {
+    case "none":
+      return NOTHING;
+    case "start": {
+      // Failures of an earlier update do not count.
+      const update = progressAfter(decision, undefined, time.atMs);
+      const advance = replaceNext(input);
+      const begin: Action = { kind: "observe-update", basis: service.version, update };
+      return { ...advance, actions: [begin, ...advance.actions] };
+    }
+    case "continue": {
+      const advance = replaceNext(input);
+      return { ...advance, ...earliestWakeUp(advance.wakeInMs, decision.wakeInMs) };
+    }
+    case "complete":
+    case "pause": {
+      const update = progressAfter(decision, service.update, time.atMs);
+      return { ...NOTHING, actions: [{ kind: "observe-update", basis: service.version, update }] };
+    }
+    case "roll-back": {
+      const update = progressAfter(decision, service.update, time.atMs);
+      // All slots are excluded from repairs: the rollback is about to change their template.
+      const affectedSlots = new Set(input.states.map(({ slot }) => slot.key));
+      return {
+        ...NOTHING,
+        affectedSlots,
+        actions: [{ kind: "roll-back", basis: service.version, update }],
+      };
+    }
+  }
+}
+
+function earliestWakeUp(
+  a: number | undefined,
+  b: number | undefined,
+): { readonly wakeInMs?: number } {
+  const times = [a, b].filter((ms) => ms !== undefined);
+  return times.length === 0 ? {} : { wakeInMs: Math.min(...times) };
+}
+
+function replaceNext({ states, context, rules, settledTimes }: UpdateInput): UpdatePlan {
+  const { inProgress, wakeInMs } = slotsInProgress(states, rules);
+  // A slot with two active tasks first stops the newer one (see `repairSlot`).
+  const chosen = states
+    .filter(({ slot, progress }) => progress.kind === "outdated" && slot.active.length < 2)
+    .map(({ slot }) => slot)
+    .sort(stoppedFirst)
+    .slice(0, Math.max(0, rules.parallelism - inProgress));
+  return {
+    actions: chosen.map((slot) => replaceTask(slot, context, rules)),
+    affectedSlots: new Set(chosen.map((slot) => slot.key)),
+    settledTimes,
+    ...earliestWakeUp(wakeInMs, undefined),
+  };
+}
+
+/** Slots in progress: until the new task runs or has ended, and for the delay after that. */
+function slotsInProgress(
+  states: readonly SlotState[],
+  { delayMs }: UpdateSettings,
+): { readonly inProgress: number; readonly wakeInMs: number | undefined } {
+  let inProgress = 0;
+  let wakeInMs: number | undefined;
+  for (const { progress } of states) {
+    if (progress.kind === "starting") inProgress++;
+    if (progress.kind !== "settled" || progress.agoMs >= delayMs) continue;
+    inProgress++;
+    wakeInMs = Math.min(delayMs - progress.agoMs, wakeInMs ?? delayMs);
+  }
+  return { inProgress, wakeInMs };
+}
+
+/** Slots that are not running come first: replacing them costs no availability. */
+function stoppedFirst(a: Slot, b: Slot): number {
+  return Number(isSettled(a)) - Number(isSettled(b)) || compareSlots(a, b);
+}
+
+/** The slot's only task runs, or its last one ended and must not be restarted. */
+function isSettled(slot: Slot): boolean {
+  if (slot.active.length === 0) return true;
+  return slot.active.length === 1 && slot.active[0]?.status.state === "running";
+}
+
+function replaceTask(slot: Slot, context: ServiceContext, { order }: UpdateSettings): Action {
+  const old = slot.active.at(-1);
+  if (old === undefined) {
+    const desired = isOccupied(slot, context) ? "ready" : "running";
+    return { kind: "create-task", task: newTask(slot, desired, context) };
+  }
+  if (order === "start-first" && old.status.state === "running") {
+    const successor = newTask(slot, "running", context);
+    return { kind: "replace-task", taskId: old.id, order: "start-first", successor };
+  }
+  const mustWait =
+    isOccupied(slot, context) ||
+    (!isTerminal(old.status.state) &&
+      old.nodeId !== undefined &&
+      context.eligibilityOf(old) !== "lost");
+  const successor = newTask(slot, mustWait ? "ready" : "running", context);
+  return { kind: "replace-task", taskId: old.id, order: "stop-first", successor };
+}
+
+function newTask(slot: Slot, desired: NewTask["desired"], context: ServiceContext): NewTask {
+  const { revision } = context.service;
+  return { slot: slot.key, revision, desired, restarts: NO_RESTART_HISTORY };
+}

@@ -1,0 +1,30 @@
+/**
+ * The registry credential of a service belongs to its spec, as in Docker: an update keeps the
+ * current one unless it brings another, and a rollback restores that of the previous spec.
+ */
+import type { ServiceId } from "../../../../../shared/model/ids.js";
+import type { Change } from "../../../../store/core/change.js";
+import type { StoreView } from "../../../../store/core/view.js";
+
+/** `auth` as in `RegistryCredential`. */
+export type NextCredential = "current" | "previous" | { readonly auth: string };
+
+/** @returns no changes for a service that has no credential and gets none */
+export function planServiceCredential(
+  view: StoreView,
+  id: ServiceId,
+  next: NextCredential,
+): readonly Change[] {
+  const before = view.registryCredential(id);
+  const { auth: current = "", previousAuth: previous = "" } = before ?? {};
+  const auth = typeof next === "object" ? next.auth : next === "current" ? current : previous;
+  if (auth === current && current === previous) return [];
+  if (auth === "" && current === "") {
+    return [{ kind: "remove-registry-credential", credentialId: id }];
+  }
+  const registryCredential = {
+    ...{ id, version: 0, createdAtMs: 0, updatedAtMs: 0, auth },
+    ...(current !== "" && { previousAuth: current }),
+  };
+  return [{ kind: "put-registry-credential", registryCredential }];
+}

@@ -1,0 +1,94 @@
+/**
+ * Progress of a rolling update in one slot, read from the store. The update's own tasks are those
+ * of the current revision that are not restarts: every update and rollback has its own revision,
+ * and these tasks are kept until the update has ended.
+ */
+import type { Service } from "../../../../../shared/model/service.js";
+import type { Task } from "../../../../../shared/model/task.js";
+import { isTerminal, shouldRun } from "../../../../../shared/model/task-state.js";
+import type { PlanTime, ServiceContext } from "../service-context.js";
+import { latestTask, type Slot } from "../slot.js";
+import { isUpdateInProgress, type UpdateSettings } from "./update-settings.js";
+
+export type SlotProgress =
+  /** Still to be replaced. */
+  | { readonly kind: "outdated" }
+  /** Already ran the new template before the update. */
+  | { readonly kind: "untouched" }
+  /** The new task neither runs nor has ended yet. */
+  | { readonly kind: "starting" }
+  | {
+      /** The new task runs or has ended. */
+      readonly kind: "settled";
+      readonly task: Task;
+      readonly agoMs: number;
+      readonly failed: boolean;
+    };
+
+const OUTDATED: SlotProgress = { kind: "outdated" };
+const UNTOUCHED: SlotProgress = { kind: "untouched" };
+const STARTING: SlotProgress = { kind: "starting" };
+
+/** @param settledMs when this leader first saw the task running or ended (monotonic clock) */
+export function slotProgress(
+  slot: Slot,
+  context: ServiceContext,
+  { settledMs, rules }: { settledMs: (task: Task) => number; rules: UpdateSettings },
+): SlotProgress {
+  if (isOutdated(slot, context)) return OUTDATED;
+  const task = taskOfUpdate(slot, context.service);
+  if (task === undefined) return isStarting(slot) ? STARTING : UNTOUCHED;
+  if (!isSettledTask(task)) return STARTING;
+  const agoMs = context.time.nowMs - settledMs(task);
+  return { kind: "settled", task, agoMs, failed: hasFailed(task, context.service, rules) };
+}
+
+export function isOutdated(slot: Slot, context: ServiceContext): boolean {
+  const latest = latestTask(slot);
+  return latest !== undefined && !context.isCurrent(latest);
+}
+
+function isSettledTask({ status: { state } }: Task): boolean {
+  return state === "running" || isTerminal(state);
+}
+
+/** The newest one: the replacement of a drained node's task counts instead of it. */
+function taskOfUpdate(slot: Slot, service: Service): Task | undefined {
+  const made = (task: Task): boolean => isMadeByUpdate(task, service);
+  return slot.active.findLast(made) ?? slot.past.findLast(made);
+}
+
+/** The task was created by a previous update to the same template and is not running yet. */
+function isStarting(slot: Slot): boolean {
+  const latest = slot.active.at(-1);
+  return latest !== undefined && latest.restartsAtMs === undefined && !isSettledTask(latest);
+}
+
+function isMadeByUpdate(task: Task, service: Service): boolean {
+  return task.revision === service.revision && task.restartsAtMs === undefined;
+}
+
+/** Whether the update still needs the task's result: it is kept regardless of the history limit. */
+export function isNeededByUpdate(task: Task, service: Service): boolean {
+  return isUpdateInProgress(service.update) && isMadeByUpdate(task, service);
+}
+
+/**
+ * The task ended by itself before it had run for the monitor period. Failures before the user's
+ * last change of the service do not count against a resumed update.
+ */
+function hasFailed(task: Task, service: Service, { monitorMs }: UpdateSettings): boolean {
+  const { state, atMs } = task.status;
+  if (state !== "failed" && state !== "rejected" && state !== "complete") return false;
+  if (!shouldRun(task.desired) && task.version <= service.version) return false;
+  // Both timestamps are from the task's host.
+  return task.ranAtMs === undefined || atMs - task.ranAtMs <= monitorMs;
+}
+
+/**
+ * The time at which the task counts as running or ended, for this leader (monotonic clock). After a
+ * change of leader the elapsed time is taken from the store, by the wall clock.
+ */
+export function firstSeenMs(task: Task, { nowMs, atMs }: PlanTime): number {
+  return nowMs - Math.max(0, atMs - task.updatedAtMs);
+}

@@ -1,0 +1,48 @@
+/**
+ * The settings of a rolling update, converted from the spec. A rollback has settings of its own.
+ */
+import type { UpdateConfig } from "../../../../../shared/docker-api/service-spec.js";
+import type { Service, UpdateProgress } from "../../../../../shared/model/service.js";
+
+export interface UpdateSettings {
+  /** Slots at a time. */
+  readonly parallelism: number;
+  /** How long a slot still counts as in progress after its new task runs. */
+  readonly delayMs: number;
+  /** Minimum time that a new task must run, or it counts as failed. */
+  readonly monitorMs: number;
+  /** Share of the updated slots, from 0 to 1. */
+  readonly maxFailureRatio: number;
+  readonly failureAction: NonNullable<UpdateConfig["FailureAction"]>;
+  readonly order: NonNullable<UpdateConfig["Order"]>;
+}
+
+const NS_PER_MS = 1e6;
+
+export function updateSettings({ frame, update }: Service): UpdateSettings {
+  const config: UpdateConfig =
+    (isRollback(update) ? frame.RollbackConfig : frame.UpdateConfig) ?? {};
+  const { FailureAction: action = "pause", Parallelism: parallelism = 0 } = config;
+  return {
+    parallelism: parallelism === 0 ? Number.MAX_SAFE_INTEGER : parallelism,
+    delayMs: (config.Delay ?? 0) / NS_PER_MS,
+    monitorMs: (config.Monitor ?? 0) / NS_PER_MS,
+    maxFailureRatio: config.MaxFailureRatio ?? 0,
+    failureAction: isRollback(update) && action === "rollback" ? "pause" : action,
+    order: config.Order ?? "stop-first",
+  };
+}
+
+export function isRollback(update: UpdateProgress | undefined): boolean {
+  return update !== undefined && update.state.startsWith("rollback_");
+}
+
+/** Whether tasks are still being replaced or monitored. */
+export function isUpdateInProgress(update: UpdateProgress | undefined): update is UpdateProgress {
+  return update?.state === "updating" || update?.state === "rollback_started";
+}
+
+/** Whether the update waits for the user. */
+export function isUpdatePaused(update: UpdateProgress | undefined): boolean {
+  return update?.state === "paused" || update?.state === "rollback_paused";
+}

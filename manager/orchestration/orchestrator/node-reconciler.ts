@@ -1,0 +1,123 @@
+/**
+ * Reconciles the tasks of a node after the node has changed: requeues the affected services, evicts
+ * tasks beyond a reduced capacity, and marks tasks as orphaned after a day of downtime. Part of the
+ * orchestrator: runs on the leader, with new timers each term.
+ */
+import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
+import { localVolumes } from "../../../shared/model/local-volumes.js";
+import { isGlobal } from "../../../shared/model/service.js";
+import type { Task } from "../../../shared/model/task.js";
+import type { Clock } from "../../../shared/ports/clock.js";
+import type { Logger } from "../../../shared/ports/logger.js";
+import type { Random } from "../../../shared/ports/random.js";
+import { ControlLoop } from "../../loops/control-loop.js";
+import type { StoreView } from "../../store/core/view.js";
+import type { StoreAccess, Transaction } from "../../store/store-access.js";
+import { planEvictions } from "./core/evictions.js";
+import { planOrphans } from "./core/orphans.js";
+import { rebalanceSettings } from "./core/rebalancer/rebalance-settings.js";
+import { ACTIONS_PER_COMMAND, executeAction } from "./execute-action.js";
+
+/**
+ * A changed node is checked again after this time: a placement decided before the change may be
+ * committed after it. Placing takes a fraction of this.
+ */
+const RECHECK_MS = 2_000;
+
+export class NodeReconciler {
+  readonly #options: NodeReconcilerOptions;
+  readonly #loop: ControlLoop<NodeId>;
+  readonly #downSinceMs = new Map<NodeId, number>();
+
+  constructor(options: NodeReconcilerOptions) {
+    this.#options = options;
+    this.#loop = new ControlLoop({
+      name: "node-reconciler",
+      clock: options.clock,
+      logger: options.logger,
+      reconcile: (nodeId) => this.#reconcile(nodeId),
+    });
+  }
+
+  enqueueChanged(nodeId: NodeId): void {
+    this.#loop.enqueue(nodeId);
+    this.#loop.enqueueAfter(nodeId, RECHECK_MS);
+  }
+
+  run(options: { readonly signal: AbortSignal }): Promise<void> {
+    return this.#loop.run(options);
+  }
+
+  /** How long the node has been observed down; undefined if it is not. */
+  downForMs(nodeId: NodeId): number | undefined {
+    const sinceMs = this.#downSinceMs.get(nodeId);
+    return sinceMs === undefined ? undefined : this.#options.clock.nowMs() - sinceMs;
+  }
+
+  async #reconcile(nodeId: NodeId): Promise<void> {
+    const { store, enqueueService } = this.#options;
+    const view = store.committed;
+    for (const serviceId of affectedServices(view, nodeId)) enqueueService(serviceId);
+    const downForMs = this.#downForMs(nodeId, view);
+    const remaining = await store.update((tx) => this.#applyChanges(tx, nodeId, downForMs));
+    if (remaining > 0) this.#loop.enqueue(nodeId);
+  }
+
+  /** @returns the number of changes that did not fit into the command */
+  #applyChanges(tx: Transaction, nodeId: NodeId, downForMs: number): number {
+    const { clock, random } = this.#options;
+    const time = { nowMs: clock.nowMs(), atMs: tx.atMs };
+    const orphans = planOrphans(tx.view, nodeId, { downForMs, atMs: tx.atMs });
+    if (orphans.wakeInMs !== undefined) this.#loop.enqueueAfter(nodeId, orphans.wakeInMs);
+    const { evictions, outcome } = planEvictions(tx.view, nodeId, time);
+    if (outcome === "retry") this.#loop.enqueueAfter(nodeId, RECHECK_MS);
+    for (const change of orphans.changes.slice(0, ACTIONS_PER_COMMAND)) tx.apply(change);
+    for (const eviction of evictions.slice(0, ACTIONS_PER_COMMAND))
+      executeAction(tx, eviction, random);
+    return Math.max(orphans.changes.length, evictions.length) - ACTIONS_PER_COMMAND;
+  }
+
+  #downForMs(nodeId: NodeId, view: StoreView): number {
+    const nowMs = this.#options.clock.nowMs();
+    if (view.node(nodeId)?.status.state !== "down") {
+      this.#downSinceMs.delete(nodeId);
+      return 0;
+    }
+    const sinceMs = this.#downSinceMs.get(nodeId) ?? nowMs;
+    this.#downSinceMs.set(nodeId, sinceMs);
+    return nowMs - sinceMs;
+  }
+}
+
+export interface NodeReconcilerOptions {
+  readonly store: StoreAccess;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly enqueueService: (serviceId: ServiceId) => void;
+}
+
+/**
+ * Services with tasks on the node, global services, those that wait for volumes, and with automatic
+ * rebalancing all services, which could move tasks there.
+ */
+function affectedServices(view: StoreView, nodeId: NodeId): ReadonlySet<ServiceId> {
+  const tasks = [...view.tasksOfNode(nodeId), ...waitingForVolumes(view, nodeId)];
+  const spreads = rebalanceSettings(view).when === "on-return";
+  const candidates = view.services().filter((service) => spreads || isGlobal(service));
+  return new Set([...tasks.map((task) => task.serviceId), ...candidates.map(({ id }) => id)]);
+}
+
+/** Tasks without a place, and those of lost nodes if this node may have a restored copy for them. */
+function waitingForVolumes(view: StoreView, nodeId: NodeId): readonly Task[] {
+  const hasRestored = view.node(nodeId)?.description?.RestoredVolumes !== undefined;
+  const lost = hasRestored ? view.nodes().filter(({ status }) => status.state === "down") : [];
+  return [
+    ...view.tasksInState("new"),
+    ...view.tasksInState("pending"),
+    ...lost.flatMap(({ id }) => view.tasksOfNode(id)),
+  ].filter(
+    ({ serviceId, revision }) =>
+      localVolumes(view.revision(serviceId, revision)?.template ?? {}).length > 0,
+  );
+}

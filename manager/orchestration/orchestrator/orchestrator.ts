@@ -1,0 +1,162 @@
+/**
+ * The orchestrator: watches the store, compares each changed service's spec with its tasks, and
+ * applies the difference.
+ *
+ * Runs on the leader, one instance per term. Its only own state is timers (restart delays, node
+ * downtime), which restart with each term; everything else is read from the store, inside the
+ * transaction that changes it.
+ */
+import type { ServiceId } from "../../../shared/model/ids.js";
+import type { Node } from "../../../shared/model/node.js";
+import type { Clock } from "../../../shared/ports/clock.js";
+import type { Logger } from "../../../shared/ports/logger.js";
+import type { Random } from "../../../shared/ports/random.js";
+import { ControlLoop } from "../../loops/control-loop.js";
+import { updateInBatches } from "../../store/batches.js";
+import type { StoreAccess, Transaction } from "../../store/store-access.js";
+import type { Action } from "./core/action.js";
+import { affectedBy, type AffectedObjects, allObjects } from "./core/affected-objects.js";
+import type { LeaderObservations } from "./core/leader-observations.js";
+import { ReadyTimeTracker } from "./core/rebalancer/ready-times.js";
+import { NO_TIMERS, reconcileService, type ServiceTimers } from "./core/reconcile-service.js";
+import { isUpdateInProgress } from "./core/updater/update-settings.js";
+import { ACTIONS_PER_COMMAND, executeAction } from "./execute-action.js";
+import { NodeReconciler } from "./node-reconciler.js";
+
+export interface OrchestratorOptions {
+  readonly store: StoreAccess;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+/** Services reconciled concurrently: their commands share disk syncs. */
+const SERVICES_AT_ONCE = 64;
+
+/**
+ * Planning a service with 100,000 tasks takes almost 100 ms, and its tasks report continuously.
+ * Events within three times the duration of the last plan are batched, so that planning uses at
+ * most a quarter of the event loop.
+ */
+const COOLDOWN_FACTOR = 3;
+/** Below this, batching gains less than the delay costs. */
+const FAST_PLAN_MS = 5;
+
+export class Orchestrator {
+  readonly name = "orchestrator";
+  readonly #options: OrchestratorOptions;
+  readonly #services: ControlLoop<ServiceId>;
+  readonly #nodes: NodeReconciler;
+  readonly #timers = new Map<ServiceId, ServiceTimers>();
+  readonly #cooldownUntilMs = new Map<ServiceId, number>();
+  readonly #readySince = new ReadyTimeTracker();
+
+  constructor(options: OrchestratorOptions) {
+    this.#options = options;
+    const { clock, logger } = options;
+    this.#services = new ControlLoop({
+      name: "orchestrator",
+      clock,
+      logger,
+      concurrency: SERVICES_AT_ONCE,
+      reconcile: (serviceId, signal) => this.#reconcileService(serviceId, signal),
+    });
+    this.#nodes = new NodeReconciler({
+      ...options,
+      enqueueService: (serviceId) => this.#enqueueService(serviceId),
+    });
+  }
+
+  /** Timers of this term, which the store does not hold. */
+  get observations(): LeaderObservations {
+    return {
+      timersOf: (serviceId) => this.#timers.get(serviceId) ?? NO_TIMERS,
+      readyTimesAt: (nowMs) => this.#readySince.at(nowMs),
+      downForMs: (nodeId) => this.#nodes.downForMs(nodeId),
+    };
+  }
+
+  /** Runs until aborted; resolves once all work has stopped. */
+  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
+    const { store } = this.#options;
+    const watch = store.watch(({ events }) => {
+      for (const event of events) {
+        if (event.type === "node") this.#trackReadiness(event.before, event.after);
+        this.#enqueue(affectedBy(event, store.committed, (id) => this.#isUpdating(id)));
+      }
+    });
+    try {
+      for (const node of store.committed.nodes()) this.#trackReadiness(undefined, node);
+      this.#enqueue(allObjects(store.committed));
+      await Promise.all([this.#services.run({ signal }), this.#nodes.run({ signal })]);
+    } finally {
+      watch.close();
+    }
+  }
+
+  /** @returns the actions, none of them executed, if they are too many for one command */
+  reconcileWithin(tx: Transaction, serviceId: ServiceId): readonly Action[] {
+    const actions = this.#plan(tx, serviceId);
+    if (actions.length > ACTIONS_PER_COMMAND) return actions;
+    for (const action of actions) executeAction(tx, { serviceId, action }, this.#options.random);
+    return [];
+  }
+
+  #enqueue({ services, nodes }: AffectedObjects): void {
+    for (const serviceId of services) this.#enqueueService(serviceId);
+    for (const nodeId of nodes) this.#nodes.enqueueChanged(nodeId);
+  }
+
+  #enqueueService(serviceId: ServiceId): void {
+    const cooldownMs = (this.#cooldownUntilMs.get(serviceId) ?? 0) - this.#options.clock.nowMs();
+    if (cooldownMs > 0) this.#services.enqueueAfter(serviceId, cooldownMs);
+    else this.#services.enqueue(serviceId);
+  }
+
+  #isUpdating(serviceId: ServiceId): boolean {
+    const service = this.#options.store.committed.service(serviceId);
+    return isUpdateInProgress(service?.update) || service?.rebalance?.state === "rebalancing";
+  }
+
+  #trackReadiness(before: Node | undefined, after: Node | undefined): void {
+    if (after !== undefined) this.#readySince.observe(after, this.#options.clock.nowMs());
+    else if (before !== undefined) this.#readySince.forget(before.id);
+  }
+
+  async #reconcileService(serviceId: ServiceId, signal: AbortSignal): Promise<void> {
+    const { store, random } = this.#options;
+    const { deferred, basis } = await store.update((tx) => ({
+      basis: tx.view.service(serviceId)?.version,
+      deferred: this.reconcileWithin(tx, serviceId),
+    }));
+    const write = (tx: Transaction, action: Action): void => {
+      // The service changed since the plan was made: the rest of the plan is obsolete.
+      if (tx.view.service(serviceId)?.version !== basis) return;
+      executeAction(tx, { serviceId, action }, random);
+    };
+    if (deferred.length > 0) await updateInBatches(store, deferred, write, { signal });
+  }
+
+  #plan(tx: Transaction, serviceId: ServiceId): readonly Action[] {
+    const time = { nowMs: this.#options.clock.nowMs(), atMs: tx.atMs };
+    const before = this.#timers.get(serviceId) ?? NO_TIMERS;
+    const { actions, timers, wakeInMs } = reconcileService(
+      tx.view,
+      serviceId,
+      time,
+      before,
+      this.#readySince.at(time.nowMs),
+    );
+    if (tx.view.service(serviceId) === undefined) this.#timers.delete(serviceId);
+    else this.#timers.set(serviceId, timers);
+    this.#startCooldown(serviceId, this.#options.clock.nowMs() - time.nowMs);
+    if (wakeInMs !== undefined) this.#services.enqueueAfter(serviceId, wakeInMs);
+    return actions;
+  }
+
+  #startCooldown(serviceId: ServiceId, planMs: number): void {
+    if (planMs < FAST_PLAN_MS) this.#cooldownUntilMs.delete(serviceId);
+    else
+      this.#cooldownUntilMs.set(serviceId, this.#options.clock.nowMs() + planMs * COOLDOWN_FACTOR);
+  }
+}

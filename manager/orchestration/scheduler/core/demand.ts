@@ -1,0 +1,109 @@
+/**
+ * The requirements of a revision's tasks, computed once per revision: reservations, host ports, and
+ * node constraints. `requirement` identifies the part that depends on the node class only, so that
+ * services with the same requirement share one cached result.
+ */
+import type { ContainerSpec } from "../../../../shared/docker-api/container-spec.js";
+import type { Platform } from "../../../../shared/docker-api/platform.js";
+import { type Constraint, parseConstraints } from "../../../../shared/model/constraint.js";
+import { type GenericDemand, genericDemand } from "../../../../shared/model/generic-resources.js";
+import {
+  isOnNetwork,
+  type Network,
+  requiredNetworkPlugins,
+} from "../../../../shared/model/network.js";
+import { portKey } from "../../../../shared/model/port-key.js";
+import {
+  fits,
+  NO_RESOURCES,
+  reservationOf,
+  type Resources,
+} from "../../../../shared/model/resources.js";
+import type { Revision } from "../../../../shared/model/revision.js";
+import { canonicalText } from "../../../../shared/model/stable-hash.js";
+
+export type Feature = "secrets" | "configs" | "encrypted networks";
+
+export interface Demand {
+  /** No reservations and no host ports: resources need not be checked. */
+  readonly isFree: boolean;
+  readonly resources: Resources;
+  readonly generics: readonly GenericDemand[];
+  /** `8080/tcp`: host ports that a task binds on its node. */
+  readonly hostPorts: readonly string[];
+  /** Constraints with the same result for all nodes of a class. */
+  readonly classConstraints: readonly Constraint[];
+  /** Constraints on attributes of a single node: id, hostname, address. */
+  readonly nodeConstraints: readonly Constraint[];
+  /** Supported platforms; empty: any. */
+  readonly platforms: readonly Platform[];
+  /** Drivers of the task's overlay networks, which the node must have. */
+  readonly networkPlugins: readonly string[];
+  /** What the node's release must support; only features that the first release lacks. */
+  readonly features: readonly Feature[];
+  /** Labels to spread over, outermost first: `node.labels.zone`. */
+  readonly spreadOver: readonly string[];
+  /** 0: no limit. */
+  readonly maxPerNode: number;
+  /** Equal for demands that accept the same node classes. */
+  readonly requirement: string;
+}
+
+/**
+ * Keys with a different value on each node: as part of the class they would give each node a class
+ * of its own.
+ */
+const NODE_KEYS: ReadonlySet<string> = new Set(["node.id", "node.hostname", "node.ip"]);
+
+/** @param encrypted all encrypted networks of the cluster */
+export function demandOf(revision: Revision, encrypted: readonly Network[]): Demand {
+  const placement = revision.template.Placement ?? {};
+  // The API has validated the constraints, so parsing cannot fail.
+  const constraints = parseConstraints(placement.Constraints ?? []);
+  const classConstraints = constraints.filter((c) => !NODE_KEYS.has(c.key));
+  const platforms = (placement.Platforms ?? []).filter((p) => p.OS ?? p.Architecture);
+  const networkPlugins = requiredNetworkPlugins(revision);
+  const features: readonly Feature[] = [
+    ...fileFeatures(revision.template.ContainerSpec ?? {}),
+    ...(isOnNetwork(revision, encrypted) ? (["encrypted networks"] as const) : []),
+  ];
+  const resources = reservationOf(revision.template);
+  const hostPorts = hostPortsOf(revision);
+  const generics = genericDemand(revision.template);
+  return {
+    isFree: fits(resources, NO_RESOURCES) && hostPorts.length + generics.length === 0,
+    resources,
+    generics,
+    hostPorts,
+    classConstraints,
+    nodeConstraints: constraints.filter((c) => NODE_KEYS.has(c.key)),
+    platforms,
+    networkPlugins,
+    features,
+    spreadOver: (placement.Preferences ?? []).flatMap((p) => p.Spread?.SpreadDescriptor ?? []),
+    maxPerNode: placement.MaxReplicas ?? 0,
+    requirement: requirementOf({ classConstraints, platforms, networkPlugins, features }),
+  };
+}
+
+function fileFeatures({ Secrets = [], Configs = [] }: ContainerSpec): readonly Feature[] {
+  return [
+    ...(Secrets.length > 0 ? (["secrets"] as const) : []),
+    ...(Configs.length > 0 ? (["configs"] as const) : []),
+  ];
+}
+
+/** `8080/tcp` for each port that tasks of the revision bind on their host. */
+export function hostPortsOf({ hostPorts = [] }: Revision): readonly string[] {
+  return hostPorts
+    .filter((port) => (port.PublishedPort ?? 0) !== 0)
+    .map((port) => portKey(port.PublishedPort, port.Protocol));
+}
+
+function requirementOf(
+  requirements: Pick<Demand, "classConstraints" | "platforms" | "networkPlugins" | "features">,
+): string {
+  // Fast path: most services have no requirements.
+  if (Object.values(requirements).every(({ length }) => length === 0)) return "";
+  return canonicalText(requirements);
+}

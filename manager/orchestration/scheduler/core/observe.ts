@@ -1,0 +1,35 @@
+/**
+ * Updates the scheduler's state from the store: a full load at startup, then the events of each
+ * command.
+ */
+import type { StoreEvent } from "../../../store/core/change.js";
+import type { StoreView } from "../../../store/core/view.js";
+import type { ClusterState } from "./cluster-state.js";
+
+export function observeAll(state: ClusterState, view: StoreView): void {
+  const cluster = view.cluster();
+  if (cluster !== undefined) state.observe({ type: "cluster", after: cluster });
+  for (const after of view.nodes()) state.observe({ type: "node", after });
+  for (const after of view.networks()) state.observe({ type: "network", after });
+  for (const after of view.services()) state.observe({ type: "service", after });
+  for (const id of view.servicesWithTasks()) {
+    for (const after of view.revisions(id)) state.observe({ type: "revision", after });
+  }
+  state.observeTasks(view.tasks());
+}
+
+/** @param events of one command */
+export function observeCommand(state: ClusterState, events: readonly StoreEvent[]): void {
+  // A revision is deleted with its last task: tasks are processed first, because releasing their
+  // resources needs the revision.
+  for (const event of events) if (event.type === "revision" && event.after) state.observe(event);
+  for (const event of events) {
+    if (event.type === "network" || event.type === "service") state.observe(event);
+  }
+  for (const event of events) {
+    if (event.type === "node" || event.type === "task" || event.type === "cluster") {
+      state.observe(event);
+    }
+  }
+  for (const event of events) if (event.type === "revision" && !event.after) state.observe(event);
+}

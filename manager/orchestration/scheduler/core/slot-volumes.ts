@@ -1,0 +1,49 @@
+/** The local volumes that the tasks of a slot have on a node. */
+import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import type { TaskId } from "../../../../shared/model/ids.js";
+import { localVolumes } from "../../../../shared/model/local-volumes.js";
+import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { type Service, serviceName } from "../../../../shared/model/service.js";
+import {
+  fillPlaceholders,
+  placeholderValues,
+} from "../../../../shared/template/core/placeholders.js";
+
+export interface SlotVolumes {
+  readonly service: Service;
+  /** From 1. */
+  readonly slot: number;
+  readonly template: TaskSpec;
+}
+
+/** Their names, which may depend on the node: `data-{{.Node.Hostname}}`. */
+export function volumeNamesOn(node: Node, { service, slot, template }: SlotVolumes): string[] {
+  return localVolumes(template).flatMap((name) => {
+    if (!name.includes("{{")) return [name];
+    const { Name: _, Labels: serviceLabels = {} } = service.frame;
+    const task = {
+      ...{ taskId: "" as TaskId, serviceId: service.id, slot },
+      template: { serviceName: serviceName(service.frame), serviceLabels },
+    };
+    const host = { nodeId: node.id, hostname: nodeHostname(node) };
+    const values = placeholderValues(task, host, node.description?.Platform ?? {});
+    try {
+      return [fillPlaceholders(name, values)];
+    } catch (error) {
+      if (error instanceof InvalidArgumentError) return []; // the node will reject the task
+      throw error;
+    }
+  });
+}
+
+/** `volume "data" is on node host2`; undefined if the template has no local volumes. */
+export function describeVolumes(node: Node, volumes: SlotVolumes): string | undefined {
+  const names = volumeNamesOn(node, volumes);
+  const { Volumes: reported } = node.description ?? {};
+  const present = names.filter((name) => reported === undefined || Object.hasOwn(reported, name));
+  const shown = (present.length === 0 ? names : present).map((name) => `"${name}"`);
+  if (shown.length === 0) return undefined;
+  const [noun, verb] = shown.length === 1 ? ["volume", "is"] : ["volumes", "are"];
+  return `${noun} ${shown.join(", ")} ${verb} on node ${nodeHostname(node)}`;
+}

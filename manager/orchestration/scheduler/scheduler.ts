@@ -1,0 +1,171 @@
+/**
+ * The scheduler: assigns every pending task to a node, or records on the task why no node is
+ * suitable.
+ *
+ * It owns one transition in the store, pending → assigned, and the reason while pending. Committed
+ * changes update its in-memory state (`core/cluster-state.ts`), on which it decides; a placement
+ * that the store's head no longer allows is dropped for that task alone. Runs on the leader and
+ * starts with a fresh state each term.
+ */
+import type { NodeId, TaskId } from "../../../shared/model/ids.js";
+import type { Clock } from "../../../shared/ports/clock.js";
+import type { Logger } from "../../../shared/ports/logger.js";
+import { ControlLoop } from "../../loops/control-loop.js";
+import type { LeaderLoop } from "../../loops/leader-loops.js";
+import type { StoreAccess, Transaction } from "../../store/store-access.js";
+import { ClusterState, type Decisions, isWaiting, type Refusal } from "./core/cluster-state.js";
+import { countWaiting, type WaitingReason } from "./core/count-waiting.js";
+import { observeAll, observeCommand } from "./core/observe.js";
+import { placeReplacements } from "./core/place-replacements.js";
+import { assignmentOf, type Placement } from "./core/place-tasks.js";
+
+/**
+ * Large enough for efficient log writes, small enough (about 20 ms) not to block the event loop.
+ */
+const PLACEMENTS_PER_PASS = 8_000;
+/** Changes per command: 500 assignments are about 40 kB in the log. */
+const CHANGES_PER_COMMAND = 500;
+
+/** A single queue key: each pass covers all waiting tasks. */
+type Key = "waiting tasks";
+
+export class Scheduler implements LeaderLoop {
+  readonly name = "scheduler";
+  readonly #store: StoreAccess;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #loop: ControlLoop<Key>;
+  /** Empty outside of `run`. */
+  #state = new ClusterState();
+
+  constructor(options: {
+    readonly store: StoreAccess;
+    readonly clock: Clock;
+    readonly logger: Logger;
+  }) {
+    this.#store = options.store;
+    this.#clock = options.clock;
+    this.#logger = options.logger.child({ part: "scheduler" });
+    this.#loop = new ControlLoop<Key>({
+      name: this.name,
+      clock: this.#clock,
+      logger: this.#logger,
+      reconcile: () => this.#pass(this.#state, this.#loop),
+    });
+  }
+
+  /** Tasks that wait for a node, by reason. */
+  get waiting(): ReadonlyMap<WaitingReason, number> {
+    return countWaiting(this.#state.waiting);
+  }
+
+  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
+    const state = new ClusterState();
+    this.#state = state;
+    const loop = this.#loop;
+    const watch = this.#store.watch(({ events }) => {
+      observeCommand(state, events);
+      if (state.hasWork) loop.enqueue("waiting tasks");
+    });
+    try {
+      observeAll(state, this.#store.committed);
+      if (state.hasWork) loop.enqueue("waiting tasks");
+      await loop.run({ signal });
+    } finally {
+      watch.close();
+      this.#state = new ClusterState();
+    }
+  }
+
+  /**
+   * Places tasks that are not committed yet, and proposes that before it returns. Only while `run` is
+   * active.
+   */
+  placeReplacements(
+    taskIds: readonly TaskId[],
+    lostNodeIds: readonly NodeId[],
+  ): { readonly placements: readonly Placement[]; readonly written: Promise<unknown> } {
+    const state = this.#state;
+    let placements: readonly Placement[] = [];
+    const read = this.#store.update(({ view: head, atMs }) => {
+      const views = { committed: this.#store.committed, head };
+      placements = placeReplacements(state, views, { taskIds, lostNodeIds }, atMs);
+    });
+    const assigned = this.#assign(state, placements).finally(() => {
+      if (state.hasWork) this.#loop.enqueue("waiting tasks");
+    });
+    return { placements, written: Promise.all([read, assigned]) };
+  }
+
+  async #pass(state: ClusterState, loop: ControlLoop<Key>): Promise<void> {
+    const decisions = state.decide(PLACEMENTS_PER_PASS, this.#clock.wallMs());
+    if (state.hasWork) loop.enqueue("waiting tasks");
+    await this.#write(state, decisions);
+    // Placements that the head rejected are pending again, and no event may follow.
+    if (state.hasWork) loop.enqueue("waiting tasks");
+  }
+
+  /**
+   * The commands are proposed together and committed in order; a failed one releases its own
+   * placements only.
+   */
+  async #write(state: ClusterState, { placements, refusals }: Decisions): Promise<void> {
+    const writes = [
+      ...inBatches(placements).map((batch) => this.#assign(state, batch)),
+      ...refusals.flatMap(({ taskIds, reason }) =>
+        inBatches(taskIds).map((batch) => this.#explain(state, { taskIds: batch, reason })),
+      ),
+    ];
+    const results = await Promise.allSettled(writes);
+    for (const result of results) if (result.status === "rejected") throw result.reason;
+  }
+
+  async #assign(state: ClusterState, batch: readonly Placement[]): Promise<void> {
+    const abandon = ({ taskId }: Placement): void => {
+      state.abandon(taskId, this.#store.committed.task(taskId));
+    };
+    try {
+      const refused = await this.#store.update((tx) => batch.filter((p) => !assignTask(tx, p)));
+      refused.forEach(abandon);
+    } catch (error) {
+      batch.forEach(abandon);
+      throw error;
+    }
+  }
+
+  async #explain(state: ClusterState, { taskIds, reason }: Refusal): Promise<void> {
+    try {
+      await this.#store.update((tx) => {
+        for (const taskId of taskIds) recordReason(tx, taskId, reason);
+      });
+    } catch (error) {
+      state.retryBlocked();
+      throw error;
+    }
+    this.#logger.info({ tasks: taskIds.length, reason }, "tasks wait for a node");
+  }
+}
+
+/** @returns whether the store's head still allows this placement */
+function assignTask(tx: Transaction, placement: Placement): boolean {
+  const { taskId, nodeId } = placement;
+  const task = tx.view.task(taskId);
+  if (task === undefined || !isWaiting(task) || tx.view.node(nodeId) === undefined) return false;
+  tx.apply(assignmentOf(placement));
+  return true;
+}
+
+function recordReason(tx: Transaction, taskId: TaskId, reason: string): void {
+  const task = tx.view.task(taskId);
+  if (task === undefined || !isWaiting(task)) return;
+  const status = { ...task.status, atMs: tx.atMs, error: reason };
+  tx.apply({ kind: "observe-task", taskId, status });
+}
+
+function inBatches<T>(items: readonly T[]): T[][] {
+  const batches: T[][] = [];
+  for (let at = 0; at < items.length; at += CHANGES_PER_COMMAND) {
+    batches.push(items.slice(at, at + CHANGES_PER_COMMAND));
+  }
+  return batches;
+}

@@ -1,0 +1,91 @@
+/** The tasks of a lost node are replaced in one round through the log. */
+import { expect, onTestFinished, test } from "vitest";
+
+import type { NodeId } from "../../shared/model/ids.js";
+import { silentLogger } from "../../shared/ports/logger.js";
+import { ManualClock } from "../../shared/ports/manual-clock.js";
+import { seededRandom } from "../../shared/ports/random.js";
+import { sampleNode, sampleService } from "../../test/samples/objects.js";
+import { sampleNetwork } from "../../test/store/samples.js";
+import { createMemoryStore } from "../store/memory-store.js";
+import { RecentlyReleased } from "./allocator/core/recently-released.js";
+import { TaskLoops } from "./task-loops.js";
+
+const LOST = "east1" as NodeId;
+
+/** Two tasks on a network, spread over two zones, and a lost node that is not committed yet. */
+async function loseNode(Constraints: string[] = []) {
+  const clock = new ManualClock();
+  const { log, store } = createMemoryStore({ clock });
+  const recentlyReleased = new RecentlyReleased();
+  const loops = new TaskLoops({
+    store,
+    clock,
+    recentlyReleased,
+    random: seededRandom("loops"),
+    logger: silentLogger,
+  });
+  const end = new AbortController();
+  onTestFinished(() => end.abort());
+  for (const loop of loops.all) void loop.run(end);
+  const addNodes = (...ids: string[]) =>
+    store.update((tx) => {
+      for (const id of ids) {
+        const labels = { zone: id.slice(0, -1), rack: id.slice(-1) };
+        tx.apply({
+          kind: "create-node",
+          node: sampleNode({ id, labels, networkPlugins: ["overlay"] }),
+        });
+      }
+    });
+  await addNodes(LOST, "west1");
+  const network = sampleNetwork("front");
+  const Preferences = [{ Spread: { SpreadDescriptor: "node.labels.zone" } }];
+  const template = {
+    Networks: [{ Target: network.id }],
+    Placement: { Constraints, MaxReplicas: 1, Preferences },
+  };
+  await store.update((tx) => {
+    tx.apply({ kind: "create-network", network });
+    tx.apply({ kind: "create-service", ...sampleService({ replicas: 2, template }) });
+  });
+  await clock.advance(100);
+  await addNodes("west2", "east2");
+  await clock.advance(100);
+  const known = store.committed.tasks().map(({ id }) => id);
+  log.hold();
+  const status = { state: "down", message: "", address: "" } as const;
+  void store.update((tx) => tx.apply({ kind: "observe-node", nodeId: LOST, status }));
+  loops.replaceTasksOf([LOST]);
+  const replacements = () => store.committed.tasks().filter(({ id }) => !known.includes(id));
+  return { clock, log, store, replacements };
+}
+
+const PLACED = [{ nodeId: "east2", status: { state: "assigned" }, addresses: [{}] }];
+
+test("one commit has the replacement, its address, its node in the same zone, and the gateway", async () => {
+  const { clock, log, replacements, store } = await loseNode();
+  log.commit();
+  expect(replacements()).toMatchObject(PLACED);
+  expect(store.committed.node("east2" as NodeId)?.gateways).toHaveLength(1);
+  await clock.advance(5_000);
+  expect(log.waiting).toBe(0);
+});
+
+test.each([1, 2, 3, 4])("the loops do the rest if only %i commands are committed", async (kept) => {
+  const { clock, log, replacements, store } = await loseNode();
+  log.dropWaiting(kept);
+  log.release();
+  await clock.advance(1_000);
+  expect(replacements()).toMatchObject(PLACED);
+  expect(store.committed.node("east2" as NodeId)?.gateways).toHaveLength(1);
+});
+
+test("a replacement that fits nowhere says why", async () => {
+  const { clock, log, replacements } = await loseNode(["node.labels.rack==1"]);
+  log.release();
+  await clock.advance(100);
+  expect(replacements()).toMatchObject([
+    { status: { state: "pending", error: expect.stringContaining("no suitable node") } },
+  ]);
+});

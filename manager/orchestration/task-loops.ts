@@ -1,0 +1,76 @@
+/**
+ * The loops that turn services into placed tasks, for one term: orchestrator, allocator and scheduler.
+ *
+ * Usually each waits for the commit of the one before it. For the tasks of lost nodes they run back
+ * to back on the speculative head, so that their commands share one round through the log. The loops
+ * repeat whatever fails or is left out here.
+ */
+import type { NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";
+import { shouldRun } from "../../shared/model/task-state.js";
+import type { LeaderLoop } from "../loops/leader-loops.js";
+import { Allocator, type AllocatorOptions } from "./allocator/allocator.js";
+import { Orchestrator, type OrchestratorOptions } from "./orchestrator/orchestrator.js";
+import { Scheduler } from "./scheduler/scheduler.js";
+
+/** These bound the time in which the event loop is blocked, and the size of the commands. */
+const SERVICES_MAX = 64;
+const TASKS_MAX = 400;
+
+export type TaskLoopsOptions = AllocatorOptions & OrchestratorOptions;
+
+export class TaskLoops {
+  readonly orchestrator: Orchestrator;
+  readonly scheduler: Scheduler;
+  readonly #allocator: Allocator;
+  readonly #options: TaskLoopsOptions;
+
+  constructor(options: TaskLoopsOptions) {
+    this.#options = options;
+    this.orchestrator = new Orchestrator(options);
+    this.#allocator = new Allocator(options);
+    this.scheduler = new Scheduler(options);
+  }
+
+  get all(): readonly LeaderLoop[] {
+    return [this.orchestrator, this.#allocator, this.scheduler];
+  }
+
+  /** Proposes all commands before it returns. @param nodeIds down on the head, not committed yet */
+  replaceTasksOf(nodeIds: readonly NodeId[]): void {
+    const lost = nodeIds.flatMap((id) => this.#options.store.committed.tasksOfNode(id));
+    const serviceIds = new Set(
+      lost.filter(({ desired }) => shouldRun(desired)).map(({ serviceId }) => serviceId),
+    );
+    const taskIds = [...serviceIds]
+      .slice(0, SERVICES_MAX)
+      .flatMap((id) => this.#createTasks(id))
+      .slice(0, TASKS_MAX);
+    if (taskIds.length === 0) return;
+    this.#logFailure(this.#allocator.allocate(taskIds.map((id) => ({ kind: "task", id }))));
+    const { placements, written } = this.scheduler.placeReplacements(taskIds, nodeIds);
+    this.#logFailure(written);
+    const chosen = new Set(placements.map(({ nodeId }) => nodeId));
+    this.#logFailure(this.#allocator.allocate([...chosen].map((id) => ({ kind: "node", id }))));
+  }
+
+  #createTasks(serviceId: ServiceId): readonly TaskId[] {
+    const { store } = this.#options;
+    const created: TaskId[] = [];
+    const written = store.update((tx) => {
+      this.orchestrator.reconcileWithin(tx, serviceId);
+      // The allocator and the scheduler know committed revisions and networks only.
+      if (tx.view.service(serviceId)?.version !== store.committed.service(serviceId)?.version)
+        return;
+      for (const { type, before, after } of tx.changes)
+        if (type === "task" && before === undefined && after !== undefined) created.push(after.id);
+    });
+    this.#logFailure(written);
+    return created;
+  }
+
+  #logFailure(written: Promise<unknown>): void {
+    written.catch((error: unknown) => {
+      this.#options.logger.warn({ error }, "cannot replace the tasks of a lost node; retrying");
+    });
+  }
+}

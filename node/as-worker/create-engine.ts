@@ -1,0 +1,91 @@
+/** Creates the engine that runs this host's tasks, and the parts that depend on its kind. */
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+import { EngineClient } from "../../shared/engine-client.js";
+import type { Measurements } from "../../shared/metrics/measurements.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import type { Logger } from "../../shared/ports/logger.js";
+import { ApiSocket } from "../../worker/api-socket/api-socket.js";
+import type { ContainerRequests } from "../../worker/container-api/container-api.js";
+import { DockerRequests } from "../../worker/container-api/docker-requests.js";
+import { ProcessRequests } from "../../worker/container-api/process-requests.js";
+import { PulledImages } from "../../worker/disk/pulled-images.js";
+import type { AttachedContainers } from "../../worker/engine/docker/attached-containers.js";
+import { DockerEngine } from "../../worker/engine/docker/docker-engine.js";
+import { VolumeList } from "../../worker/engine/docker/volume-list.js";
+import type { Engine, EngineIdentity, LogSource, UsageSource } from "../../worker/engine/engine.js";
+import { ProcessEngine } from "../../worker/engine/process/process-engine.js";
+import type { NetworkCapability } from "../../worker/network/core/network-capability.js";
+import type { NetworkPlane } from "../../worker/network/network-plane.js";
+import type { EngineKind } from "../data-folder/node-settings.js";
+
+export interface HostEngine {
+  /** Answers managers about containers of tasks. */
+  readonly containerRequests: ContainerRequests;
+  readonly engine: Engine & LogSource & UsageSource;
+  /** Where tasks and images are. */
+  readonly dataFolders: () => readonly string[];
+  /** Absent for tasks that are processes. */
+  readonly pulledImages?: PulledImages;
+  /** Absent where containers cannot be attached to cluster networks. */
+  readonly attachedContainers?: AttachedContainers;
+  /** Absent for tasks that are processes. */
+  readonly apiSocket?: ApiSocket;
+  /** Absent for tasks that are processes, which have none. */
+  readonly volumes?: VolumeList;
+}
+
+const API_SOCKET_PROGRAM = fileURLToPath(
+  new URL("../../worker/api-socket/api-socket-main.js", import.meta.url),
+);
+
+export function createEngine(
+  kind: EngineKind,
+  host: {
+    readonly identity: EngineIdentity;
+    readonly engineSocket: string;
+    /** Socket of `skepd`. */
+    readonly socketPath: string;
+    readonly dataDir: string;
+    readonly network: NetworkCapability;
+    readonly plane?: NetworkPlane;
+    readonly onVolumesChanged: () => void;
+    readonly clock: Clock;
+    readonly logger: Logger;
+    readonly measurements?: Measurements;
+  },
+): HostEngine {
+  const { identity, engineSocket, socketPath, dataDir, network, plane, clock, logger } = host;
+  if (kind === "process") {
+    const engine = new ProcessEngine({ identity, root: join(dataDir, "tasks"), clock, logger });
+    const containerRequests = new ProcessRequests({ engine, identity, logger });
+    return { containerRequests, engine, dataFolders: () => [dataDir] };
+  }
+  const path = join(dataDir, "worker", "pulled-images.json");
+  const pulledImages = new PulledImages({ path, clock, logger });
+  const apiSocket = new ApiSocket({
+    folder: join(dataDir, "api-socket"),
+    command: [process.execPath, API_SOCKET_PROGRAM],
+    daemonSocket: socketPath,
+    engineSocket,
+    clock,
+    logger,
+  });
+  const volumes = new VolumeList({
+    client: new EngineClient(() => engineSocket, clock, host.measurements),
+    onChange: host.onVolumesChanged,
+    logger,
+  });
+  const engine = new DockerEngine({
+    ...{ identity, socketPath: engineSocket, network, apiSocket, pulledImages, volumes },
+    ...{ clock, logger },
+    ...(plane && { plane }),
+    ...(host.measurements && { measurements: host.measurements }),
+  });
+  const dataFolders = (): readonly string[] => engine.dataFolders;
+  const client = new EngineClient(() => engineSocket, clock, host.measurements);
+  const containerRequests = new DockerRequests({ client, identity, logger });
+  const always = { containerRequests, engine, apiSocket, dataFolders, pulledImages, volumes };
+  return { ...always, ...(engine.attached && { attachedContainers: engine.attached }) };
+}

@@ -1,0 +1,67 @@
+/** Creates the component that configures the cluster's networks on this host. */
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+import type { Measurements } from "../../shared/metrics/measurements.js";
+import type { NodeId } from "../../shared/model/ids.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import type { Logger } from "../../shared/ports/logger.js";
+import type { NetworkCapability } from "../../worker/network/core/network-capability.js";
+import { DnsServerSupervisor } from "../../worker/network/dns/dns-server-supervisor.js";
+import { HostNetwork } from "../../worker/network/host-network.js";
+import { hostRoutes } from "../../worker/network/kernel/core/host-routes.js";
+import { Kernel } from "../../worker/network/kernel/kernel.js";
+import type { EngineKind } from "../data-folder/node-settings.js";
+
+/** The DNS server runs as a process of its own. */
+const DNS_SERVER = fileURLToPath(new URL("../../worker/network/dns/dns-main.js", import.meta.url));
+
+export interface NetworkOptions {
+  readonly engine: EngineKind;
+  readonly capability: NetworkCapability;
+  readonly nodeId: NodeId;
+  /** See `swarm init --data-path-addr`. */
+  readonly dataPath?: string;
+  /** Never redirected, such as `2377/tcp`. */
+  readonly ownPorts?: readonly string[];
+  readonly dataDir: string;
+  /** Search path for network programs, in the form of `PATH`. */
+  readonly programPath: string;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly measurements?: Measurements;
+}
+
+/** Undefined where tasks cannot be on cluster networks. */
+export function createNetwork(options: NetworkOptions): HostNetwork | undefined {
+  const { capability, clock, dataDir, engine, logger, nodeId, programPath } = options;
+  if (engine !== "docker" || capability.kind === "unavailable") return undefined;
+  const folder = join(dataDir, "network");
+  const command = [process.execPath, DNS_SERVER] as const;
+  return new HostNetwork({
+    nodeId,
+    folder,
+    kernel: new Kernel({ path: programPath }),
+    ownPorts: options.ownPorts ?? [],
+    ...(options.dataPath !== undefined && { dataPath: options.dataPath }),
+    dnsServer: new DnsServerSupervisor({ folder: join(folder, "names"), command, logger }),
+    clock,
+    logger,
+    ...(options.measurements && { measurements: options.measurements }),
+  });
+}
+
+/**
+ * Routes of this host, which subnets of cluster networks must not overlap. Empty where the host
+ * cannot have such networks.
+ */
+export async function listHostRoutes({
+  network,
+  programPath,
+}: {
+  readonly network: NetworkCapability;
+  readonly programPath: string;
+}): Promise<readonly string[]> {
+  if (network.kind === "unavailable") return [];
+  return hostRoutes(await new Kernel({ path: programPath }).routes());
+}

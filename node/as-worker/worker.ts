@@ -1,0 +1,313 @@
+/**
+ * This host as a worker: the engine that runs its tasks, its part of the cluster's networks, the
+ * users' containers on them, and the agent.
+ */
+import type { GenericResource } from "../../shared/docker-api/resources.js";
+import { EngineClient } from "../../shared/engine-client.js";
+import type { Measurements } from "../../shared/metrics/measurements.js";
+import type { EngineHealth } from "../../shared/model/engine-health.js";
+import type { NodeRole } from "../../shared/model/node.js";
+import type { OverlayNetwork } from "../../shared/model/node-networks.js";
+import type { TrustedRoots } from "../../shared/model/trusted-roots.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import type { Logger } from "../../shared/ports/logger.js";
+import type { Random } from "../../shared/ports/random.js";
+import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
+import { SKEP_VERSION } from "../../shared/skep-version.js";
+import { Agent } from "../../worker/agent/agent.js";
+import type { AgentStorage } from "../../worker/agent/agent-storage.js";
+import type { AttachmentReconciler } from "../../worker/agent/attachment-reconciler.js";
+import { dispatcherConnector, reachHost } from "../../worker/agent/dispatcher-client.js";
+import type { SessionState } from "../../worker/agent/manager-sessions.js";
+import { runConcurrently } from "../../worker/agent/run-concurrently.js";
+import type { ApiSocket } from "../../worker/api-socket/api-socket.js";
+import { ContainerApi } from "../../worker/container-api/container-api.js";
+import { TunnelConnector } from "../../worker/container-api/tunnel-connector.js";
+import { reportUsage } from "../../worker/container-api/usage-report.js";
+import type { DiskLimits } from "../../worker/disk/core/disk-space.js";
+import type { DiskMonitor } from "../../worker/disk/disk-monitor.js";
+import type { UsageSource } from "../../worker/engine/engine.js";
+import { LogPublisher } from "../../worker/logs/log-publisher.js";
+import { ServiceUsage } from "../../worker/metrics/core/service-usage.js";
+import type { WorkerFigures } from "../../worker/metrics/core/worker-metrics.js";
+import type { NetworkCapability } from "../../worker/network/core/network-capability.js";
+import type { HostNetwork } from "../../worker/network/host-network.js";
+import { ListeningPorts } from "../../worker/network/listening-ports.js";
+import { VolumeContent } from "../../worker/volumes/volume-content.js";
+import { VolumeServer } from "../../worker/volumes/volume-server.js";
+import { probeNode } from "../../worker/witness/probe-node.js";
+import type { EngineKind } from "../data-folder/node-settings.js";
+import type { NodeIdentity } from "../identity/identity.js";
+import type { ManagerClient } from "../manager-calls/manager-client.js";
+import { createAttachments, networkStateHandler } from "./create-attachments.js";
+import { createDiskMonitor } from "./create-disk-monitor.js";
+import { createEngine, type HostEngine } from "./create-engine.js";
+import { createNetwork } from "./create-network.js";
+
+export interface WorkerOptions {
+  readonly dataDir: string;
+  readonly hostname: string;
+  /** From `--generic-resource`. */
+  readonly genericResources?: readonly GenericResource[];
+  readonly engine: EngineKind;
+  readonly engineSocket: string;
+  /** From `--clean-disk-above` and `--disk-full-above`. */
+  readonly diskLimits?: DiskLimits;
+  /** Socket of the public API. */
+  readonly socketPath: string;
+  readonly network: NetworkCapability;
+  /** See `swarm init --data-path-addr`. */
+  readonly dataPath?: string;
+  /** Search path for network programs, in the form of `PATH`. */
+  readonly programPath: string;
+  readonly identity: NodeIdentity;
+  readonly client: ManagerClient;
+  /** `host:port` of the managers to try first on a new node. */
+  readonly managers: readonly string[];
+  /** Address that other nodes use for this host, without a port. Absent: the managers detect it. */
+  readonly address?: string;
+  /** The port at which other nodes probe this one. */
+  readonly probePort: number;
+  /** Such as `2377/tcp`. */
+  readonly ownPorts: readonly string[];
+  readonly onRole: (role: NodeRole) => void;
+  readonly onRoots: (roots: TrustedRoots) => void;
+  readonly storage: AgentStorage;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly measurements?: Measurements;
+}
+
+/** Managers wait no longer for what the tasks use. */
+const USAGE_TIMEOUT_MS = 3_000;
+
+export type LeaveManner = "requested" | "forced" | "removed";
+
+export class Worker {
+  /**
+   * Resolves with the first session since the start: by then the managers have this node's
+   * description.
+   */
+  readonly firstSession: Promise<void>;
+  /** Attaches users' containers to cluster networks. Absent where that is unsupported. */
+  readonly attachments: AttachmentReconciler | undefined;
+  readonly #identity: NodeIdentity;
+  readonly #logger: Logger;
+  /** Absent where this host does not support cluster networks. */
+  readonly #network: HostNetwork | undefined;
+  readonly #apiSocket: ApiSocket | undefined;
+  readonly #disk: DiskMonitor;
+  /** Absent where no published port is redirected. */
+  readonly #listening: ListeningPorts | undefined;
+  readonly #agent: Agent;
+  readonly #logs: LogPublisher;
+  readonly #tunnels: TunnelConnector;
+  /** Absent for tasks that are processes, which have none. */
+  readonly #volumes: VolumeServer | undefined;
+  readonly #usageSource: UsageSource;
+  readonly #usage = new ServiceUsage();
+  #onFirstSession: () => void = () => undefined;
+  #localAddress = "";
+
+  constructor(options: WorkerOptions) {
+    const { client, clock, dataDir, engine: kind, engineSocket, hostname, identity } = options;
+    const { logger, network: capability, socketPath } = options;
+    const { clusterId, nodeId } = identity.node;
+    this.#identity = identity;
+    this.#logger = logger;
+    this.firstSession = new Promise((resolve) => (this.#onFirstSession = resolve));
+    const network = createNetwork({ ...options, capability, nodeId });
+    this.#network = network;
+    this.#listening = network && new ListeningPorts(clock, () => this.#agent.hostChanged());
+    const host = createEngine(kind, {
+      identity: { clusterId, nodeId, hostname },
+      ...{ engineSocket, socketPath, dataDir },
+      network: capability,
+      ...(network && { plane: network }),
+      onVolumesChanged: () => this.#agent.hostChanged(),
+      clock,
+      logger,
+      ...(options.measurements && { measurements: options.measurements }),
+    });
+    const { apiSocket, attachedContainers, engine } = host;
+    this.#apiSocket = apiSocket;
+    this.#disk = createDiskMonitor({
+      ...options,
+      host,
+      onChange: () => this.#agent.hostChanged(),
+    });
+    this.#usageSource = engine;
+    this.attachments = createAttachments({
+      nodeId,
+      attachedContainers,
+      network,
+      callManagers: (ask) => client.call(ask),
+      clock,
+      random: options.random.fork("attachments"),
+      logger,
+    });
+    const trust = { kind: "member", identity } as const;
+    this.#logs = new LogPublisher({ source: engine, trust, clock, logger });
+    const containerApi = new ContainerApi(host.containerRequests, () =>
+      reportUsage(engine, clock, AbortSignal.timeout(USAGE_TIMEOUT_MS)),
+    );
+    this.#tunnels = new TunnelConnector({
+      ...{ identity, clock },
+      accept: (socket) => containerApi.accept(socket),
+    });
+    this.#volumes =
+      host.volumes &&
+      new VolumeServer({
+        content: new VolumeContent({
+          client: new EngineClient(() => engineSocket, clock),
+          identity: { clusterId, nodeId },
+          list: host.volumes,
+        }),
+        ...{ trust, clock, logger, random: options.random.fork("volumes") },
+      });
+    this.#agent = this.#createAgent(options, host);
+  }
+
+  /** `host:port` of the managers that the cluster reported last. */
+  get managers(): readonly string[] {
+    return this.#agent.managers;
+  }
+
+  /** The cluster networks that this host serves. */
+  get networks(): readonly OverlayNetwork[] {
+    return this.#network?.desired?.networks ?? [];
+  }
+
+  /** Local address of the last connection to a manager; empty before the first one. */
+  get localAddress(): string {
+    return this.#localAddress;
+  }
+
+  /** See `Agent.engineCheckAgeMs`. */
+  get engineCheckAgeMs(): number {
+    return this.#agent.engineCheckAgeMs;
+  }
+
+  /** The managers respond, but have no such node. */
+  get isUnknown(): boolean {
+    const { state } = this.#agent;
+    return state.kind === "searching" && state.node === "unknown";
+  }
+
+  get session(): SessionState {
+    return this.#agent.state;
+  }
+
+  /** Undefined before the engine was asked for the first time. */
+  get engineHealth(): EngineHealth | undefined {
+    return this.#agent.engineHealth;
+  }
+
+  /** For metrics. What does not answer before `signal` aborts is left out. */
+  async readFigures(signal: AbortSignal): Promise<WorkerFigures> {
+    const engineAnswers = this.engineHealth?.kind === "answers";
+    const [usages, dns] = await Promise.all([
+      // An engine that hangs must not delay the metrics that say so.
+      engineAnswers
+        ? this.#usageSource.readUsage(signal).catch((error: unknown) => {
+            this.#logger.debug({ error }, "cannot read the usage of tasks");
+            return undefined;
+          })
+        : undefined,
+      this.#network?.dnsServer.readStatistics(),
+    ]);
+    const services =
+      usages && this.#usage.update(usages, (taskId) => this.#agent.serviceOf(taskId));
+    return {
+      isConnected: this.session.kind === "connected",
+      engineAnswers,
+      ...(services && { services }),
+      ...(dns !== undefined && { dns }),
+    };
+  }
+
+  /**
+   * Until `signal` aborts; tasks keep running.
+   * @throws NodeRemovedError the cluster has removed this node.
+   */
+  async run(signal: AbortSignal): Promise<void> {
+    await this.#apiSocket?.resume();
+    const unsubscribe = this.#identity.onRenewed(() => this.#agent.hostChanged());
+    signal.addEventListener("abort", unsubscribe, { once: true });
+    await runConcurrently(signal, [
+      (until) => this.#agent.run({ signal: until }),
+      async (until) => await this.#network?.run(until),
+      async (until) => await this.attachments?.run(until),
+      (until) => this.#logs.run(until),
+      (until) => this.#tunnels.run(until),
+      async (until) => await this.#volumes?.run(until),
+      (until) => this.#disk.run(until),
+      async (until) => await this.#listening?.run(until),
+    ]);
+  }
+
+  /**
+   * Disconnects users' containers, stops and removes all tasks, then removes the networks. Not
+   * while `run` is active.
+   * @param manner `forced`: continue even if tasks cannot be stopped.
+   * @throws EngineUnavailableError the tasks cannot be stopped; the call can be repeated.
+   */
+  async leave(manner: LeaveManner, signal: AbortSignal): Promise<void> {
+    this.#network?.clearDesired();
+    try {
+      await this.attachments?.disconnectAll(signal);
+      await this.#agent.leave({ signal });
+    } catch (error) {
+      if (manner !== "forced") throw error;
+      this.#logger.warn({ error }, "forced leave: this host's tasks were not stopped");
+    }
+    await this.#apiSocket?.remove();
+    try {
+      await this.#network?.removeAll();
+    } catch (error) {
+      // Leftovers are harmless, so a failure does not prevent leaving.
+      this.#logger.warn({ error }, "some cluster networks could not be removed");
+    }
+  }
+
+  #createAgent(options: WorkerOptions, { engine, volumes }: HostEngine): Agent {
+    const { address, clock, genericResources, hostname, identity } = options;
+    const { logger, managers, onRole, onRoots, random, storage } = options;
+    return new Agent({
+      engine,
+      hostname,
+      ...(genericResources && { generics: genericResources }),
+      release: { Version: SKEP_VERSION, StateFormat: STATE_FORMAT },
+      disk: () => this.#disk.description,
+      ports: () => ({
+        Own: [...options.ownPorts],
+        ...(this.#listening && { Listening: [...this.#listening.current] }),
+      }),
+      tls: () => identity.tls,
+      ...(volumes && { volumes: () => volumes.reported }),
+      managers,
+      connect: dispatcherConnector({ kind: "member", identity }, clock),
+      ...(address !== undefined && { address }),
+      checkReachable: async (manager, until) => {
+        this.#localAddress = await reachHost(manager, until);
+      },
+      onState: ({ kind }) => {
+        if (kind !== "connected") return;
+        options.measurements?.sessions.increase();
+        this.#onFirstSession();
+      },
+      witness: { port: options.probePort, probe: (probe) => probeNode(probe, clock) },
+      onRole,
+      onRoots,
+      onConnectLogs: (target) => this.#logs.connect(target),
+      onConnectTunnel: (target) => this.#tunnels.connect(target),
+      ...(this.#volumes && { onConnectVolume: (target) => this.#volumes?.connect(target) }),
+      ...(this.#network && { networks: networkStateHandler(this.#network, this.attachments) }),
+      storage,
+      clock,
+      random: random.fork("agent"),
+      logger,
+    });
+  }
+}

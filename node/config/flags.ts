@@ -1,0 +1,207 @@
+/** The command line of `skepd`. The keys of its configuration file are these flags. */
+import { hostname } from "node:os";
+
+import { Command, InvalidArgumentError as InvalidOptionError, Option } from "commander";
+
+import { NODE_ROLES, type NodeRole } from "../../shared/model/node.js";
+import { LOG_LEVELS, type LogLevel } from "../../shared/ports/pino-logger.js";
+import type { HostPort } from "../../shared/rpc/host-port.js";
+import { SKEP_VERSION } from "../../shared/skep-version.js";
+import { DEFAULT_DISK_LIMITS } from "../../worker/disk/core/disk-space.js";
+import {
+  completeRemoteAddress,
+  DEFAULT_LISTEN_ADDRESS,
+  parseAddress,
+  parseApiAddress,
+  parseMetricsAddress,
+} from "../addresses/addresses.js";
+import { isApiName } from "../addresses/api-names.js";
+import { interfaceAddresses } from "../addresses/interface-addresses.js";
+import { openJoinSource } from "../automatic-join/sources/open-join-source.js";
+import {
+  DEFAULT_ENGINE_SOCKET,
+  ENGINE_CHOICES,
+  type EngineChoice,
+} from "../engine/choose-engine.js";
+import { NETWORK_CHOICES, type NetworkChoice } from "../engine/engine-selection.js";
+import { applyConfigFile, DEFAULT_CONFIG_PATH } from "./config-file.js";
+import { parseGenericResources } from "./generic-resources.js";
+
+export interface Flags {
+  readonly dataDir: string;
+  readonly socket: string;
+  readonly listenAddr: HostPort;
+  readonly advertiseAddr?: string;
+  readonly managerAddr: readonly string[];
+  readonly engine: EngineChoice;
+  readonly engineSocket: string;
+  readonly networks: NetworkChoice;
+  readonly hostname: string;
+  readonly genericResource: readonly string[];
+  readonly cleanDiskAbove: number;
+  readonly diskFullAbove: number;
+  readonly logLevel: LogLevel;
+  readonly metricsAddr?: HostPort;
+  readonly api?: HostPort;
+  readonly apiName: readonly string[];
+  readonly joinFrom?: string;
+  readonly joinRole: NodeRole;
+  readonly replaces?: string;
+}
+
+/**
+ * Reads the command line, and the configuration file for what it does not set. Exits on `--help`,
+ * `--version` and invalid flags.
+ * @throws InvalidArgumentError with the file and line of a mistake
+ */
+export async function readFlags(args: readonly string[]): Promise<Flags> {
+  const program = flagParser().parse(args, { from: "user" });
+  await applyConfigFile(program);
+  return program.opts<Flags>();
+}
+
+export function flagParser(): Command {
+  const program = new Command("skepd")
+    .description(
+      "The Skep daemon. Runs tasks, and manages the cluster where the node is a manager.",
+    )
+    .version(`skepd ${SKEP_VERSION}`)
+    .option("--config <path>", "configuration file; flags take precedence", DEFAULT_CONFIG_PATH)
+    .option("--data-dir <folder>", "folder for persistent state", "/var/lib/skep")
+    .option("--socket <path>", "unix socket of the API", "/run/skep/skep.sock")
+    .option(
+      "--listen-addr <ip:port>",
+      "address on which a manager listens for other hosts",
+      readListenAddress,
+      readListenAddress(DEFAULT_LISTEN_ADDRESS),
+    )
+    .option("--advertise-addr <address>", "address or interface advertised to other hosts")
+    .option(
+      "--manager-addr <ip:port>",
+      "address of a manager, in addition to the known ones; repeatable",
+      readManagerAddress,
+      [],
+    )
+    .addOption(
+      new Option("--engine <kind>", "engine that runs the tasks")
+        .choices(ENGINE_CHOICES)
+        .default("auto"),
+    )
+    .option("--engine-socket <path>", "socket of the Docker engine", DEFAULT_ENGINE_SOCKET)
+    .addOption(
+      new Option("--networks <choice>", "whether to set up the cluster's networks on this host")
+        .choices(NETWORK_CHOICES)
+        .default("auto"),
+    )
+    .option("--hostname <name>", "name of this host in the cluster", hostname())
+    .option(
+      "--generic-resource <kind=name|kind=number>",
+      "user-defined resource of this host, such as gpu=UUID1 or ssd=4; repeatable",
+      readGenericResource,
+      [],
+    )
+    .option(
+      "--clean-disk-above <percent>",
+      "remove unused images of tasks when the disk is this full; 100: never",
+      readPercentage,
+      DEFAULT_DISK_LIMITS.cleanAbove,
+    )
+    .option(
+      "--disk-full-above <percent>",
+      "take no new tasks while the disk is this full; 100: never",
+      readPercentage,
+      DEFAULT_DISK_LIMITS.fullAbove,
+    )
+    .addOption(
+      new Option("--log-level <level>", "minimum level of log messages")
+        .choices(LOG_LEVELS)
+        .default("info"),
+    )
+    .option(
+      "--metrics-addr <ip:port>",
+      "address on which metrics are also served over TCP; a port alone means 127.0.0.1",
+      readMetricsAddress,
+    );
+  return withJoinFlags(withApiFlags(program));
+}
+
+function withApiFlags(program: Command): Command {
+  return program
+    .option(
+      "--api <tcp://address:port>",
+      "address on which a manager also serves the API over TCP, with TLS and client certificates",
+      readApiAddress,
+    )
+    .option(
+      "--api-name <name>",
+      "name or address that clients of --api use, besides those of this host; repeatable",
+      readApiName,
+      [],
+    );
+}
+
+/** For hosts that no user sets up. */
+function withJoinFlags(program: Command): Command {
+  return program
+    .option(
+      "--join-from <source>",
+      "join the cluster found there: a file or folder, https://… or exec:PROGRAM",
+      readJoinSource,
+    )
+    .addOption(
+      new Option("--join-role <role>", "role with which --join-from joins")
+        .choices(NODE_ROLES)
+        .default("worker"),
+    )
+    .option(
+      "--replaces <node>",
+      "node that this host replaces when it joins; default with --join-from: one of the same name",
+    );
+}
+
+function readListenAddress(text: string): HostPort {
+  return validated(() => parseAddress("listen address", text, interfaceAddresses()));
+}
+
+function readManagerAddress(text: string, before: readonly string[]): readonly string[] {
+  return validated(() => [...before, completeRemoteAddress(text)]);
+}
+
+function readMetricsAddress(text: string): HostPort {
+  return validated(() => parseMetricsAddress(text, interfaceAddresses()));
+}
+
+function readApiAddress(text: string): HostPort {
+  return validated(() => parseApiAddress(text, interfaceAddresses()));
+}
+
+function readApiName(text: string, before: readonly string[]): readonly string[] {
+  if (!isApiName(text)) throw new InvalidOptionError("It must be a host name or an IP address.");
+  return [...before, text];
+}
+
+function readPercentage(text: string): number {
+  const value = Number(text.replace(/%$/, ""));
+  if (/^\d+%?$/.test(text) && value >= 1 && value <= 100) return value;
+  throw new InvalidOptionError("It must be a whole number from 1 to 100.");
+}
+
+function readJoinSource(text: string): string {
+  validated(() => openJoinSource(text));
+  return text;
+}
+
+function readGenericResource(text: string, before: readonly string[]): readonly string[] {
+  const all = [...before, text];
+  validated(() => parseGenericResources(all));
+  return all;
+}
+
+/** Makes an error one of the command line, which names the flag. */
+function validated<Value>(read: () => Value): Value {
+  try {
+    return read();
+  } catch (error) {
+    throw new InvalidOptionError((error as Error).message);
+  }
+}

@@ -1,0 +1,26 @@
+/**
+ * The version of small JSON files in the data folder: the field `format`. Files of the first
+ * release have none. A new optional field needs no new version: other releases ignore it.
+ */
+import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+
+const FORMAT = 1;
+
+export function encodeStored(content: object): string {
+  return JSON.stringify({ format: FORMAT, ...content });
+}
+
+/**
+ * @param path for the message.
+ * @throws FailedPreconditionError the file has a later format; SyntaxError it is damaged.
+ */
+export function decodeStored(path: string, text: string): unknown {
+  const content = JSON.parse(text) as { readonly format?: unknown } | null;
+  const format = content?.format ?? FORMAT;
+  if (typeof format === "number" && format > FORMAT) {
+    throw new FailedPreconditionError(
+      `${path} was written by a newer release of skepd (format ${format}; this one reads up to ${FORMAT}): start that release again`,
+    );
+  }
+  return content;
+}

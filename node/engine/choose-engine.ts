@@ -1,0 +1,34 @@
+/** Chooses the engine that runs this host's tasks. */
+import { EngineClient } from "../../shared/engine-client.js";
+import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import type { EngineKind } from "../data-folder/node-settings.js";
+
+/** Values of `--engine`. `auto` uses Docker where it responds, else plain processes. */
+export const ENGINE_CHOICES = ["auto", "docker", "process"] as const;
+export type EngineChoice = (typeof ENGINE_CHOICES)[number];
+
+export const DEFAULT_ENGINE_SOCKET = "/var/run/docker.sock";
+
+/** One that is not running refuses immediately. systemd starts one at the first request. */
+const PROBE_TIMEOUT_MS = 15_000;
+
+/** @throws FailedPreconditionError where `docker` was requested and does not respond. */
+export async function chooseEngine(
+  choice: EngineChoice,
+  socketPath: string,
+  clock: Clock,
+): Promise<EngineKind> {
+  if (choice === "process") return "process";
+  try {
+    const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
+    await new EngineClient(() => socketPath, clock).negotiate(signal);
+    return "docker";
+  } catch (cause) {
+    if (choice === "auto") return "process";
+    throw new FailedPreconditionError(
+      `no Docker engine answers at ${socketPath}: start it, use another with --engine-socket, or run tasks as plain processes with --engine process`,
+      { cause },
+    );
+  }
+}

@@ -1,0 +1,51 @@
+/** Obtains this host's identity from the first manager that responds. */
+import type { SwarmJoinRequest } from "../../shared/docker-api/swarm-spec.js";
+import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
+import type { GrowingTimeout } from "../../shared/growing-timeout.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import type { Logger } from "../../shared/ports/logger.js";
+import { joinCluster, type NodeIdentity } from "../identity/identity.js";
+import { firstReachable } from "../manager-calls/first-reachable.js";
+
+/** Per manager: two calls, one of which issues a certificate. */
+const CALLS_PER_JOIN = 2;
+
+/**
+ * @param managers `host:port` of the managers to try, in this order.
+ * @throws InvalidArgumentError without a manager or with a malformed token; PermissionDeniedError,
+ *   RemoteError, UnavailableError.
+ */
+export async function joinThroughAny(
+  managers: readonly string[],
+  request: Pick<SwarmJoinRequest, "Availability" | "JoinToken">,
+  host: {
+    readonly dataDir: string;
+    /** Nodes that this host replaces, by id or hostname. */
+    readonly replaces: readonly string[];
+    /** Grows if no manager answers in time. */
+    readonly callTimeout: GrowingTimeout;
+    readonly clock: Clock;
+    readonly logger: Logger;
+  },
+): Promise<NodeIdentity> {
+  if (managers.length === 0) {
+    throw new InvalidArgumentError("at least one manager's address is needed to join");
+  }
+  const { callTimeout, clock, logger } = host;
+  const startedMs = clock.nowMs();
+  try {
+    return await firstReachable(managers, logger, (address) =>
+      joinCluster({
+        ...host,
+        address,
+        token: request.JoinToken ?? "",
+        availability: request.Availability ?? "active",
+        callTimeoutMs: callTimeout.ms,
+        signal: AbortSignal.timeout(CALLS_PER_JOIN * callTimeout.ms),
+      }),
+    );
+  } catch (error) {
+    callTimeout.failed(clock.nowMs() - startedMs);
+    throw error;
+  }
+}

@@ -1,0 +1,25 @@
+/** The warning for `swarm leave` without `--force` on a manager. */
+import type { Manager } from "../../manager/manager.js";
+
+const INTRODUCTION =
+  "You are attempting to leave the swarm on a node that is participating as a manager. ";
+
+/** Docker's texts. */
+export function leaveWarning(manager: Pick<Manager, "managers" | "managerStatus">): string {
+  const { managers } = manager;
+  const up = managers.filter(
+    ({ nodeId }) => manager.managerStatus(nodeId)?.reachability === "reachable",
+  );
+  const [reachable, unreachable] = [up.length, managers.length - up.length];
+  if (managers.length <= 1) {
+    return `${INTRODUCTION}Removing the last manager erases all current state of the swarm. Use \`--force\` to ignore this message. `;
+  }
+  const loss =
+    reachable - 2 <= unreachable
+      ? `Removing this node leaves ${reachable - 1} managers out of ${managers.length}. Without a Raft quorum your swarm will be inaccessible. `
+      : "";
+  return (
+    `${INTRODUCTION}${loss}The only way to restore a swarm that has lost consensus is to reinitialize it with \`--force-new-cluster\`. ` +
+    "Use `--force` to suppress this message."
+  );
+}

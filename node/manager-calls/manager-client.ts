@@ -1,0 +1,81 @@
+/** Calls any of the cluster's managers with the identity of this node. */
+import type { Manager } from "../../manager/manager.js";
+import type { GrowingTimeout } from "../../shared/growing-timeout.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import type { Logger } from "../../shared/ports/logger.js";
+import { ISSUE, type IssueRequest, type IssueResponse } from "../../shared/rpc/ca-rpc.js";
+import { LEAVE } from "../../shared/rpc/dispatcher-rpc.js";
+import { RpcClient } from "../../shared/rpc/rpc-client.js";
+import type { NodeIdentity } from "../identity/identity.js";
+import { firstReachable } from "./first-reachable.js";
+
+export interface ManagerClientOptions {
+  readonly identity: NodeIdentity;
+  /** `host:port` of the known managers, in the order in which they are tried. */
+  readonly addresses: () => readonly string[];
+  /** Absent on a worker. */
+  readonly localManager: () => Manager | undefined;
+  /** See `managerCallTimeout`. */
+  readonly callTimeout: GrowingTimeout;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Per manager: an unresponsive one must not delay leaving. */
+const LEAVE_TIMEOUT_MS = 2_000;
+
+export class ManagerClient {
+  readonly #options: ManagerClientOptions;
+
+  constructor(options: ManagerClientOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Resolves with the answer of the first manager that responds.
+   * @throws UnavailableError, or the error that a manager returned.
+   */
+  async call<Answer>(ask: (client: RpcClient) => Promise<Answer>): Promise<Answer> {
+    const { addresses, callTimeout, clock, identity, logger } = this.#options;
+    const trust = { kind: "member", identity } as const;
+    const [startedMs, callTimeoutMs] = [clock.nowMs(), callTimeout.ms];
+    try {
+      return await firstReachable([...new Set(addresses())], logger, async (address) => {
+        const client = new RpcClient({ address, trust, clock, callTimeoutMs });
+        const sentMs = clock.nowMs();
+        const answer = await ask(client).finally(() => client.close());
+        callTimeout.succeeded(clock.nowMs() - sentMs);
+        return answer;
+      });
+    } catch (error) {
+      callTimeout.failed(clock.nowMs() - startedMs);
+      throw error;
+    }
+  }
+
+  /**
+   * A manager issues its own certificate: with an expired one it cannot connect to other managers.
+   */
+  requestRenewal(request: IssueRequest): Promise<IssueResponse> {
+    const { identity, localManager } = this.#options;
+    return (
+      localManager()?.renewCertificate(request, identity.node) ??
+      this.call((client) => client.call(ISSUE, request))
+    );
+  }
+
+  /**
+   * Reports the departure, so that the node is marked down at once. If that fails, the heartbeat
+   * timeout has the same effect.
+   */
+  async reportLeave(): Promise<void> {
+    try {
+      await this.call((client) => client.call(LEAVE, {}, { timeoutMs: LEAVE_TIMEOUT_MS }));
+    } catch (error) {
+      this.#options.logger.warn(
+        { error },
+        "failed to report to the managers that this node leaves",
+      );
+    }
+  }
+}

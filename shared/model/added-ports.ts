@@ -1,0 +1,33 @@
+/** Which published ports of a service are new in an update. */
+import type { EndpointPortConfig } from "../docker-api/endpoint.js";
+import type { ServiceFrame } from "../docker-api/service-spec.js";
+import { boundPorts } from "./bound-ports.js";
+import { portKey } from "./port-key.js";
+
+/** The ports with a number that are new, or have another mode or further addresses, by `80/tcp`. */
+export function addedPorts(
+  frame: ServiceFrame,
+  before: ServiceFrame = {},
+): ReadonlyMap<string, EndpointPortConfig> {
+  const earlier = new Map(
+    before.EndpointSpec?.Ports?.map((port) => [publishedPortKey(port), port]),
+  );
+  const [bound, boundBefore] = [boundPorts(frame), boundPorts(before)];
+  const isAdded = (port: EndpointPortConfig): boolean => {
+    const former = earlier.get(publishedPortKey(port));
+    if (former === undefined || former.PublishMode !== port.PublishMode) return true;
+    const addresses = boundBefore(former);
+    return addresses !== undefined && bound(port)?.every((one) => addresses.includes(one)) !== true;
+  };
+  const added = (frame.EndpointSpec?.Ports ?? []).filter(isFixed).filter(isAdded);
+  return new Map(added.map((port) => [publishedPortKey(port), port]));
+}
+
+/** False if the cluster assigns the port; then it conflicts with none. */
+export function isFixed(port: EndpointPortConfig): boolean {
+  return (port.PublishedPort ?? 0) > 0;
+}
+
+export function publishedPortKey({ PublishedPort, Protocol }: EndpointPortConfig): string {
+  return portKey(PublishedPort, Protocol);
+}

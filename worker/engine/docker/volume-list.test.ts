@@ -1,0 +1,74 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+
+import { EngineClient } from "../../../shared/engine-client.js";
+import { silentLogger } from "../../../shared/ports/logger.js";
+import { systemClock } from "../../../shared/ports/system-clock.js";
+import { reply, ScriptedEngine } from "../../../test/scripted-engine.js";
+import { VolumeList } from "./volume-list.js";
+
+const NEVER = new AbortController().signal;
+
+let engine: ScriptedEngine;
+let volumes: object[];
+let containers: object[];
+let changes: number;
+let list: VolumeList;
+
+beforeEach(async () => {
+  volumes = [{ Name: "data", Driver: "local", Labels: { "skep.slot": "db.1" }, Options: null }];
+  containers = [];
+  changes = 0;
+  engine = await ScriptedEngine.listen((request, response) => {
+    const isVolumes = request.url?.includes("/volumes") === true;
+    reply(response, 200, isVolumes ? { Volumes: volumes } : containers);
+  });
+  const client = new EngineClient(() => engine.socketPath, systemClock);
+  list = new VolumeList({ client, onChange: () => changes++, logger: silentLogger });
+});
+afterEach(() => engine.close());
+
+test("reports local volumes with a name, and nothing that is elsewhere or unfinished", async () => {
+  volumes.push(
+    { Name: "by-hand", Driver: "local", Labels: null, Options: null },
+    { Name: "share", Driver: "local", Options: { type: "nfs", device: ":/share" } },
+    { Name: "remote", Driver: "rexray" },
+    { Name: "a".repeat(64), Driver: "local" },
+    { Name: "half", Driver: "local" },
+    { Name: "back", Driver: "local", Labels: { "skep.restored": "2026-01-01T00:00:00Z" } },
+  );
+  containers = [{ Labels: { "skep.volume.unfinished": "half" } }];
+  expect(list.reported).toBeUndefined();
+  await list.refresh(NEVER);
+  expect(list.reported).toEqual({
+    Volumes: { "by-hand": "", data: "db.1", back: "" },
+    RestoredVolumes: { back: "2026-01-01T00:00:00Z" },
+  });
+});
+
+test("an engine without volumes reports none, which differs from not knowing them", async () => {
+  volumes = [];
+  await list.refresh(NEVER);
+  expect(list.reported).toEqual({ Volumes: {} });
+  expect(changes).toBe(1);
+});
+
+test("changes are announced once, and the volumes of a new task at once", async () => {
+  await list.refresh(NEVER);
+  await list.refresh(NEVER);
+  expect(changes).toBe(1);
+  volumes.push({ Name: "logs", Driver: "local" });
+  await list.include(["data"], NEVER);
+  expect(changes).toBe(1);
+  await list.include(["data", "logs"], NEVER);
+  expect(changes).toBe(2);
+  expect(list.reported?.Volumes).toHaveProperty("logs");
+});
+
+test("of too many volumes those of tasks are reported", async () => {
+  volumes.unshift(
+    ...Array.from({ length: 2_000 }, (_, i) => ({ Name: `by-hand-${i}`, Driver: "local" })),
+  );
+  await list.refresh(NEVER);
+  expect(Object.keys(list.reported?.Volumes ?? {})).toHaveLength(1_000);
+  expect(list.reported?.Volumes).toHaveProperty("data", "db.1");
+});

@@ -1,0 +1,93 @@
+/**
+ * Probes at daemon start whether this host supports overlay networks and the ingress, by configuring
+ * some in a network namespace that ends with the probe. The result goes into the node's description,
+ * so that the scheduler places no task with networks on a host that lacks them.
+ */
+import { execFile } from "node:child_process";
+import { constants } from "node:fs";
+import { access, readFile } from "node:fs/promises";
+import { delimiter, join } from "node:path";
+
+import {
+  assessNetwork,
+  NETWORK_PROGRAMS,
+  type NetworkCapability,
+} from "../core/network-capability.js";
+import {
+  encryptionProbe,
+  type ProbeConfiguration,
+  probeConfiguration,
+} from "./core/probe-configuration.js";
+
+/**
+ * The probe takes milliseconds, and seconds on a busy host whose kernel loads modules first. The
+ * limit keeps a host in trouble from blocking the start.
+ */
+const PROBE_TIMEOUT_MS = 30_000;
+const MS_PER_S = 1000;
+/** A daemon's PATH often lacks the sbin folders. */
+const SYSTEM_FOLDERS = ["/usr/sbin", "/sbin", "/usr/bin", "/bin"];
+const SCRIPT = 'printf %s "$1" | ip -batch - && printf %s "$2" | nft -f -';
+
+/** @param path searched for programs, in the form of `PATH` */
+export async function probeNetwork(path: string): Promise<NetworkCapability> {
+  const folders = [...path.split(delimiter).filter((folder) => folder !== ""), ...SYSTEM_FOLDERS];
+  const paths = await Promise.all(NETWORK_PROGRAMS.map((name) => findProgram(name, folders)));
+  const missingPrograms = NETWORK_PROGRAMS.filter((_name, at) => paths[at] === undefined);
+  const refusalOf = (tried: ProbeConfiguration): Promise<string | undefined> =>
+    missingPrograms.length > 0 ? Promise.resolve(undefined) : refusalBy(folders, tried);
+  const [refusal, encryptionRefusal] = await Promise.all([
+    refusalOf(probeConfiguration()),
+    refusalOf(encryptionProbe()),
+  ]);
+  return assessNetwork({
+    effectiveCapabilities: await effectiveCapabilities(),
+    missingPrograms,
+    refusal,
+    encryptionRefusal,
+  });
+}
+
+async function effectiveCapabilities(): Promise<string | undefined> {
+  try {
+    const status = await readFile("/proc/self/status", "utf8");
+    return /^CapEff:\s*([0-9a-f]+)$/m.exec(status)?.[1];
+  } catch {
+    return undefined; // not Linux
+  }
+}
+
+async function findProgram(name: string, folders: readonly string[]): Promise<string | undefined> {
+  for (const folder of folders) {
+    const path = join(folder, name);
+    try {
+      await access(path, constants.X_OK);
+      return path;
+    } catch {
+      // not in this folder
+    }
+  }
+  return undefined;
+}
+
+/** The error of the first program that failed; undefined if the configuration was accepted. */
+function refusalBy(
+  folders: readonly string[],
+  { links, rules }: ProbeConfiguration,
+): Promise<string | undefined> {
+  const args = ["--net", "--", "sh", "-c", SCRIPT, "sh", links, rules];
+  const env = { PATH: folders.join(delimiter), LC_ALL: "C" };
+  return new Promise((resolve) => {
+    execFile("unshare", args, { env, timeout: PROBE_TIMEOUT_MS }, (error, _stdout, stderr) => {
+      if (error === null) resolve(undefined);
+      else if (error.killed === true) resolve(`no answer in ${PROBE_TIMEOUT_MS / MS_PER_S} s`);
+      else resolve(firstLine(stderr) ?? firstLine(error.message) ?? "no answer");
+    });
+  });
+}
+
+/** Strips the position in the input. */
+function firstLine(text: string): string | undefined {
+  const [line = ""] = text.trim().split("\n");
+  return line === "" ? undefined : line.replace(/^\S+: Error: /, "");
+}
