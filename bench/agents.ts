@@ -7,6 +7,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import { MIB } from "../shared/model/bytes.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { Fleets } from "./agents/fleets.js";
 import { ManagerProcess } from "./agents/manager-process.js";
@@ -25,7 +26,6 @@ const POLL_EVERY_MS = 50;
 const SAMPLE_EVERY_MS = 100;
 /** Slower steps fail the benchmark. */
 const LIMIT_MS = 120_000;
-const MIB = 2 ** 20;
 
 interface SteadyState {
   readonly agesMs: readonly number[];

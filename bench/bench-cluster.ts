@@ -33,7 +33,9 @@ export class BenchCluster {
     const { signal } = new AbortController();
     this.daemons = names.map((name) => new Daemon({ name, folder, engine, signal }));
     this.#record = {
-      ...{ folder, ownerPid: process.pid, daemonPids: this.daemons.map(({ pid }) => pid) },
+      folder,
+      ownerPid: process.pid,
+      daemonPids: this.daemons.map(({ pid }) => pid),
       ...(engine.kind === "docker" && {
         docker: { socket: engine.socket, image: { name: "", origin: "present" } },
       }),

@@ -7,6 +7,7 @@ import { readFileSync } from "node:fs";
 import type { Daemon } from "../deploy/demo/daemon.js";
 import { DemoFailure } from "../deploy/demo/demo-failure.js";
 import { assert } from "../shared/errors/assert.js";
+import { KIB, MIB } from "../shared/model/bytes.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { EngineCalls } from "./engine-calls.js";
 import type { Progress, Report } from "./report.js";
@@ -17,8 +18,6 @@ const UPDATES = 1_000_000;
 const SETTLED_AFTER = 100_000;
 const CALLERS = 64;
 const PROGRESS_EVERY = 100_000;
-const KIB = 1024;
-const MIB = 1024 * KIB;
 const CATCH_UP_LIMIT_MS = 60_000;
 const POLL_EVERY_MS = 20;
 

@@ -4,6 +4,8 @@
  */
 import { createInterface } from "node:readline";
 
+import { Wakeup } from "../shared/async/wakeup.js";
+import { NS_PER_MS } from "../shared/model/time.js";
 import { EngineCalls } from "./engine-calls.js";
 import { RUN_LABEL } from "./start-events.js";
 
@@ -23,11 +25,9 @@ interface EngineEvent {
   readonly timeNano: number;
 }
 
-const NANOSECONDS_PER_MS = 1e6;
-
 export class HostContainers {
   readonly #running = new Map<string, HostContainer>();
-  readonly #listeners = new Set<() => void>();
+  readonly #events = new Wakeup();
   readonly #closers: (() => void)[] = [];
   #endedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -62,26 +62,9 @@ export class HostContainers {
    * Resolves once `holds` returns true; evaluated after every event.
    * @throws the signal's reason
    */
-  waitUntil(holds: () => boolean, signal: AbortSignal): Promise<void> {
-    return new Promise((resolve, reject) => {
-      signal.throwIfAborted();
-      const end = (): void => {
-        this.#listeners.delete(check);
-        signal.removeEventListener("abort", abort);
-      };
-      const check = (): void => {
-        if (!holds()) return;
-        end();
-        resolve();
-      };
-      const abort = (): void => {
-        end();
-        reject(signal.reason as Error);
-      };
-      this.#listeners.add(check);
-      signal.addEventListener("abort", abort, { once: true });
-      check();
-    });
+  async waitUntil(holds: () => boolean, signal: AbortSignal): Promise<void> {
+    for (signal.throwIfAborted(); !holds(); signal.throwIfAborted())
+      await this.#events.wait(signal);
   }
 
   close(): void {
@@ -104,13 +87,13 @@ export class HostContainers {
   }
 
   #onEvent(host: string, { status, id, from: image, timeNano }: EngineEvent): void {
-    const atMs = timeNano / NANOSECONDS_PER_MS;
+    const atMs = timeNano / NS_PER_MS;
     if (status === "die") {
       this.#running.delete(id);
       this.#endedAtMs = Math.max(this.#endedAtMs, atMs);
     } else {
       this.#running.set(id, { host, id, image, startedAtMs: atMs });
     }
-    for (const check of [...this.#listeners]) check();
+    this.#events.wake();
   }
 }

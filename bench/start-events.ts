@@ -1,12 +1,11 @@
 /** Start times of containers from the engine's event stream. */
 import { createInterface } from "node:readline";
 
+import { NS_PER_MS } from "../shared/model/time.js";
 import type { EngineCalls } from "./engine-calls.js";
 
 /** Label whose value is the id of a benchmark run. */
 export const RUN_LABEL = "skep.bench.run";
-
-const NANOSECONDS_PER_MS = 1e6;
 
 interface StartEvent {
   readonly timeNano: number;
@@ -56,6 +55,6 @@ export class StartEvents {
     pending.left--;
     if (pending.left > 0) return;
     this.#pending.delete(run);
-    pending.resolve(timeNano / NANOSECONDS_PER_MS);
+    pending.resolve(timeNano / NS_PER_MS);
   }
 }

@@ -2,6 +2,7 @@
 import { createInterface } from "node:readline";
 import { Writable } from "node:stream";
 
+import { onAbort } from "../shared/async/signals.js";
 import type { CommandContext } from "./context.js";
 import { UsageError } from "./errors.js";
 
@@ -19,9 +20,7 @@ export function askAtTerminal(interrupted: AbortSignal): CommandContext["ask"] {
         lines.once("line", resolve);
         lines.once("close", () => reject(new UsageError(`no answer to "${question}"`)));
         lines.once("SIGINT", () => process.kill(process.pid, "SIGINT"));
-        interrupted.addEventListener("abort", () => reject(interrupted.reason as Error), {
-          once: true,
-        });
+        onAbort(interrupted, () => reject(interrupted.reason as Error));
       });
     } finally {
       lines.close();

@@ -141,7 +141,9 @@ export class Manager implements ApiManager {
       leader: this.#leaderClient,
       dispatcher: this.#dispatcher,
       address: () => this.#advertisedAddress,
-      ...{ store, clock, random },
+      store,
+      clock,
+      random,
     });
     this.logs = this.#nodeAccess.logs;
     this.tunnels = this.#nodeAccess.tunnels;

@@ -6,6 +6,7 @@ import { join } from "node:path";
 
 import type { ManagerAddress } from "../manager/consensus/membership/manager-list.js";
 import type { Manager, ManagerOptions } from "../manager/manager.js";
+import { runConcurrently } from "../shared/async/run-concurrently.js";
 import { EngineUnavailableError } from "../shared/errors/engine-errors.js";
 import type { NodeId } from "../shared/model/ids.js";
 import type { NodeRole } from "../shared/model/node.js";
@@ -13,7 +14,6 @@ import type { TrustedRoots } from "../shared/model/trusted-roots.js";
 import { formatHostPort } from "../shared/rpc/host-port.js";
 import { NodeRemovedError } from "../worker/agent/agent-errors.js";
 import type { AttachmentReconciler } from "../worker/agent/attachment-reconciler.js";
-import { runConcurrently } from "../worker/agent/run-concurrently.js";
 import { TaskDb } from "../worker/agent/task-db.js";
 import { answerProbes } from "../worker/witness/answer-probes.js";
 import { selfAddress } from "./addresses/addresses.js";
@@ -105,7 +105,9 @@ export class ClusterNode {
       logger,
     });
     this.#rootFollower = new RootFollower({
-      ...{ clock, identity, logger },
+      clock,
+      identity,
+      logger,
       requestRenewal: (request) => this.#client.requestRenewal(request),
       random: options.random.fork("root"),
     });

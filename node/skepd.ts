@@ -68,7 +68,8 @@ export class Skepd {
     const parts: { api?: ApiServer } = {};
     const { measurements } = options;
     const membership = new NodeLifecycle({
-      ...{ ...options, ...selected },
+      ...options,
+      ...selected,
       selectEngine: () => selection.selectAtEntry(),
       answerRequest: (request) => {
         if (parts.api === undefined) throw new NoLeaderError("this manager is starting");

@@ -4,6 +4,8 @@
  */
 import { monitorEventLoopDelay } from "node:perf_hooks";
 
+import { NS_PER_MS } from "../../shared/model/time.js";
+
 export interface LoopDelay {
   readonly p999Ms: number;
   readonly maxMs: number;
@@ -12,7 +14,6 @@ export interface LoopDelay {
 
 /** Sampling interval, which is included in the histogram's values. */
 const RESOLUTION_MS = 5;
-const NS_PER_MS = 1e6;
 
 const histogram = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
 histogram.enable();

@@ -4,6 +4,7 @@ import { openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { SKEPD } from "../../deploy/lab/built-programs.js";
+import { KIB } from "../../shared/model/bytes.js";
 import { endProcess, freePorts } from "../child-processes.js";
 import { EngineCalls } from "../engine-calls.js";
 import { waitUntil } from "../wait-until.js";
@@ -13,7 +14,6 @@ const PROBE = new URL("./loop-probe.js", import.meta.url).href;
 const START_LIMIT_MS = 30_000;
 /** `sysconf(_SC_CLK_TCK)`, which is 100 on every Linux that Node supports. */
 const TICKS_PER_SECOND = 100;
-const KIB = 1024;
 
 export class ManagerProcess {
   readonly api: EngineCalls;

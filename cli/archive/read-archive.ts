@@ -63,7 +63,8 @@ function entryOf(
   const kind = kindOf(type);
   if (kind === undefined) return undefined;
   return {
-    ...{ ...header, kind },
+    ...header,
+    kind,
     path: records["path"] ?? header.path,
     target: records["linkpath"] ?? header.target,
     size: kind === "file" ? Number(records["size"] ?? header.size) : 0,

@@ -1,5 +1,6 @@
 /** `skep audit`: who changed what, when and from where. */
 import type { ShownAuditEntry } from "../../shared/docker-api/audit.js";
+import { SECOND_MS } from "../../shared/model/time.js";
 import { defineCommand, NO_ARGUMENTS } from "../command.js";
 import { type FlagSet, text } from "../flags/flag.js";
 import { unixTime } from "../flags/unix-time.js";
@@ -9,7 +10,6 @@ import type { ListView } from "../output/table.js";
 
 /** Keeps a row on one line of most terminals. */
 const FIELDS_WIDTH = 50;
-const MS_PER_S = 1_000;
 
 const FLAGS = {
   format: LIST_FORMAT_FLAG,
@@ -55,7 +55,7 @@ export const auditCommand = defineCommand({
   async run({ client, clock, stdout }, { flags }) {
     const { format, object, since, until, user } = flags;
     const limitMs = (name: string, value: string | undefined, absent: number): number =>
-      value === undefined ? absent : Number(unixTime(name, value, clock.wallMs())) * MS_PER_S;
+      value === undefined ? absent : Number(unixTime(name, value, clock.wallMs())) * SECOND_MS;
     const [fromMs, toMs] = [limitMs("since", since, 0), limitMs("until", until, Infinity)];
     const all = await client.call<ShownAuditEntry[]>("GET", "/skep/v1/audit");
     const rows = all.filter((entry) => {

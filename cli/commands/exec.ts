@@ -55,18 +55,15 @@ export const execCommand = defineCommand({
         `/containers/${encodeURIComponent(await containerReference(client, task))}/exec`,
         {
           body: {
-            ...{
-              AttachStdin: interactive && !detach,
-              AttachStdout: !detach,
-              AttachStderr: !detach,
-            },
-            ...{
-              Tty: tty,
-              Cmd: command,
-              Env: collectVariables([], flags.env ?? [], context.env),
-              Privileged: flags.privileged,
-            },
-            ...{ User: flags.user, WorkingDir: flags.workdir },
+            AttachStdin: interactive && !detach,
+            AttachStdout: !detach,
+            AttachStderr: !detach,
+            Tty: tty,
+            Cmd: command,
+            Env: collectVariables([], flags.env ?? [], context.env),
+            Privileged: flags.privileged,
+            User: flags.user,
+            WorkingDir: flags.workdir,
           },
         },
       );

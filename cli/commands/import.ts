@@ -1,4 +1,5 @@
 /** `skep import`: takes over the services of a Docker Swarm. */
+import { NS_PER_MS } from "../../shared/model/time.js";
 import { defineCommand, NO_ARGUMENTS } from "../command.js";
 import { BadValueError, UsageError } from "../errors.js";
 import { positiveDuration } from "../flags/amounts.js";
@@ -7,7 +8,6 @@ import { type FlagSet, list, repeatable, single, text } from "../flags/flag.js";
 import { toggle } from "../flags/numbers.js";
 
 const ORDERS = ["start-first", "stop-first"] as const;
-const NS_PER_MS = 1e6;
 /** As for the deployment of a stack. */
 const TIMEOUT_MS = 600_000;
 

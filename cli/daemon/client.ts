@@ -6,6 +6,7 @@ import { type Agent, type IncomingHttpHeaders, type IncomingMessage, request } f
 import { hostname, userInfo } from "node:os";
 import type { Duplex, Readable } from "node:stream";
 
+import { onAbort } from "../../shared/async/signals.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { DaemonResponseError, DaemonUnreachableError, TlsError } from "../errors.js";
 import { type ConnectionOptions, Connector } from "./connection.js";
@@ -168,9 +169,10 @@ export class Client {
         if (head.length > 0) socket.unshift(head);
         // An error is followed by the end of the connection.
         socket.on("error", () => undefined);
-        const abort = (): unknown => socket.destroy(signal.reason as Error);
-        signal.addEventListener("abort", abort, { once: true });
-        socket.once("close", () => signal.removeEventListener("abort", abort));
+        socket.once(
+          "close",
+          onAbort(signal, () => socket.destroy(signal.reason as Error)),
+        );
         resolve(socket);
       });
       outgoing.on("response", (response) => {

@@ -1,9 +1,8 @@
 /** Prints events as `docker events` does: a line of text, JSON, or through a template. */
 import type { EventMessage } from "../../shared/docker-api/events.js";
+import { MINUTE_MS, NS_PER_MS } from "../../shared/model/time.js";
 
-const NS_PER_MS = 1_000_000n;
 const NS_DIGITS = 9;
-const MS_PER_MINUTE = 60_000;
 /** As in `2026-01-31T10:00:00`. */
 const SECONDS_LENGTH = 19;
 
@@ -46,9 +45,9 @@ function exactTime(json: string): bigint {
 
 /** RFC 3339 in the zone of this host, always with nine digits after the second. */
 function localTime(atNs: bigint): string {
-  const atMs = Number(atNs / NS_PER_MS);
+  const atMs = Number(atNs / BigInt(NS_PER_MS));
   const offsetMinutes = -new Date(atMs).getTimezoneOffset();
-  const shifted = new Date(atMs + offsetMinutes * MS_PER_MINUTE).toISOString();
+  const shifted = new Date(atMs + offsetMinutes * MINUTE_MS).toISOString();
   const fraction = String(atNs).slice(-NS_DIGITS).padStart(NS_DIGITS, "0");
   return `${shifted.slice(0, SECONDS_LENGTH)}.${fraction}${zoneOf(offsetMinutes)}`;
 }

@@ -1,10 +1,8 @@
 /** Formats values for humans as Docker does: ages, sizes, shortened texts, natural order. */
-const SECOND_MS = 1000;
-const MINUTE_MS = 60 * SECOND_MS;
-const HOUR_MS = 60 * MINUTE_MS;
+import { inLargestUnit } from "../../shared/model/bytes.js";
+import { HOUR_MS, MINUTE_MS, NS_PER_MS, SECOND_MS, SECOND_NS } from "../../shared/model/time.js";
 
 const SHORT_ID_LENGTH = 12;
-const SIZE_UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
 const SIZE_DIGITS = 4;
 
 /**
@@ -30,18 +28,13 @@ export function humanDuration(durationMs: number): string {
 }
 
 export function humanDurationNs(durationNs: number): string {
-  return humanDuration(durationNs / 1e6);
+  return humanDuration(durationNs / NS_PER_MS);
 }
 
 /** `64MiB`, `1.953GiB`: four significant digits, binary units. */
 export function humanSize(bytes: number): string {
-  let size = bytes;
-  let unit = 0;
-  while (size >= 1024 && unit < SIZE_UNITS.length - 1) {
-    size /= 1024;
-    unit += 1;
-  }
-  return `${String(Number(size.toPrecision(SIZE_DIGITS)))}${SIZE_UNITS[unit] ?? ""}`;
+  const { size, unit } = inLargestUnit(bytes);
+  return `${Number(size.toPrecision(SIZE_DIGITS))}${unit}`;
 }
 
 export function shortId(id: string): string {
@@ -89,8 +82,6 @@ export function shortImage(image: string): string {
 }
 
 const NS_PER_US = 1e3;
-const NS_PER_MS = 1e6;
-const NS_PER_S = 1e9;
 const S_PER_MINUTE = 60;
 const S_PER_HOUR = 3600;
 
@@ -101,11 +92,11 @@ export function goDuration(durationNs: number): string {
   if (ns === 0) return "0s";
   if (ns < NS_PER_US) return `${sign}${ns}ns`;
   if (ns < NS_PER_MS) return `${sign}${ns / NS_PER_US}µs`;
-  if (ns < NS_PER_S) return `${sign}${ns / NS_PER_MS}ms`;
-  const totalSeconds = Math.trunc(ns / NS_PER_S);
+  if (ns < SECOND_NS) return `${sign}${ns / NS_PER_MS}ms`;
+  const totalSeconds = Math.trunc(ns / SECOND_NS);
   const hours = Math.trunc(totalSeconds / S_PER_HOUR);
   const minutes = Math.trunc((totalSeconds % S_PER_HOUR) / S_PER_MINUTE);
-  const seconds = (totalSeconds % S_PER_MINUTE) + (ns % NS_PER_S) / NS_PER_S;
+  const seconds = (totalSeconds % S_PER_MINUTE) + (ns % SECOND_NS) / SECOND_NS;
   const shown = [
     hours > 0 ? `${hours}h` : "",
     totalSeconds >= S_PER_MINUTE ? `${minutes}m` : "",

@@ -1,9 +1,8 @@
 /** Renders `skep node inspect --pretty`. */
 import type { Node, NodeDescription } from "../../shared/docker-api/node-spec.js";
+import { NANO_CPUS_PER_CPU } from "../../shared/model/resources.js";
 import { capitalized, goTimestamp, humanSize } from "./human.js";
 import { line, page, pairLines, section } from "./page.js";
-
-const NANO = 1e9;
 
 export function nodePage(node: Node): string {
   const { Spec: spec, Description: description, Status: status, ManagerStatus: manager } = node;
@@ -32,7 +31,7 @@ export function nodePage(node: Node): string {
     ` Operating System:\t${description.Platform?.OS ?? ""}`,
     ` Architecture:\t\t${description.Platform?.Architecture ?? ""}`,
     "Resources:",
-    ` CPUs:\t\t\t${Math.trunc((description.Resources?.NanoCPUs ?? 0) / NANO)}`,
+    ` CPUs:\t\t\t${Math.trunc((description.Resources?.NanoCPUs ?? 0) / NANO_CPUS_PER_CPU)}`,
     ` Memory:\t\t${humanSize(description.Resources?.MemoryBytes ?? 0)}`,
     section("Plugins:", pluginLines(description)),
     `Engine Version:\t\t${description.Engine?.EngineVersion ?? ""}`,

@@ -2,10 +2,9 @@
 import type { ContainerSpec, HealthConfig } from "../../shared/docker-api/container-spec.js";
 import type { Service, ServiceMode, UpdateConfig } from "../../shared/docker-api/service-spec.js";
 import type { Placement, ResourceRequirements } from "../../shared/docker-api/task-spec.js";
+import { NANO_CPUS_PER_CPU } from "../../shared/model/resources.js";
 import { goDuration, humanDuration, humanSize } from "./human.js";
 import { line, page, type PageLine, pairLines, section } from "./page.js";
-
-const NANO = 1e9;
 
 export interface ServicePageOptions {
   /** Names by network id. */
@@ -198,7 +197,7 @@ function resourcesSection(resources: ResourceRequirements | undefined): PageLine
 
 function amounts(nanoCpus = 0, memoryBytes = 0): PageLine[] {
   return [
-    nanoCpus > 0 ? `  CPU:\t\t${nanoCpus / NANO}` : undefined,
+    nanoCpus > 0 ? `  CPU:\t\t${nanoCpus / NANO_CPUS_PER_CPU}` : undefined,
     memoryBytes > 0 ? `  Memory:\t${humanSize(memoryBytes)}` : undefined,
   ];
 }

@@ -1,5 +1,6 @@
 /** Deploys the stack of a project: its networks, secrets and configs, then its services. */
 import type { SystemInfo } from "../../shared/docker-api/system.js";
+import { NS_PER_MS } from "../../shared/model/time.js";
 import { type CommandContext, printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { idsIn } from "../operations/resolve-references.js";
@@ -14,7 +15,6 @@ import { ServiceDeployer } from "./service-deployer.js";
 import { type ServiceRequest, type StackSpec, stackSpec } from "./specs/stack-spec.js";
 import { findStackObjects } from "./stack-objects.js";
 
-const NS_PER_MS = 1e6;
 /** As long as Kubernetes waits for the progress of a deployment. */
 const TIMEOUT_MS = 600_000;
 

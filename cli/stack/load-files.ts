@@ -114,8 +114,11 @@ class FileLoader {
     if (first === undefined) throw new ComposeFileError(`${set.paths.join(", ")} is empty`);
     const problems = this.#problems;
     const sources = {
-      ...{ files: this.#files, profiles: this.#profiles },
-      ...{ variables: set.variables, problems, isFormatV3: documents.every(hasFormatV3) },
+      files: this.#files,
+      profiles: this.#profiles,
+      variables: set.variables,
+      problems,
+      isFormatV3: documents.every(hasFormatV3),
     };
     const merged = mergeFiles([first, ...later], {
       composeFile,

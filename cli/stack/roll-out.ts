@@ -5,6 +5,7 @@
 import type { Node } from "../../shared/docker-api/node-spec.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
+import { NS_PER_MS } from "../../shared/model/time.js";
 import type { CommandContext } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { PartialFailureError } from "../errors.js";
@@ -26,8 +27,6 @@ import {
 } from "./core/rollout.js";
 import type { ServiceRequest } from "./specs/stack-spec.js";
 import { stackQuery } from "./stack-objects.js";
-
-const NS_PER_MS = 1e6;
 
 export interface DeployedService {
   readonly id: string;

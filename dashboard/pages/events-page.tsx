@@ -2,6 +2,7 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
+import { NS_PER_MS } from "../../shared/model/time.js";
 import { useStream } from "../api/use-api.js";
 import { formatTime } from "../parts/format.js";
 import { nodeLink, serviceLink, taskLink } from "../parts/object-lists.js";
@@ -93,7 +94,7 @@ function Timeline({ events }: { readonly events: readonly ClusterEvent[] }): VNo
 }
 
 function timeOf({ timeNano }: ClusterEvent): number {
-  return timeNano / 1e6;
+  return timeNano / NS_PER_MS;
 }
 
 function toneOf({ Action, Actor }: ClusterEvent): Health["tone"] {

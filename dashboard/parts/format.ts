@@ -1,4 +1,5 @@
 /** Numbers, times and names for display. */
+import { GIB, MIB } from "../../shared/model/bytes.js";
 
 const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
 const DATE = new Intl.DateTimeFormat(undefined, { dateStyle: "medium" });
@@ -14,9 +15,7 @@ export function formatSeconds(durationMs: number): string {
 }
 
 export function formatBytes(bytes: number): string {
-  return bytes < 2 ** 30
-    ? `${(bytes / 2 ** 20).toFixed(1)} MiB`
-    : `${(bytes / 2 ** 30).toFixed(1)} GiB`;
+  return bytes < GIB ? `${(bytes / MIB).toFixed(1)} MiB` : `${(bytes / GIB).toFixed(1)} GiB`;
 }
 
 export function shortImage(image: string): string {

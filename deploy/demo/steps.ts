@@ -3,6 +3,7 @@
  * they have the expected state.
  */
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import { SECOND_NS } from "../../shared/model/time.js";
 import type { DemoCluster } from "./cluster.js";
 import type { Daemon } from "./daemon.js";
 import type { DemoEngine } from "./find-engine.js";
@@ -22,7 +23,6 @@ export interface DemoStep {
 }
 
 const SERVICE = "web";
-const NANOSECONDS_PER_SECOND = 1e9;
 /**
  * As process 1 of a container, a shell ignores SIGTERM without a trap, and each stop would take the
  * whole grace period.
@@ -100,7 +100,7 @@ function serviceSpec({ engine }: DemoContext): ServiceSpec {
         Image: engine.kind === "docker" ? engine.image.name : "none",
         Command: COMMAND,
       },
-      RestartPolicy: { Condition: "any", Delay: NANOSECONDS_PER_SECOND },
+      RestartPolicy: { Condition: "any", Delay: SECOND_NS },
       Placement: { Constraints: ["node.role==worker"] },
     },
     Mode: { Replicated: { Replicas: 6 } },

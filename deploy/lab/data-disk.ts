@@ -4,14 +4,13 @@
  */
 import { existsSync, renameSync, truncateSync, writeFileSync } from "node:fs";
 
+import { GIB } from "../../shared/model/bytes.js";
 import { installMissing } from "../provision/packages.mjs";
 import { commandInHost, type HostContext } from "./host-command.js";
 import type { DataFileSystem, HostSettings } from "./host-settings.js";
 import { LabError } from "./lab-error.js";
 import type { LabHost } from "./layout.js";
 import { runProgram } from "./run-program.js";
-
-const GIB = 2 ** 30;
 
 const TOOLS = {
   xfs: { name: "xfsprogs", files: ["/usr/sbin/mkfs.xfs", "/sbin/mkfs.xfs"] },

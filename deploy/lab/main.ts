@@ -183,8 +183,11 @@ async function up(flags: UpFlags): Promise<void> {
   const { signal } = interruptible();
   try {
     const laboratory = await Laboratory.up({
-      ...{ ...flags, dir: dir(), lifetime: "kept" },
-      ...{ signal, log: say },
+      ...flags,
+      dir: dir(),
+      lifetime: "kept",
+      signal,
+      log: say,
     });
     say(formatUsage(laboratory));
   } catch (error) {

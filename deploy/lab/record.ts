@@ -62,7 +62,9 @@ export function writeFirstRecord(
   mkdirSync(dir, { recursive: true });
   const record: LabRecord = {
     ...settings,
-    ...{ format: FORMAT, made: "half", folder: found ? "found" : "made" },
+    format: FORMAT,
+    made: "half",
+    folder: found ? "found" : "made",
   };
   writeRecord(dir, record);
   return record;

@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
 
+import { onAbort } from "../../shared/async/signals.js";
 import { sendSignal } from "../provision/processes.mjs";
 import { LabError } from "./lab-error.js";
 
@@ -57,15 +58,14 @@ export function runForResult(
     for (const name of ["stdout", "stderr"] as const) {
       child[name].setEncoding("utf8").on("data", (text: string) => (output[name] += text));
     }
-    const abort = (): void => {
+    const unlisten = onAbort(signal, () => {
       if (child.pid !== undefined) sendSignal(-child.pid, "SIGKILL"); // the whole process group
-    };
-    signal?.addEventListener("abort", abort, { once: true });
+    });
     child.on("error", (cause) => {
       reject(new LabError(`${program} cannot be run: ${cause.message}`, { cause }));
     });
     child.on("close", (code, killedBy) => {
-      signal?.removeEventListener("abort", abort);
+      unlisten();
       if (signal?.aborted === true) reject(signal.reason as Error);
       else resolve({ status: code ?? exitStatusOf(killedBy), ...output });
     });

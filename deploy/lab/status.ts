@@ -61,7 +61,8 @@ export async function inspectLab(lab: Laboratory): Promise<HostStatus[]> {
     lab.hosts.map(async (host) => {
       const { name, address } = host;
       return {
-        ...{ name, address },
+        name,
+        address,
         link: links.get(name) ?? "off",
         cutOffFrom: blocked.get(name) ?? [],
         runs: runs(lab, name),

@@ -13,7 +13,9 @@ export function runTool(
 ): string {
   const env = { ...process.env, LC_ALL: "C", ...options.env };
   const { error, status, stderr, stdout } = spawnSync(program, args, {
-    ...{ ...options, env, encoding: "utf8" },
+    ...options,
+    env,
+    encoding: "utf8",
   });
   if (error !== undefined)
     throw new PackageError(

@@ -9,6 +9,7 @@
 import type { AddressInfo, Socket } from "node:net";
 import { createServer, type Server, type TLSSocket } from "node:tls";
 
+import { pause } from "../../shared/async/signals.js";
 import { createCertificateRequest } from "../../shared/certificate-request.js";
 import {
   ClusterError,
@@ -17,6 +18,7 @@ import {
 } from "../../shared/errors/cluster-error.js";
 import { type ClientCertificate, isAccepted } from "../../shared/model/client-certificate.js";
 import type { Cluster } from "../../shared/model/cluster.js";
+import { DAY_MS } from "../../shared/model/time.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { addressOfPeer } from "../../shared/rpc/caller.js";
@@ -44,7 +46,6 @@ const HANDSHAKE_TIMEOUT_MS = 10_000;
 const CHECK_PERIOD_MS = 1_000;
 /** For a client without access to send a request and read why it is refused. */
 const REFUSAL_TIMEOUT_MS = 5_000;
-const DAY_MS = 86_400_000;
 const CERTIFICATE_LIFE_MS = 90 * DAY_MS;
 /** The certificate is only kept in memory, and replaced long before it ends. */
 const RENEWED_AFTER_MS = 30 * DAY_MS;
@@ -128,7 +129,7 @@ export class RemoteListener {
       await this.#renewCertificate();
       for (const [socket, client] of this.#connections)
         if (client !== undefined && !hasAccess(client)) socket.destroy();
-      await this.#options.clock.sleep(CHECK_PERIOD_MS, signal).catch(() => undefined);
+      await pause(this.#options.clock, CHECK_PERIOD_MS, signal);
     }
   }
 

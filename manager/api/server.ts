@@ -133,7 +133,14 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
         distributionHeaders(request, path, host);
       const server = new ApiFrontend({
         diskUsage,
-        ...{ own, passThrough, attachments, taskContainers, events, engineHeaders, clock, logger },
+        own,
+        passThrough,
+        attachments,
+        taskContainers,
+        events,
+        engineHeaders,
+        clock,
+        logger,
         ...(host.monitoring && { monitoring: host.monitoring }),
         localClient: localClient(host.hostname),
         audit: new RequestAudit(recorder),

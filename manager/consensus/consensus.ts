@@ -5,6 +5,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 
+import { pause } from "../../shared/async/signals.js";
 import { Measurements } from "../../shared/metrics/measurements.js";
 import type { Cluster } from "../../shared/model/cluster.js";
 import type { Network } from "../../shared/model/network.js";
@@ -153,7 +154,7 @@ export class Consensus {
     const isVoter = (): boolean => votersOf(this.log.status.membership).includes(this.memberId);
     const endMs = this.#clock.nowMs() + VOTER_TIMEOUT_MS;
     while (!isVoter() && !signal.aborted && this.#clock.nowMs() < endMs) {
-      await this.#clock.sleep(VOTER_POLL_MS, signal).catch(() => undefined);
+      await pause(this.#clock, VOTER_POLL_MS, signal);
     }
   }
 

@@ -2,6 +2,7 @@
  * The dispatcher during one term of leadership: the agents' sessions, and what they are sent when
  * the store changes. All state is discarded at the end of the term.
  */
+import { abortable } from "../../shared/async/signals.js";
 import {
   FailedPreconditionError,
   NoLeaderError,
@@ -37,7 +38,6 @@ import { NodeProber } from "./node-prober.js";
 import { NodeWriter, type NodeWriterOptions } from "./node-writer.js";
 import { receiveMessages } from "./receive-messages.js";
 import { StatusWriter } from "./status-writer.js";
-import { untilAborted } from "./until-aborted.js";
 
 export interface DispatcherOptions
   extends
@@ -224,7 +224,7 @@ export class DispatcherTerm {
     const host = { periodMs, engineReported: engine };
     const { state, message } = this.#liveness.sessionStarted(nodeId, host, clock.nowMs());
     this.#prober.sessionStarted(nodeId, hello);
-    await untilAborted(
+    await abortable(
       this.#nodeWriter.register(nodeId, { address, ...(description && { description }) }),
       connection.signal,
     );

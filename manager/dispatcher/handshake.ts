@@ -1,10 +1,10 @@
 /** The start of an agent's session: its first message, and whether this manager may lead it. */
+import { abortable } from "../../shared/async/signals.js";
 import { InvalidArgumentError, NoLeaderError } from "../../shared/errors/cluster-error.js";
 import { compareFences, type Fence } from "../../shared/model/fence.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { AgentMessage } from "../../shared/rpc/dispatcher-messages.js";
 import type { StreamPurpose } from "../../shared/rpc/stream-target.js";
-import { untilAborted } from "./until-aborted.js";
 
 /** Timeout for the first message of a stream. */
 const HELLO_TIMEOUT_MS = 5_000;
@@ -27,7 +27,7 @@ export async function receiveHello(
     controller.abort(new InvalidArgumentError("no hello received after the stream was opened"));
   });
   try {
-    const first = await untilAborted(messages.next(), controller.signal);
+    const first = await abortable(messages.next(), controller.signal);
     if (first.done === true || first.value.kind !== "hello") {
       throw new InvalidArgumentError("the first message of a session must be hello");
     }

@@ -2,6 +2,8 @@
  * Checks periodically which nodes are alive, and writes their changed states to the store. Exists
  * for one term of leadership.
  */
+import { pause } from "../../shared/async/signals.js";
+import { Wakeup } from "../../shared/async/wakeup.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { heartbeatPeriodMs } from "./core/heartbeat-period.js";
 import { CHECK_PERIOD_MS } from "./core/stall-compensated-clock.js";
@@ -35,7 +37,7 @@ export class NodeMonitor {
   readonly #restartingDaemons: RestartingDaemons;
   #heartbeatPeriodMs: number;
   #lastCheckMs = 0;
-  #wake: () => void = () => undefined;
+  readonly #wakeup = new Wakeup();
 
   constructor(options: NodeMonitorOptions) {
     this.#options = options;
@@ -50,8 +52,6 @@ export class NodeMonitor {
   }
 
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const wake = (): void => this.#wake();
-    signal.addEventListener("abort", wake, { once: true });
     for (let periodMs = CHECK_PERIOD_MS; ;) {
       await this.#untilNextCheck(periodMs, signal);
       if (signal.aborted) return;
@@ -62,7 +62,7 @@ export class NodeMonitor {
   }
 
   heartbeatReceived(): void {
-    if (this.#options.clock.nowMs() - this.#lastCheckMs >= EARLY_CHECK_MS) this.#wake();
+    if (this.#options.clock.nowMs() - this.#lastCheckMs >= EARLY_CHECK_MS) this.#wakeup.wake();
   }
 
   /**
@@ -70,7 +70,7 @@ export class NodeMonitor {
    * probes, whose rate must stay bounded.
    */
   foundUnreachable(): void {
-    if (this.#options.liveness.suspects.length === 1) this.#wake();
+    if (this.#options.liveness.suspects.length === 1) this.#wakeup.wake();
   }
 
   /** Starts the timeout of a node that has not connected in this term. */
@@ -105,15 +105,8 @@ export class NodeMonitor {
   async #untilNextCheck(limitMs: number, signal: AbortSignal): Promise<void> {
     if (signal.aborted) return;
     const { clock, liveness } = this.#options;
-    await new Promise<void>((resolve) => {
-      const timer = clock.after(limitMs, resolve);
-      this.#wake = () => {
-        timer.cancel();
-        resolve();
-      };
-    });
-    if (liveness.hasStalled(clock.nowMs()))
-      await clock.sleep(CATCH_UP_MS, signal).catch(() => undefined);
+    await this.#wakeup.waitAtMost(clock, limitMs, signal);
+    if (liveness.hasStalled(clock.nowMs())) await pause(clock, CATCH_UP_MS, signal);
   }
 
   #currentPeriodMs(): number {

@@ -1,4 +1,5 @@
 /** Handles an agent's messages after its hello: heartbeats and reports. */
+import { abortable } from "../../shared/async/signals.js";
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { AgentMessage } from "../../shared/rpc/dispatcher-messages.js";
@@ -9,7 +10,6 @@ import type { NodeMonitor } from "./node-monitor.js";
 import type { NodeProber } from "./node-prober.js";
 import type { NodeWriter } from "./node-writer.js";
 import type { StatusWriter } from "./status-writer.js";
-import { untilAborted } from "./until-aborted.js";
 
 /** Number of unstored reports per agent after which no further message is read. */
 const MAX_UNSTORED_REPORTS = 16;
@@ -31,7 +31,7 @@ export function receiveMessages(
   handlers: MessageHandlers,
 ): Promise<void> {
   // Once per session: a listener per message would cost more than handling a heartbeat.
-  return untilAborted(handleMessages(connection, messages, handlers), connection.signal);
+  return abortable(handleMessages(connection, messages, handlers), connection.signal);
 }
 
 async function handleMessages(

@@ -2,6 +2,8 @@
  * Writes reported task statuses to the store: all reports of all agents within 50 ms form one
  * proposal. An invalid report is dropped without affecting the others.
  */
+import { pause } from "../../shared/async/signals.js";
+import { Wakeup } from "../../shared/async/wakeup.js";
 import { ClusterError, type ErrorCode, NoLeaderError } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import type { Clock } from "../../shared/ports/clock.js";
@@ -42,7 +44,7 @@ export class StatusWriter {
   /** At most one per task; reports of unknown tasks are dropped before. */
   readonly #reports = new PendingReports();
   #waiters: Waiter[] = [];
-  #wake: () => void = () => undefined;
+  readonly #wakeup = new Wakeup();
   #ended = false;
 
   constructor(options: StatusWriterOptions) {
@@ -61,26 +63,21 @@ export class StatusWriter {
     if (this.#reports.size === 0) return Promise.resolve();
     return new Promise((resolve, reject) => {
       this.#waiters.push({ resolve, reject });
-      this.#wake();
+      this.#wakeup.wake();
     });
   }
 
   /** Runs until `signal` aborts; pending calls of `add` are then rejected. */
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const wake = (): void => {
-      this.#wake();
-    };
-    signal.addEventListener("abort", wake);
     try {
       for (;;) {
-        await this.#untilReports(signal);
-        await this.#sleep(BATCH_DELAY_MS, signal);
+        if (this.#reports.size === 0) await this.#wakeup.wait(signal);
+        await pause(this.#clock, BATCH_DELAY_MS, signal);
         if (signal.aborted) break;
         await this.#writeAll();
-        await this.#sleep(WRITE_PERIOD_MS - BATCH_DELAY_MS, signal);
+        await pause(this.#clock, WRITE_PERIOD_MS - BATCH_DELAY_MS, signal);
       }
     } finally {
-      signal.removeEventListener("abort", wake);
       this.#ended = true;
       for (const { reject } of this.#waiters.splice(0)) reject(termEnded());
     }
@@ -96,21 +93,6 @@ export class StatusWriter {
         "rejected a task status that this node may not report",
       );
     }
-  }
-
-  #untilReports(signal: AbortSignal): Promise<void> {
-    if (signal.aborted || this.#reports.size > 0) return Promise.resolve();
-    return new Promise((resolve) => {
-      this.#wake = () => {
-        this.#wake = () => undefined;
-        resolve();
-      };
-    });
-  }
-
-  async #sleep(delayMs: number, signal: AbortSignal): Promise<void> {
-    // If aborted, the loop's condition ends it.
-    await this.#clock.sleep(delayMs, signal).catch(() => undefined);
   }
 
   async #writeAll(): Promise<void> {

@@ -4,6 +4,9 @@
  * not correctness, and failures are retried with exponential backoff. One key is never reconciled
  * concurrently.
  */
+import { onAbort } from "../../shared/async/signals.js";
+import { Wakeup } from "../../shared/async/wakeup.js";
+import { backOffMs } from "../../shared/model/back-off.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 
@@ -17,10 +20,8 @@ export interface ControlLoopOptions<Key extends string> {
   readonly reconcile: (key: Key, signal: AbortSignal) => Promise<void>;
 }
 
-/** Delay after the first failure, doubled with each further one. */
-const RETRY_FIRST_MS = 50;
-/** Maximum delay: a lasting fault must not flood the log, but its end must be noticed soon. */
-const RETRY_LIMIT_MS = 5_000;
+/** A lasting fault must not flood the log, but its end must be noticed soon. */
+const RETRY = { firstMs: 50, limitMs: 5_000 };
 
 export class ControlLoop<Key extends string> {
   readonly #options: ControlLoopOptions<Key>;
@@ -28,7 +29,7 @@ export class ControlLoop<Key extends string> {
   readonly #later = new Map<Key, { readonly dueMs: number; readonly timer: Timer }>();
   readonly #failures = new Map<Key, number>();
   readonly #active = new Set<Key>();
-  readonly #idle = new Set<() => void>();
+  readonly #wakeup = new Wakeup();
 
   constructor(options: ControlLoopOptions<Key>) {
     this.#options = options;
@@ -36,7 +37,7 @@ export class ControlLoop<Key extends string> {
 
   enqueue(key: Key): void {
     this.#ready.add(key);
-    this.#wakeOne();
+    this.#wakeup.wakeOne();
   }
 
   /** Enqueues `key` after `delayMs`; the earlier of two delays for one key counts. */
@@ -59,13 +60,13 @@ export class ControlLoop<Key extends string> {
 
   /** Runs until aborted, then resolves: no reconciler of this loop is active after that. */
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const wakeAll = (): void => this.#idle.forEach((wake) => wake());
-    signal.addEventListener("abort", wakeAll);
+    // One listener for all workers costs less than one for each wait.
+    const unlisten = onAbort(signal, () => this.#wakeup.wake());
     const { concurrency = 1 } = this.#options;
     try {
       await Promise.all(Array.from({ length: concurrency }, () => this.#work(signal)));
     } finally {
-      signal.removeEventListener("abort", wakeAll);
+      unlisten();
       for (const { timer } of this.#later.values()) timer.cancel();
       this.#later.clear();
     }
@@ -75,14 +76,14 @@ export class ControlLoop<Key extends string> {
     while (!signal.aborted) {
       const key = this.#takeNext();
       if (key === undefined) {
-        await this.#untilWoken(signal);
+        await this.#wakeup.wait();
         continue;
       }
       this.#active.add(key);
       await this.#reconcile(key, signal);
       this.#active.delete(key);
       // Enqueued again in the meantime: another worker may take it now.
-      if (this.#ready.has(key)) this.#wakeOne();
+      if (this.#ready.has(key)) this.#wakeup.wakeOne();
     }
   }
 
@@ -95,24 +96,6 @@ export class ControlLoop<Key extends string> {
     return undefined;
   }
 
-  #wakeOne(): void {
-    for (const wake of this.#idle) {
-      wake();
-      return;
-    }
-  }
-
-  #untilWoken(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        this.#idle.delete(wake);
-        resolve();
-      };
-      this.#idle.add(wake);
-      if (signal.aborted) wake();
-    });
-  }
-
   async #reconcile(key: Key, signal: AbortSignal): Promise<void> {
     try {
       await this.#options.reconcile(key, signal);
@@ -121,7 +104,7 @@ export class ControlLoop<Key extends string> {
       if (signal.aborted) return;
       const failures = (this.#failures.get(key) ?? 0) + 1;
       this.#failures.set(key, failures);
-      const delayMs = Math.min(RETRY_LIMIT_MS, RETRY_FIRST_MS * 2 ** (failures - 1));
+      const delayMs = backOffMs(RETRY, failures);
       this.#options.logger.warn(
         { loop: this.#options.name, key, error, failures, delayMs },
         "reconcile failed; retrying",

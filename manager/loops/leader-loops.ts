@@ -3,8 +3,7 @@
  * leads. Each term gets new loops, and those of the previous term have all ended before, so that a
  * deposed leader no longer acts.
  */
-import { setMaxListeners } from "node:events";
-
+import { runConcurrently } from "../../shared/async/run-concurrently.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Leadership } from "../raft/replicated-log.js";
 
@@ -66,24 +65,14 @@ export class LeaderLoops {
   }
 }
 
-/** A loop that fails stops all others; the first failure is thrown once every loop has ended. */
-async function runWhileLeader(
-  loops: readonly LeaderLoop[],
-  leadershipLost: AbortSignal,
-): Promise<void> {
-  const failed = new AbortController();
-  const signal = AbortSignal.any([leadershipLost, failed.signal]);
-  setMaxListeners(0, signal); // one for each loop
-  const ends = await Promise.allSettled(
-    loops.map(async (loop) => {
-      try {
-        await loop.run({ signal });
-      } catch (cause) {
-        if (leadershipLost.aborted) return;
-        failed.abort(cause);
-        throw new Error(`the ${loop.name} failed`, { cause });
-      }
-    }),
+/** A loop that fails stops all others. @throws the first failure, once every loop has ended */
+function runWhileLeader(loops: readonly LeaderLoop[], leadershipLost: AbortSignal): Promise<void> {
+  const run = (loop: LeaderLoop, signal: AbortSignal): Promise<void> =>
+    loop.run({ signal }).catch((cause: unknown) => {
+      if (!leadershipLost.aborted) throw new Error(`the ${loop.name} failed`, { cause });
+    });
+  return runConcurrently(
+    leadershipLost,
+    loops.map((loop) => (signal) => run(loop, signal)),
   );
-  for (const end of ends) if (end.status === "rejected") throw end.reason;
 }

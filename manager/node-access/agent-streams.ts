@@ -3,12 +3,13 @@
  * always connect to agents, so the leader passes the request on in the agent's session, and the agent
  * connects.
  */
+import { GrowingTimeout } from "../../shared/async/growing-timeout.js";
+import { abortable } from "../../shared/async/signals.js";
 import {
   ClusterError,
   FailedPreconditionError,
   UnavailableError,
 } from "../../shared/errors/cluster-error.js";
-import { GrowingTimeout } from "../../shared/growing-timeout.js";
 import { newId, type NodeId } from "../../shared/model/ids.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Random } from "../../shared/ports/random.js";
@@ -18,7 +19,6 @@ import type { RpcServer } from "../../shared/rpc/rpc-server.js";
 import type { RpcStream } from "../../shared/rpc/rpc-stream.js";
 import type { ConnectAgentRequest, StreamPurpose } from "../../shared/rpc/stream-target.js";
 import type { Dispatcher } from "../dispatcher/dispatcher.js";
-import { untilAborted } from "../dispatcher/until-aborted.js";
 import type { LeaderClient } from "../forward/leader-client.js";
 
 /** For the connection of the agent, and for its first message. */
@@ -110,10 +110,10 @@ export class AgentStreams<Up, Down> {
       const handleLocally = (): Promise<Nothing> => this.#connectAgent(request);
       // Not repeated: the agent may already be connecting.
       const call = { method, request, handleLocally, idempotent: "no" } as const;
-      await untilAborted(leader.call(call), signal).catch((error: unknown) => {
+      await abortable(leader.call(call), signal).catch((error: unknown) => {
         throw this.#explainOldLeader(error);
       });
-      const stream = await untilAborted(opened, AbortSignal.any([signal, timeout.signal]));
+      const stream = await abortable(opened, AbortSignal.any([signal, timeout.signal]));
       allowed.succeeded(clock.nowMs() - startedMs);
       if (allowed.ms === CONNECT_TIMEOUT.firstMs) this.#timeouts.delete(nodeId);
       return stream;
@@ -142,7 +142,7 @@ export class AgentStreams<Up, Down> {
   ): Promise<{ readonly first: Up; readonly streamId: string }> {
     const timeout = this.#timeout(CONNECT_TIMEOUT.firstMs, "the agent did not identify its stream");
     try {
-      const first = await untilAborted(messages.next(), timeout.signal);
+      const first = await abortable(messages.next(), timeout.signal);
       if (first.done !== true) {
         const streamId = this.#protocol.streamIdOf(first.value);
         if (streamId !== undefined) return { first: first.value, streamId };

@@ -1,7 +1,7 @@
 /** Streams of agents to this manager whose messages are for one user each, such as lines of a log. */
+import { abortable } from "../../shared/async/signals.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import type { RpcServer } from "../../shared/rpc/rpc-server.js";
-import { untilAborted } from "../dispatcher/until-aborted.js";
 import {
   type AgentStreamProtocol,
   AgentStreams,
@@ -37,7 +37,7 @@ export class MessageStreams<Up, Down> {
       send: (message) => stream.send(message),
       drained: () => stream.drained(),
       next: async (until) => {
-        const next = await untilAborted(messages.next(), until);
+        const next = await abortable(messages.next(), until);
         return next.done === true ? undefined : next.value;
       },
       close,

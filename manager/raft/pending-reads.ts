@@ -3,6 +3,7 @@
  * a time. It is retried if no answer arrives (a leader that fails loses it), but a late answer still
  * counts. The reads resolve once this member has applied the returned index.
  */
+import { onAbort } from "../../shared/async/signals.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import type { ReadState } from "./core/member-state.js";
 
@@ -49,17 +50,16 @@ export class PendingReads {
       const read = {
         firstRequest: this.#sentCount + 1,
         resolve: (index: number): void => {
-          signal.removeEventListener("abort", abort);
+          unlisten();
           resolve(index);
         },
       };
-      const abort = (): void => {
+      const unlisten = onAbort(signal, () => {
         this.#next.delete(read);
         this.#current?.reads.delete(read);
         for (const { reads } of this.#confirmed) reads.delete(read);
         reject(signal.reason as Error);
-      };
-      signal.addEventListener("abort", abort, { once: true });
+      });
       this.#next.add(read);
       this.#sendNext();
     });

@@ -92,7 +92,9 @@ export class CommandWriter {
     const { format } = this;
     const audit = this.#audit;
     const command = {
-      ...{ format, ...this.#header, changes: this.#changes },
+      format,
+      ...this.#header,
+      changes: this.#changes,
       ...(audit.length > 0 && { audit }),
     };
     this.#writer.uint(COMMAND.format, format);

@@ -3,9 +3,7 @@
  * commands (`batches.ts`).
  */
 import { ClusterError } from "../../shared/errors/cluster-error.js";
-
-const KIB = 1024;
-const MIB = 1024 * KIB;
+import { KIB, MIB } from "../../shared/model/bytes.js";
 
 /**
  * Size of one log entry. etcd and SwarmKit use 1.5 MiB too: the largest object that Docker accepts

@@ -3,6 +3,8 @@
  * local manager and renews the certificate. Retries until done; a newer role replaces the one in
  * progress.
  */
+import { pause } from "../../shared/async/signals.js";
+import { Wakeup } from "../../shared/async/wakeup.js";
 import type { NodeRole } from "../../shared/model/node.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
@@ -26,7 +28,7 @@ const RETRY_MS = 500;
 export class RoleReconciler {
   readonly #options: RoleReconcilerOptions;
   #desired: NodeRole | undefined;
-  #wake: () => void = () => undefined;
+  readonly #wakeup = new Wakeup();
 
   constructor(options: RoleReconcilerOptions) {
     this.#options = options;
@@ -34,17 +36,16 @@ export class RoleReconciler {
 
   setDesiredRole(role: NodeRole): void {
     this.#desired = role;
-    this.#wake();
+    this.#wakeup.wake();
   }
 
   /** Runs until aborted; resolves once all work has ended. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#options;
-    signal.addEventListener("abort", () => this.#wake());
     while (!signal.aborted) {
       const role = this.#desired;
       if (role === undefined || this.#hasRole(role)) {
-        await this.#waitForChange(signal);
+        await this.#wakeup.wait(signal);
         continue;
       }
       try {
@@ -52,16 +53,9 @@ export class RoleReconciler {
         logger.info({ role }, "role changed");
       } catch (error) {
         logger.warn({ role, error }, "role change failed; retrying");
-        await clock.sleep(RETRY_MS, signal).catch(() => undefined);
+        await pause(clock, RETRY_MS, signal);
       }
     }
-  }
-
-  #waitForChange(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      this.#wake = resolve;
-      if (signal.aborted) resolve();
-    });
   }
 
   #hasRole(role: NodeRole): boolean {

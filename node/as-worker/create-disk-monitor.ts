@@ -39,7 +39,11 @@ export function createDiskMonitor(context: DiskMonitorContext): DiskMonitor {
       logger,
     });
   return new DiskMonitor({
-    ...{ folders, limits: diskLimits, onChange, clock, logger },
+    folders,
+    limits: diskLimits,
+    onChange,
+    clock,
+    logger,
     ...(images && { images }),
   });
 }

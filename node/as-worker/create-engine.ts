@@ -78,8 +78,14 @@ export function createEngine(
     logger,
   });
   const engine = new DockerEngine({
-    ...{ identity, socketPath: engineSocket, network, apiSocket, pulledImages, volumes },
-    ...{ clock, logger },
+    identity,
+    socketPath: engineSocket,
+    network,
+    apiSocket,
+    pulledImages,
+    volumes,
+    clock,
+    logger,
     ...(plane && { plane }),
     ...(host.measurements && { measurements: host.measurements }),
   });

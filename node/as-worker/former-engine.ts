@@ -5,6 +5,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 
+import { pause } from "../../shared/async/signals.js";
 import type { AgentStorage } from "../../worker/agent/agent-storage.js";
 import { TaskDb } from "../../worker/agent/task-db.js";
 import { unavailable } from "../../worker/network/core/network-capability.js";
@@ -59,7 +60,7 @@ export class FormerEngine {
   /** Until nothing is left, or `signal` aborts. */
   async removeWhenAvailable(signal: AbortSignal): Promise<void> {
     do {
-      await this.#options.clock.sleep(RETRY_MS, signal).catch(() => undefined);
+      await pause(this.#options.clock, RETRY_MS, signal);
       if (signal.aborted) return;
     } while ((await this.remove(signal)) === "failed");
   }

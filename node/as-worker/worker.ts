@@ -2,6 +2,8 @@
  * This host as a worker: the engine that runs its tasks, its part of the cluster's networks, the
  * users' containers on them, and the agent.
  */
+import { runConcurrently } from "../../shared/async/run-concurrently.js";
+import { onAbort } from "../../shared/async/signals.js";
 import type { GenericResource } from "../../shared/docker-api/resources.js";
 import { EngineClient } from "../../shared/engine-client.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
@@ -19,7 +21,6 @@ import type { AgentStorage } from "../../worker/agent/agent-storage.js";
 import type { AttachmentReconciler } from "../../worker/agent/attachment-reconciler.js";
 import { dispatcherConnector, reachHost } from "../../worker/agent/dispatcher-client.js";
 import type { SessionState } from "../../worker/agent/manager-sessions.js";
-import { runConcurrently } from "../../worker/agent/run-concurrently.js";
 import type { ApiSocket } from "../../worker/api-socket/api-socket.js";
 import { ContainerApi } from "../../worker/container-api/container-api.js";
 import { TunnelConnector } from "../../worker/container-api/tunnel-connector.js";
@@ -122,7 +123,9 @@ export class Worker {
     this.#listening = network && new ListeningPorts(clock, () => this.#agent.hostChanged());
     const host = createEngine(kind, {
       identity: { clusterId, nodeId, hostname },
-      ...{ engineSocket, socketPath, dataDir },
+      engineSocket,
+      socketPath,
+      dataDir,
       network: capability,
       ...(network && { plane: network }),
       onVolumesChanged: () => this.#agent.hostChanged(),
@@ -153,7 +156,8 @@ export class Worker {
       reportUsage(engine, clock, AbortSignal.timeout(USAGE_TIMEOUT_MS)),
     );
     this.#tunnels = new TunnelConnector({
-      ...{ identity, clock },
+      identity,
+      clock,
       accept: (socket) => containerApi.accept(socket),
     });
     this.#volumes =
@@ -164,7 +168,10 @@ export class Worker {
           identity: { clusterId, nodeId },
           list: host.volumes,
         }),
-        ...{ trust, clock, logger, random: options.random.fork("volumes") },
+        trust,
+        clock,
+        logger,
+        random: options.random.fork("volumes"),
       });
     this.#agent = this.#createAgent(options, host);
   }
@@ -234,7 +241,7 @@ export class Worker {
   async run(signal: AbortSignal): Promise<void> {
     await this.#apiSocket?.resume();
     const unsubscribe = this.#identity.onRenewed(() => this.#agent.hostChanged());
-    signal.addEventListener("abort", unsubscribe, { once: true });
+    onAbort(signal, unsubscribe);
     await runConcurrently(signal, [
       (until) => this.#agent.run({ signal: until }),
       async (until) => await this.#network?.run(until),

@@ -4,12 +4,12 @@
  * ever, since the first host of a cluster may start last.
  */
 import type { SwarmLifecycle } from "../../manager/api/api-host.js";
+import { retry } from "../../shared/async/retry.js";
 import { ClusterError, UnavailableError } from "../../shared/errors/cluster-error.js";
 import type { NodeRole } from "../../shared/model/node.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
-import { retry } from "../../shared/retry.js";
 import { founderId, removeFounderId } from "./founder-id.js";
 import { parseJoinDocument } from "./sources/join-document.js";
 import type { JoinSource } from "./sources/join-source.js";
@@ -25,9 +25,8 @@ export interface AutomaticJoinOptions {
   readonly logger: Logger;
 }
 
-const FIRST_RETRY_MS = 500;
 /** Short enough that a new host is ready soon after the others, and cheap for any source. */
-const RETRY_LIMIT_MS = 10_000;
+const RETRY = { firstMs: 500, limitMs: 10_000 };
 /** The same reason is logged again after this time. */
 const REMINDER_MS = 10 * 60_000;
 
@@ -49,8 +48,7 @@ export async function joinAutomatically(
     logged = { reason, atMs };
     logger.warn({ source: source.name, reason }, "not in a cluster yet; retrying");
   };
-  const limits = { firstMs: FIRST_RETRY_MS, limitMs: RETRY_LIMIT_MS };
-  await retry(() => enterCluster(options, signal), { ...options, ...limits, onFailure }, signal);
+  await retry(() => enterCluster(options, signal), { ...options, ...RETRY, onFailure }, signal);
 }
 
 /** @throws ClusterError with the reason why this host is still outside. */

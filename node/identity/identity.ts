@@ -14,6 +14,7 @@ import {
 import { parseJoinToken } from "../../manager/trust/ca/core/join-token.js";
 import { rootDigest } from "../../manager/trust/ca/join-tokens.js";
 import { tlsInfo } from "../../manager/trust/ca/tls-info.js";
+import { pause } from "../../shared/async/signals.js";
 import type { TLSInfo } from "../../shared/docker-api/tls-info.js";
 import {
   FailedPreconditionError,
@@ -214,7 +215,7 @@ export class NodeIdentity implements IdentitySource, LockableIdentity {
         }
       }
       // An abort ends the loop through its condition.
-      await clock.sleep(CHECK_PERIOD_MS, signal).catch(() => undefined);
+      await pause(clock, CHECK_PERIOD_MS, signal);
     }
   }
 }

@@ -3,6 +3,8 @@
  * issued it, then trusts the root that the cluster trusts. Retries until done; newer roots replace
  * those in progress.
  */
+import { pause } from "../../shared/async/signals.js";
+import { Wakeup } from "../../shared/async/wakeup.js";
 import type { TrustedRoots } from "../../shared/model/trusted-roots.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
@@ -23,7 +25,7 @@ const RETRY_MS = 500;
 export class RootFollower {
   readonly #options: RootFollowerOptions;
   #wanted: TrustedRoots | undefined;
-  #wake: () => void = () => undefined;
+  readonly #wakeup = new Wakeup();
 
   constructor(options: RootFollowerOptions) {
     this.#options = options;
@@ -31,17 +33,16 @@ export class RootFollower {
 
   follow(roots: TrustedRoots): void {
     this.#wanted = roots;
-    this.#wake();
+    this.#wakeup.wake();
   }
 
   /** Runs until aborted; resolves once all work has ended. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock, identity, logger } = this.#options;
-    signal.addEventListener("abort", () => this.#wake());
     while (!signal.aborted) {
       const roots = this.#wanted;
       if (roots === undefined || identity.follows(roots)) {
-        await this.#waitForChange(signal);
+        await this.#wakeup.wait(signal);
         continue;
       }
       try {
@@ -49,16 +50,9 @@ export class RootFollower {
       } catch (error) {
         if (error === signal.reason) return;
         logger.warn({ error }, "cannot follow the cluster's root certificate yet; retrying");
-        await clock.sleep(RETRY_MS, signal).catch(() => undefined);
+        await pause(clock, RETRY_MS, signal);
       }
     }
-  }
-
-  #waitForChange(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      this.#wake = resolve;
-      if (signal.aborted) resolve();
-    });
   }
 
   async #apply({ issuerPem, rootPem, spreadMs }: TrustedRoots, signal: AbortSignal): Promise<void> {

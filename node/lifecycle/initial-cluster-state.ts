@@ -53,7 +53,10 @@ export function initialClusterState(
     cluster: {
       id: clusterId,
       ...times,
-      ...{ spec, authority, joinTokens, dataPath },
+      spec,
+      authority,
+      joinTokens,
+      dataPath,
       epoch: FIRST_EPOCH,
       ...(unlockKey !== undefined && { unlockKey, unlockKeyUnseen: true }),
     },

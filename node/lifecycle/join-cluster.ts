@@ -1,7 +1,7 @@
 /** Obtains this host's identity from the first manager that responds. */
+import type { GrowingTimeout } from "../../shared/async/growing-timeout.js";
 import type { SwarmJoinRequest } from "../../shared/docker-api/swarm-spec.js";
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
-import type { GrowingTimeout } from "../../shared/growing-timeout.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { joinCluster, type NodeIdentity } from "../identity/identity.js";

@@ -1,10 +1,10 @@
 /** Calls managers in turn, skipping unreachable ones. */
+import { GrowingTimeout } from "../../shared/async/growing-timeout.js";
 import {
   ClusterError,
   type ErrorCode,
   UnavailableError,
 } from "../../shared/errors/cluster-error.js";
-import { GrowingTimeout } from "../../shared/growing-timeout.js";
 import type { Logger } from "../../shared/ports/logger.js";
 
 /**

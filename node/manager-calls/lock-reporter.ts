@@ -2,6 +2,7 @@
  * Tells the other managers that this one is locked, so that their users see why it is missing. Without
  * its private key it cannot call them as a node of the cluster.
  */
+import { pause } from "../../shared/async/signals.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { REPORT_LOCKED } from "../../shared/rpc/ca-rpc.js";
@@ -36,6 +37,6 @@ export async function reportLocked(
   };
   while (!signal.aborted) {
     await Promise.all(managers().map(report));
-    await clock.sleep(PERIOD_MS, signal).catch(() => undefined);
+    await pause(clock, PERIOD_MS, signal);
   }
 }

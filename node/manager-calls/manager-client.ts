@@ -1,6 +1,6 @@
 /** Calls any of the cluster's managers with the identity of this node. */
 import type { Manager } from "../../manager/manager.js";
-import type { GrowingTimeout } from "../../shared/growing-timeout.js";
+import type { GrowingTimeout } from "../../shared/async/growing-timeout.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { ISSUE, type IssueRequest, type IssueResponse } from "../../shared/rpc/ca-rpc.js";

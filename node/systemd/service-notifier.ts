@@ -7,6 +7,7 @@
  */
 import { execFile } from "node:child_process";
 
+import { pause } from "../../shared/async/signals.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 
@@ -52,7 +53,7 @@ export class ServiceNotifier {
     while (!signal.aborted) {
       if (await isAlive(periodMs)) await this.#send("WATCHDOG=1");
       else this.#logger.warn({}, "skepd does not respond to itself; no message to the watchdog");
-      await this.#clock.sleep(periodMs, signal).catch(() => undefined);
+      await pause(this.#clock, periodMs, signal);
     }
   }
 

@@ -12,6 +12,7 @@
  */
 import type { Static, TSchema } from "@sinclair/typebox";
 
+import { NS_PER_MS, SECOND_NS } from "../model/time.js";
 import { canonicalForm } from "./canonical-form.js";
 import type { ContainerSpec } from "./container-spec.js";
 import type { EndpointSpec } from "./endpoint.js";
@@ -24,17 +25,14 @@ import {
 import { SwarmSpec } from "./swarm-spec.js";
 import type { RestartPolicy, TaskSpec } from "./task-spec.js";
 
-const NS_PER_MS = 1e6;
-const NS_PER_S = 1e9;
-
-const RESTART_DELAY_NS = 5 * NS_PER_S;
-const UPDATE_MONITOR_NS = 5 * NS_PER_S;
-const STOP_GRACE_PERIOD_NS = 10 * NS_PER_S;
+const RESTART_DELAY_NS = 5 * SECOND_NS;
+const UPDATE_MONITOR_NS = 5 * SECOND_NS;
+const STOP_GRACE_PERIOD_NS = 10 * SECOND_NS;
 /** Docker's is 5 s; a tenth of it detects lost hosts within seconds. */
 const HEARTBEAT_PERIOD_NS = 500 * NS_PER_MS;
 /** Longer than the cycle of a host that repeatedly fails shortly after its start. */
-const REBALANCE_COOL_DOWN_NS = 60 * NS_PER_S;
-const NODE_CERT_EXPIRY_NS = 90 * 24 * 3600 * NS_PER_S;
+const REBALANCE_COOL_DOWN_NS = 60 * SECOND_NS;
+const NODE_CERT_EXPIRY_NS = 90 * 24 * 3600 * SECOND_NS;
 
 /** The default for an absent update config. */
 const ONE_AT_A_TIME: RollbackConfig = { Parallelism: 1 };
@@ -147,10 +145,10 @@ const DEFAULT_SWARM_SPEC = {
     TaskHistoryRetentionLimit: 5,
     PlacementStrategy: "spread",
     Rebalance: { When: "on-request", Parallelism: 1, CoolDown: REBALANCE_COOL_DOWN_NS },
-    RestartBackOff: { FreeRestarts: 5, First: NS_PER_S, Limit: 60 * NS_PER_S },
-    NodeAvoidance: { Failures: 5, Within: 300 * NS_PER_S },
-    OrphanAfter: 24 * 3600 * NS_PER_S,
-    StopPatience: 60 * NS_PER_S,
+    RestartBackOff: { FreeRestarts: 5, First: SECOND_NS, Limit: 60 * SECOND_NS },
+    NodeAvoidance: { Failures: 5, Within: 300 * SECOND_NS },
+    OrphanAfter: 24 * 3600 * SECOND_NS,
+    StopPatience: 60 * SECOND_NS,
   },
   Raft: {
     SnapshotInterval: 10_000,
@@ -161,9 +159,9 @@ const DEFAULT_SWARM_SPEC = {
   },
   Dispatcher: {
     HeartbeatPeriod: HEARTBEAT_PERIOD_NS,
-    SilenceLimit: 3 * NS_PER_S,
-    SessionLimit: 30 * NS_PER_S,
-    EngineLimit: 10 * NS_PER_S,
+    SilenceLimit: 3 * SECOND_NS,
+    SessionLimit: 30 * SECOND_NS,
+    EngineLimit: 10 * SECOND_NS,
   },
   CAConfig: { NodeCertExpiry: NODE_CERT_EXPIRY_NS },
   EncryptionConfig: { AutoLockManagers: false },

@@ -55,7 +55,10 @@ export type PortStatus = Static<typeof PortStatus>;
 export const TaskStatus = reply(
   { Timestamp, State: TaskState },
   {
-    ...{ Message: Text, Err: Text, ContainerStatus, PortStatus },
+    Message: Text,
+    Err: Text,
+    ContainerStatus,
+    PortStatus,
     /** Extension: its node is down, so `State` is only the last one that was reported. */
     NodeDown: Flag,
   },

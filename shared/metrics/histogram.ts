@@ -1,4 +1,5 @@
 /** Durations, counted by the smallest bucket that they fit into. */
+import { SECOND_MS } from "../model/time.js";
 import type { Metric, Sample } from "./core/metric.js";
 import { type LabelValues, Series } from "./series.js";
 
@@ -19,8 +20,6 @@ interface Distribution {
   sumMs: number;
 }
 
-const MS_PER_SECOND = 1_000;
-
 export class Histogram<const Labels extends readonly string[]> implements Metric {
   readonly type = "histogram";
   readonly name: string;
@@ -40,7 +39,7 @@ export class Histogram<const Labels extends readonly string[]> implements Metric
 
   observeMs(durationMs: number, ...labels: LabelValues<Labels>): void {
     const distribution = this.#series.of(labels);
-    const seconds = durationMs / MS_PER_SECOND;
+    const seconds = durationMs / SECOND_MS;
     let at = 0;
     while (seconds > (this.#buckets[at] ?? Infinity)) at++;
     distribution.counts[at] = (distribution.counts[at] ?? 0) + 1;
@@ -56,7 +55,7 @@ export class Histogram<const Labels extends readonly string[]> implements Metric
       });
       return [
         ...buckets,
-        { suffix: "_sum", labels, value: sumMs / MS_PER_SECOND },
+        { suffix: "_sum", labels, value: sumMs / SECOND_MS },
         { suffix: "_count", labels, value: count },
       ];
     });

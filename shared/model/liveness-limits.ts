@@ -1,5 +1,6 @@
 /** Timeouts after which a node counts as down, from the cluster's spec. */
 import type { DispatcherConfig } from "../docker-api/swarm-spec.js";
+import { NS_PER_MS } from "./time.js";
 
 export interface LivenessLimits {
   /** Without any message; at least three heartbeat periods are always allowed. */
@@ -30,8 +31,6 @@ export const DEFAULT_LIVENESS_LIMITS: LivenessLimits = {
   closedMs: CLOSED_LIMIT_MS,
   engineMs: ENGINE_LIMIT_MS,
 };
-
-const NS_PER_MS = 1e6;
 
 export function livenessLimits(config: DispatcherConfig = {}): LivenessLimits {
   const { SilenceLimit, SessionLimit, EngineLimit } = config;

@@ -4,6 +4,8 @@ import type { Node } from "./node.js";
 import { isPlaced, type Task } from "./task.js";
 import { isTerminal } from "./task-state.js";
 
+export const NANO_CPUS_PER_CPU = 1e9;
+
 export interface Resources {
   readonly nanoCpus: number;
   readonly memoryBytes: number;

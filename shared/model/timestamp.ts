@@ -2,8 +2,8 @@
  * Points in time as users write them for `--since`, `--until` and the filter `until`: a duration
  * before now, seconds since 1970, or a date, in the forms that Docker accepts.
  */
+import { NS_PER_MS } from "./time.js";
 
-const NS_PER_MS = 1_000_000n;
 const NS_DIGITS = 9;
 
 const MS_PER_UNIT: Readonly<Record<string, number>> = {
@@ -53,7 +53,7 @@ export function formatUnixTime(ns: bigint): string {
 }
 
 export function msToNs(ms: number): bigint {
-  return BigInt(Math.round(ms)) * NS_PER_MS;
+  return BigInt(Math.round(ms)) * BigInt(NS_PER_MS);
 }
 
 function nanoseconds({ fraction = "" }: Readonly<Record<string, string | undefined>>): bigint {

@@ -4,8 +4,8 @@
  * uses protobufjs, and tests compare the output of both.
  */
 import { assert, AssertionError } from "../errors/assert.js";
+import { KIB } from "../model/bytes.js";
 
-const KIB = 1024;
 const FIRST_BYTES = 4 * KIB;
 
 const VARINT = 0;

@@ -9,6 +9,7 @@ import {
   type ServiceError,
 } from "@grpc/grpc-js";
 
+import { onAbort } from "../async/signals.js";
 import { UnavailableError } from "../errors/cluster-error.js";
 import type { Clock } from "../ports/clock.js";
 import { CancelQueue } from "./cancel-queue.js";
@@ -126,7 +127,7 @@ export class RpcClient {
         (error: ServiceError | null, response?: Response) => {
           ended();
           timer.cancel();
-          signal?.removeEventListener("abort", cancel);
+          unlisten();
           if (error === null) resolve(response as Response);
           else if (signal?.aborted === true) reject(signal.reason as Error);
           else if (timedOut) reject(this.#timeoutError(timeoutMs));
@@ -141,7 +142,7 @@ export class RpcClient {
         timedOut = true;
         cancel();
       });
-      signal?.addEventListener("abort", cancel, { once: true });
+      const unlisten = onAbort(signal, cancel);
     });
   }
 
@@ -167,12 +168,11 @@ export class RpcClient {
       (bytes: Buffer) => method.response.decode(bytes),
     );
     const stream = new ClientDuplexStreamAdapter<Up, Down>(call, this.address, this.#resets);
-    const cancel = (): void => {
-      stream.cancel();
-    };
-    signal?.addEventListener("abort", cancel, { once: true });
-    stream.ended.addEventListener("abort", () => signal?.removeEventListener("abort", cancel));
-    stream.ended.addEventListener("abort", connection.begin());
+    onAbort(
+      stream.ended,
+      onAbort(signal, () => stream.cancel()),
+    );
+    onAbort(stream.ended, connection.begin());
     return stream;
   }
 

@@ -16,6 +16,7 @@ import {
   setLogVerbosity,
 } from "@grpc/grpc-js";
 
+import { Wakeup } from "../async/wakeup.js";
 import { assert } from "../errors/assert.js";
 import { ClusterError, UnavailableError } from "../errors/cluster-error.js";
 import type { ClusterId, NodeId } from "../model/ids.js";
@@ -309,12 +310,12 @@ function authorizedCaller(call: { getAuthContext(): AuthContext }): Caller {
  */
 function received<Up>(call: ServerDuplexStream<Up, unknown>): AsyncIterable<Up> {
   const over = new AbortController();
-  let wake: () => void = () => undefined;
-  call.on("readable", () => wake());
+  const wakeup = new Wakeup();
+  call.on("readable", () => wakeup.wake());
   for (const event of ["end", "error", "close", "cancelled"]) {
     call.on(event, () => {
       over.abort();
-      wake();
+      wakeup.wake();
     });
   }
   return (async function* () {
@@ -322,7 +323,7 @@ function received<Up>(call: ServerDuplexStream<Up, unknown>): AsyncIterable<Up> 
       const message = call.read() as Up | null;
       if (message !== null) yield message;
       else if (over.signal.aborted) return;
-      else await new Promise<void>((resolve) => (wake = resolve));
+      else await wakeup.wait();
     }
   })();
 }

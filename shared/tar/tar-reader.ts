@@ -121,7 +121,9 @@ export class TarReader {
     this.#extensionBytes = 0;
     const { path, linkpath, uid, gid, ...attributes } = others;
     this.#handler.entry({
-      ...{ type, size, mode: header.mode },
+      type,
+      size,
+      mode: header.mode,
       name: path ?? header.path,
       uid: Number(uid ?? header.uid),
       gid: Number(gid ?? header.gid),

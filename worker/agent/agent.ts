@@ -8,6 +8,7 @@
  */
 import { setMaxListeners } from "node:events";
 
+import { runConcurrently } from "../../shared/async/run-concurrently.js";
 import type {
   DiskDescription,
   NodeDescription,
@@ -34,7 +35,6 @@ import {
   type ManagerSessionsOptions,
   type SessionState,
 } from "./manager-sessions.js";
-import { runConcurrently } from "./run-concurrently.js";
 import { RunnerSet } from "./runner-set.js";
 import { StatusReporter } from "./status-reporter.js";
 import { stopOptionsOf } from "./task-runner.js";

@@ -8,6 +8,9 @@
  * managers reject is disconnected from the network, because its address may already belong to
  * another.
  */
+import { type Failure, retry, type RetryOptions } from "../../shared/async/retry.js";
+import { runConcurrently } from "../../shared/async/run-concurrently.js";
+import { Wakeup } from "../../shared/async/wakeup.js";
 import {
   ClusterError,
   type ErrorCode,
@@ -23,7 +26,6 @@ import type { NodeNetworks } from "../../shared/model/node-networks.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
-import { type Failure, retry, type RetryOptions } from "../../shared/retry.js";
 import type { AttachResponse } from "../../shared/rpc/attachments-rpc.js";
 import type {
   AttachedContainer,
@@ -31,7 +33,6 @@ import type {
 } from "../engine/docker/attached-containers.js";
 import type { EngineAttachment } from "../engine/docker/overlay-networks.js";
 import type { TaskDnsConfig } from "../network/network-plane.js";
-import { waitForEvent } from "../network/wait-for-event.js";
 import { AttachedNamespaces } from "./attached-namespaces.js";
 import {
   planAttachments,
@@ -39,7 +40,6 @@ import {
   type Release,
   servingAttachments,
 } from "./core/plan-attachments.js";
-import { runConcurrently } from "./run-concurrently.js";
 
 /** Calls to the managers, retried on another one where necessary. */
 export interface AttachmentClient {
@@ -104,7 +104,7 @@ export class AttachmentReconciler {
   /** The networks for which the engine's unused ones were last pruned. */
   #prunedFor = "";
   #isTriggered = true;
-  #wake: () => void = () => undefined;
+  readonly #wakeup = new Wakeup();
 
   constructor(options: AttachmentReconcilerOptions) {
     this.#options = options;
@@ -129,7 +129,7 @@ export class AttachmentReconciler {
   /** Triggers a reconciliation. */
   trigger(): void {
     this.#isTriggered = true;
-    this.#wake();
+    this.#wakeup.wake();
   }
 
   /**
@@ -236,21 +236,13 @@ export class AttachmentReconciler {
     for (;;) {
       await retry(reconcile, this.#retryOptions(RETRY_LIMIT_MS, onFailure), signal);
       await clock.sleep(DEBOUNCE_MS, signal);
-      await this.#untilTriggered(signal);
+      if (!this.#isTriggered) await this.#wakeup.waitAtMost(clock, RESYNC_PERIOD_MS, signal);
     }
   }
 
   #retryOptions(limitMs: number, onFailure: RetryOptions["onFailure"]): RetryOptions {
     const { clock, random } = this.#options;
     return { clock, random, firstMs: RETRY_FIRST_MS, limitMs, onFailure };
-  }
-
-  async #untilTriggered(signal: AbortSignal): Promise<void> {
-    if (this.#isTriggered) return;
-    await waitForEvent(this.#options.clock, RESYNC_PERIOD_MS, signal, (wake) => {
-      this.#wake = wake;
-      return () => (this.#wake = () => undefined);
-    });
   }
 
   async #reconcile(signal: AbortSignal): Promise<void> {

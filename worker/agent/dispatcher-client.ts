@@ -4,6 +4,7 @@
  */
 import { connect } from "node:net";
 
+import { onAbort } from "../../shared/async/signals.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { ClientTrust } from "../../shared/rpc/credentials.js";
@@ -24,9 +25,7 @@ export function dispatcherConnector(
     // A reused client would apply its own back-off on top of the agent's.
     const client = new RpcClient({ address, trust, clock, keepalive: "heartbeats" });
     const stream = client.open(SESSION);
-    stream.ended.addEventListener("abort", () => {
-      client.close();
-    });
+    onAbort(stream.ended, () => client.close());
     return stream;
   };
 }
@@ -41,10 +40,10 @@ export function reachHost(address: string, signal: AbortSignal): Promise<string>
     signal.throwIfAborted();
     const { host, port } = parseHostPort(address);
     const socket = connect({ host, port });
-    const abandon = (): void => {
-      socket.destroy(signal.reason as Error);
-    };
-    signal.addEventListener("abort", abandon, { once: true });
+    socket.once(
+      "close",
+      onAbort(signal, () => socket.destroy(signal.reason as Error)),
+    );
     socket.once("connect", () => {
       const local = socket.localAddress ?? "";
       socket.destroy();
@@ -54,9 +53,6 @@ export function reachHost(address: string, signal: AbortSignal): Promise<string>
       const Failure = NO_ROUTE.includes(cause.code ?? "") ? UnreachableError : UnavailableError;
       if (signal.aborted) reject(signal.reason as Error);
       else reject(new Failure(`${address}: ${cause.message}`, { cause }));
-    });
-    socket.once("close", () => {
-      signal.removeEventListener("abort", abandon);
     });
   });
 }

@@ -5,15 +5,17 @@
  */
 import { setMaxListeners } from "node:events";
 
+import { GrowingTimeout } from "../../shared/async/growing-timeout.js";
+import { retry } from "../../shared/async/retry.js";
+import { childController } from "../../shared/async/signals.js";
+import { Wakeup } from "../../shared/async/wakeup.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
-import { GrowingTimeout } from "../../shared/growing-timeout.js";
 import type { EngineHealth } from "../../shared/model/engine-health.js";
 import type { TaskId } from "../../shared/model/ids.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
-import { retry } from "../../shared/retry.js";
 import type { Engine } from "../engine/engine.js";
 
 /** Limit of the delay between attempts to reconnect. The engine is local: polling it is cheap. */
@@ -39,9 +41,8 @@ export interface EngineMonitorOptions {
 
 export class EngineMonitor {
   readonly #options: EngineMonitorOptions;
-  #resolveFirstResult: () => void = () => undefined;
-  /** Resolves after the first success or failure. */
-  readonly #firstResult = new Promise<void>((resolve) => (this.#resolveFirstResult = resolve));
+  #hasResult = false;
+  readonly #results = new Wakeup();
   readonly #pingTimeout = new GrowingTimeout(PING_TIMEOUT);
   #lastCheckMs: number;
   #health: EngineHealth = { kind: "away", reason: "no response since the agent started" };
@@ -62,11 +63,7 @@ export class EngineMonitor {
 
   /** Resolves once the engine has answered or failed for the first time, or after `timeoutMs`. */
   async waitForFirstResult(limitMs: number, signal: AbortSignal): Promise<void> {
-    const { clock } = this.#options;
-    const controller = new AbortController();
-    const wait = clock.sleep(limitMs, AbortSignal.any([signal, controller.signal]));
-    void this.#firstResult.then(() => controller.abort());
-    await wait.catch(() => undefined);
+    if (!this.#hasResult) await this.#results.waitAtMost(this.#options.clock, limitMs, signal);
     signal.throwIfAborted();
   }
 
@@ -85,9 +82,7 @@ export class EngineMonitor {
   /** Forwards events. @throws when the engine becomes unavailable */
   async #forwardEvents(signal: AbortSignal): Promise<never> {
     const { engine, taskChanged, resync } = this.#options;
-    const silent = new AbortController();
-    const end = (): void => silent.abort(signal.reason);
-    signal.addEventListener("abort", end, { once: true });
+    using silent = childController(signal);
     setMaxListeners(0, silent.signal);
     const pings = this.#pingPeriodically(silent);
     try {
@@ -102,7 +97,6 @@ export class EngineMonitor {
       silent.signal.throwIfAborted();
       throw new EngineUnavailableError("the engine ended its event stream");
     } finally {
-      signal.removeEventListener("abort", end);
       silent.abort(new Error("reconnecting to the engine"));
       await pings;
     }
@@ -138,7 +132,8 @@ export class EngineMonitor {
     const { logger, onHealth } = this.#options;
     const before = this.#health;
     this.#health = health;
-    this.#resolveFirstResult();
+    this.#hasResult = true;
+    this.#results.wake();
     if (health.kind === "answers") {
       if (before.kind === "answers") return;
       logger.info({}, "engine available");

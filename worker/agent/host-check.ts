@@ -4,7 +4,8 @@
  * early. One connection stays open beyond that: only if it is accepted late does the timeout grow,
  * which it therefore does on a slow link and not during a partition.
  */
-import { GrowingTimeout } from "../../shared/growing-timeout.js";
+import { GrowingTimeout } from "../../shared/async/growing-timeout.js";
+import { childController } from "../../shared/async/signals.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { UnreachableError } from "./agent-errors.js";
 
@@ -34,9 +35,7 @@ export class HostCheck {
     const { clock, checkReachable } = this.#options;
     signal.throwIfAborted();
     const [startedMs, timeoutMs] = [clock.nowMs(), this.#timeout.ms];
-    const connection = new AbortController();
-    const end = (): void => connection.abort(signal.reason);
-    signal.addEventListener("abort", end, { once: true });
+    using connection = childController(signal);
     const accepted = checkReachable(this.#address, connection.signal);
     let timeOut: () => void;
     // Two timers of half the length: after a stall of this process, a connection accepted meanwhile
@@ -57,7 +56,6 @@ export class HostCheck {
       this.#timeout.succeeded(clock.nowMs() - startedMs);
     } finally {
       timer.cancel();
-      signal.removeEventListener("abort", end);
     }
   }
 

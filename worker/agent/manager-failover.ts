@@ -7,6 +7,8 @@
  */
 import { setMaxListeners } from "node:events";
 
+import { childController } from "../../shared/async/signals.js";
+import { Wakeup } from "../../shared/async/wakeup.js";
 import type { Timer } from "../../shared/ports/clock.js";
 import {
   FirstResponseTimeoutError,
@@ -72,7 +74,7 @@ export class ManagerFailover {
   readonly #hostChecks = new Map<string, HostCheck>();
   #established: OpenAttempt | undefined;
   #responsiveness: Responsiveness = "responsive";
-  #wake: () => void = () => undefined;
+  readonly #wakeup = new Wakeup();
   /** Time spent on unreachable hosts; subtracted from the next delay. */
   #connectingMs = 0;
   /** Set after an attempt that reached no host. */
@@ -94,7 +96,7 @@ export class ManagerFailover {
         signal.throwIfAborted();
         if (this.#failure !== undefined) throw this.#failure.cause;
         if (this.#isSearching) await this.#tryNext(signal);
-        else await Promise.race([this.#established?.ended, this.#nextChange()]);
+        else await this.#untilChange(signal, this.#established?.ended);
       }
     } finally {
       for (const { controller } of this.#attempts.values()) controller.abort(signal.reason);
@@ -125,15 +127,13 @@ export class ManagerFailover {
     if (this.#attempts.has(attempt.address)) return;
     const { ended } = this.#start(attempt, signal);
     // An overloaded single manager is not tried at another of its addresses at the same time.
-    if (this.#options.selector.isSingleManager) await Promise.race([ended, this.#nextChange()]);
+    if (this.#options.selector.isSingleManager) await this.#untilChange(signal, ended);
     else await this.#sleep(NEXT_ATTEMPT_DELAY_MS, signal, ended);
   }
 
   #start(attempt: ConnectionAttempt, signal: AbortSignal): OpenAttempt {
     const { address } = attempt;
-    const controller = new AbortController();
-    const end = (): void => controller.abort(signal.reason);
-    signal.addEventListener("abort", end, { once: true });
+    const controller = childController(signal);
     const { clock } = this.#options;
     const scheduleRecheck = (): Timer =>
       clock.after(RECHECK_MS + this.#queueDelayMs, () => {
@@ -144,7 +144,7 @@ export class ManagerFailover {
     let recheck = scheduleRecheck();
     const ended: Promise<void> = this.#runAttempt(attempt, controller.signal).finally(() => {
       recheck.cancel();
-      signal.removeEventListener("abort", end);
+      controller[Symbol.dispose]();
       this.#attempts.delete(address);
       if (this.#established?.address === address) this.#established = undefined;
     });
@@ -189,7 +189,7 @@ export class ManagerFailover {
     this.#responsiveness = "responsive";
     this.#abortOthers(address);
     onEstablished(address);
-    this.#wake();
+    this.#wakeup.wake();
   }
 
   #responsivenessChanged(address: string, responsiveness: Responsiveness): void {
@@ -202,7 +202,7 @@ export class ManagerFailover {
       void this.#endIfPartitioned(this.#established);
     } else selector.connected(address);
     if (responsiveness === "responsive") this.#abortOthers(address);
-    this.#wake();
+    this.#wakeup.wake();
   }
 
   /**
@@ -248,7 +248,7 @@ export class ManagerFailover {
       this.#options.onEnded(address, cause, outcome);
     } catch (failure) {
       this.#failure = { cause: failure };
-      this.#wake();
+      this.#wakeup.wake();
     }
   }
 
@@ -260,16 +260,17 @@ export class ManagerFailover {
 
   /** Sleeps until the delay has passed, `attempt` has ended, or a session's state has changed. */
   async #sleep(delayMs: number, signal: AbortSignal, attempt?: Promise<void>): Promise<void> {
-    const controller = new AbortController();
-    const slept = this.#options.clock.sleep(delayMs, AbortSignal.any([signal, controller.signal]));
-    const waits = [slept.catch(() => undefined), this.#nextChange()];
-    await Promise.race(attempt === undefined ? waits : [...waits, attempt]);
-    controller.abort();
+    using sleep = childController(signal);
+    const changed = this.#wakeup.waitAtMost(this.#options.clock, delayMs, sleep.signal);
+    await Promise.race(attempt === undefined ? [changed] : [changed, attempt]);
+    sleep.abort();
     signal.throwIfAborted();
   }
 
-  /** Resolves when a manager sends its welcome, becomes silent or responds again. */
-  #nextChange(): Promise<void> {
-    return new Promise((resolve) => (this.#wake = resolve));
+  /** Until `attempt` has ended, or a manager sends its welcome, becomes silent or responds again. */
+  async #untilChange(signal: AbortSignal, attempt: Promise<void> | undefined): Promise<void> {
+    using wait = childController(signal);
+    await Promise.race([attempt, this.#wakeup.wait(wait.signal)]);
+    wait.abort();
   }
 }

@@ -3,12 +3,11 @@
  * that the agents of a failed manager spread over the remaining ones; the manager whose session has
  * just broken comes last. Backs off only after all of them have failed.
  */
+import { backOffMs } from "../../shared/model/back-off.js";
 import type { Random } from "../../shared/ports/random.js";
 
-/** First delay after a round in which all managers failed, doubled with each further round. */
-const BACKOFF_FIRST_MS = 100;
-/** Maximum delay: an agent reconnects within a second of its manager's return. */
-const BACKOFF_LIMIT_MS = 900;
+/** After a round in which all managers failed. An agent reconnects within a second of their return. */
+const BACK_OFF = { firstMs: 100, limitMs: 900 };
 /** Random delay before each attempt, so that a thousand agents do not connect at the same time. */
 const JITTER_MS = 100;
 /**
@@ -85,7 +84,7 @@ export class ManagerSelector {
     let delayMs = this.#random.below(JITTER_MS);
     if (this.#round.length === 0) {
       this.#round = this.#shuffled();
-      const backoffMs = Math.min(BACKOFF_LIMIT_MS, BACKOFF_FIRST_MS * 2 ** (this.#rounds - 1));
+      const backoffMs = backOffMs(BACK_OFF, this.#rounds);
       if (this.#rounds > 0) delayMs = backoffMs / 2 + this.#random.below(backoffMs / 2);
       this.#rounds++;
     }

@@ -2,6 +2,7 @@
  * The task runners of this node: one per assigned or leftover task, removed when nothing is left of
  * the task. Holds back new launches until a complete assignment has arrived.
  */
+import { whenAborted } from "../../shared/async/signals.js";
 import type { TaskId } from "../../shared/model/ids.js";
 import type { TaskStatus } from "../../shared/model/task.js";
 import { ABSENT } from "../engine/core/observation.js";
@@ -49,12 +50,8 @@ export class RunnerSet {
    * @throws the error of a runner.
    */
   async run(signal: AbortSignal): Promise<void> {
-    const aborted = new Promise<void>((resolve) => {
-      if (signal.aborted) resolve();
-      else signal.addEventListener("abort", () => resolve(), { once: true });
-    });
     try {
-      await Promise.race([aborted, this.#failed]);
+      await Promise.race([whenAborted(signal), this.#failed]);
     } finally {
       this.#isStopped = true;
       for (const { stop } of this.#runners.values()) stop.abort(signal.reason);

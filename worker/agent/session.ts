@@ -3,6 +3,7 @@
  * its fence is lower than one already seen. `run` always ends by throwing the reason, which is
  * logged.
  */
+import { onAbort } from "../../shared/async/signals.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import type { AssignmentSet, TaskDependencies } from "../../shared/model/assignment.js";
@@ -130,11 +131,8 @@ export class Session {
   /** @throws always: a ClusterError with the reason of the end, or the signal's reason. */
   async run(signal: AbortSignal): Promise<never> {
     const { stream, hello, reporter } = this.#options;
-    const end = (): void => {
-      stream.cancel();
-    };
-    signal.addEventListener("abort", end, { once: true });
-    this.#controller.signal.addEventListener("abort", end, { once: true });
+    const unlisten = onAbort(signal, () => stream.cancel());
+    onAbort(this.#controller.signal, () => stream.cancel());
     try {
       signal.throwIfAborted();
       stream.send({ kind: "hello", ...hello, ...this.#sentHost });
@@ -151,7 +149,7 @@ export class Session {
       this.#controller.signal.throwIfAborted();
       throw cause;
     } finally {
-      signal.removeEventListener("abort", end);
+      unlisten();
       this.#silenceTimer?.cancel();
       this.#heartbeatTimer?.cancel();
       // Only one session at a time is established; this may be another attempt.

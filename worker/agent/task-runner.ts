@@ -4,16 +4,19 @@
  * trigger the next round. While the engine is unavailable the task's state is unknown and the
  * runner retries; only a refusal by the engine fails the task.
  */
+import { type Failure, retry } from "../../shared/async/retry.js";
+import { childController } from "../../shared/async/signals.js";
+import { Wakeup } from "../../shared/async/wakeup.js";
 import { isBug } from "../../shared/errors/bugs.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError, TaskRefusedError } from "../../shared/errors/engine-errors.js";
 import type { TaskId } from "../../shared/model/ids.js";
 import type { TaskStatus } from "../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
+import { NS_PER_MS } from "../../shared/model/time.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
-import { type Failure, retry } from "../../shared/retry.js";
 import type { TaskObservation } from "../engine/core/observation.js";
 import type { Engine, StopOptions, TaskRun } from "../engine/engine.js";
 import type { Assignment } from "./core/apply-assignments.js";
@@ -26,11 +29,9 @@ import {
 } from "./core/task-machine.js";
 
 /** Delay after the engine did not answer; a trigger ends it early. */
-const RETRY_FIRST_MS = 100;
-const RETRY_LIMIT_MS = 5_000;
+const RETRY = { firstMs: 100, limitMs: 5_000 };
 /** Docker's default where the spec sets none. */
 const DEFAULT_GRACE_MS = 10_000;
-const NANOSECONDS_PER_MS = 1e6;
 
 /** Dependencies of a runner. */
 export interface RunnerPorts {
@@ -58,7 +59,7 @@ export class TaskRunner {
   #eventsSeen = 0;
   /** Counts triggers: a decision older than the last trigger is made again. */
   #triggers = 0;
-  #wake: () => void = () => undefined;
+  readonly #wakeup = new Wakeup();
   #preparing: AbortController | undefined;
 
   /** @param observed the known state of the container; undefined if it must be inspected first. */
@@ -99,7 +100,7 @@ export class TaskRunner {
   /** An input of the state machine changed, such as whether launches are allowed. */
   trigger(): void {
     this.#triggers++;
-    this.#wake();
+    this.#wakeup.wake();
   }
 
   /**
@@ -109,9 +110,11 @@ export class TaskRunner {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, random } = this.#ports;
     const options = {
-      ...{ clock, random, firstMs: RETRY_FIRST_MS, limitMs: RETRY_LIMIT_MS },
+      ...RETRY,
+      clock,
+      random,
       onFailure: (cause: unknown, { delayMs }: Failure) => this.#stepFailed(cause, delayMs),
-      wait: (delayMs: number) => this.#untilTriggered(this.#triggers, signal, delayMs),
+      wait: (delayMs: number) => this.#wakeup.waitAtMost(clock, delayMs, signal),
     };
     try {
       while ((await retry(() => this.#advance(signal), options, signal)) === "more");
@@ -126,8 +129,8 @@ export class TaskRunner {
     try {
       const step = await this.#decide(signal);
       if (step.kind === "forget") return "done";
-      if (step.kind === "wait") await this.#untilTriggered(triggers, signal);
-      else await this.#execute(step, signal);
+      if (step.kind !== "wait") await this.#execute(step, signal);
+      else if (this.#triggers === triggers) await this.#wakeup.wait(signal);
     } catch (cause) {
       this.#observed = undefined;
       if (!(cause instanceof PreemptedError)) throw cause;
@@ -190,17 +193,12 @@ export class TaskRunner {
 
   /** Aborted when the task should no longer run: pulling an image may take minutes. */
   async #prepare(signal: AbortSignal): Promise<TaskObservation> {
-    const preparing = new AbortController();
-    const abandon = (): void => {
-      preparing.abort(signal.reason);
-    };
-    signal.addEventListener("abort", abandon, { once: true });
+    using preparing = childController(signal);
     this.#preparing = preparing;
     try {
       return await this.#ports.engine.prepare(this.#taskRun(), preparing.signal);
     } finally {
       this.#preparing = undefined;
-      signal.removeEventListener("abort", abandon);
     }
   }
 
@@ -239,22 +237,6 @@ export class TaskRunner {
     else logger.warn(fields, "engine operation failed, retrying");
   }
 
-  /** Resolves when there was a trigger after `triggers`, the delay has passed, or `signal` aborts. */
-  #untilTriggered(triggers: number, signal: AbortSignal, delayMs?: number): Promise<void> {
-    if (this.#triggers !== triggers || signal.aborted) return Promise.resolve();
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        timer?.cancel();
-        signal.removeEventListener("abort", wake);
-        this.#wake = () => undefined;
-        resolve();
-      };
-      const timer = delayMs === undefined ? undefined : this.#ports.clock.after(delayMs, wake);
-      signal.addEventListener("abort", wake, { once: true });
-      this.#wake = wake;
-    });
-  }
-
   #taskRun(): TaskRun {
     const { taskId } = this;
     // The state machine prepares only assigned tasks.
@@ -266,7 +248,11 @@ export class TaskRunner {
     }
     const hostPorts = template.hostPorts ?? [];
     return {
-      ...{ taskId, serviceId, slot, template, hostPorts },
+      taskId,
+      serviceId,
+      slot,
+      template,
+      hostPorts,
       ...(networkIds && { networkIds }),
       ...(dependencies && { dependencies }),
       ...(generics && { generics }),
@@ -290,7 +276,7 @@ class PreemptedError extends Error {}
 export function stopOptionsOf(assignment: Assignment | undefined, withinMs?: number): StopOptions {
   const { StopSignal, StopGracePeriod } = assignment?.template?.template.ContainerSpec ?? {};
   const specifiedMs =
-    StopGracePeriod === undefined ? DEFAULT_GRACE_MS : StopGracePeriod / NANOSECONDS_PER_MS;
+    StopGracePeriod === undefined ? DEFAULT_GRACE_MS : StopGracePeriod / NS_PER_MS;
   const graceMs =
     withinMs !== undefined && specifiedMs <= DEFAULT_GRACE_MS
       ? Math.min(specifiedMs, withinMs)

@@ -5,6 +5,7 @@
 import { chmod, chown, mkdir, rm, stat, symlink } from "node:fs/promises";
 import { join, posix, resolve } from "node:path";
 
+import { pause } from "../../shared/async/signals.js";
 import type { Mount } from "../../shared/docker-api/mount.js";
 import { readReplaceableJson, replaceFile } from "../../shared/durable-file.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
@@ -109,7 +110,7 @@ export class ApiSocket {
         throw new EngineUnavailableError(
           `the socket of the API for tasks does not start: see ${join(folder, "log")}`,
         );
-      await clock.sleep(POLL_MS, signal).catch(() => undefined);
+      await pause(clock, POLL_MS, signal);
     }
     const { gid, mode } = await stat(engineSocket);
     await chown(this.#path, UNCHANGED, gid);

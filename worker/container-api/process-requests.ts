@@ -175,7 +175,8 @@ export class ProcessRequests implements ContainerRequests {
 function inspection({ observation, taskId }: TaskRequest): object {
   const Running = observation.kind === "running";
   const State = {
-    ...{ Running, Status: observation.kind },
+    Running,
+    Status: observation.kind,
     Pid: Running ? observation.pid : 0,
     ExitCode: observation.kind === "exited" ? observation.exitCode : 0,
   };

@@ -4,6 +4,7 @@
  */
 import type { Duplex } from "node:stream";
 
+import { whenAborted } from "../../shared/async/signals.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import { bindToStream, openBulkConnection } from "../../shared/rpc/bulk-connection.js";
 import { BULK_WINDOW_BYTES } from "../../shared/rpc/flow-control.js";
@@ -73,10 +74,7 @@ export class TunnelConnector {
 
   /** Resolves when `signal` aborts, which ends all tunnels. */
   async run(signal: AbortSignal): Promise<void> {
-    await new Promise<void>((resolve) => {
-      if (signal.aborted) resolve();
-      else signal.addEventListener("abort", () => resolve(), { once: true });
-    });
+    await whenAborted(signal);
     this.#state = "closed";
     for (const socket of this.#sockets) socket.destroy(signal.reason as Error);
     for (const { client, idleTimer } of this.#connections.values()) {

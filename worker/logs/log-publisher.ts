@@ -4,6 +4,7 @@
  */
 import { setMaxListeners } from "node:events";
 
+import { pause, whenAborted } from "../../shared/async/signals.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
 import type { Clock } from "../../shared/ports/clock.js";
@@ -53,10 +54,7 @@ export class LogPublisher {
 
   /** Resolves when `signal` aborts, which ends all streams. */
   async run(signal: AbortSignal): Promise<void> {
-    await new Promise<void>((resolve) => {
-      if (signal.aborted) resolve();
-      else signal.addEventListener("abort", () => resolve(), { once: true });
-    });
+    await whenAborted(signal);
     this.#closing.abort(signal.reason);
   }
 
@@ -92,7 +90,7 @@ export class LogPublisher {
           return;
         }
       }
-      await clock.sleep(ENGINE_RETRY_MS, ended).catch(() => undefined);
+      await pause(clock, ENGINE_RETRY_MS, ended);
     }
   }
 }

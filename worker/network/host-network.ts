@@ -11,10 +11,13 @@ import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 
+import { pause } from "../../shared/async/signals.js";
+import { Wakeup } from "../../shared/async/wakeup.js";
 import type { NetworkDescription } from "../../shared/docker-api/node-spec.js";
 import { isBug } from "../../shared/errors/bugs.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
+import { backOffMs } from "../../shared/model/back-off.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import type { NodeNetworks } from "../../shared/model/node-networks.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
@@ -36,13 +39,11 @@ import { reattachVeths } from "./overlay/reattach-veths.js";
 import { ConnectionResetter } from "./resets/connection-resetter.js";
 import { TaskFiles } from "./task-files.js";
 import { VipReconciler } from "./vip/vip-reconciler.js";
-import { waitForEvent } from "./wait-for-event.js";
 
 /** Upper bound of a single wait; correctness does not depend on it. */
 const WAIT_LIMIT_MS = 15_000;
 /** Backoff after a failed pass. */
-const RETRY_FIRST_MS = 200;
-const RETRY_LIMIT_MS = 5_000;
+const RETRY = { firstMs: 200, limitMs: 5_000 };
 /** Delay before a failed namespace is programmed again, unless its task has ended. */
 const NAMESPACE_RETRY_MS = 1_000;
 /** An engine changes many rules at once. */
@@ -92,8 +93,8 @@ export class HostNetwork implements NetworkPlane {
   #monitors: TaskMonitors | undefined;
   #failures = 0;
   #retry: Timer | undefined;
-  #wake: () => void = () => undefined;
-  readonly #passWaiters = new Set<() => void>();
+  readonly #requests = new Wakeup();
+  readonly #passes = new Wakeup();
 
   constructor(options: HostNetworkOptions) {
     const { folder, hostResolvConf = HOST_RESOLV_CONF, kernel, logger, nodeId } = options;
@@ -167,11 +168,11 @@ export class HostNetwork implements NetworkPlane {
     const watching = { kernel, clock, signal };
     this.#monitors = new TaskMonitors(watching, (taskId) => {
       this.#checks.hintTask(taskId);
-      this.#wake();
+      this.#requests.wake();
     });
     const onHint = (): void => {
       this.#checks.hintHost();
-      this.#wake();
+      this.#requests.wake();
     };
     const watchingHost = watchHost(watching, {
       desired: () => this.#overlay.desired,
@@ -288,10 +289,10 @@ export class HostNetwork implements NetworkPlane {
         { reason: cause.message, ...(isBug(cause) && { error: cause }) },
         "failed to apply the network state",
       );
-      const delayMs = Math.min(RETRY_LIMIT_MS, RETRY_FIRST_MS * 2 ** this.#failures++);
+      const delayMs = backOffMs(RETRY, ++this.#failures);
       this.#isPassDue = true;
       this.#checks.hintHost();
-      await this.#options.clock.sleep(delayMs, signal).catch(() => undefined);
+      await pause(this.#options.clock, delayMs, signal);
     }
   }
 
@@ -318,7 +319,7 @@ export class HostNetwork implements NetworkPlane {
     this.#onApplied.delete(node);
     this.#resets.observe(node);
     await this.#ingress.applyDeferred(node, [...this.#addresses.pids().values()]);
-    for (const wake of [...this.#passWaiters]) wake();
+    this.#passes.wake();
     await this.#addresses.applyDeferred();
     this.#monitors?.update(this.#addresses.pidsWithRules());
     this.#retry?.cancel();
@@ -348,7 +349,7 @@ export class HostNetwork implements NetworkPlane {
     this.#firewallTimer ??= this.#options.clock.after(FIREWALL_DELAY_MS, () => {
       this.#firewallTimer = undefined;
       this.#isFirewallDue = true;
-      this.#wake();
+      this.#requests.wake();
     });
   }
 
@@ -379,22 +380,16 @@ export class HostNetwork implements NetworkPlane {
 
   #requestPass(): void {
     this.#isPassDue = true;
-    this.#wake();
+    this.#requests.wake();
   }
 
   /** Until a pass is requested, the limit is over, or `signal` aborts. */
   #waitForRequest(limitMs: number, signal: AbortSignal): Promise<void> {
-    return waitForEvent(this.#options.clock, limitMs, signal, (wake) => {
-      this.#wake = wake;
-      return () => (this.#wake = () => undefined);
-    });
+    return this.#requests.waitAtMost(this.#options.clock, limitMs, signal);
   }
 
   /** Until a pass has ended, the limit is over, or `signal` aborts. */
   #waitForPass(signal: AbortSignal, limitMs = WAIT_LIMIT_MS): Promise<void> {
-    return waitForEvent(this.#options.clock, limitMs, signal, (wake) => {
-      this.#passWaiters.add(wake);
-      return () => this.#passWaiters.delete(wake);
-    });
+    return this.#passes.waitAtMost(this.#options.clock, limitMs, signal);
   }
 }

@@ -4,6 +4,7 @@
  */
 import { readFile } from "node:fs/promises";
 
+import { pause } from "../../shared/async/signals.js";
 import { portKey } from "../../shared/model/port-key.js";
 import type { Clock } from "../../shared/ports/clock.js";
 
@@ -30,7 +31,7 @@ export class ListeningPorts {
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await this.read();
-      await this.#clock.sleep(PERIOD_MS, signal).catch(() => undefined);
+      await pause(this.#clock, PERIOD_MS, signal);
     }
   }
 

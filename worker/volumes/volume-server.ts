@@ -4,6 +4,8 @@
  */
 import { setMaxListeners } from "node:events";
 
+import { retry } from "../../shared/async/retry.js";
+import { whenAborted } from "../../shared/async/signals.js";
 import { EngineResponseError } from "../../shared/engine-client.js";
 import {
   ClusterError,
@@ -14,7 +16,6 @@ import {
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
-import { retry } from "../../shared/retry.js";
 import type { ClientTrust } from "../../shared/rpc/credentials.js";
 import { RpcClient } from "../../shared/rpc/rpc-client.js";
 import type { RpcStream } from "../../shared/rpc/rpc-stream.js";
@@ -28,8 +29,7 @@ import {
 import type { VolumeContent } from "./volume-content.js";
 
 /** Between attempts to remove leftovers while the engine is away. */
-const ENGINE_RETRY_MS = 1_000;
-const ENGINE_RETRY_LIMIT_MS = 30_000;
+const ENGINE_RETRY = { firstMs: 1_000, limitMs: 30_000 };
 
 export interface VolumeServerOptions {
   readonly content: Pick<VolumeContent, "read" | "write" | "remove" | "removeLeftovers">;
@@ -69,7 +69,9 @@ export class VolumeServer {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, content, random } = this.#options;
     const options = {
-      ...{ clock, random, firstMs: ENGINE_RETRY_MS, limitMs: ENGINE_RETRY_LIMIT_MS },
+      ...ENGINE_RETRY,
+      clock,
+      random,
       onFailure: (cause: unknown): void => {
         if (!(cause instanceof ClusterError)) throw cause;
       },
@@ -79,10 +81,7 @@ export class VolumeServer {
         if (!signal.aborted) throw error;
       },
     );
-    const ended = new Promise<void>((resolve) => {
-      if (signal.aborted) resolve();
-      else signal.addEventListener("abort", () => resolve(), { once: true });
-    });
+    const ended = whenAborted(signal);
     await Promise.race([ended, this.#cleaned.then(() => ended)]);
     this.#closing.abort(signal.reason);
   }

@@ -9,13 +9,12 @@ import type {
   ResourceRequirements,
   RestartPolicy,
 } from "../../../shared/docker-api/task-spec.js";
+import { NANO_CPUS_PER_CPU } from "../../../shared/model/resources.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
 import { goDuration } from "../../output/human.js";
 import { IMAGE_LABEL } from "../../stack/specs/stack-names.js";
 import type { ComposeSection } from "./compose-volumes.js";
-
-const NANO_CPUS = 1e9;
 
 const DEFAULT_DELAY_NS = 5e9;
 const DEFAULT_MONITOR_NS = 5e9;
@@ -62,7 +61,7 @@ function composeResources({
   Reservations: reserved = {},
 }: ResourceRequirements): ComposeSection | undefined {
   const cpus = (nanoCpus = 0): string | undefined =>
-    nanoCpus === 0 ? undefined : String(nanoCpus / NANO_CPUS);
+    nanoCpus === 0 ? undefined : String(nanoCpus / NANO_CPUS_PER_CPU);
   const { GenericResources: generic = [] } = reserved;
   return undefinedIfEmpty({
     limits: undefinedIfEmpty({

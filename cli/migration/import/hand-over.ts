@@ -112,7 +112,9 @@ async function startInSkep(
   await rollOut(context, {
     stack: undefined,
     services: services.map(({ planned: { name }, spec }) => ({
-      ...{ name, spec, dependencies: [] },
+      name,
+      spec,
+      dependencies: [],
       at: { file: "", line: 0 },
     })),
     progress,

@@ -84,12 +84,19 @@ export function observed(
       return { kind: "failed", reason: joined(verdict.reason, lastError) };
     case "converged":
       return {
-        ...{ kind: "converged", progress: `${progress}, stable`, runningMax },
+        kind: "converged",
+        progress: `${progress}, stable`,
+        runningMax,
         met: observation.tasks.length === 0 ? ALL_CONDITIONS : met,
       };
     case "waiting":
       return {
-        ...{ kind: "deployed", convergence: next, met, progress, runningMax, lastError },
+        kind: "deployed",
+        convergence: next,
+        met,
+        progress,
+        runningMax,
+        lastError,
         ...countCrashes(observation, state.earlierFailures),
       };
   }

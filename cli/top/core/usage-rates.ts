@@ -85,7 +85,12 @@ function taskRow(
 ): TaskRow {
   const { Error: problem = "", Name: name, Node: node = "", Restarts: restarts, Usage } = task;
   return {
-    ...{ name, node, problem, restarts, service: task.Service, state: task.State },
+    name,
+    node,
+    problem,
+    restarts,
+    service: task.Service,
+    state: task.State,
     ...percent(before?.Usage, Usage, overMs),
     ...(Usage !== undefined && { memoryBytes: Usage.MemoryBytes }),
   };
@@ -101,7 +106,9 @@ function nodeRow(
   const overMs = elapsedMs(before, Usage);
   const cpus = Usage?.Cpus ?? 1;
   return {
-    ...{ name, problem, tasks: own.length },
+    name,
+    problem,
+    tasks: own.length,
     state: Availability === "active" ? State : `${State}, ${Availability}`,
     restarts: own.reduce((sum, { Restarts }) => sum + Restarts, 0),
     ...percent(before, Usage, overMs === undefined ? undefined : overMs * cpus),

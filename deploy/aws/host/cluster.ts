@@ -9,10 +9,9 @@ import type { RegistryLogin } from "../../../shared/docker-api/registry.js";
 import type { SystemInfo } from "../../../shared/docker-api/system.js";
 import type { Task } from "../../../shared/docker-api/task.js";
 import { isTerminal, type ObservedState } from "../../../shared/model/task-state.js";
+import { MINUTE_NS } from "../../../shared/model/time.js";
 import { DRAIN_DEADLINE_MINUTES } from "../shared-settings.js";
 import type { ClusterNode } from "./core/leaving-hosts.js";
-
-const NS_PER_MINUTE = 60e9;
 
 /** Methods throw DaemonUnreachableError and DaemonResponseError. */
 export class Cluster {
@@ -66,7 +65,7 @@ export class Cluster {
   }
 
   async drain({ id }: ClusterNode): Promise<void> {
-    const body = { Within: DRAIN_DEADLINE_MINUTES * NS_PER_MINUTE };
+    const body = { Within: DRAIN_DEADLINE_MINUTES * MINUTE_NS };
     await this.client.call("POST", `/skep/v1/nodes/${id}/drain`, { body });
   }
 

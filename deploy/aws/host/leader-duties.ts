@@ -5,6 +5,7 @@
  */
 import { ECRClient, GetAuthorizationTokenCommand } from "@aws-sdk/client-ecr";
 
+import { pause } from "../../../shared/async/signals.js";
 import { UnavailableError } from "../../../shared/errors/cluster-error.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
@@ -63,7 +64,7 @@ export class LeaderDuties {
       const { delayMs, reason } = await this.#attempt(act);
       if (reason !== "" && reason !== problem) logger.warn({ duty, reason }, "failed; retrying");
       problem = reason;
-      await clock.sleep(delayMs, signal).catch(() => undefined);
+      await pause(clock, delayMs, signal);
     }
   }
 

@@ -8,6 +8,7 @@ import {
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import type { ClientCertificate } from "../../../shared/model/client-certificate.js";
 import type { Cluster } from "../../../shared/model/cluster.js";
+import { HOUR_MS, NS_PER_MS } from "../../../shared/model/time.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
@@ -20,8 +21,6 @@ import {
   showCertificate,
 } from "./core/client-certificates.js";
 
-const NANOSECONDS_PER_MS = 1_000_000;
-const HOUR_MS = 3_600_000;
 const YEAR_MS = 365 * 24 * HOUR_MS;
 
 export function serveClientCertificates(app: FastifyInstance, context: ApiContext): void {
@@ -54,7 +53,7 @@ async function issue(
   const { Name: name = "", Role: role, CSR: csr = "", Expiry: expiry = 0 } = sent;
   checkClientName(name);
   if (role === undefined) throw new MalformedRequestError("a client certificate needs a Role");
-  const lifeMs = expiry === 0 ? YEAR_MS : expiry / NANOSECONDS_PER_MS;
+  const lifeMs = expiry === 0 ? YEAR_MS : expiry / NS_PER_MS;
   if (lifeMs < HOUR_MS) throw new MalformedRequestError("Expiry must be an hour or more");
   const nowWallMs = context.clock.wallMs();
   const { issuer, store } = context.host.manager();

@@ -1,8 +1,7 @@
 /** The `until` filter of prune requests. */
+import { NS_PER_MS } from "../../../shared/model/time.js";
 import { parseTimestamp } from "../../../shared/model/timestamp.js";
 import { MalformedRequestError } from "./malformed-request.js";
-
-const NS_PER_MS = 1_000_000n;
 
 /**
  * @param nowMs wall clock
@@ -11,7 +10,7 @@ const NS_PER_MS = 1_000_000n;
  */
 export function parseUntil(text: string, nowMs: number): number {
   const atNs = parseTimestamp(text, nowMs);
-  if (atNs !== undefined) return Number(atNs / NS_PER_MS);
+  if (atNs !== undefined) return Number(atNs / BigInt(NS_PER_MS));
   throw new MalformedRequestError(
     `invalid filter 'until=${text}': must be a duration such as 24h, or a time such as 2026-01-31T10:00:00`,
   );

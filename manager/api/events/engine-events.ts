@@ -2,6 +2,7 @@
  * The events of the host's engine, as the engine wrote them: their times have more digits than a
  * JavaScript number.
  */
+import { pause } from "../../../shared/async/signals.js";
 import { type EngineClient, EngineResponseError } from "../../../shared/engine-client.js";
 import { UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { formatUnixTime } from "../../../shared/model/timestamp.js";
@@ -81,7 +82,7 @@ export class EngineEvents {
         this.#logFailure(error);
         if (error instanceof EngineResponseError) return;
       }
-      await this.#options.clock.sleep(RETRY_MS, signal).catch(() => undefined);
+      await pause(this.#options.clock, RETRY_MS, signal);
     }
   }
 

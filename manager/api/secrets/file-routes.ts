@@ -106,7 +106,9 @@ function serveRotation(app: FastifyInstance, context: ApiContext, kind: FileKind
   app.post(`/skep/v1/${kind.kind}s/:id/rotate`, async (request): Promise<FileRotateResponse> => {
     const { Data, Except: except = [] } = readBody(request, kind, FileRotateRequest);
     return await rotate(context, kind, {
-      ...{ reference: pathId(request), data: readData(Data), except },
+      reference: pathId(request),
+      data: readData(Data),
+      except,
       by: userAgentOf(request),
       client: clientOf(request),
       writer: writerFor(request, context),

@@ -2,6 +2,7 @@
  * Publishes the address of this manager in the replicated state, after a start at another address
  * too.
  */
+import { pause } from "../../../shared/async/signals.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { Clock } from "../../../shared/ports/clock.js";
@@ -46,6 +47,6 @@ export async function publishAddress(
       if (error.code === "member-removed") return;
       logger.warn({ reason: error.message }, "the address of this manager is not published yet");
     }
-    await clock.sleep(RETRY_MS, signal).catch(() => undefined);
+    await pause(clock, RETRY_MS, signal);
   }
 }

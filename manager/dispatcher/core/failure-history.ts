@@ -3,9 +3,9 @@
  * return within a few minutes, a node must stay connected for some time before it counts as ready;
  * the time doubles with each failure.
  */
+import { backOffMs } from "../../../shared/model/back-off.js";
 
-const MIN_WAIT_MS = 1_000;
-const MAX_WAIT_MS = 60_000;
+const WAIT = { firstMs: 1_000, limitMs: 60_000 };
 /** Older failures are ignored. */
 const WINDOW_MS = 300_000;
 /** The waiting time does not double beyond this number of failures. */
@@ -28,6 +28,6 @@ export class FailureHistory {
   waitMs(nowMs: number): number {
     const repetitions = this.count(nowMs) - 1;
     if (repetitions <= 0) return 0;
-    return Math.min(MAX_WAIT_MS, MIN_WAIT_MS * 2 ** (repetitions - 1));
+    return backOffMs(WAIT, repetitions);
   }
 }

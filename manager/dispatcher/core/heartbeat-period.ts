@@ -1,4 +1,5 @@
 /** The heartbeat period of agents: from the cluster's spec, longer in large clusters. */
+import { NS_PER_MS, SECOND_MS } from "../../../shared/model/time.js";
 
 /** Limit for all agents together: more would keep one core of the leader busy. */
 const MAX_HEARTBEATS_PER_SECOND = 1_500;
@@ -6,12 +7,10 @@ const DEFAULT_PERIOD_MS = 500;
 const MIN_PERIOD_MS = 100;
 /** With a longer period failures would be detected too late to be useful. */
 const MAX_PERIOD_MS = 60_000;
-const NANOSECONDS_PER_MS = 1_000_000;
-const MS_PER_SECOND = 1_000;
 
 /** @param requestedNanoseconds the spec's `Dispatcher.HeartbeatPeriod`. @returns milliseconds. */
 export function heartbeatPeriodMs(nodes: number, requestedNanoseconds: number | undefined): number {
-  const requestedMs = (requestedNanoseconds ?? 0) / NANOSECONDS_PER_MS || DEFAULT_PERIOD_MS;
-  const affordableMs = Math.ceil((nodes * MS_PER_SECOND) / MAX_HEARTBEATS_PER_SECOND);
+  const requestedMs = (requestedNanoseconds ?? 0) / NS_PER_MS || DEFAULT_PERIOD_MS;
+  const affordableMs = Math.ceil((nodes * SECOND_MS) / MAX_HEARTBEATS_PER_SECOND);
   return Math.min(MAX_PERIOD_MS, Math.max(MIN_PERIOD_MS, requestedMs, affordableMs));
 }

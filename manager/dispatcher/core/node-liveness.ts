@@ -6,6 +6,7 @@ import { assertNever } from "../../../shared/errors/assert.js";
 import type { EngineHealth } from "../../../shared/model/engine-health.js";
 import { type LivenessLimits, SILENCE_LIMIT_MS } from "../../../shared/model/liveness-limits.js";
 import type { NodeState } from "../../../shared/model/node.js";
+import { SECOND_MS } from "../../../shared/model/time.js";
 import { FailureHistory } from "./failure-history.js";
 import { SilenceEvidence } from "./silence-evidence.js";
 
@@ -24,7 +25,6 @@ const DISCONNECTED_AFTER_MS = 1_000;
 const FRESH_PERIODS = 2;
 /** Also with a short heartbeat period: a shorter outage must move no task. */
 const SUSPECTED_AFTER_MS = 1_000;
-const MS_PER_SECOND = 1_000;
 
 export interface LivenessStatus {
   readonly state: NodeState;
@@ -307,7 +307,7 @@ export class NodeLiveness {
     const waitMs = this.#failures.waitMs(atMs);
     if (waitMs === 0) return undefined;
     const times = this.#failures.count(atMs);
-    const condition = `ready after ${waitMs / MS_PER_SECOND} s without a failure`;
+    const condition = `ready after ${waitMs / SECOND_MS} s without a failure`;
     const message = `flapping, down ${times} times within minutes: ${condition}`;
     return { untilMs: atMs + waitMs, status: { state: "down", message } };
   }
@@ -353,7 +353,7 @@ function statusWithoutEngine(
   if (atMs - sinceMs < engineMs) {
     return { state: "disconnected", message: `the engine does not answer: ${why}` };
   }
-  const limit = `${engineMs / MS_PER_SECOND} s`;
+  const limit = `${engineMs / SECOND_MS} s`;
   return { state: "down", message: `the engine has not answered for ${limit}: ${why}` };
 }
 

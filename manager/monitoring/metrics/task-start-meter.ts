@@ -2,6 +2,7 @@
  * Measures how long tasks take from the decision that they should run until they run. Runs on the
  * leader: a task that was decided on in an earlier term is not counted.
  */
+import { whenAborted } from "../../../shared/async/signals.js";
 import type { DurationRecorder } from "../../../shared/metrics/histogram.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { Task } from "../../../shared/model/task.js";
@@ -30,10 +31,7 @@ export class TaskStartMeter implements LeaderLoop {
         if (event.type === "task") this.#observe(decidedAtMs, event);
       }
     });
-    await new Promise<void>((resolve) => {
-      if (signal.aborted) resolve();
-      else signal.addEventListener("abort", () => resolve(), { once: true });
-    });
+    await whenAborted(signal);
     watch.close();
   }
 

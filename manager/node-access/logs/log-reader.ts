@@ -4,12 +4,12 @@
  */
 import { setMaxListeners } from "node:events";
 
+import { abortable } from "../../../shared/async/signals.js";
 import { UnavailableError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { LogOptions } from "../../../shared/model/task-log.js";
 import type { Clock } from "../../../shared/ports/clock.js";
-import { untilAborted } from "../../dispatcher/until-aborted.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreReader, StoreWatcher, Watch } from "../../store/store-access.js";
 import {
@@ -53,7 +53,7 @@ export class LogReader {
     setMaxListeners(0, until);
     const reading = new Reading(this.#options, request, until);
     try {
-      await untilAborted(reading.run(), until);
+      await abortable(reading.run(), until);
     } finally {
       reading.close();
       ending.abort(new Error("the logs are read"));

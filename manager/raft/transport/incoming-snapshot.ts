@@ -2,6 +2,7 @@
  * One incoming snapshot transfer: buffers a bounded amount of received data until the listener
  * stores it. It outlives the call that carries it, so that another call can resume it.
  */
+import { Wakeup } from "../../../shared/async/wakeup.js";
 import {
   InvalidArgumentError,
   TryAgainError,
@@ -30,9 +31,9 @@ export class IncomingSnapshot {
   #ended = false;
   #call: AbortController | undefined;
   #abandoned: Timer | undefined;
-  #wakeReader: () => void = () => undefined;
+  readonly #reader = new Wakeup();
   /** Calls that wait for buffer space: the current one, and some that are already over. */
-  readonly #writers: (() => void)[] = [];
+  readonly #writers = new Wakeup();
 
   constructor(begin: SnapshotBegin, listener: PeerListener, clock: Clock) {
     this.#begin = begin;
@@ -102,9 +103,9 @@ export class IncomingSnapshot {
     this.#buffer.push(piece);
     this.#bufferBytes += data.length;
     this.#have++;
-    this.#wakeReader();
+    this.#reader.wake();
     while (this.#bufferBytes >= BUFFER_BYTES) {
-      await new Promise<void>((resolve) => this.#writers.push(resolve));
+      await this.#writers.wait();
     }
     this.#throwIfFailed();
   }
@@ -117,7 +118,7 @@ export class IncomingSnapshot {
       throw error;
     }
     this.#ended = true;
-    this.#wakeReader();
+    this.#reader.wake();
   }
 
   fail(error: Error): void {
@@ -126,16 +127,12 @@ export class IncomingSnapshot {
     this.#bufferBytes = 0;
     this.#abandoned?.cancel();
     this.#call?.abort(error);
-    this.#wakeReader();
-    this.#wakeWriters();
+    this.#reader.wake();
+    this.#writers.wake();
   }
 
   #throwIfFailed(): void {
     if (this.#failure !== undefined) throw this.#failure;
-  }
-
-  #wakeWriters(): void {
-    for (const wake of this.#writers.splice(0)) wake();
   }
 
   async *#chunks(): AsyncGenerator<Uint8Array> {
@@ -145,13 +142,13 @@ export class IncomingSnapshot {
       const piece = this.#buffer.shift();
       if (piece !== undefined) {
         this.#bufferBytes -= piece.data.length;
-        this.#wakeWriters();
+        this.#writers.wake();
         parts.push(piece.data);
         if (!piece.endsChunk) continue;
         yield parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts);
         parts = [];
       } else if (this.#ended) return;
-      else await new Promise<void>((resolve) => (this.#wakeReader = resolve));
+      else await this.#reader.wait();
     }
   }
 }

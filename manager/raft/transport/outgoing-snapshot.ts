@@ -3,6 +3,7 @@
  * behind it. Only unacknowledged data is kept: when the connection breaks, the next one resumes
  * there. If the receiver has lost acknowledged data, the transfer fails, and Raft starts a new one.
  */
+import { Wakeup } from "../../../shared/async/wakeup.js";
 import {
   ClusterError,
   ProposalDroppedError,
@@ -48,7 +49,7 @@ export class OutgoingSnapshot {
   #windowBytes = 0;
   #acknowledged = 0;
   #checksum = 0;
-  #wake: () => void = () => undefined;
+  readonly #wakeup = new Wakeup();
   #dials = 0;
 
   constructor(options: OutgoingSnapshotOptions) {
@@ -93,7 +94,7 @@ export class OutgoingSnapshot {
     const onReceived = (have: number): void => {
       if (pushing === undefined) this.#resumeAt(have);
       else this.#acknowledge(have);
-      this.#wake();
+      this.#wakeup.wake();
       // A failure to read the snapshot ends the call.
       pushing ??= this.#push(stream, signal).catch((error: unknown) => {
         over.abort(error);
@@ -108,7 +109,7 @@ export class OutgoingSnapshot {
       throw over.signal.aborted ? over.signal.reason : error;
     } finally {
       over.abort(new UnavailableError("the call is over"));
-      this.#wake();
+      this.#wakeup.wake();
       client.close();
       await pushing;
     }
@@ -118,7 +119,7 @@ export class OutgoingSnapshot {
     for (const piece of this.#window) stream.send({ kind: "piece", piece });
     for (;;) {
       while (this.#windowBytes >= UNACKNOWLEDGED_BYTES && !signal.aborted) {
-        await new Promise<void>((resolve) => (this.#wake = resolve));
+        await this.#wakeup.wait();
       }
       if (signal.aborted) return;
       const next = await this.#pieces.next();

@@ -9,8 +9,9 @@
  */
 import { connect } from "node:net";
 
+import { GrowingTimeout } from "../../../shared/async/growing-timeout.js";
+import { pause } from "../../../shared/async/signals.js";
 import { UnavailableError } from "../../../shared/errors/cluster-error.js";
-import { GrowingTimeout } from "../../../shared/growing-timeout.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
@@ -120,7 +121,7 @@ export class PeerLink {
         if (this.#closed) return;
         if (this.#ended(error) === "removed") delayMs = REDIAL_REMOVED_MS;
       }
-      await clock.sleep(delayMs, signal).catch(() => undefined);
+      await pause(clock, delayMs, signal);
     }
   }
 

@@ -3,6 +3,7 @@
  * (`peer-link.ts`), and a receiver of incoming streams (`message-receiver.ts`). Nothing here waits
  * for a peer, and every queue is bounded: undeliverable messages are dropped and reported.
  */
+import { onAbort } from "../../../shared/async/signals.js";
 import { UnavailableError } from "../../../shared/errors/cluster-error.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
@@ -62,7 +63,10 @@ export class RaftTransport implements Peers {
   serveOn(server: Pick<RpcServer, "stream">): void {
     const { id, clock, mayActFor, isRemoved } = this.#options;
     const receiving = {
-      ...{ id, clock, mayActFor, isRemoved },
+      id,
+      clock,
+      mayActFor,
+      isRemoved,
       listener: () => this.#listener,
       onHello: (hello: Hello) => {
         this.#onHello(hello);
@@ -71,7 +75,7 @@ export class RaftTransport implements Peers {
     server.stream(MESSAGES, (stream, caller) => receiveMessages(stream, caller, receiving));
     const snapshots = new SnapshotReceiver(receiving);
     server.stream(SNAPSHOT, (stream, caller) => snapshots.receive(stream, caller));
-    this.#closing.signal.addEventListener("abort", () => {
+    onAbort(this.#closing.signal, () => {
       snapshots.close();
     });
   }

@@ -1,4 +1,5 @@
 /** Receives snapshots from other managers, one at a time, each in one or more calls. */
+import { onAbort } from "../../../shared/async/signals.js";
 import {
   PermissionDeniedError,
   TryAgainError,
@@ -79,7 +80,7 @@ export class SnapshotReceiver {
 /** Rejects with the signal's reason once it is aborted. */
 function aborted(signal: AbortSignal): Promise<never> {
   const over = new Promise<never>((_resolve, reject) => {
-    signal.addEventListener("abort", () => {
+    onAbort(signal, () => {
       reject(signal.reason as Error);
     });
   });

@@ -88,7 +88,11 @@ async function issue(
   const { certificate: root, signingAlgorithm, signingKey } = await openSigner(authority);
   const expiresAtMs = Math.min(nowWallMs + lifeMs, root.notAfter.getTime());
   const certificate = await x509.X509CertificateGenerator.create({
-    ...{ subject, issuer: root.subjectName, publicKey, signingKey, signingAlgorithm },
+    subject,
+    issuer: root.subjectName,
+    publicKey,
+    signingKey,
+    signingAlgorithm,
     notBefore: new Date(nowWallMs - BACKDATED_MS),
     notAfter: new Date(expiresAtMs),
     extensions: [

@@ -18,13 +18,12 @@ import {
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { Authority } from "../../../shared/model/cluster.js";
 import type { ClusterId } from "../../../shared/model/ids.js";
+import { DAY_MS, HOUR_MS } from "../../../shared/model/time.js";
 import type { CertifiedNode } from "../../../shared/rpc/tls-identity.js";
 import { authorityKeyIdentifier, openSigner, pemOf } from "./signer.js";
 
 export { createCertificateRequest } from "../../../shared/certificate-request.js";
 
-const HOUR_MS = 3_600_000;
-const DAY_MS = 24 * HOUR_MS;
 /** Certificates are backdated to tolerate clock skew between hosts. */
 const BACKDATED_MS = HOUR_MS;
 const ROOT_LIFE_MS = 3_650 * DAY_MS;
@@ -87,7 +86,8 @@ export async function issueCertificate(
     subject: [{ O: [subject.clusterId] }, { OU: [subject.role] }, { CN: [subject.nodeId] }],
     issuer: root.subjectName,
     publicKey,
-    ...{ signingKey, signingAlgorithm },
+    signingKey,
+    signingAlgorithm,
     notBefore: new Date(nowWallMs - BACKDATED_MS),
     notAfter: new Date(Math.min(nowWallMs + lifeMs, root.notAfter.getTime())),
     extensions: [

@@ -8,9 +8,8 @@ import * as x509 from "@peculiar/x509";
 
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import type { Authority } from "../../../shared/model/cluster.js";
+import { HOUR_MS } from "../../../shared/model/time.js";
 import { authorityKeyIdentifier, openSigner, pemOf } from "./signer.js";
-
-const HOUR_MS = 3_600_000;
 
 /**
  * @param present with its key
@@ -32,7 +31,8 @@ export async function crossSign(
     subject: next.subjectName,
     issuer: root.subjectName,
     publicKey: next.publicKey,
-    ...{ signingKey, signingAlgorithm },
+    signingKey,
+    signingAlgorithm,
     notBefore: new Date(nowWallMs - HOUR_MS),
     notAfter: new Date(Math.min(next.notAfter.getTime(), root.notAfter.getTime())),
     extensions: [

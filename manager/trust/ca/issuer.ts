@@ -19,6 +19,7 @@ import {
   type NodeRole,
   REPLACES_LABEL,
 } from "../../../shared/model/node.js";
+import { NS_PER_MS } from "../../../shared/model/time.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
@@ -49,8 +50,6 @@ import { issueExternally } from "./external-ca.js";
 import { roleOfToken } from "./join-tokens.js";
 import { planRootChange, type RootChange } from "./plan-root-change.js";
 import { clusterTlsInfo } from "./tls-info.js";
-
-const NANOSECONDS_PER_MS = 1_000_000;
 
 export interface IssuerOptions {
   readonly store: StoreReader & StoreWriter;
@@ -185,7 +184,7 @@ function unlockKeyFor(role: NodeRole, { unlockKey }: Cluster): Pick<IssueRespons
 export function certificateLifetimeMs(cluster: Cluster): number {
   const expiry = cluster.spec.CAConfig?.NodeCertExpiry;
   if (expiry === undefined || expiry === 0) return NODE_CERTIFICATE_LIFETIME_MS;
-  return Math.max(MIN_CERTIFICATE_LIFETIME_MS, expiry / NANOSECONDS_PER_MS);
+  return Math.max(MIN_CERTIFICATE_LIFETIME_MS, expiry / NS_PER_MS);
 }
 
 function requireCluster(cluster: Cluster | undefined): Cluster {

@@ -1,7 +1,6 @@
 /** Go's `time.Duration` and `time.Time`, with the methods that templates call. */
+import { SECOND_NS } from "../../model/time.js";
 import { GoValue } from "./values.js";
-
-const NS_PER_SECOND = 1e9;
 
 /** A method with arguments: `{{.CreatedAt.Format "2006-01-02"}}`. */
 export type GoMethod = (...args: readonly unknown[]) => unknown;
@@ -31,11 +30,11 @@ export class GoDuration extends GoValue {
       case "Milliseconds":
         return Math.trunc(this.number / 1e6);
       case "Seconds":
-        return this.number / NS_PER_SECOND;
+        return this.number / SECOND_NS;
       case "Minutes":
-        return this.number / NS_PER_SECOND / 60;
+        return this.number / SECOND_NS / 60;
       case "Hours":
-        return this.number / NS_PER_SECOND / 3600;
+        return this.number / SECOND_NS / 3600;
       case "String":
         return this.toString();
       default:
@@ -50,10 +49,10 @@ export class GoDuration extends GoValue {
     if (size === 0) return "0s";
     if (size < 1e3) return `${sign}${size}ns`;
     if (size < 1e6) return `${sign}${size / 1e3}µs`;
-    if (size < NS_PER_SECOND) return `${sign}${size / 1e6}ms`;
-    const minutes = Math.floor(size / NS_PER_SECOND / 60);
+    if (size < SECOND_NS) return `${sign}${size / 1e6}ms`;
+    const minutes = Math.floor(size / SECOND_NS / 60);
     // Whole nanoseconds: a remainder of fractions would be inexact.
-    const seconds = (size - minutes * 60 * NS_PER_SECOND) / NS_PER_SECOND;
+    const seconds = (size - minutes * 60 * SECOND_NS) / SECOND_NS;
     const hours = Math.floor(minutes / 60);
     const larger = `${hours > 0 ? `${hours}h` : ""}${minutes > 0 ? `${minutes % 60}m` : ""}`;
     return `${sign}${larger}${seconds}s`;

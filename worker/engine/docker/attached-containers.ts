@@ -3,9 +3,9 @@
  * never started, stopped or removed here. They are found by the cluster networks they are connected
  * to; one created through the Skep API carries its attachment id as a label.
  */
+import { Limiter } from "../../../shared/async/limiter.js";
 import type { EngineClient } from "../../../shared/engine-client.js";
 import { EngineUnavailableError } from "../../../shared/errors/engine-errors.js";
-import { Limiter } from "../../../shared/limiter.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { EngineIdentity } from "../engine.js";
 import {

@@ -12,6 +12,7 @@ import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
 import { portKey } from "../../../shared/model/port-key.js";
 import type { HostPortConfig } from "../../../shared/model/revision.js";
 import type { GenericShare } from "../../../shared/model/task.js";
+import { SECOND_NS } from "../../../shared/model/time.js";
 import {
   fillEnvironment,
   fillPlaceholders,
@@ -22,7 +23,6 @@ import type { FileMount } from "./file-mounts.js";
 
 export type ContainerConfig = Readonly<Record<string, unknown>>;
 
-const NANOSECONDS_PER_SECOND = 1e9;
 export interface ContainerConfigInput {
   readonly spec: TaskSpec;
   readonly hostPorts: readonly EndpointPortConfig[];
@@ -159,7 +159,7 @@ function resources({ Resources }: TaskSpec): ContainerConfig {
 
 function stopTimeoutSeconds({ StopGracePeriod }: ContainerSpec): number | undefined {
   if (StopGracePeriod === undefined) return undefined;
-  return Math.ceil(StopGracePeriod / NANOSECONDS_PER_SECOND);
+  return Math.ceil(StopGracePeriod / SECOND_NS);
 }
 
 /** As in Docker, placeholders are expanded in names and paths, not in the other mount options. */

@@ -1,7 +1,7 @@
 /** Creates the containers of tasks, and pulls their images. */
+import { Limiter } from "../../../shared/async/limiter.js";
 import type { EngineClient, EngineResponseError } from "../../../shared/engine-client.js";
 import { TaskRefusedError } from "../../../shared/errors/engine-errors.js";
-import { Limiter } from "../../../shared/limiter.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import { engineImageName } from "../../../shared/model/image-name.js";
 import { imageRequestOf } from "../../../shared/model/image-request.js";

@@ -38,7 +38,11 @@ export function observationOf(inspect: ContainerInspect): TaskObservation {
     const health = healthOf(state.Health?.Status);
     const healthOutput = health === "unhealthy" ? failedCheck(state.Health) : undefined;
     return {
-      ...{ kind: "running", containerId, pid: state.Pid, health, ports: portsOf(inspect) },
+      kind: "running",
+      containerId,
+      pid: state.Pid,
+      health,
+      ports: portsOf(inspect),
       ...(healthOutput !== undefined && { healthOutput }),
     };
   }

@@ -1,13 +1,13 @@
 /** Reads the CPU time and memory of containers from the engine. */
+import { Limiter } from "../../../shared/async/limiter.js";
 import type { EngineClient } from "../../../shared/engine-client.js";
-import { Limiter } from "../../../shared/limiter.js";
 import type { TaskId } from "../../../shared/model/ids.js";
+import { NS_PER_MS } from "../../../shared/model/time.js";
 import type { TaskUsage } from "../engine.js";
 import { isMissing } from "./response-status.js";
 
 /** Each request takes the engine about a millisecond. */
 const CONCURRENT_REQUESTS = 8;
-const NS_PER_MS = 1e6;
 
 interface ContainerStats {
   /** Absent, as the other fields, in the stats of a container that has ended. */

@@ -3,6 +3,7 @@
  * labels, and one event stream for all of them. No state is stored outside the engine, except for
  * secrets and configs in memory: after a restart all containers are found by label.
  */
+import { Limiter } from "../../../shared/async/limiter.js";
 import type { NodeDescription } from "../../../shared/docker-api/node-spec.js";
 import {
   type ApiVersion,
@@ -10,7 +11,6 @@ import {
   EngineResponseError,
 } from "../../../shared/engine-client.js";
 import { EngineUnavailableError, TaskRefusedError } from "../../../shared/errors/engine-errors.js";
-import { Limiter } from "../../../shared/limiter.js";
 import type { Measurements } from "../../../shared/metrics/measurements.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import { localVolumes } from "../../../shared/model/local-volumes.js";
@@ -126,7 +126,11 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     const client = this.#client;
     const containers = this.#containers;
     this.#creator = new ContainerCreator({
-      ...{ client, containers, identity, pulledImages, logger },
+      client,
+      containers,
+      identity,
+      pulledImages,
+      logger,
     });
     const networks = plane && new OverlayNetworks({ client, identity, plane, logger });
     this.#networks = networks;

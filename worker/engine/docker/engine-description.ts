@@ -1,6 +1,7 @@
 /** Converts the engine's `GET /info` to a node description: a pure function. */
 import type { NodeDescription, PluginDescription } from "../../../shared/docker-api/node-spec.js";
 import type { GenericResources } from "../../../shared/docker-api/resources.js";
+import { NANO_CPUS_PER_CPU } from "../../../shared/model/resources.js";
 import type { Owner } from "../memory-files.js";
 
 /** The fields in use of `GET /info`. */
@@ -20,14 +21,12 @@ export interface EngineInfo {
   readonly DriverStatus?: readonly (readonly [string, string])[] | null;
 }
 
-const NANOCPUS_PER_CPU = 1e9;
-
 export function descriptionOf(info: EngineInfo): NodeDescription {
   return {
     Hostname: info.Name,
     Platform: { Architecture: info.Architecture, OS: info.OSType },
     Resources: {
-      NanoCPUs: info.NCPU * NANOCPUS_PER_CPU,
+      NanoCPUs: info.NCPU * NANO_CPUS_PER_CPU,
       MemoryBytes: info.MemTotal,
       ...(info.GenericResources?.length && { GenericResources: info.GenericResources }),
     },

@@ -3,6 +3,7 @@
  * An image with a tag is pulled once per service revision, so that all tasks of a revision run the
  * same image; if the registry is unavailable, the local image is used.
  */
+import { abortable } from "../../../shared/async/signals.js";
 import {
   type EngineClient,
   EngineResponseError,
@@ -228,21 +229,4 @@ interface PullProgress {
 function throwFailure({ error, errorDetail }: PullProgress): void {
   if (error === undefined && errorDetail === undefined) return;
   throw new EngineResponseError(errorDetail?.message || error || "the pull failed", 500);
-}
-
-/** Waits for `work` until `signal` aborts; `work` itself continues. */
-function abortable(work: Promise<void>, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const abort = (): void => {
-      reject(signal.reason as Error);
-    };
-    if (signal.aborted) {
-      abort();
-      return;
-    }
-    signal.addEventListener("abort", abort, { once: true });
-    work.then(resolve, reject).finally(() => {
-      signal.removeEventListener("abort", abort);
-    });
-  });
 }

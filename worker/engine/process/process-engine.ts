@@ -7,10 +7,12 @@ import { once } from "node:events";
 import { availableParallelism, constants, hostname, totalmem } from "node:os";
 import { join } from "node:path";
 
+import { Wakeup } from "../../../shared/async/wakeup.js";
 import type { ContainerSpec } from "../../../shared/docker-api/container-spec.js";
 import type { NodeDescription } from "../../../shared/docker-api/node-spec.js";
 import { TaskRefusedError } from "../../../shared/errors/engine-errors.js";
 import type { TaskId } from "../../../shared/model/ids.js";
+import { NANO_CPUS_PER_CPU } from "../../../shared/model/resources.js";
 import type { LogLines, LogOptions } from "../../../shared/model/task-log.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
@@ -72,7 +74,7 @@ export class ProcessEngine implements Engine, LogSource, UsageSource {
   /** Running processes of an earlier daemon, whose end must be polled. */
   readonly #adopted = new Set<TaskId>();
   readonly #ended = new Set<TaskId>();
-  #wake: () => void = () => undefined;
+  readonly #wakeup = new Wakeup();
 
   constructor(options: ProcessEngineOptions) {
     const { clusterId, nodeId } = options.identity;
@@ -96,7 +98,7 @@ export class ProcessEngine implements Engine, LogSource, UsageSource {
     const description = {
       Hostname: hostname(),
       Platform: { Architecture: MACHINES[process.arch] ?? process.arch, OS: process.platform },
-      Resources: { NanoCPUs: availableParallelism() * 1e9, MemoryBytes: totalmem() },
+      Resources: { NanoCPUs: availableParallelism() * NANO_CPUS_PER_CPU, MemoryBytes: totalmem() },
       Engine: { EngineVersion: "process" },
     };
     return Promise.resolve(describeNetwork(description, NO_NETWORKS));
@@ -280,18 +282,8 @@ export class ProcessEngine implements Engine, LogSource, UsageSource {
   }
 
   /** Resolves when a task has ended, the tick has passed, or `signal` aborts. */
-  #nextTick(signal: AbortSignal): Promise<void> {
-    if (this.#ended.size > 0 || signal.aborted) return Promise.resolve();
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        timer.cancel();
-        signal.removeEventListener("abort", wake);
-        resolve();
-      };
-      const timer = this.#clock.after(TICK_MS, wake);
-      signal.addEventListener("abort", wake, { once: true });
-      this.#wake = wake;
-    });
+  async #nextTick(signal: AbortSignal): Promise<void> {
+    if (this.#ended.size === 0) await this.#wakeup.waitAtMost(this.#clock, TICK_MS, signal);
   }
 
   async #checkRunning(): Promise<void> {
@@ -339,7 +331,7 @@ export class ProcessEngine implements Engine, LogSource, UsageSource {
 
   #taskEnded(taskId: TaskId): void {
     this.#ended.add(taskId);
-    this.#wake();
+    this.#wakeup.wake();
   }
 
   #folder(taskId: TaskId): TaskFolder {

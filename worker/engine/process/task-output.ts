@@ -4,8 +4,8 @@
  */
 import { type FileHandle, open, stat, writeFile } from "node:fs/promises";
 
+import { Limiter } from "../../../shared/async/limiter.js";
 import { readFileIfExists } from "../../../shared/durable-file.js";
-import { Limiter } from "../../../shared/limiter.js";
 import { retryOnHostError } from "./host-errors.js";
 
 /** Largest part that is read at once; longer lines are split. */

@@ -1,5 +1,6 @@
 /** The state of a host as metrics: its session, engine, DNS server, and what its tasks use. */
 import { gauge, type Metric, oneSample, type Sample } from "../../../shared/metrics/core/metric.js";
+import { SECOND_MS } from "../../../shared/model/time.js";
 import type { UsageByService } from "./service-usage.js";
 
 export interface WorkerFigures {
@@ -11,8 +12,6 @@ export interface WorkerFigures {
   /** Responses by code; absent on a host that needs no DNS server. */
   readonly dns?: readonly Sample[] | "down";
 }
-
-const MS_PER_SECOND = 1_000;
 
 /** @param figures undefined outside of a cluster: the metrics then have no samples */
 export function workerMetrics(figures: WorkerFigures | undefined): readonly Metric[] {
@@ -34,7 +33,7 @@ export function workerMetrics(figures: WorkerFigures | undefined): readonly Metr
       help: "CPU time of a service's tasks on this host, since skepd started.",
       type: "counter",
       samples: services.map(([service, { cpuMs }]) => ({
-        value: cpuMs / MS_PER_SECOND,
+        value: cpuMs / SECOND_MS,
         labels: { service },
       })),
     },

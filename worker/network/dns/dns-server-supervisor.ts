@@ -121,7 +121,8 @@ export class DnsServerSupervisor {
     const started = await startDetached(program, { cwd: "/", log });
     if (started === undefined) return; // the next pass retries
     const record: DnsServerProcess = {
-      ...{ ...started, version: SKEP_VERSION },
+      ...started,
+      version: SKEP_VERSION,
       ...(predecessor !== undefined && { predecessor }),
     };
     await replaceFile(this.#processPath, JSON.stringify(record), "soon");

@@ -7,6 +7,7 @@ import { createServer, isIPv6, type Server, type Socket } from "node:net";
 
 import * as packets from "dns-packet";
 
+import { Wakeup } from "../../../shared/async/wakeup.js";
 import type { Clock, Timer } from "../../../shared/ports/clock.js";
 import { ClientCounts } from "./core/client-counts.js";
 import { NameIndex } from "./core/dns-answers.js";
@@ -57,7 +58,7 @@ export class DnsServer {
   readonly #forwarder: Forwarder;
   readonly #listeners = new Map<string, readonly Listener[]>();
   #index = new NameIndex(NO_STATE);
-  #waiting = new Set<() => void>();
+  readonly #newState = new Wakeup();
   #pendingQueries = 0;
   readonly #queriesByClient = new ClientCounts(PENDING_QUERIES_PER_CLIENT_MAX);
   readonly #connectionsByClient = new ClientCounts(CONNECTIONS_PER_CLIENT_MAX);
@@ -82,9 +83,7 @@ export class DnsServer {
       if (this.#listeners.has(address)) continue;
       this.#listeners.set(address, [this.#listenUdp(address), this.#listenTcp(address)]);
     }
-    const waiting = [...this.#waiting];
-    this.#waiting.clear();
-    for (const wake of waiting) wake();
+    this.#newState.wake();
   }
 
   close(): void {
@@ -191,21 +190,9 @@ export class DnsServer {
           if (clock.nowMs() >= deadlineMs) {
             return encodeResponse(query, transport, { rcode: RCODE.serverFailure });
           }
-          await this.#nextState(deadlineMs - clock.nowMs());
+          await this.#newState.waitAtMost(clock, deadlineMs - clock.nowMs());
       }
     }
-  }
-
-  #nextState(limitMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        timer.cancel();
-        this.#waiting.delete(wake);
-        resolve();
-      };
-      const timer = this.#options.clock.after(limitMs, wake);
-      this.#waiting.add(wake);
-    });
   }
 }
 

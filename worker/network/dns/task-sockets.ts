@@ -8,6 +8,7 @@ import { writeFileSync } from "node:fs";
 import type { Server } from "node:net";
 import { constants, setPriority } from "node:os";
 
+import { backOffMs } from "../../../shared/model/back-off.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import { namespaceOf } from "../kernel/kernel.js";
 import type { ClientProcess, DnsClient } from "./core/dns-state.js";
@@ -19,8 +20,7 @@ const CONCURRENCY = 2;
 /** It takes some tenths of a second; a process that hangs would keep others from starting. */
 const OPEN_LIMIT_MS = 60_000;
 /** Delay before a failed namespace is tried again, doubled each time. */
-const RETRY_FIRST_MS = 500;
-const RETRY_LIMIT_MS = 60_000;
+const RETRY = { firstMs: 500, limitMs: 60_000 };
 
 export interface TaskSocketsOptions {
   readonly server: DnsServer;
@@ -150,7 +150,7 @@ export class TaskSockets {
   #retryLater(listener: TaskListener, opened: readonly TaskSocket[]): void {
     closeAll(opened);
     listener.state = "failed";
-    const delayMs = Math.min(RETRY_LIMIT_MS, RETRY_FIRST_MS * 2 ** listener.failures++);
+    const delayMs = backOffMs(RETRY, ++listener.failures);
     this.#options.clock.after(delayMs, () => {
       listener.state = "waiting";
       this.#openWaiting();

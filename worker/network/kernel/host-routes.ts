@@ -2,9 +2,9 @@
  * The host's own routes, reported to the managers at registration and after changes, so that no
  * overlay subnet overlaps them.
  */
+import { Wakeup } from "../../../shared/async/wakeup.js";
 import type { NetworkDescription } from "../../../shared/docker-api/node-spec.js";
 import type { Clock } from "../../../shared/ports/clock.js";
-import { waitForEvent } from "../wait-for-event.js";
 import { hostRoutes } from "./core/host-routes.js";
 import type { Kernel } from "./kernel.js";
 
@@ -24,7 +24,7 @@ export class HostRoutes {
   readonly #options: HostRoutesOptions;
   /** When a change that was not reported yet counts as settled. */
   #settledMs: number | undefined;
-  readonly #waiters = new Set<() => void>();
+  readonly #wakeup = new Wakeup();
 
   constructor(options: HostRoutesOptions) {
     this.#options = options;
@@ -39,7 +39,7 @@ export class HostRoutes {
   /** The routes may have changed. */
   markChanged(): void {
     this.#settledMs ??= this.#options.clock.nowMs() + SETTLE_MS;
-    for (const wake of [...this.#waiters]) wake();
+    this.#wakeup.wake();
   }
 
   /**
@@ -54,10 +54,7 @@ export class HostRoutes {
         this.#settledMs = undefined;
         return;
       }
-      await waitForEvent(clock, Math.min(waitMs, WAIT_LIMIT_MS), signal, (wake) => {
-        this.#waiters.add(wake);
-        return () => this.#waiters.delete(wake);
-      });
+      await this.#wakeup.waitAtMost(clock, Math.min(waitMs, WAIT_LIMIT_MS), signal);
     }
   }
 }

@@ -8,6 +8,7 @@ import { constants } from "node:fs";
 import { access, readFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 
+import { SECOND_MS } from "../../../shared/model/time.js";
 import {
   assessNetwork,
   NETWORK_PROGRAMS,
@@ -24,7 +25,6 @@ import {
  * limit keeps a host in trouble from blocking the start.
  */
 const PROBE_TIMEOUT_MS = 30_000;
-const MS_PER_S = 1000;
 /** A daemon's PATH often lacks the sbin folders. */
 const SYSTEM_FOLDERS = ["/usr/sbin", "/sbin", "/usr/bin", "/bin"];
 const SCRIPT = 'printf %s "$1" | ip -batch - && printf %s "$2" | nft -f -';
@@ -80,7 +80,7 @@ function refusalBy(
   return new Promise((resolve) => {
     execFile("unshare", args, { env, timeout: PROBE_TIMEOUT_MS }, (error, _stdout, stderr) => {
       if (error === null) resolve(undefined);
-      else if (error.killed === true) resolve(`no answer in ${PROBE_TIMEOUT_MS / MS_PER_S} s`);
+      else if (error.killed === true) resolve(`no answer in ${PROBE_TIMEOUT_MS / SECOND_MS} s`);
       else resolve(firstLine(stderr) ?? firstLine(error.message) ?? "no answer");
     });
   });

@@ -10,7 +10,7 @@
 import { readFile } from "node:fs/promises";
 import { connect } from "node:net";
 
-import { Limiter } from "../../../shared/limiter.js";
+import { Limiter } from "../../../shared/async/limiter.js";
 import { isIpv6, type NodeNetworks } from "../../../shared/model/node-networks.js";
 import type { Clock, Timer } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";

@@ -4,12 +4,11 @@
  */
 import type { Service, UpdateStatus } from "../../../../shared/docker-api/service-spec.js";
 import type { Task } from "../../../../shared/docker-api/task.js";
+import { NS_PER_MS, SECOND_MS } from "../../../../shared/model/time.js";
 import { countTasks, type Observation } from "./count-tasks.js";
 import { type ProgressRow, reasonText } from "./rows.js";
 
 const DEFAULT_MONITOR_MS = 5000;
-const NS_PER_MS = 1e6;
-const MS_PER_S = 1000;
 
 /** The requested change. A rollback is a success if it was requested, else a failure. */
 export type RequestedChange = "forward" | "rollback" | "rebalance";
@@ -163,7 +162,7 @@ function stable(
   if (leftMs > 0) {
     const verify = { id: "verify", text: countdown(leftMs), plainText: countdown(monitorMs) };
     // When the countdown changes.
-    const untilMs = nowMs + (leftMs % MS_PER_S === 0 ? MS_PER_S : leftMs % MS_PER_S);
+    const untilMs = nowMs + (leftMs % SECOND_MS === 0 ? SECOND_MS : leftMs % SECOND_MS);
     return { rows: [...rows, verify], verdict: { kind: "waiting", untilMs }, next };
   }
   if (status?.State?.startsWith("rollback") === true && before.requestedChange === "forward") {
@@ -178,7 +177,7 @@ function stable(
 }
 
 function countdown(leftMs: number): string {
-  const seconds = Math.ceil(leftMs / MS_PER_S);
+  const seconds = Math.ceil(leftMs / SECOND_MS);
   return `Waiting ${seconds} second${seconds === 1 ? "" : "s"} to verify that tasks are stable...`;
 }
 

@@ -52,7 +52,9 @@ function objectChanges(view: StoreView, event: StoreEvent): readonly ObjectChang
   if (type === "attachment" || type === "revision" || type === "task") return [];
   const id = (after ?? before)?.id ?? "";
   const named = (objectName: string): Omit<ObjectChange, "after" | "before"> => ({
-    ...{ objectType: type, objectId: id, objectName },
+    objectType: type,
+    objectId: id,
+    objectName,
   });
   switch (type) {
     case "service": {

@@ -1,4 +1,5 @@
 /** The formats of an event stream: JSON objects, each on a line of its own. */
+import { NS_PER_MS, SECOND_MS } from "../../../../shared/model/time.js";
 import type { ClusterEvent } from "../../../monitoring/events/core/cluster-event.js";
 
 export interface StreamFormat {
@@ -18,9 +19,6 @@ const FORMATS: readonly StreamFormat[] = [
 ];
 /** What clients up to API version 1.51 expect. */
 const DEFAULT_FORMAT: StreamFormat = { contentType: "application/json", prefix: "" };
-
-const MS_PER_S = 1_000;
-const NS_PER_MS = 1e6;
 
 /** Only formats that the header names exactly are chosen: `*` stands for the default. */
 export function chooseFormat(accept = ""): StreamFormat {
@@ -43,7 +41,7 @@ export function eventText({ type, action, id, attributes, atMs }: ClusterEvent):
     Action: action,
     Actor: { ID: id, Attributes: attributes },
     scope: "swarm",
-    time: Math.floor(atMs / MS_PER_S),
+    time: Math.floor(atMs / SECOND_MS),
     // Beyond 2^53, but whole milliseconds are printed exactly.
     timeNano: atMs * NS_PER_MS,
   });

@@ -54,7 +54,10 @@ function showFailure(view: StoreView, task: Task): TaskFailure {
   const cause = error.replace(/^task: non-zero exit \((\d+)\)/, exit).replace("dockerexec: ", "");
   const where = `${state === "failed" ? "failed" : "was rejected"} on ${nodeOf(view, task).Node ?? ""}`;
   return {
-    ...{ ID: task.id, Name, Revision: task.revision, Words: `${Name} ${where}: ${cause}` },
+    ID: task.id,
+    Name,
+    Revision: task.revision,
+    Words: `${Name} ${where}: ${cause}`,
     ...(ExitCode !== undefined && { ExitCode }),
     ...(Signal !== undefined && { Signal }),
   };

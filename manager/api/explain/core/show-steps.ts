@@ -6,6 +6,7 @@ import type {
 } from "../../../../shared/docker-api/plan-and-explain.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
+import { NS_PER_MS } from "../../../../shared/model/time.js";
 import type { NodeRefusal } from "../../../orchestration/explain/core/explain-placement.js";
 import type {
   PlannedAction,
@@ -15,7 +16,6 @@ import { slotName } from "../../../orchestration/explain/core/task-name.js";
 import type { WaitingTasks } from "../../../orchestration/explain/core/waiting-tasks.js";
 import type { StoreView } from "../../../store/core/view.js";
 
-const NS_PER_MS = 1e6;
 /** Number of rejecting nodes listed one by one, those with the smallest shortfall first. */
 const NEAREST_SHOWN = 5;
 

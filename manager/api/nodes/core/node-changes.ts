@@ -18,12 +18,11 @@ import {
   nodeAvailability,
   nodeRole,
 } from "../../../../shared/model/node.js";
+import { NS_PER_MS } from "../../../../shared/model/time.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { formatTime } from "../../core/format-time.js";
 import { MalformedRequestError } from "../../core/malformed-request.js";
-
-const NS_PER_MS = 1e6;
 
 /**
  * @throws MalformedRequestError for an unknown or missing role or availability; Docker has no

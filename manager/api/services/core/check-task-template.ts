@@ -7,6 +7,7 @@ import {
 } from "../../../../shared/errors/cluster-error.js";
 import { parseConstraints } from "../../../../shared/model/constraint.js";
 import { checkResolverNames } from "../../../../shared/model/resolver-names.js";
+import { NANO_CPUS_PER_CPU } from "../../../../shared/model/resources.js";
 import { MalformedRequestError } from "../../core/malformed-request.js";
 import { checkContainer } from "./check-container.js";
 import { formatNumber } from "./format-number.js";
@@ -15,7 +16,6 @@ import { formatNumber } from "./format-number.js";
 const NANO_CPUS_MIN = 1e6;
 /** Minimum memory in which a container starts. */
 const MEMORY_BYTES_MIN = 4 * 1024 * 1024;
-const NANO_CPUS_PER_CPU = 1e9;
 
 /** @throws InvalidArgumentError, UnimplementedError */
 export function checkTaskTemplate(template: TaskSpec): void {

@@ -4,13 +4,8 @@
  */
 import type { SwarmSpec } from "../../../../shared/docker-api/swarm-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import { DAY_NS, HOUR_NS, MINUTE_NS, NS_PER_MS, SECOND_NS } from "../../../../shared/model/time.js";
 import { FAILURES_COUNTED_MAX } from "../../../orchestration/scheduler/core/failure-log.js";
-
-const MS = 1e6;
-const SECOND = 1_000 * MS;
-const MINUTE = 60 * SECOND;
-const HOUR = 3_600 * SECOND;
-const DAY = 24 * HOUR;
 
 /**
  * One minute in ticks of 50 ms. Longer elections would leave the cluster without a leader for too
@@ -29,21 +24,21 @@ export function checkSettings({ Dispatcher, Orchestration, Raft }: SwarmSpec): v
   const { Rebalance, RestartBackOff, NodeAvoidance } = Orchestration ?? {};
   const durations: readonly Bounds[] = [
     // Go clients send 0 for fields that they leave out.
-    ["heartbeat period", Dispatcher?.HeartbeatPeriod || undefined, 100 * MS, MINUTE],
-    ["silence limit", Dispatcher?.SilenceLimit, SECOND, HOUR],
-    ["session limit", Dispatcher?.SessionLimit, SECOND, DAY],
-    ["engine limit", Dispatcher?.EngineLimit, SECOND, DAY],
-    ["rebalance cool-down", Rebalance?.CoolDown, 0, DAY],
-    ["first restart back-off", RestartBackOff?.First, MS, DAY],
-    ["restart back-off limit", RestartBackOff?.Limit, MS, DAY],
-    ["time window for failures on a node", NodeAvoidance?.Within, SECOND, DAY],
+    ["heartbeat period", Dispatcher?.HeartbeatPeriod || undefined, 100 * NS_PER_MS, MINUTE_NS],
+    ["silence limit", Dispatcher?.SilenceLimit, SECOND_NS, HOUR_NS],
+    ["session limit", Dispatcher?.SessionLimit, SECOND_NS, DAY_NS],
+    ["engine limit", Dispatcher?.EngineLimit, SECOND_NS, DAY_NS],
+    ["rebalance cool-down", Rebalance?.CoolDown, 0, DAY_NS],
+    ["first restart back-off", RestartBackOff?.First, NS_PER_MS, DAY_NS],
+    ["restart back-off limit", RestartBackOff?.Limit, NS_PER_MS, DAY_NS],
+    ["time window for failures on a node", NodeAvoidance?.Within, SECOND_NS, DAY_NS],
     [
       "time until tasks of a node that is down are orphaned",
       Orchestration?.OrphanAfter,
-      MINUTE,
-      365 * DAY,
+      MINUTE_NS,
+      365 * DAY_NS,
     ],
-    ["timeout for tasks that do not stop", Orchestration?.StopPatience, 0, DAY],
+    ["timeout for tasks that do not stop", Orchestration?.StopPatience, 0, DAY_NS],
   ];
   for (const bounds of durations) checkBounds(bounds, formatDuration);
   const numbers: readonly Bounds[] = [
@@ -82,11 +77,11 @@ function checkOrder(heartbeatTick: number, electionTick: number): void {
 }
 
 const UNITS: readonly (readonly [string, number])[] = [
-  ["d", DAY],
-  ["h", HOUR],
-  ["m", MINUTE],
-  ["s", SECOND],
-  ["ms", MS],
+  ["d", DAY_NS],
+  ["h", HOUR_NS],
+  ["m", MINUTE_NS],
+  ["s", SECOND_NS],
+  ["ms", NS_PER_MS],
 ];
 
 /** Uses the largest unit that gives a whole number: `90s`, `1m`. */

@@ -24,7 +24,10 @@ export function listVolumes(view: StoreView): ClusterVolume[] {
         const bound = new Set(all.filter(({ isBound }) => isBound).map(({ name }) => name));
         const isStopping = tasks.length > 0 && !tasks.some(({ desired }) => shouldRun(desired));
         return {
-          ...{ Name, NodeID: node.id, Hostname: nodeHostname(node), Slot },
+          Name,
+          NodeID: node.id,
+          Hostname: nodeHostname(node),
+          Slot,
           Tasks: tasks.map(({ name }) => name).sort(),
           ...(isStopping && { Stopping: true }),
           ...(bound.size > 0 && { Bound: [...bound].sort() }),
@@ -57,8 +60,10 @@ function volumeUsers(view: StoreView): ReadonlyMap<string, VolumeUser[]> {
       const { desired } = task;
       const { nodeId } = volumePlace(view, service, slotKey(task), task.revision);
       const user = {
-        ...{ name: `${serviceName(service.frame)}.${slotKey(task)}`, desired },
-        ...{ isPlaced: isPlaced(task), isBound: shouldRun(desired) && nodeId === node.id },
+        name: `${serviceName(service.frame)}.${slotKey(task)}`,
+        desired,
+        isPlaced: isPlaced(task),
+        isBound: shouldRun(desired) && nodeId === node.id,
       };
       for (const name of volumeNamesOn(node, { service, slot: task.slot, template })) {
         const key = `${node.id}/${name}`;

@@ -1,11 +1,12 @@
 /** Formats durations in the notation of Docker's flags, to the second: `1m30s`. */
-const MS_PER_S = 1_000;
+import { SECOND_MS } from "../../../../shared/model/time.js";
+
 const S_PER_MINUTE = 60;
 const S_PER_HOUR = 3_600;
 
 /** Rounds up to whole seconds. */
 export function formatDuration(ms: number): string {
-  const total = Math.ceil(ms / MS_PER_S);
+  const total = Math.ceil(ms / SECOND_MS);
   const hours = Math.trunc(total / S_PER_HOUR);
   const minutes = Math.trunc((total % S_PER_HOUR) / S_PER_MINUTE);
   const seconds = total % S_PER_MINUTE;

@@ -10,9 +10,19 @@ const RECOVERED_MS = 60_000;
 
 /** As a shell reports them: 128 plus their number on Linux. */
 const SIGNALS: Readonly<Record<number, string>> = {
-  ...{ 129: "SIGHUP", 130: "SIGINT", 131: "SIGQUIT", 132: "SIGILL", 133: "SIGTRAP" },
-  ...{ 134: "SIGABRT", 135: "SIGBUS", 136: "SIGFPE", 137: "SIGKILL", 139: "SIGSEGV" },
-  ...{ 141: "SIGPIPE", 143: "SIGTERM", 159: "SIGSYS" },
+  129: "SIGHUP",
+  130: "SIGINT",
+  131: "SIGQUIT",
+  132: "SIGILL",
+  133: "SIGTRAP",
+  134: "SIGABRT",
+  135: "SIGBUS",
+  136: "SIGFPE",
+  137: "SIGKILL",
+  139: "SIGSEGV",
+  141: "SIGPIPE",
+  143: "SIGTERM",
+  159: "SIGSYS",
 };
 
 export function signalOf(exitCode: number | undefined): string | undefined {

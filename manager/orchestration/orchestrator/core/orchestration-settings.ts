@@ -1,15 +1,14 @@
 /** The cluster's orchestration settings, converted from the spec. */
+import { NS_PER_MS } from "../../../../shared/model/time.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { type BackOff, DEFAULT_BACK_OFF } from "./restart.js";
-
-const NS_PER_MS = 1e6;
+import { DEFAULT_BACK_OFF, type RestartBackOff } from "./restart.js";
 
 /** SwarmKit's value. */
 export const ORPHANED_AFTER_MS = 24 * 3_600_000;
 /** Matches Docker's timeout of one minute. */
 const STOP_TIMEOUT_MS = 60_000;
 
-export function backOffSettings(view: StoreView): BackOff {
+export function backOffSettings(view: StoreView): RestartBackOff {
   const { FreeRestarts, First, Limit } = orchestrationOf(view).RestartBackOff ?? {};
   return {
     freeRestarts: FreeRestarts ?? DEFAULT_BACK_OFF.freeRestarts,

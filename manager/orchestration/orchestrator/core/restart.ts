@@ -8,30 +8,30 @@
  * without it.
  */
 import type { RestartPolicy } from "../../../../shared/docker-api/task-spec.js";
+import { type BackOff, backOffMs } from "../../../../shared/model/back-off.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
+import { NS_PER_MS, SECOND_MS } from "../../../../shared/model/time.js";
 import type { RestartHistory } from "./action.js";
-
-const NS_PER_MS = 1e6;
-const MS_PER_S = 1_000;
 
 /** Docker's default, for templates without a delay. */
 const DEFAULT_DELAY_MS = 5_000;
 
 /** Cluster settings for tasks that keep failing. */
-export interface BackOff {
+export interface RestartBackOff extends BackOff {
   /** Consecutive restarts without back-off. */
   readonly freeRestarts: number;
-  /** First back-off, doubled for each further restart. */
-  readonly firstMs: number;
-  readonly limitMs: number;
 }
 
 /**
  * The free restarts cover a dependency that starts slightly late; the limit bounds the downtime
  * after the cause was fixed to one minute.
  */
-export const DEFAULT_BACK_OFF: BackOff = { freeRestarts: 5, firstMs: 1_000, limitMs: 60_000 };
+export const DEFAULT_BACK_OFF: RestartBackOff = {
+  freeRestarts: 5,
+  firstMs: 1_000,
+  limitMs: 60_000,
+};
 
 /**
  * A task that ran this much longer than the longest back-off counts as healthy and resets the
@@ -40,7 +40,7 @@ export const DEFAULT_BACK_OFF: BackOff = { freeRestarts: 5, firstMs: 1_000, limi
 const HEALTHY_AFTER_MS = 60_000;
 
 /** Enough to reach the limit of the back-off: 5 free restarts, then 1, 2, 4 … 64 s. */
-function restartsToKeep({ freeRestarts, firstMs, limitMs }: BackOff): number {
+function restartsToKeep({ freeRestarts, firstMs, limitMs }: RestartBackOff): number {
   return freeRestarts + Math.ceil(Math.log2(Math.max(1, limitMs / Math.max(1, firstMs)))) + 1;
 }
 
@@ -63,7 +63,7 @@ export function decideRestart(
   task: Task,
   policy: RestartPolicy,
   atMs: number,
-  backOff: BackOff = DEFAULT_BACK_OFF,
+  backOff: RestartBackOff = DEFAULT_BACK_OFF,
 ): RestartDecision {
   if (!conditionHolds(task, policy) || attemptsLeft(task, policy, atMs) <= 0) {
     return { kind: "finish" };
@@ -105,7 +105,7 @@ function attemptsLeft(task: Task, policy: RestartPolicy, atMs: number): number {
 function inheritedRestarts(
   earlier: readonly number[],
   policy: RestartPolicy,
-  backOff: BackOff,
+  backOff: RestartBackOff,
 ): readonly number[] {
   const attempts = Math.min(policy.MaxAttempts ?? 0, ATTEMPTS_COUNTED_LIMIT);
   const kept = Math.max(restartsToKeep(backOff), attempts) - 1;
@@ -116,11 +116,11 @@ function inheritedRestarts(
 export function startDelayMs(
   task: Task,
   policy: RestartPolicy,
-  backOff: BackOff = DEFAULT_BACK_OFF,
+  backOff: RestartBackOff = DEFAULT_BACK_OFF,
 ): number {
   if (!isRestart(task)) return 0;
   const delayMs = restartDelayMs(policy);
-  return delayMs + backOffMs(task.restartsAtMs ?? [], delayMs, backOff);
+  return delayMs + extraDelayMs(task.restartsAtMs ?? [], delayMs, backOff);
 }
 
 /** Only restarts are delayed. The last recorded restart of a restarted task is its own creation. */
@@ -135,7 +135,7 @@ function isRestart({ restartsAtMs = [], createdAtMs }: Task): boolean {
 export function describeBackOff(
   task: Task,
   policy: RestartPolicy,
-  backOff: BackOff = DEFAULT_BACK_OFF,
+  backOff: RestartBackOff = DEFAULT_BACK_OFF,
 ): string | undefined {
   if (task.desired !== "ready" || isTerminal(task.status.state)) return undefined;
   const delayMs = restartDelayMs(policy);
@@ -143,24 +143,28 @@ export function describeBackOff(
   if (waitMs <= delayMs) return undefined;
   const count = consecutiveRestarts(task.restartsAtMs ?? [], delayMs, backOff);
   const shown = count < restartsToKeep(backOff) ? `${count}` : `${count} or more`;
-  return `waits ${Math.round(waitMs / MS_PER_S)}s after ${shown} restarts in a row`;
+  return `waits ${Math.round(waitMs / SECOND_MS)}s after ${shown} restarts in a row`;
 }
 
 export function restartDelayMs(policy: RestartPolicy): number {
   return policy.Delay === undefined ? DEFAULT_DELAY_MS : policy.Delay / NS_PER_MS;
 }
 
-function backOffMs(restarts: readonly number[], delayMs: number, backOff: BackOff): number {
+function extraDelayMs(
+  restarts: readonly number[],
+  delayMs: number,
+  backOff: RestartBackOff,
+): number {
   const delayedRestarts = consecutiveRestarts(restarts, delayMs, backOff) - backOff.freeRestarts;
   if (delayedRestarts <= 0) return 0;
-  return Math.min(backOff.limitMs, backOff.firstMs * 2 ** (delayedRestarts - 1));
+  return backOffMs(backOff, delayedRestarts);
 }
 
 /** Consecutive restarts since the last task that ran long enough to count as healthy. */
 function consecutiveRestarts(
   restarts: readonly number[],
   delayMs: number,
-  { limitMs }: BackOff,
+  { limitMs }: RestartBackOff,
 ): number {
   const healthyGapMs = delayMs + limitMs + HEALTHY_AFTER_MS;
   let count = 0;

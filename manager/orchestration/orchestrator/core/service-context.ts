@@ -17,11 +17,12 @@ import { matchesPlatform } from "../../../../shared/model/platform.js";
 import { compareRevisions, type RevisionDifference } from "../../../../shared/model/revision.js";
 import { isJob, type Service } from "../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
+import { NS_PER_MS } from "../../../../shared/model/time.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Goal } from "./action.js";
 import { type NodeEligibility, nodeEligibility } from "./node-eligibility.js";
 import { backOffSettings } from "./orchestration-settings.js";
-import { type BackOff, decideRestart, type RestartDecision } from "./restart.js";
+import { decideRestart, type RestartBackOff, type RestartDecision } from "./restart.js";
 import type { Slot } from "./slot.js";
 import { staysOnNode } from "./volume-node.js";
 
@@ -40,8 +41,6 @@ interface RevisionFacts {
   readonly stopGraceMs: number;
 }
 
-const NS_PER_MS = 1e6;
-
 export class ServiceContext {
   readonly view: StoreView;
   readonly service: Service;
@@ -51,7 +50,7 @@ export class ServiceContext {
   /** Of each revision from the current one. */
   readonly #differences = new Map<number, RevisionDifference>();
   readonly #isJob: boolean;
-  #backOff: BackOff | undefined;
+  #backOff: RestartBackOff | undefined;
 
   /** @param readySince when this leader first saw a task waiting with desired state `ready` */
   constructor(
@@ -115,7 +114,7 @@ export class ServiceContext {
   }
 
   /** The cluster's back-off, added to the delay of the service's restart policy. */
-  get backOff(): BackOff {
+  get backOff(): RestartBackOff {
     return (this.#backOff ??= backOffSettings(this.view));
   }
 

@@ -39,7 +39,9 @@ export function copyOn(node: Node, volumes: SlotVolumes): VolumeCopy {
   const owners = names.map((name) => reported[name] ?? "");
   const times = names.map((name) => Date.parse(restored[name] ?? "")).filter(Number.isFinite);
   return {
-    ...{ node, names, owners },
+    node,
+    names,
+    owners,
     isOwn: owners.includes(`${serviceName(volumes.service.frame)}.${volumes.slot}`),
     restoredMs: times.length > 0 && names.length === wanted.length ? Math.max(...times) : undefined,
   };

@@ -5,13 +5,13 @@
 import type { Cluster } from "../../../../shared/model/cluster.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import type { Task } from "../../../../shared/model/task.js";
+import { MINUTE_NS, NS_PER_MS } from "../../../../shared/model/time.js";
 
 /** SwarmKit's values. */
 const FAILURES_AVOIDED = 5;
-const DEFAULT_AVOIDANCE = { Failures: FAILURES_AVOIDED, Within: 5 * 60_000 * 1e6 };
+const DEFAULT_AVOIDANCE = { Failures: FAILURES_AVOIDED, Within: 5 * MINUTE_NS };
 /** Upper bound of the configurable failure count. */
 export const FAILURES_COUNTED_MAX = 100;
-const NS_PER_MS = 1e6;
 
 export interface AvoidanceSettings {
   /** 0: no node is avoided. */

@@ -3,6 +3,7 @@
  * of memory", "lacks label zone=a".
  */
 import type { Platform } from "../../../../shared/docker-api/platform.js";
+import { inLargestUnit } from "../../../../shared/model/bytes.js";
 import {
   type Constraint,
   constraintValue,
@@ -10,7 +11,7 @@ import {
 } from "../../../../shared/model/constraint.js";
 import type { GenericDemand } from "../../../../shared/model/generic-resources.js";
 import { type Node, nodeAvailability } from "../../../../shared/model/node.js";
-import type { Resources } from "../../../../shared/model/resources.js";
+import { NANO_CPUS_PER_CPU, type Resources } from "../../../../shared/model/resources.js";
 import type { NodeLoad } from "./node-load.js";
 
 export const FILTER_NAMES = [
@@ -129,25 +130,18 @@ function shortageOf(
   return amount <= 0 ? undefined : { words: words(amount), share: Math.min(1, amount / wanted) };
 }
 
-const NANO = 1e9;
 /** CPUs are shown to a thousandth. */
 const CPU_STEP = 1_000;
 
 function formatCpus(nanoCpus: number): string {
-  const cpus = Math.ceil((nanoCpus / NANO) * CPU_STEP) / CPU_STEP;
+  const cpus = Math.ceil((nanoCpus / NANO_CPUS_PER_CPU) * CPU_STEP) / CPU_STEP;
   return `${cpus} ${cpus === 1 ? "CPU" : "CPUs"}`;
 }
 
-const UNITS = ["B", "KiB", "MiB", "GiB", "TiB"];
-const PER_UNIT = 1024;
 const TENTHS = 10;
 
 /** Rounded up: this much more memory is enough. */
 function formatBytes(bytes: number): string {
-  let [size, unit] = [bytes, 0];
-  while (size >= PER_UNIT && unit < UNITS.length - 1) {
-    size /= PER_UNIT;
-    unit += 1;
-  }
-  return `${Math.ceil(size * TENTHS) / TENTHS} ${UNITS[unit] ?? ""}`;
+  const { size, unit } = inLargestUnit(bytes);
+  return `${Math.ceil(size * TENTHS) / TENTHS} ${unit}`;
 }

@@ -23,7 +23,9 @@ export function volumeNamesOn(node: Node, { service, slot, template }: SlotVolum
     if (!name.includes("{{")) return [name];
     const { Name: _, Labels: serviceLabels = {} } = service.frame;
     const task = {
-      ...{ taskId: "" as TaskId, serviceId: service.id, slot },
+      taskId: "" as TaskId,
+      serviceId: service.id,
+      slot,
       template: { serviceName: serviceName(service.frame), serviceLabels },
     };
     const host = { nodeId: node.id, hostname: nodeHostname(node) };

@@ -19,12 +19,22 @@ const NETWORKS: NodeNetworks = {
   underlay: { address: "127.0.0.1", port: 4789 },
   networks: [
     {
-      ...{ networkId: "probe", name: "probe", vni: 1, kind: "ingress", exit: "open" },
-      ...{ subnets: [{ cidr: "10.0.0.0/24", gateway: GATEWAY }], gatewayMac: MAC, peers: [] },
+      networkId: "probe",
+      name: "probe",
+      vni: 1,
+      kind: "ingress",
+      exit: "open",
+      subnets: [{ cidr: "10.0.0.0/24", gateway: GATEWAY }],
+      gatewayMac: MAC,
+      peers: [],
       endpoints: [
         {
-          ...{ taskId: "probe" as TaskId, nodeId: NODE, mac: MAC, addresses: [ADDRESS] },
-          ...{ names: [], state: "serving" },
+          taskId: "probe" as TaskId,
+          nodeId: NODE,
+          mac: MAC,
+          addresses: [ADDRESS],
+          names: [],
+          state: "serving",
         },
       ],
       services: [{ ...SERVICE, serviceId: "probe" as ServiceId, name: "probe", aliases: [] }],
@@ -32,7 +42,10 @@ const NETWORKS: NodeNetworks = {
   ],
   ports: [
     {
-      ...{ protocol: "tcp", publishedPort: 80, targetPort: 80, spread: "cluster" },
+      protocol: "tcp",
+      publishedPort: 80,
+      targetPort: 80,
+      spread: "cluster",
       backends: [ADDRESS, OTHER].map((address) => ({ address, nodeId: NODE })),
     },
   ],

@@ -1,5 +1,6 @@
 /** The cluster's rebalance settings, converted from the spec. */
 import type { RebalanceConfig } from "../../../../../shared/docker-api/swarm-spec.js";
+import { NS_PER_MS } from "../../../../../shared/model/time.js";
 import type { StoreView } from "../../../../store/core/view.js";
 
 export interface RebalanceSettings {
@@ -13,8 +14,6 @@ export interface RebalanceSettings {
    */
   readonly coolDownMs: number;
 }
-
-const NS_PER_MS = 1e6;
 
 /** Used until the cluster object exists. */
 const DEFAULTS = { When: "on-request", Parallelism: 1, CoolDown: 60_000 * NS_PER_MS } as const;

@@ -23,7 +23,11 @@ export function planServiceCredential(
     return [{ kind: "remove-registry-credential", credentialId: id }];
   }
   const registryCredential = {
-    ...{ id, version: 0, createdAtMs: 0, updatedAtMs: 0, auth },
+    id,
+    version: 0,
+    createdAtMs: 0,
+    updatedAtMs: 0,
+    auth,
     ...(current !== "" && { previousAuth: current }),
   };
   return [{ kind: "put-registry-credential", registryCredential }];

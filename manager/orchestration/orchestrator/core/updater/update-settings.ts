@@ -3,6 +3,7 @@
  */
 import type { UpdateConfig } from "../../../../../shared/docker-api/service-spec.js";
 import type { Service, UpdateProgress } from "../../../../../shared/model/service.js";
+import { NS_PER_MS } from "../../../../../shared/model/time.js";
 
 export interface UpdateSettings {
   /** Slots at a time. */
@@ -16,8 +17,6 @@ export interface UpdateSettings {
   readonly failureAction: NonNullable<UpdateConfig["FailureAction"]>;
   readonly order: NonNullable<UpdateConfig["Order"]>;
 }
-
-const NS_PER_MS = 1e6;
 
 export function updateSettings({ frame, update }: Service): UpdateSettings {
   const config: UpdateConfig =

@@ -1,14 +1,13 @@
 /** Repeats an operation until it succeeds, with exponential back-off and jitter. */
-import type { Clock } from "./ports/clock.js";
-import type { Random } from "./ports/random.js";
+import { type BackOff, backOffMs } from "../model/back-off.js";
+import type { Clock } from "../ports/clock.js";
+import type { Random } from "../ports/random.js";
 
-export interface RetryOptions {
+/** The back-off is the upper limit of each delay. */
+export interface RetryOptions extends BackOff {
   readonly clock: Clock;
   /** For the jitter: many hosts retry after the same failure. */
   readonly random: Random;
-  /** Upper limit of the first delay, doubled after each further failure up to `limitMs`. */
-  readonly firstMs: number;
-  readonly limitMs: number;
   /** Called after each failure, before the delay. Throws to give up. */
   readonly onFailure: (cause: unknown, failure: Failure) => void;
   /** Waits until the next attempt; may end early. Default: the clock's `sleep`. */
@@ -28,7 +27,7 @@ export async function retry<Result>(
   options: RetryOptions,
   signal: AbortSignal,
 ): Promise<Result> {
-  const { clock, random, firstMs, limitMs, onFailure } = options;
+  const { clock, random, onFailure } = options;
   const wait = options.wait ?? ((delayMs, until) => clock.sleep(delayMs, until));
   for (let count = 1; ; count++) {
     signal.throwIfAborted();
@@ -36,7 +35,7 @@ export async function retry<Result>(
       return await act();
     } catch (cause) {
       signal.throwIfAborted();
-      const halfMs = Math.ceil(Math.min(limitMs, firstMs * 2 ** (count - 1)) / 2);
+      const halfMs = Math.ceil(backOffMs(options, count) / 2);
       const delayMs = halfMs + random.below(halfMs);
       onFailure(cause, { count, delayMs });
       await wait(delayMs, signal);

@@ -2,12 +2,14 @@
  * A timeout for something that is tried again after it expires. A fixed one allows no progress on a
  * link or a host that always needs longer, and a long one detects failures late.
  */
+import type { BackOff } from "../model/back-off.js";
+
 export class GrowingTimeout {
   readonly #firstMs: number;
   readonly #limitMs: number;
   #ms: number;
 
-  constructor({ firstMs, limitMs }: { readonly firstMs: number; readonly limitMs: number }) {
+  constructor({ firstMs, limitMs }: BackOff) {
     this.#firstMs = firstMs;
     this.#limitMs = limitMs;
     this.#ms = firstMs;

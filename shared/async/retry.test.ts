@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 
-import { ManualClock } from "./ports/manual-clock.js";
-import { seededRandom } from "./ports/random.js";
+import { ManualClock } from "../ports/manual-clock.js";
+import { seededRandom } from "../ports/random.js";
 import { type Failure, retry } from "./retry.js";
 
 const NEVER = new AbortController().signal;

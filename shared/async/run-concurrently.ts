@@ -1,6 +1,8 @@
 /** Runs several loops as one unit, as Go's `errgroup` does. */
 import { setMaxListeners } from "node:events";
 
+import { childController } from "./signals.js";
+
 /**
  * Runs all loops until `signal` aborts. If one fails, the others are aborted before its error is
  * thrown.
@@ -9,14 +11,9 @@ export async function runConcurrently(
   signal: AbortSignal,
   loops: readonly ((until: AbortSignal) => Promise<void>)[],
 ): Promise<void> {
-  const controller = new AbortController();
+  using controller = childController(signal);
   // Each loop may wait for several things; Node.js warns of a leak above ten.
   setMaxListeners(0, controller.signal);
-  const end = (): void => {
-    controller.abort(signal.reason);
-  };
-  if (signal.aborted) end();
-  else signal.addEventListener("abort", end, { once: true });
   const running = loops.map(async (loop) => {
     try {
       await loop(controller.signal);
@@ -26,7 +23,6 @@ export async function runConcurrently(
     }
   });
   const ends = await Promise.allSettled(running);
-  signal.removeEventListener("abort", end);
   const failed = ends.find((one) => one.status === "rejected");
   if (failed !== undefined) throw failed.reason;
 }
