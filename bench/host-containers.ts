@@ -63,8 +63,11 @@ export class HostContainers {
    * @throws the signal's reason
    */
   async waitUntil(holds: () => boolean, signal: AbortSignal): Promise<void> {
-    for (signal.throwIfAborted(); !holds(); signal.throwIfAborted())
+    signal.throwIfAborted();
+    while (!holds()) {
       await this.#events.wait(signal);
+      signal.throwIfAborted();
+    }
   }
 
   close(): void {

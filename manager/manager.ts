@@ -29,7 +29,7 @@ import { publishAddress } from "./consensus/membership/publish-address.js";
 import { replacementObstacle } from "./consensus/node-replacement/node-replacer.js";
 import { raftReport } from "./consensus/raft-report.js";
 import { Dispatcher } from "./dispatcher/dispatcher.js";
-import { answers } from "./dispatcher/restarting-daemons.js";
+import { answers } from "./dispatcher/liveness/host-answers.js";
 import { CallForwarder } from "./forward/call-forwarder.js";
 import { CallerAccess } from "./forward/caller-access.js";
 import { type HttpAnswer, type HttpRequest, REQUEST } from "./forward/forward-rpc.js";

@@ -2,9 +2,8 @@
  * Simulates the heartbeats of nodes on a manual clock, and records the liveness status that a
  * manager derives from them.
  */
-import { Liveness } from "../manager/dispatcher/core/liveness.js";
-import type { LivenessStatus } from "../manager/dispatcher/core/node-liveness.js";
-import { CHECK_PERIOD_MS } from "../manager/dispatcher/core/stall-compensated-clock.js";
+import { CHECK_PERIOD_MS, Liveness } from "../manager/dispatcher/liveness/core/liveness.js";
+import type { LivenessStatus } from "../manager/dispatcher/liveness/core/node-liveness.js";
 import type { EngineHealth } from "../shared/model/engine-health.js";
 import type { NodeId } from "../shared/model/ids.js";
 import type { NodeState } from "../shared/model/node.js";

@@ -23,7 +23,6 @@ import type { StoreView } from "../store/core/view.js";
 import type { CommittedBatch, StoreAccess } from "../store/store-access.js";
 import { AgentConnection, type SessionStream } from "./agent-connection.js";
 import { affectedNode } from "./core/assignments.js";
-import { Liveness } from "./core/liveness.js";
 import { hasOtherRoots, trustedRoots } from "./core/trusted-roots.js";
 import {
   acceptedStreams,
@@ -33,15 +32,17 @@ import {
   receiveHello,
 } from "./handshake.js";
 import { ImagePrefetcher } from "./image-prefetcher.js";
-import { NodeMonitor, type NodeMonitorOptions } from "./node-monitor.js";
-import { NodeProber } from "./node-prober.js";
-import { NodeWriter, type NodeWriterOptions } from "./node-writer.js";
+import { Liveness } from "./liveness/core/liveness.js";
+import { NodeMonitor, type NodeMonitorOptions } from "./liveness/node-monitor.js";
+import { NodeProber, type NodeProberOptions } from "./liveness/node-prober.js";
+import { NodeWriter, type NodeWriterOptions } from "./liveness/node-writer.js";
 import { receiveMessages } from "./receive-messages.js";
 import { StatusWriter } from "./status-writer.js";
 
 export interface DispatcherOptions
   extends
-    Pick<NodeMonitorOptions, "quorum" | "answers" | "ownAgent">,
+    Pick<NodeMonitorOptions, "quorum" | "ownAgent">,
+    Pick<NodeProberOptions, "answers">,
     Pick<NodeWriterOptions, "onDownProposed"> {
   /** Of this manager. */
   readonly nodeId: NodeId;

@@ -5,10 +5,10 @@ import type { Clock } from "../../shared/ports/clock.js";
 import type { AgentMessage } from "../../shared/rpc/dispatcher-messages.js";
 import type { NetworkStatePublisher } from "../networks/state/network-state.js";
 import type { AgentConnection } from "./agent-connection.js";
-import type { Liveness } from "./core/liveness.js";
-import type { NodeMonitor } from "./node-monitor.js";
-import type { NodeProber } from "./node-prober.js";
-import type { NodeWriter } from "./node-writer.js";
+import type { Liveness } from "./liveness/core/liveness.js";
+import type { NodeMonitor } from "./liveness/node-monitor.js";
+import type { NodeProber } from "./liveness/node-prober.js";
+import type { NodeWriter } from "./liveness/node-writer.js";
 import type { StatusWriter } from "./status-writer.js";
 
 /** Number of unstored reports per agent after which no further message is read. */

@@ -4,8 +4,8 @@
  */
 import { expect, test } from "vitest";
 
-import { heartbeatPeriodMs } from "../../manager/dispatcher/core/heartbeat-period.js";
-import { Liveness } from "../../manager/dispatcher/core/liveness.js";
+import { heartbeatPeriodMs } from "../../manager/dispatcher/liveness/core/heartbeat-period.js";
+import { Liveness } from "../../manager/dispatcher/liveness/core/liveness.js";
 import { compactionOf, tickTimingOf } from "../../manager/raft/cluster-settings.js";
 import { certificateLifetimeMs } from "../../manager/trust/ca/issuer.js";
 import { completeSwarmSpec, mergeSwarmSpec } from "../../shared/docker-api/defaults.js";

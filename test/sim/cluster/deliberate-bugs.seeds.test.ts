@@ -1,12 +1,12 @@
 /** Tests of the checks: each of these bugs, injected into the real code, must be detected. */
 import { afterEach, describe, expect, test, vi } from "vitest";
 
-import { FailureHistory } from "../../../manager/dispatcher/core/failure-history.js";
-import { MassFailureGuard } from "../../../manager/dispatcher/core/mass-failure-guard.js";
-import { NodeLiveness } from "../../../manager/dispatcher/core/node-liveness.js";
-import { StallCompensatedClock } from "../../../manager/dispatcher/core/stall-compensated-clock.js";
-import { Witnesses } from "../../../manager/dispatcher/core/witnesses.js";
-import { NodeWriter } from "../../../manager/dispatcher/node-writer.js";
+import { FailureHistory } from "../../../manager/dispatcher/liveness/core/failure-history.js";
+import { StallCompensatedClock } from "../../../manager/dispatcher/liveness/core/liveness.js";
+import { MassFailureGuard } from "../../../manager/dispatcher/liveness/core/mass-failure-guard.js";
+import { NodeLiveness } from "../../../manager/dispatcher/liveness/core/node-liveness.js";
+import { Witnesses } from "../../../manager/dispatcher/liveness/core/witnesses.js";
+import { NodeWriter } from "../../../manager/dispatcher/liveness/node-writer.js";
 import {
   type NodeEligibility,
   nodeEligibility,

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from "vitest";
 
-import type { NodeId } from "../../shared/model/ids.js";
-import { silentLogger } from "../../shared/ports/logger.js";
-import { ManualClock } from "../../shared/ports/manual-clock.js";
-import { createMemoryStore } from "../store/memory-store.js";
+import type { NodeId } from "../../../shared/model/ids.js";
+import { silentLogger } from "../../../shared/ports/logger.js";
+import { ManualClock } from "../../../shared/ports/manual-clock.js";
+import { createMemoryStore } from "../../store/memory-store.js";
 import { Liveness } from "./core/liveness.js";
 import { NodeMonitor } from "./node-monitor.js";
 import { NodeProber } from "./node-prober.js";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 
-import type { NodeId } from "../../../shared/model/ids.js";
-import { LivenessWorld } from "../../../test/liveness-world.js";
+import type { NodeId } from "../../../../shared/model/ids.js";
+import { LivenessWorld } from "../../../../test/liveness-world.js";
 
 const AWAY = { kind: "away", reason: "no such file" } as const;
 const ANSWERS = { kind: "answers" } as const;

@@ -2,14 +2,15 @@
  * Checks periodically which nodes are alive, and writes their changed states to the store. Exists
  * for one term of leadership.
  */
-import { pause } from "../../shared/async/signals.js";
-import { Wakeup } from "../../shared/async/wakeup.js";
-import type { NodeId } from "../../shared/model/ids.js";
+import { pause } from "../../../shared/async/signals.js";
+import { Wakeup } from "../../../shared/async/wakeup.js";
+import type { NodeId } from "../../../shared/model/ids.js";
+import type { Clock } from "../../../shared/ports/clock.js";
+import type { StoreReader } from "../../store/store-access.js";
 import { heartbeatPeriodMs } from "./core/heartbeat-period.js";
-import { CHECK_PERIOD_MS } from "./core/stall-compensated-clock.js";
+import { CHECK_PERIOD_MS, type Liveness } from "./core/liveness.js";
 import type { NodeProber } from "./node-prober.js";
 import type { NodeWriter } from "./node-writer.js";
-import { RestartingDaemons, type RestartingDaemonsOptions } from "./restarting-daemons.js";
 
 /** Heartbeats are most of an idle leader's work, and an agent in its process is not lost without it. */
 const OWN_AGENT_PERIOD_MS = 5_000;
@@ -18,7 +19,10 @@ const EARLY_CHECK_MS = 450;
 /** After a stall of this process, the heartbeats that wait in the kernel are read before a check. */
 const CATCH_UP_MS = 20;
 
-export interface NodeMonitorOptions extends RestartingDaemonsOptions {
+export interface NodeMonitorOptions {
+  readonly store: StoreReader;
+  readonly clock: Clock;
+  readonly liveness: Liveness;
   /** The node whose agent runs in this process, if any. */
   readonly ownAgent?: NodeId;
   readonly nodeWriter: NodeWriter;
@@ -34,14 +38,12 @@ export interface NodeMonitorOptions extends RestartingDaemonsOptions {
 
 export class NodeMonitor {
   readonly #options: NodeMonitorOptions;
-  readonly #restartingDaemons: RestartingDaemons;
   #heartbeatPeriodMs: number;
   #lastCheckMs = 0;
   readonly #wakeup = new Wakeup();
 
   constructor(options: NodeMonitorOptions) {
     this.#options = options;
-    this.#restartingDaemons = new RestartingDaemons(options);
     this.#heartbeatPeriodMs = this.#currentPeriodMs();
   }
 
@@ -94,7 +96,7 @@ export class NodeMonitor {
     const nowMs = clock.nowMs();
     this.#lastCheckMs = nowMs;
     this.#heartbeatPeriodMs = this.#currentPeriodMs();
-    this.#restartingDaemons.look();
+    prober.askMissingManagers();
     const changed = liveness.check(nowMs, quorum());
     nodeWriter.enqueue(changed);
     for (const nodeId of changed) if (liveness.isLost(nodeId)) onLost(nodeId);

@@ -1,11 +1,11 @@
 /** Limits and periods that change while nodes are connected. */
 import { expect, test } from "vitest";
 
-import type { NodeId } from "../../../shared/model/ids.js";
+import type { NodeId } from "../../../../shared/model/ids.js";
 import {
   DEFAULT_LIVENESS_LIMITS,
   type LivenessLimits,
-} from "../../../shared/model/liveness-limits.js";
+} from "../../../../shared/model/liveness-limits.js";
 import { Liveness } from "./liveness.js";
 
 const N1 = "n1" as NodeId;

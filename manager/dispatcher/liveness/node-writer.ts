@@ -2,14 +2,14 @@
  * Writes the nodes' liveness and reported descriptions to the store. Level-triggered: the status at
  * the time of the write is stored, and a failed write is repeated at the next check.
  */
-import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
-import { ClusterError, NotFoundError } from "../../shared/errors/cluster-error.js";
-import type { NodeId } from "../../shared/model/ids.js";
-import type { NodeStatus } from "../../shared/model/node.js";
-import { canonicalText } from "../../shared/model/stable-hash.js";
-import { isTerminal } from "../../shared/model/task-state.js";
-import type { Logger } from "../../shared/ports/logger.js";
-import type { StoreWriter, Transaction } from "../store/store-access.js";
+import type { NodeDescription } from "../../../shared/docker-api/node-spec.js";
+import { ClusterError, NotFoundError } from "../../../shared/errors/cluster-error.js";
+import type { NodeId } from "../../../shared/model/ids.js";
+import type { NodeStatus } from "../../../shared/model/node.js";
+import { canonicalText } from "../../../shared/model/stable-hash.js";
+import { isTerminal } from "../../../shared/model/task-state.js";
+import type { Logger } from "../../../shared/ports/logger.js";
+import type { StoreWriter, Transaction } from "../../store/store-access.js";
 import type { Liveness } from "./core/liveness.js";
 
 /** The store accepts 1,000 changes per command. */

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
-import type { NodeId } from "../../../shared/model/ids.js";
-import { CHECK_PERIOD_MS } from "./stall-compensated-clock.js";
+import type { NodeId } from "../../../../shared/model/ids.js";
+import { CHECK_PERIOD_MS } from "./liveness.js";
 import { type ProbedNode, Witnesses } from "./witnesses.js";
 
 const node = (name: string): ProbedNode => ({

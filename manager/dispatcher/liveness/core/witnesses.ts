@@ -5,9 +5,10 @@
  * A firewall may drop probes. So nodes are also probed while they work, and a witness counts against
  * a worker only if it has reached that worker before. Every node must be able to reach the managers.
  */
-import type { NodeId } from "../../../shared/model/ids.js";
-import type { NodeRole } from "../../../shared/model/node.js";
-import type { Probe, ProbeResult, Reach } from "../../../shared/model/probe.js";
+import type { NodeId } from "../../../../shared/model/ids.js";
+import type { LivenessLimits } from "../../../../shared/model/liveness-limits.js";
+import type { NodeRole } from "../../../../shared/model/node.js";
+import type { Probe, ProbeResult, Reach } from "../../../../shared/model/probe.js";
 
 /** Managers come first: five include a member of every majority of up to nine. */
 const WITNESSES_MAX = 5;
@@ -184,4 +185,43 @@ function verdictOf({ answers, node }: Round, baseline: Baseline): Verdict | unde
     (witness) => node.role === "manager" || baseline.get(witness)?.isReached === true,
   );
   return counted.length >= WITNESSES_MIN ? "unreachable" : undefined;
+}
+
+/** Three rounds of probes, and enough for an agent to reconnect. */
+const VALID_MS = 3_000;
+/**
+ * In session limits. The failed tasks of a node without a session are not replaced, so even a
+ * reachable one is given up in the end.
+ */
+const REACHABLE_LIMITS = 10;
+
+/** What is known about a node since its last message: whether the fault is the node's or the path's. */
+export class SilenceEvidence {
+  #verdict: Verdict | undefined;
+  #reachedMs = Number.NEGATIVE_INFINITY;
+  #leaderIsolatedMs = Number.NEGATIVE_INFINITY;
+
+  get isUnreachable(): boolean {
+    return this.#verdict === "unreachable";
+  }
+
+  probed(verdict: Verdict, atMs: number): void {
+    this.#verdict = verdict;
+    if (verdict === "reachable") this.#reachedMs = atMs;
+    if (verdict === "unreachable") this.#reachedMs = Number.NEGATIVE_INFINITY;
+  }
+
+  /** All other nodes are silent. That says nothing about a host that the leader's host reaches. */
+  leaderIsolated(atMs: number): void {
+    this.#leaderIsolatedMs = this.#verdict === "host-only" ? Number.NEGATIVE_INFINITY : atMs;
+  }
+
+  /** Why the node stays up although it is silent; undefined if there is no reason. */
+  reasonToWait(silenceMs: number, atMs: number, { closedMs }: LivenessLimits): string | undefined {
+    if (atMs - this.#reachedMs < VALID_MS && silenceMs < REACHABLE_LIMITS * closedMs)
+      return "no heartbeats reach the leader, but the node answers probes";
+    if (atMs - this.#leaderIsolatedMs < VALID_MS && silenceMs < closedMs)
+      return "the leader reaches no other node";
+    return undefined;
+  }
 }

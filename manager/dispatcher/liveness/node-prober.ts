@@ -1,13 +1,16 @@
-/** Sends probes to witnesses, and passes their verdicts to the liveness of this term. */
-import type { NodeId } from "../../shared/model/ids.js";
-import type { ProbeResult } from "../../shared/model/probe.js";
-import type { Clock } from "../../shared/ports/clock.js";
-import { CLUSTER_PORT, formatHostPort } from "../../shared/rpc/host-port.js";
-import type { StoreReader } from "../store/store-access.js";
-import type { AgentConnection } from "./agent-connection.js";
+/**
+ * Finds out whether the host of a silent node still works: it sends probes to witnesses, and passes
+ * their verdicts to the liveness of this term.
+ */
+import type { NodeId } from "../../../shared/model/ids.js";
+import type { ProbeResult } from "../../../shared/model/probe.js";
+import type { Clock } from "../../../shared/ports/clock.js";
+import { CLUSTER_PORT, formatHostPort } from "../../../shared/rpc/host-port.js";
+import type { StoreReader } from "../../store/store-access.js";
+import type { AgentConnection } from "../agent-connection.js";
 import type { Liveness } from "./core/liveness.js";
 import { type ProbedNode, type Verdict, Witnesses } from "./core/witnesses.js";
-import type { Hello } from "./handshake.js";
+import type { Hello } from "../handshake.js";
 
 /** With a single silent node, the fault is as likely that node's as the leader's. */
 const SILENT_IF_ISOLATED = 2;
@@ -21,6 +24,8 @@ export interface NodeProberOptions {
   readonly clock: Clock;
   readonly liveness: Liveness;
   readonly sessions: ReadonlyMap<NodeId, Pick<AgentConnection, "send">>;
+  /** Whether the host at this address works. Absent where hosts are simulated. */
+  readonly answers?: (address: string) => Promise<boolean>;
 }
 
 export class NodeProber {
@@ -31,6 +36,7 @@ export class NodeProber {
   /** Plans in a row without a suspect, a probe or a new session. */
   #idlePlans = 0;
   #lastPlanMs = 0;
+  readonly #askedManagers = new Set<NodeId>();
 
   constructor(options: NodeProberOptions) {
     this.#options = options;
@@ -51,6 +57,24 @@ export class NodeProber {
   remove(nodeId: NodeId): void {
     this.#ports.delete(nodeId);
     this.#witnesses.remove(nodeId);
+  }
+
+  /**
+   * Recognizes managers whose daemon restarts. A new leader never had a session with them, so only their
+   * port tells a restarting daemon from a lost host. Each has one question open at a time.
+   */
+  askMissingManagers(): void {
+    const { clock, liveness, answers, store } = this.#options;
+    if (answers === undefined) return;
+    for (const nodeId of liveness.missing(clock.nowMs())) {
+      const address = store.committed.node(nodeId)?.manager?.address;
+      if (!address || this.#askedManagers.has(nodeId)) continue;
+      this.#askedManagers.add(nodeId);
+      void answers(address).then((isUp) => {
+        this.#askedManagers.delete(nodeId);
+        if (isUp) liveness.daemonRestarts(nodeId);
+      });
+    }
   }
 
   /** Called after every liveness check. */

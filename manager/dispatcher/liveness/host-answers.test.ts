@@ -3,14 +3,14 @@ import { type AddressInfo, createServer, type Server } from "node:net";
 
 import { expect, test } from "vitest";
 
-import type { NodeId } from "../../shared/model/ids.js";
-import { ManualClock } from "../../shared/ports/manual-clock.js";
-import { sampleNode } from "../../test/samples/objects.js";
-import { closedAddress } from "../../test/setup/closed-address.js";
-import { createMemoryStore } from "../store/memory-store.js";
-import { Liveness } from "./core/liveness.js";
-import { CHECK_PERIOD_MS } from "./core/stall-compensated-clock.js";
-import { answers, RestartingDaemons } from "./restarting-daemons.js";
+import type { NodeId } from "../../../shared/model/ids.js";
+import { ManualClock } from "../../../shared/ports/manual-clock.js";
+import { sampleNode } from "../../../test/samples/objects.js";
+import { closedAddress } from "../../../test/setup/closed-address.js";
+import { createMemoryStore } from "../../store/memory-store.js";
+import { CHECK_PERIOD_MS, Liveness } from "./core/liveness.js";
+import { NodeProber } from "./node-prober.js";
+import { answers } from "./host-answers.js";
 
 const ID = "a" as NodeId;
 
@@ -24,8 +24,12 @@ async function statesOf(host: "answers" | "is silent"): Promise<string[]> {
   const liveness = new Liveness(clock.nowMs());
   liveness.expect(ID, { state: "ready", periodMs: 500, expectedSessions: 1 }, clock.nowMs());
   const asked: string[] = [];
-  const daemons = new RestartingDaemons({
-    ...{ store, clock, liveness },
+  const prober = new NodeProber({
+    nodeId: "leader" as NodeId,
+    store,
+    clock,
+    liveness,
+    sessions: new Map(),
     answers: (address) => {
       asked.push(address);
       return Promise.resolve(host === "answers");
@@ -34,7 +38,7 @@ async function statesOf(host: "answers" | "is silent"): Promise<string[]> {
   const states: string[] = [];
   for (let ms = CHECK_PERIOD_MS; ms <= 40_000; ms += CHECK_PERIOD_MS) {
     await clock.advance(CHECK_PERIOD_MS);
-    daemons.look();
+    prober.askMissingManagers();
     for (const id of liveness.check(clock.nowMs(), "fresh"))
       states.push(`${ms / 1_000} s: ${liveness.statusOf(id)?.state}`);
   }

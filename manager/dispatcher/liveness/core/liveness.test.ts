@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
-import type { NodeId } from "../../../shared/model/ids.js";
-import { CLOSED_LIMIT_MS, SILENCE_LIMIT_MS } from "../../../shared/model/liveness-limits.js";
-import { LivenessWorld } from "../../../test/liveness-world.js";
-import { CHECK_PERIOD_MS } from "./stall-compensated-clock.js";
+import type { NodeId } from "../../../../shared/model/ids.js";
+import { CLOSED_LIMIT_MS, SILENCE_LIMIT_MS } from "../../../../shared/model/liveness-limits.js";
+import { LivenessWorld } from "../../../../test/liveness-world.js";
+import { CHECK_PERIOD_MS } from "./liveness.js";
 
 const names = (count: number, prefix = "n"): string[] =>
   Array.from({ length: count }, (_, index) => `${prefix}${index}`);
