@@ -16,6 +16,7 @@ export const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const BUILT_FOLDERS = ["shared", "manager", "worker", "node", "cli", "deploy", "bench", "test/sim"];
 /** Folders that are only compiled because others import them, or by the bundler. */
 const COMPILED_ALONG = ["test/browser", "test/samples", "dashboard"];
+const PROTO_FILES = readdirSync(join(ROOT, "proto")).map((name) => join("proto", name));
 const BUILD_INPUTS = [
   "tsconfig.json",
   "tsconfig.build.json",
@@ -24,8 +25,11 @@ const BUILD_INPUTS = [
   "scripts/bundle.mjs",
   "scripts/load-program.cjs",
   "scripts/store-bytecode.mjs",
-  ...readdirSync(join(ROOT, "proto")).map((name) => join("proto", name)),
+  ...PROTO_FILES,
 ];
+
+/** Written by `scripts/proto-types.mjs`. */
+export const PROTO_TYPES = join(ROOT, ".cache", "proto");
 
 /** Has packages of its own, because they are as large as all others. Only the checks need them. */
 export const CDK_FOLDER = join("deploy", "aws", "cdk");
@@ -82,10 +86,24 @@ export function ensureBuilt() {
   log("setting up: compiling…");
   for (const path of orphans) rmSync(path, { force: true });
   rmSync(STAMP, { force: true });
+  ensureProtoTypes();
   const tsc = join(ROOT, "node_modules", "typescript-native", "bin", "tsc");
   run(process.execPath, [tsc, "-p", "tsconfig.build.json"], "the sources do not compile");
   run(process.execPath, [join("scripts", "bundle.mjs")], "the programs cannot be bundled");
   writeFileSync(STAMP, wanted);
+}
+
+/**
+ * Generates the types of the protocol unless they are up to date.
+ * @throws SetupError with the generator's messages if it fails
+ */
+export function ensureProtoTypes() {
+  const script = join("scripts", "proto-types.mjs");
+  const wanted = fingerprint([script, "package-lock.json", ...PROTO_FILES]);
+  const stamp = join(PROTO_TYPES, ".built");
+  if (existsSync(stamp) && readFileSync(stamp, "utf8") === wanted) return;
+  run(process.execPath, [script], "the types of the protocol cannot be generated");
+  writeFileSync(stamp, wanted);
 }
 
 /**

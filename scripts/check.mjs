@@ -7,7 +7,7 @@ import { writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 
-import { CDK_FOLDER, ensureInstalled, ROOT, SetupError } from "./bootstrap.mjs";
+import { CDK_FOLDER, ensureInstalled, ensureProtoTypes, ROOT, SetupError } from "./bootstrap.mjs";
 
 /**
  * @typedef {object} Step
@@ -60,6 +60,7 @@ function chosenSteps(names) {
 function setUp() {
   try {
     ensureInstalled();
+    ensureProtoTypes();
     if (steps.some(({ name }) => CDK_STEPS.includes(name))) ensureInstalled(CDK_FOLDER);
   } catch (error) {
     if (!(error instanceof SetupError)) throw error;

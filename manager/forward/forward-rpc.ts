@@ -1,10 +1,10 @@
 /** The calls by which followers forward requests to the leader (`proto/forward.proto`). */
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
-import type { ClusterId, NodeId } from "../../shared/model/ids.js";
 import { NODE_ROLES } from "../../shared/model/node.js";
 import type { Caller } from "../../shared/rpc/caller.js";
-import { isSet, messageType } from "../../shared/rpc/protos.js";
-import type { Codec, UnaryMethod } from "../../shared/rpc/rpc-method.js";
+import { converted, type Decoded, type Encodable, methodAt } from "../../shared/rpc/protocol.js";
+import { isSet } from "../../shared/rpc/protos.js";
+import type { UnaryMethod } from "../../shared/rpc/rpc-method.js";
 import type { CertifiedNode } from "../../shared/rpc/tls-identity.js";
 
 /** A request of the public API, as the routes see it. */
@@ -28,60 +28,37 @@ export interface ForwardedCall {
   readonly caller: Caller;
 }
 
-const SERVICE = "/skep.forward.v1.Forward";
-
 export const REQUEST: UnaryMethod<HttpRequest, HttpAnswer> = {
-  kind: "unary",
-  path: `${SERVICE}/Request`,
+  ...methodAt("/skep.forward.v1.Forward/Request"),
   callers: ["manager"],
-  request: messageType("skep.forward.v1.HttpRequest"),
-  response: messageType("skep.forward.v1.HttpAnswer"),
 };
 
 export const CALL: UnaryMethod<ForwardedCall, { readonly response: Uint8Array }> = {
-  kind: "unary",
-  path: `${SERVICE}/Call`,
+  ...methodAt("/skep.forward.v1.Forward/Call"),
   callers: ["manager"],
-  request: forwardedCallCodec(),
-  response: messageType("skep.forward.v1.ForwardedAnswer"),
+  request: converted("skep.forward.v1.ForwardedCall", callToWire, callFromWire),
 };
 
-interface WireCertifiedNode {
-  nodeId: string;
-  role: string;
-  clusterId: string;
-  validFromMs: number;
-  validUntilMs: number;
+function callToWire({
+  path,
+  request,
+  caller,
+}: ForwardedCall): Encodable<"skep.forward.v1.ForwardedCall"> {
+  return { path, request, callerAddress: caller.address, caller: caller.node ?? null };
 }
 
-interface WireForwardedCall {
-  path: string;
-  request: Uint8Array;
-  callerAddress: string;
-  caller?: WireCertifiedNode | null;
+function callFromWire({
+  path,
+  request,
+  callerAddress,
+  caller,
+}: Decoded<"skep.forward.v1.ForwardedCall">): ForwardedCall {
+  const node = isSet(caller) ? certifiedNodeFromWire(caller) : undefined;
+  return { path, request, caller: { address: callerAddress, ...(node && { node }) } };
 }
 
-function forwardedCallCodec(): Codec<ForwardedCall> {
-  const wireType = messageType<WireForwardedCall>("skep.forward.v1.ForwardedCall");
-  return {
-    encode({ path, request, caller: { address, node } }) {
-      return wireType.encode({
-        path,
-        request,
-        callerAddress: address,
-        ...(node && { caller: node }),
-      });
-    },
-    decode(bytes) {
-      const { path, request, callerAddress, caller } = wireType.decode(bytes);
-      const node = isSet(caller) ? certifiedNodeFromWire(caller) : undefined;
-      return { path, request, caller: { address: callerAddress, ...(node && { node }) } };
-    },
-  };
-}
-
-function certifiedNodeFromWire(wire: WireCertifiedNode): CertifiedNode {
+function certifiedNodeFromWire(wire: Decoded<"skep.forward.v1.CertifiedNode">): CertifiedNode {
   const role = NODE_ROLES.find((known) => known === wire.role);
   if (role === undefined) throw new InvalidArgumentError(`invalid node role ${wire.role}`);
-  return { ...wire, nodeId: wire.nodeId as NodeId, clusterId: wire.clusterId as ClusterId, role };
+  return { ...wire, role };
 }

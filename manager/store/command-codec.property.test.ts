@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 
 import type { WireObject } from "../../shared/rpc/object-codec.js";
-import { messageType } from "../../shared/rpc/protos.js";
+import { untypedMessage } from "../../shared/rpc/protos.js";
 import { byTier } from "../../test/setup/tier.js";
 import { arbitraryChange, arbitraryCommand } from "../../test/store/arbitrary-changes.js";
 import { commandOf } from "../../test/store/samples.js";
@@ -12,7 +12,7 @@ import { changeConverter } from "./state-codec.js";
 const RUNS = { numRuns: byTier({ gate: 20, release: 100 }) };
 
 test("changes encoded directly read as those that protobufjs encodes", () => {
-  const type = messageType<WireObject>("skep.state.v1.Change");
+  const type = untypedMessage<WireObject>("skep.state.v1.Change");
   fc.assert(
     fc.property(arbitraryChange, (change) => {
       // JSON escapes lone surrogates, and each encoder replaces them in its own way elsewhere.

@@ -7,20 +7,14 @@ import { TooLargeError, UnimplementedError } from "../../shared/errors/cluster-e
 import { type AuditEntry, limitedEntry } from "../../shared/model/audit-entry.js";
 import type { WireObject } from "../../shared/rpc/object-codec.js";
 import { ProtoWriter } from "../../shared/rpc/proto-writer.js";
-import { messageType } from "../../shared/rpc/protos.js";
+import { messageType } from "../../shared/rpc/protocol.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import type { Change, Command } from "./core/change.js";
 import { CHANGES_PER_COMMAND_MAX, COMMAND_BYTES_MAX, TooManyChangesError } from "./limits.js";
 import { checkSpecSizes } from "./spec-sizes.js";
 import { auditConverter, changeConverter } from "./state-codec.js";
 
-const commandType = messageType<{
-  format: number;
-  atMs: number;
-  requestId?: string;
-  changes: readonly WireObject[];
-  audit: readonly WireObject[];
-}>("skep.state.v1.Command");
+const commandType = messageType("skep.state.v1.Command");
 
 /** Field numbers in `state.proto`. */
 const COMMAND = { format: 1, atMs: 2, requestId: 3, changes: 4, audit: 5 } as const;

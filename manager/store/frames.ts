@@ -3,7 +3,7 @@
  * boundaries.
  */
 import { ClusterError } from "../../shared/errors/cluster-error.js";
-import type { MessageType } from "../../shared/rpc/protos.js";
+import type { Codec } from "../../shared/rpc/rpc-method.js";
 
 /**
  * Size of one write to a file or stream, and the amount encoded per turn of the event loop: some
@@ -30,7 +30,7 @@ export class DamagedSnapshotError extends ClusterError {
 /** Yields chunks of at most `CHUNK_BYTES`, and returns to the event loop after each. */
 export async function* encodeFrames<T>(
   messages: Iterable<T>,
-  type: MessageType<T>,
+  type: Codec<T>,
 ): AsyncGenerator<Uint8Array, void> {
   let frames: Uint8Array[] = [];
   let bytes = 0;
@@ -58,10 +58,10 @@ function nextTurn(): Promise<void> {
 }
 
 export class FrameReader<T> {
-  readonly #type: MessageType<T>;
+  readonly #type: Codec<T>;
   #rest: Buffer = Buffer.alloc(0);
 
-  constructor(type: MessageType<T>) {
+  constructor(type: Codec<T>) {
     this.#type = type;
   }
 

@@ -1,8 +1,8 @@
 /** RPC methods for containers that users connect to networks (`proto/attachments.proto`). */
 import type { AttachRequest, DetachRequest, ObserveRequest } from "../model/attachment.js";
-import type { NetworkId } from "../model/ids.js";
-import { messageType } from "./protos.js";
-import { ANY_NODE, type Codec, type UnaryMethod } from "./rpc-method.js";
+import type { NetworkId, TaskId } from "../model/ids.js";
+import { converted, methodAt } from "./protocol.js";
+import { ANY_NODE, type Empty, type UnaryMethod } from "./rpc-method.js";
 
 export interface AllocatedNetwork {
   readonly networkId: NetworkId;
@@ -15,11 +15,6 @@ export interface AttachResponse {
   readonly networks: readonly AllocatedNetwork[];
 }
 
-type Nothing = Record<string, never>;
-
-const PACKAGE = "skep.attachments.v1";
-const SERVICE = `/${PACKAGE}.Attachments`;
-
 /**
  * Connects a container to networks, in addition to its current ones. Responds once the addresses
  * are allocated.
@@ -27,83 +22,31 @@ const SERVICE = `/${PACKAGE}.Attachments`;
  *   FailedPreconditionError no address is free
  */
 export const ATTACH: UnaryMethod<AttachRequest, AttachResponse> = {
-  kind: "unary",
-  path: `${SERVICE}/Attach`,
+  ...methodAt("/skep.attachments.v1.Attachments/Attach"),
   callers: ANY_NODE,
-  request: attachRequestCodec(),
-  response: attachResponseCodec(),
+  request: converted("skep.attachments.v1.AttachRequest", (request) => request, withId),
 };
 
 /** @throws NotFoundError the attachment does not exist */
-export const OBSERVE: UnaryMethod<ObserveRequest, Nothing> = {
-  kind: "unary",
-  path: `${SERVICE}/Observe`,
+export const OBSERVE: UnaryMethod<ObserveRequest, Empty> = {
+  ...methodAt("/skep.attachments.v1.Attachments/Observe"),
   callers: ANY_NODE,
-  request: observeRequestCodec(),
-  response: messageType(`${PACKAGE}.ObserveResponse`),
-};
-
-export const DETACH: UnaryMethod<DetachRequest, Nothing> = {
-  kind: "unary",
-  path: `${SERVICE}/Detach`,
-  callers: ANY_NODE,
-  request: detachRequestCodec(),
-  response: messageType(`${PACKAGE}.DetachResponse`),
-};
-
-function attachRequestCodec(): Codec<AttachRequest> {
-  const wireType = messageType<AttachRequest>(`${PACKAGE}.AttachRequest`);
-  return {
-    encode: (request) => wireType.encode(request),
-    decode(bytes) {
-      const { id, containerName, networks } = wireType.decode(bytes);
-      return {
-        id,
-        containerName,
-        networks: networks.map(({ target, aliases, wanted }) => ({
-          target,
-          aliases: [...aliases],
-          wanted: [...wanted],
-        })),
-      };
-    },
-  };
-}
-
-function attachResponseCodec(): Codec<AttachResponse> {
-  const wireType = messageType<AttachResponse>(`${PACKAGE}.AttachResponse`);
-  return {
-    encode: (response) => wireType.encode(response),
-    decode: (bytes) => ({
-      networks: wireType.decode(bytes).networks.map(({ networkId, name, addresses }) => ({
-        networkId,
-        name,
-        addresses: [...addresses],
-      })),
+  request: converted(
+    "skep.attachments.v1.ObserveRequest",
+    ({ state, ...rest }) => ({ ...rest, serving: state === "serving" }),
+    ({ serving, ...rest }): ObserveRequest => ({
+      ...withId(rest),
+      state: serving ? "serving" : "silent",
     }),
-  };
-}
+  ),
+};
 
-function observeRequestCodec(): Codec<ObserveRequest> {
-  const wireType = messageType<Omit<ObserveRequest, "state"> & { serving: boolean }>(
-    `${PACKAGE}.ObserveRequest`,
-  );
-  return {
-    encode: ({ state, ...rest }) => wireType.encode({ ...rest, serving: state === "serving" }),
-    decode(bytes) {
-      const { id, containerName, containerId, serving } = wireType.decode(bytes);
-      return { id, containerName, containerId, state: serving ? "serving" : "silent" };
-    },
-  };
-}
+export const DETACH: UnaryMethod<DetachRequest, Empty> = {
+  ...methodAt("/skep.attachments.v1.Attachments/Detach"),
+  callers: ANY_NODE,
+  request: converted("skep.attachments.v1.DetachRequest", (request) => request, withId),
+};
 
-function detachRequestCodec(): Codec<DetachRequest> {
-  const wireType = messageType<DetachRequest>(`${PACKAGE}.DetachRequest`);
-  return {
-    encode: (request) => wireType.encode(request),
-    decode(bytes) {
-      const { id, networkIds } = wireType.decode(bytes);
-      return { id, networkIds: [...networkIds] };
-    },
-  };
+function withId<T extends { readonly id: string }>(request: T): T & { readonly id: TaskId } {
+  return { ...request, id: request.id as TaskId };
 }

@@ -10,86 +10,34 @@ import { InvalidArgumentError } from "../errors/cluster-error.js";
 import type { AssignmentSet } from "../model/assignment.js";
 import type { EngineHealth } from "../model/engine-health.js";
 import type { Fence } from "../model/fence.js";
-import type { TaskId } from "../model/ids.js";
-import type { ImageRequest } from "../model/image-request.js";
 import { NODE_ROLES, type NodeRole } from "../model/node.js";
-import type { Probe, ProbeResult } from "../model/probe.js";
-import type { TrustedRoots } from "../model/trusted-roots.js";
+import type { Probe } from "../model/probe.js";
 import { assignmentSetConverter, dependenciesConverter } from "./assignment-codec.js";
 import type { AgentMessage, ManagerMessage } from "./dispatcher-messages.js";
 import { isPort, parseHostPort } from "./host-port.js";
-import type { WireObject } from "./object-codec.js";
-import { isSet, messageType } from "./protos.js";
-import { ANY_NODE, type Codec, type StreamMethod, type UnaryMethod } from "./rpc-method.js";
-import type { StreamTarget } from "./stream-target.js";
+import { converted, type Decoded, type Encodable, methodAt } from "./protocol.js";
+import { isSet } from "./protos.js";
+import { ANY_NODE, type Empty, type StreamMethod, type UnaryMethod } from "./rpc-method.js";
 import { taskStatusConverter } from "./task-codec.js";
 
-const SERVICE = "/skep.dispatcher.v1.Dispatcher";
-
 export const SESSION: StreamMethod<AgentMessage, ManagerMessage> = {
-  kind: "stream",
-  path: `${SERVICE}/Session`,
+  ...methodAt("/skep.dispatcher.v1.Dispatcher/Session"),
   callers: ANY_NODE,
-  request: agentMessageCodec(),
-  response: managerMessageCodec(),
+  request: converted("skep.dispatcher.v1.AgentMessage", agentMessageToWire, agentMessageFromWire),
+  response: converted(
+    "skep.dispatcher.v1.ManagerMessage",
+    managerMessageToWire,
+    managerMessageFromWire,
+  ),
 };
 
 /** Called by a node that leaves the cluster, after it has stopped and removed all of its tasks. */
-export const LEAVE: UnaryMethod<Record<string, never>, Record<string, never>> = {
-  kind: "unary",
-  path: `${SERVICE}/Leave`,
+export const LEAVE: UnaryMethod<Empty, Empty> = {
+  ...methodAt("/skep.dispatcher.v1.Dispatcher/Leave"),
   callers: ANY_NODE,
-  request: messageType("skep.dispatcher.v1.LeaveRequest"),
-  response: messageType("skep.dispatcher.v1.LeaveResponse"),
 };
 
-interface WireFence {
-  epoch: number;
-  term: number;
-  sequence: number;
-}
-
-interface WireEngineHealth {
-  away: boolean;
-  reason: string;
-}
-
-interface WireAgentMessage {
-  hello?: {
-    descriptionJson: string;
-    fence: WireFence | null;
-    fresh: boolean;
-    address: string;
-    engine?: WireEngineHealth | null;
-    sendsLogs: boolean;
-    acceptsTunnels: boolean;
-    acceptsVolumes: boolean;
-    followsRoot: boolean;
-    prefetchesImages: boolean;
-    probePort: number;
-    silentManager: string;
-  } | null;
-  probeResult?: ProbeResult | null;
-  heartbeat?: object | null;
-  statuses?: {
-    batch: number;
-    updates: readonly { taskId: string; status: WireObject }[];
-  } | null;
-  descriptionJson?: string | null;
-  resend?: object | null;
-  engine?: WireEngineHealth | null;
-  networksApplied?: { sequence: number } | null;
-}
-
-function agentMessageCodec(): Codec<AgentMessage> {
-  const wireType = messageType<WireAgentMessage>("skep.dispatcher.v1.AgentMessage");
-  return {
-    encode: (message) => wireType.encode(agentMessageToWire(message)),
-    decode: (bytes) => agentMessageFromWire(wireType.decode(bytes)),
-  };
-}
-
-function agentMessageToWire(message: AgentMessage): WireAgentMessage {
+function agentMessageToWire(message: AgentMessage): Encodable<"skep.dispatcher.v1.AgentMessage"> {
   switch (message.kind) {
     case "hello": {
       const { address = "", description, engine, fence, logs, memory, tunnels, volumes } = message;
@@ -128,13 +76,14 @@ function agentMessageToWire(message: AgentMessage): WireAgentMessage {
   }
 }
 
-function agentMessageFromWire(wire: WireAgentMessage): AgentMessage {
+function agentMessageFromWire(wire: Decoded<"skep.dispatcher.v1.AgentMessage">): AgentMessage {
   if (isSet(wire.heartbeat)) return { kind: "heartbeat" };
   if (isSet(wire.statuses)) {
-    const updates = wire.statuses.updates.map(({ taskId, status }) => ({
-      taskId: taskId as TaskId,
-      status: taskStatusConverter.fromMessage(status),
-    }));
+    const updates = wire.statuses.updates.map(({ taskId, status }) => {
+      if (status === null)
+        throw new InvalidArgumentError(`the report of task ${taskId} has no status`);
+      return { taskId, status: taskStatusConverter.fromMessage(status) };
+    });
     return { kind: "statuses", batch: wire.statuses.batch, updates };
   }
   if (isSet(wire.hello)) {
@@ -172,13 +121,15 @@ function agentMessageFromWire(wire: WireAgentMessage): AgentMessage {
   throw new InvalidArgumentError("unknown kind of agent message");
 }
 
-function engineToWire(health: EngineHealth): WireEngineHealth {
+function engineToWire(health: EngineHealth): Encodable<"skep.dispatcher.v1.EngineHealth"> {
   return health.kind === "away"
     ? { away: true, reason: health.reason }
     : { away: false, reason: "" };
 }
 
-function engineFromWire(wire: WireEngineHealth | null | undefined): EngineHealth {
+function engineFromWire(
+  wire: Decoded<"skep.dispatcher.v1.EngineHealth"> | null | undefined,
+): EngineHealth {
   return isSet(wire) && wire.away ? { kind: "away", reason: wire.reason } : { kind: "answers" };
 }
 
@@ -194,32 +145,9 @@ function descriptionFromWire(json: string): NodeDescription {
   throw new InvalidArgumentError(`the node's description: ${checked.message}`);
 }
 
-interface WireManagerMessage {
-  welcome?: { sessionId: string; fence: WireFence | null; heartbeatPeriodMs: number } | null;
-  assignments?: WireObject | null;
-  dependencies?: WireObject | null;
-  managers?: { addresses: readonly string[] } | null;
-  role?: { role: string } | null;
-  statusesStored?: { batch: number } | null;
-  heartbeatReceived?: { heartbeatPeriodMs?: number | null; clusterSize?: number | null } | null;
-  removed?: { fence: WireFence | null } | null;
-  connectLogs?: StreamTarget | null;
-  connectTunnel?: StreamTarget | null;
-  connectVolume?: StreamTarget | null;
-  prefetch?: ImageRequest | null;
-  probe?: Probe | null;
-  trust?: TrustedRoots | null;
-}
-
-function managerMessageCodec(): Codec<ManagerMessage> {
-  const wireType = messageType<WireManagerMessage>("skep.dispatcher.v1.ManagerMessage");
-  return {
-    encode: (message) => wireType.encode(managerMessageToWire(message)),
-    decode: (bytes) => managerMessageFromWire(wireType.decode(bytes)),
-  };
-}
-
-function managerMessageToWire(message: ManagerMessage): WireManagerMessage {
+function managerMessageToWire(
+  message: ManagerMessage,
+): Encodable<"skep.dispatcher.v1.ManagerMessage"> {
   switch (message.kind) {
     case "welcome": {
       const { sessionId, fence, heartbeatPeriodMs } = message;
@@ -263,7 +191,9 @@ function managerMessageToWire(message: ManagerMessage): WireManagerMessage {
   }
 }
 
-function managerMessageFromWire(wire: WireManagerMessage): ManagerMessage {
+function managerMessageFromWire(
+  wire: Decoded<"skep.dispatcher.v1.ManagerMessage">,
+): ManagerMessage {
   if (isSet(wire.heartbeatReceived)) {
     const { clusterSize, heartbeatPeriodMs } = wire.heartbeatReceived;
     return {
@@ -298,8 +228,8 @@ function managerMessageFromWire(wire: WireManagerMessage): ManagerMessage {
   throw new InvalidArgumentError("unknown kind of manager message");
 }
 
-function assignmentsFromWire(wire: WireObject): AssignmentSet {
-  fenceFromWire(wire["fence"] as WireFence | null);
+function assignmentsFromWire(wire: Decoded<"skep.dispatcher.v1.AssignmentSet">): AssignmentSet {
+  fenceFromWire(wire.fence);
   return assignmentSetConverter.fromMessage(wire);
 }
 
@@ -315,7 +245,7 @@ function roleFromWire(text: string): NodeRole {
 }
 
 /** Without a fence, an outdated message could not be recognized. */
-function fenceFromWire(wire: WireFence | null): Fence {
+function fenceFromWire(wire: Decoded<"skep.dispatcher.v1.Fence"> | null): Fence {
   if (wire === null) throw new InvalidArgumentError("the message has no fence");
   return {
     epoch: wire.epoch,

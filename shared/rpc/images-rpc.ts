@@ -1,8 +1,6 @@
 /** The RPC with which a node asks which images services name (`proto/images.proto`). */
-import { messageType } from "./protos.js";
+import { methodAt } from "./protocol.js";
 import { ANY_NODE, type UnaryMethod } from "./rpc-method.js";
-
-const PACKAGE = "skep.images.v1";
 
 export interface FindNamedRequest {
   readonly images: readonly string[];
@@ -13,9 +11,6 @@ export interface FindNamedResponse {
 }
 
 export const FIND_NAMED_IMAGES: UnaryMethod<FindNamedRequest, FindNamedResponse> = {
-  kind: "unary",
-  path: `/${PACKAGE}.Images/FindNamed`,
+  ...methodAt("/skep.images.v1.Images/FindNamed"),
   callers: ANY_NODE,
-  request: messageType(`${PACKAGE}.FindNamedRequest`),
-  response: messageType(`${PACKAGE}.FindNamedResponse`),
 };

@@ -2,8 +2,9 @@
 import { InvalidArgumentError } from "../errors/cluster-error.js";
 import type { TaskId } from "../model/ids.js";
 import type { LogLine, LogLines, LogOptions } from "../model/task-log.js";
-import { isSet, messageType } from "./protos.js";
-import { ANY_NODE, type Codec, type StreamMethod, type UnaryMethod } from "./rpc-method.js";
+import { converted, type Decoded, type Encodable, methodAt } from "./protocol.js";
+import { isSet } from "./protos.js";
+import { ANY_NODE, type Empty, type StreamMethod, type UnaryMethod } from "./rpc-method.js";
 import type { ConnectAgentRequest } from "./stream-target.js";
 
 export interface ReadLogRequest extends LogOptions {
@@ -16,16 +17,12 @@ export type LogMessage =
   /** `error`: why the log, or the rest of it, cannot be read. */
   | { readonly kind: "end"; readonly taskId: TaskId; readonly error?: string };
 
-const PACKAGE = "skep.logs.v1";
-const SERVICE = `/${PACKAGE}.Logs`;
-
 /** The agent sends `hello`, then answers each request with `lines` and one `end`. */
 export const PUBLISH_LOGS: StreamMethod<LogMessage, ReadLogRequest> = {
-  kind: "stream",
-  path: `${SERVICE}/Publish`,
+  ...methodAt("/skep.logs.v1.Logs/Publish"),
   callers: ANY_NODE,
-  request: logMessageCodec(),
-  response: readLogCodec(),
+  request: converted("skep.logs.v1.LogMessage", logMessageToWire, logMessageFromWire),
+  response: converted("skep.logs.v1.ReadLog", readLogToWire, readLogFromWire),
 };
 
 /**
@@ -33,36 +30,12 @@ export const PUBLISH_LOGS: StreamMethod<LogMessage, ReadLogRequest> = {
  * @throws NoLeaderError; UnavailableError the node has no session; FailedPreconditionError its release
  *   cannot send logs
  */
-export const CONNECT_LOGS: UnaryMethod<ConnectAgentRequest, Record<string, never>> = {
-  kind: "unary",
-  path: `${SERVICE}/Connect`,
+export const CONNECT_LOGS: UnaryMethod<ConnectAgentRequest, Empty> = {
+  ...methodAt("/skep.logs.v1.Logs/Connect"),
   callers: ["manager"],
-  request: messageType(`${PACKAGE}.ConnectRequest`),
-  response: messageType(`${PACKAGE}.ConnectResponse`),
 };
 
-interface WireLogLine {
-  stderr: boolean;
-  time: string;
-  attributes: string;
-  text: Uint8Array;
-}
-
-interface WireLogMessage {
-  hello?: { streamId: string } | null;
-  lines?: { taskId: string; lines: readonly WireLogLine[]; cursor: string } | null;
-  end?: { taskId: string; error: string } | null;
-}
-
-function logMessageCodec(): Codec<LogMessage> {
-  const wireType = messageType<WireLogMessage>(`${PACKAGE}.LogMessage`);
-  return {
-    encode: (message) => wireType.encode(logMessageToWire(message)),
-    decode: (bytes) => logMessageFromWire(wireType.decode(bytes)),
-  };
-}
-
-function logMessageToWire(message: LogMessage): WireLogMessage {
+function logMessageToWire(message: LogMessage): Encodable<"skep.logs.v1.LogMessage"> {
   switch (message.kind) {
     case "hello":
       return { hello: { streamId: message.streamId } };
@@ -79,59 +52,54 @@ function logMessageToWire(message: LogMessage): WireLogMessage {
   }
 }
 
-function logMessageFromWire({ hello, lines, end }: WireLogMessage): LogMessage {
+function logMessageFromWire({ hello, lines, end }: Decoded<"skep.logs.v1.LogMessage">): LogMessage {
   if (isSet(lines)) {
     const { taskId, cursor } = lines;
     return {
       kind: "lines",
-      taskId: taskId as TaskId,
+      taskId,
       lines: lines.lines.map(lineFromWire),
       cursor,
     };
   }
   if (isSet(end)) {
     const { taskId, error } = end;
-    return { kind: "end", taskId: taskId as TaskId, ...(error !== "" && { error }) };
+    return { kind: "end", taskId, ...(error !== "" && { error }) };
   }
   if (isSet(hello)) return { kind: "hello", streamId: hello.streamId };
   throw new InvalidArgumentError("unknown kind of log message");
 }
 
-function lineFromWire({ stderr, time, attributes, text }: WireLogLine): LogLine {
+function lineFromWire({
+  stderr,
+  time,
+  attributes,
+  text,
+}: Decoded<"skep.logs.v1.LogLine">): LogLine {
   return { stream: stderr ? "stderr" : "stdout", time, attributes, text };
 }
 
-interface WireReadLog {
-  taskId: string;
-  follow: boolean;
-  stdout: boolean;
-  stderr: boolean;
-  tail?: number;
-  since: string;
-  cursor: string;
+function readLogToWire({
+  streams,
+  since = "",
+  cursor = "",
+  ...rest
+}: ReadLogRequest): Encodable<"skep.logs.v1.ReadLog"> {
+  const [stdout, stderr] = [streams.includes("stdout"), streams.includes("stderr")];
+  return { ...rest, stdout, stderr, since, cursor };
 }
 
-function readLogCodec(): Codec<ReadLogRequest> {
-  const wireType = messageType<WireReadLog>(`${PACKAGE}.ReadLog`);
+function readLogFromWire({
+  stdout,
+  stderr,
+  since,
+  cursor,
+  ...rest
+}: Decoded<"skep.logs.v1.ReadLog">): ReadLogRequest {
   return {
-    encode: ({ streams, since = "", cursor = "", ...rest }) =>
-      wireType.encode({
-        ...rest,
-        stdout: streams.includes("stdout"),
-        stderr: streams.includes("stderr"),
-        since,
-        cursor,
-      }),
-    decode(bytes) {
-      const { taskId, follow, stdout, stderr, tail, since, cursor } = wireType.decode(bytes);
-      return {
-        taskId: taskId as TaskId,
-        follow,
-        streams: [...(stdout ? ["stdout" as const] : []), ...(stderr ? ["stderr" as const] : [])],
-        ...(tail !== undefined && { tail }),
-        ...(since !== "" && { since }),
-        ...(cursor !== "" && { cursor }),
-      };
-    },
+    ...rest,
+    streams: [...(stdout ? ["stdout" as const] : []), ...(stderr ? ["stderr" as const] : [])],
+    ...(since !== "" && { since }),
+    ...(cursor !== "" && { cursor }),
   };
 }

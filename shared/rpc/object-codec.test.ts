@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { DESIRED_STATES, OBSERVED_STATES } from "../model/task-state.js";
 import { intern } from "./intern.js";
 import { objectCodec } from "./object-codec.js";
-import { enumNumbers, messageType } from "./protos.js";
+import { enumNumbers, untypedMessage } from "./protos.js";
 import { taskStatusConverter } from "./task-codec.js";
 
 const templateCodec = objectCodec("skep.dispatcher.v1.TaskTemplate");
@@ -31,7 +31,7 @@ test.each([
 });
 
 test("a state that a later release puts between two others reads as the one before it", () => {
-  const type = messageType("skep.state.v1.TaskStatus");
+  const type = untypedMessage("skep.state.v1.TaskStatus");
   const stateOf = (state: number): unknown =>
     taskStatusConverter.fromMessage(type.decode(type.encode({ state })) as never).state;
   expect([0, 1, 64, 513, 9999].map(stateOf)).toEqual([

@@ -25,8 +25,8 @@ import {
   type FieldDescriptor,
   isSet,
   messageDescriptor,
-  messageType,
   resolveTypeName,
+  untypedMessage,
 } from "./protos.js";
 import { formatOfField, isEmpty, isLaterField } from "./state-format.js";
 
@@ -75,7 +75,7 @@ export function objectCodec<T extends object>(
   fullName: string,
   rules: ObjectRules = {},
 ): ObjectCodec<T> {
-  const type = messageType<WireObject>(fullName);
+  const type = untypedMessage<WireObject>(fullName);
   const converter = objectConverter<T>(fullName, rules);
   const writer = new ProtoWriter();
   return {

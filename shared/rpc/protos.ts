@@ -3,18 +3,9 @@ import protobuf from "protobufjs/light.js";
 
 import { assert } from "../errors/assert.js";
 import { readProtoFiles } from "./proto-files.mjs";
+import type { Codec } from "./rpc-method.js";
 
 const PLAIN_OBJECTS = { longs: Number, defaults: true, arrays: true, objects: true } as const;
-
-export interface MessageType<T> {
-  encode(message: T): Uint8Array;
-  /**
-   * Absent fields have their proto3 default, absent messages are null, absent `optional` fields are
-   * missing.
-   * @throws Error the bytes are no such message.
-   */
-  decode(bytes: Uint8Array): T;
-}
 
 /** What a message consists of, in the form of protobuf's `DescriptorProto`. */
 export interface MessageDescriptor {
@@ -34,8 +25,11 @@ export interface FieldDescriptor {
   readonly typeName: string;
 }
 
-/** @param fullName such as `skep.state.v1.Command` */
-export function messageType<T extends object>(fullName: string): MessageType<T> {
+/**
+ * For code that follows the descriptors. `protocol.ts` has the messages with their types.
+ * @param fullName such as `skep.state.v1.Command`
+ */
+export function untypedMessage<T extends object>(fullName: string): Codec<T> {
   const type = messageNamed(fullName);
   return {
     // Its writer allocates buffers on Node, which the type of `finish` does not say.
@@ -75,6 +69,23 @@ function fieldDescriptor(field: protobuf.Field): FieldDescriptor {
 /** A map is a list of messages of this nested type, as protobuf's specification has it. */
 function entryName({ name }: protobuf.Field): string {
   return `${name.charAt(0).toUpperCase()}${name.slice(1)}Entry`;
+}
+
+/** @param path `/package.Service/Method` @returns the full names of its messages */
+export function methodDescriptor(path: string): {
+  readonly kind: "stream" | "unary";
+  readonly request: string;
+  readonly response: string;
+} {
+  const [, serviceName = "", name = ""] = path.split("/");
+  const service = definitions().get(serviceName);
+  const method = service instanceof protobuf.Service ? service.methods[name] : undefined;
+  assert(method !== undefined, `${path} is in no protocol file`);
+  return {
+    kind: method.requestStream === true ? "stream" : "unary",
+    request: method.resolvedRequestType?.fullName.slice(1) ?? "",
+    response: method.resolvedResponseType?.fullName.slice(1) ?? "",
+  };
 }
 
 /** Numbers of an enum by name. */

@@ -21,7 +21,7 @@ export class RemoteError extends ClusterError {
   }
 }
 
-export interface WireStatus {
+export interface GrpcStatus {
   readonly code: status;
   readonly details: string;
   readonly metadata: Metadata;
@@ -32,7 +32,7 @@ const CODE_KEY = "skep-error-code";
 const MESSAGE_LIMIT_CHARACTERS = 2_000;
 
 /** Converts an error of a handler. Internal errors are not disclosed to the caller. */
-export function toWireStatus(error: unknown): WireStatus {
+export function toGrpcStatus(error: unknown): GrpcStatus {
   const metadata = new Metadata();
   if (!(error instanceof ClusterError)) {
     return { code: status.INTERNAL, details: "internal error: see the manager's log", metadata };

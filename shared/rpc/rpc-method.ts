@@ -5,10 +5,13 @@
 import type { NodeRole } from "../model/node.js";
 
 export interface Codec<T> {
-  encode(message: T): Uint8Array;
+  readonly encode: (message: T) => Uint8Array;
   /** @throws if the bytes are malformed; the call then fails */
-  decode(bytes: Uint8Array): T;
+  readonly decode: (bytes: Uint8Array) => T;
 }
+
+/** A message without fields. */
+export type Empty = Record<string, never>;
 
 /** `anyone`: also hosts without a certificate. Otherwise the allowed roles. */
 export type AllowedCallers = "anyone" | readonly NodeRole[];

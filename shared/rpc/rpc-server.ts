@@ -29,7 +29,7 @@ import { enlargeWindow, limitMessages } from "./flow-control.js";
 import { formatHostPort, type HostPort } from "./host-port.js";
 import { type ConnectionLimits, DEFAULT_LIMITS, PeerConnections } from "./peer-connections.js";
 import { MESSAGE_LIMIT_BYTES } from "./rpc-client.js";
-import { toWireStatus, type WireStatus } from "./rpc-error.js";
+import { type GrpcStatus, toGrpcStatus } from "./rpc-error.js";
 import {
   bufferOf,
   type Codec,
@@ -209,7 +209,7 @@ export class RpcServer {
       this.#logRejection(path, call.getConnectionInfo().remoteAddress, error);
       return new ServerInterceptingCall(call, {
         start: () => {
-          call.sendStatus(toWireStatus(error));
+          call.sendStatus(toGrpcStatus(error));
         },
       });
     }
@@ -254,7 +254,7 @@ export class RpcServer {
     work: () => Promise<Response>,
     respond: {
       readonly done: (response: Response) => void;
-      readonly failed: (status: WireStatus) => void;
+      readonly failed: (status: GrpcStatus) => void;
     },
   ): void {
     // Also catches errors that a handler throws synchronously.
@@ -264,7 +264,7 @@ export class RpcServer {
         if (!(error instanceof ClusterError)) {
           this.#logger.error({ method: method.path, error }, "call failed with an internal error");
         }
-        respond.failed(toWireStatus(error));
+        respond.failed(toGrpcStatus(error));
       })
       .catch((error: unknown) => {
         this.#logger.error({ method: method.path, error }, "failed to respond to a call");

@@ -1,6 +1,6 @@
 /** RPC methods for connections to the containers of other hosts (`proto/tunnels.proto`). */
-import { messageType } from "./protos.js";
-import { ANY_NODE, type StreamMethod, type UnaryMethod } from "./rpc-method.js";
+import { methodAt } from "./protocol.js";
+import { ANY_NODE, type Empty, type StreamMethod, type UnaryMethod } from "./rpc-method.js";
 import type { ConnectAgentRequest } from "./stream-target.js";
 
 export interface TunnelChunk {
@@ -13,16 +13,10 @@ export interface TunnelChunk {
   readonly bulk?: boolean;
 }
 
-const PACKAGE = "skep.tunnels.v1";
-const SERVICE = `/${PACKAGE}.Tunnels`;
-
 export const OPEN_TUNNEL: StreamMethod<TunnelChunk, TunnelChunk> = {
-  kind: "stream",
+  ...methodAt("/skep.tunnels.v1.Tunnels/Open"),
   content: "bulk",
-  path: `${SERVICE}/Open`,
   callers: ANY_NODE,
-  request: messageType(`${PACKAGE}.Chunk`),
-  response: messageType(`${PACKAGE}.Chunk`),
 };
 
 /**
@@ -30,10 +24,7 @@ export const OPEN_TUNNEL: StreamMethod<TunnelChunk, TunnelChunk> = {
  * @throws NoLeaderError; UnavailableError the node has no session; FailedPreconditionError its release
  *   has no tunnels
  */
-export const CONNECT_TUNNEL: UnaryMethod<ConnectAgentRequest, Record<string, never>> = {
-  kind: "unary",
-  path: `${SERVICE}/Connect`,
+export const CONNECT_TUNNEL: UnaryMethod<ConnectAgentRequest, Empty> = {
+  ...methodAt("/skep.tunnels.v1.Tunnels/Connect"),
   callers: ["manager"],
-  request: messageType(`${PACKAGE}.ConnectRequest`),
-  response: messageType(`${PACKAGE}.ConnectResponse`),
 };

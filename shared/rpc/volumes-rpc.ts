@@ -1,7 +1,8 @@
 /** The RPC method for the content of volumes (`proto/volumes.proto`), with its messages. */
 import { ERROR_CODES, type ErrorCode, InvalidArgumentError } from "../errors/cluster-error.js";
-import { isSet, messageType } from "./protos.js";
-import { ANY_NODE, type Codec, type StreamMethod, type UnaryMethod } from "./rpc-method.js";
+import { converted, type Decoded, type Encodable, methodAt } from "./protocol.js";
+import { isSet } from "./protos.js";
+import { ANY_NODE, type Empty, type StreamMethod, type UnaryMethod } from "./rpc-method.js";
 import type { ConnectAgentRequest } from "./stream-target.js";
 
 export interface NewVolume {
@@ -33,15 +34,12 @@ export interface VolumeFailure {
   readonly message: string;
 }
 
-const PACKAGE = "skep.volumes.v1";
-
 /** The agent sends `hello` and answers one order. */
 export const TRANSFER_VOLUME: StreamMethod<VolumeReply, VolumeOrder> = {
-  kind: "stream",
-  path: `/${PACKAGE}.Volumes/Transfer`,
+  ...methodAt("/skep.volumes.v1.Volumes/Transfer"),
   callers: ANY_NODE,
-  request: replyCodec(),
-  response: orderCodec(),
+  request: converted("skep.volumes.v1.VolumeReply", replyToWire, replyFromWire),
+  response: converted("skep.volumes.v1.VolumeOrder", orderToWire, orderFromWire),
 };
 
 /**
@@ -49,29 +47,12 @@ export const TRANSFER_VOLUME: StreamMethod<VolumeReply, VolumeOrder> = {
  * @throws NoLeaderError; UnavailableError the node has no session; FailedPreconditionError it has no
  *   volumes, or its release gives no access to them
  */
-export const CONNECT_VOLUME: UnaryMethod<ConnectAgentRequest, Record<string, never>> = {
-  kind: "unary",
-  path: `/${PACKAGE}.Volumes/Connect`,
+export const CONNECT_VOLUME: UnaryMethod<ConnectAgentRequest, Empty> = {
+  ...methodAt("/skep.volumes.v1.Volumes/Connect"),
   callers: ["manager"],
-  request: messageType(`${PACKAGE}.ConnectRequest`),
-  response: messageType(`${PACKAGE}.ConnectResponse`),
 };
 
-interface WireReply {
-  hello?: { streamId: string } | null;
-  content?: Uint8Array | null;
-  done?: { errorCode: string; error: string } | null;
-}
-
-function replyCodec(): Codec<VolumeReply> {
-  const wireType = messageType<WireReply>(`${PACKAGE}.VolumeReply`);
-  return {
-    encode: (reply) => wireType.encode(replyToWire(reply)),
-    decode: (bytes) => replyFromWire(wireType.decode(bytes)),
-  };
-}
-
-function replyToWire(reply: VolumeReply): WireReply {
+function replyToWire(reply: VolumeReply): Encodable<"skep.volumes.v1.VolumeReply"> {
   switch (reply.kind) {
     case "hello":
       return { hello: { streamId: reply.streamId } };
@@ -84,7 +65,11 @@ function replyToWire(reply: VolumeReply): WireReply {
   }
 }
 
-function replyFromWire({ hello, content, done }: WireReply): VolumeReply {
+function replyFromWire({
+  hello,
+  content,
+  done,
+}: Decoded<"skep.volumes.v1.VolumeReply">): VolumeReply {
   if (isSet(hello)) return { kind: "hello", streamId: hello.streamId };
   if (isSet(done)) {
     const { error: message, errorCode } = done;
@@ -96,23 +81,7 @@ function replyFromWire({ hello, content, done }: WireReply): VolumeReply {
   throw new InvalidArgumentError("unknown kind of reply about a volume");
 }
 
-interface WireOrder {
-  read?: { name: string; unused: boolean } | null;
-  write?: NewVolume | null;
-  remove?: { name: string } | null;
-  content?: Uint8Array | null;
-  end?: object | null;
-}
-
-function orderCodec(): Codec<VolumeOrder> {
-  const wireType = messageType<WireOrder>(`${PACKAGE}.VolumeOrder`);
-  return {
-    encode: (order) => wireType.encode(orderToWire(order)),
-    decode: (bytes) => orderFromWire(wireType.decode(bytes)),
-  };
-}
-
-function orderToWire(order: VolumeOrder): WireOrder {
+function orderToWire(order: VolumeOrder): Encodable<"skep.volumes.v1.VolumeOrder"> {
   switch (order.kind) {
     case "read":
       return { read: { name: order.name, unused: order.unused } };
@@ -127,7 +96,13 @@ function orderToWire(order: VolumeOrder): WireOrder {
   }
 }
 
-function orderFromWire({ read, write, remove, content, end }: WireOrder): VolumeOrder {
+function orderFromWire({
+  read,
+  write,
+  remove,
+  content,
+  end,
+}: Decoded<"skep.volumes.v1.VolumeOrder">): VolumeOrder {
   if (isSet(read)) return { kind: "read", name: read.name, unused: read.unused };
   if (isSet(write))
     return { kind: "write", name: write.name, slot: write.slot, restoredAt: write.restoredAt };

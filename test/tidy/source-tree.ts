@@ -27,7 +27,7 @@ export interface Finding {
 
 const CODE = /\.(tsx?|js|mjs)$/;
 const TEXT = /(\.(tsx?|js|mjs|json|md|ya?ml|proto|sh|txt|service)|\/run|\/pre-commit|\.npmrc)$/;
-const IGNORED_FOLDERS = new Set([".git", "node_modules", "dist", "coverage", "fixtures"]);
+const IGNORED_FOLDERS = new Set([".cache", ".git", "node_modules", "dist", "coverage", "fixtures"]);
 
 export function readTree(root: string): Tree {
   const paths = readdirSync(root, { withFileTypes: true })

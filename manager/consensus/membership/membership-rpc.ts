@@ -1,6 +1,7 @@
 /** The calls by which a host joins and leaves the Raft group (`proto/members.proto`). */
-import { messageType } from "../../../shared/rpc/protos.js";
-import type { Codec, UnaryMethod } from "../../../shared/rpc/rpc-method.js";
+import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import { converted, type Decoded, methodAt } from "../../../shared/rpc/protocol.js";
+import type { Empty, UnaryMethod } from "../../../shared/rpc/rpc-method.js";
 import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
 import type { MemberId } from "../../raft/core/member-id.js";
 
@@ -29,68 +30,47 @@ export interface JoinRaftResponse {
   readonly others: readonly KnownMember[];
 }
 
-const SERVICE = "/skep.members.v1.Members";
-
 /** Joins the Raft group, or changes the address of a member. */
 export const JOIN_RAFT: UnaryMethod<JoinRaftRequest, JoinRaftResponse> = {
-  kind: "unary",
-  path: `${SERVICE}/Enlist`,
+  ...methodAt("/skep.members.v1.Members/Enlist"),
   callers: ["manager"],
-  request: enlistRequestCodec(),
-  response: enlistResponseCodec(),
+  request: converted(
+    "skep.members.v1.EnlistRequest",
+    (request) => ({ ...request, stateFormat: STATE_FORMAT }),
+    requestFromWire,
+  ),
+  response: converted(
+    "skep.members.v1.EnlistResponse",
+    (response) => response,
+    ({ self, others }): JoinRaftResponse => ({
+      self: memberFromWire(self),
+      others: others.map(memberFromWire),
+    }),
+  ),
 };
 
 /** Leaves the Raft group for good: the node becomes a worker. */
-export const LEAVE_RAFT: UnaryMethod<Record<string, never>, Record<string, never>> = {
-  kind: "unary",
-  path: `${SERVICE}/Resign`,
+export const LEAVE_RAFT: UnaryMethod<Empty, Empty> = {
+  ...methodAt("/skep.members.v1.Members/Resign"),
   callers: ["manager"],
-  request: messageType("skep.members.v1.ResignRequest"),
-  response: messageType("skep.members.v1.ResignResponse"),
 };
 
-function enlistRequestCodec(): Codec<JoinRaftRequest> {
-  const wireType = messageType<{
-    memberId: string;
-    host: string;
-    port: number;
-    stateFormat: number;
-  }>("skep.members.v1.EnlistRequest");
+function requestFromWire({
+  memberId,
+  host,
+  port,
+  stateFormat,
+}: Decoded<"skep.members.v1.EnlistRequest">): JoinRaftRequest {
   return {
-    encode: ({ memberId = "" as MemberId, host, port }) =>
-      wireType.encode({ memberId, host, port, stateFormat: STATE_FORMAT }),
-    decode(bytes) {
-      const { memberId, host, port, stateFormat } = wireType.decode(bytes);
-      // The first release does not send it.
-      const format = stateFormat === 0 ? 1 : stateFormat;
-      return {
-        host,
-        port,
-        stateFormat: format,
-        ...(memberId !== "" && { memberId: memberId as MemberId }),
-      };
-    },
+    host,
+    port,
+    // Release 0.1.0 does not send it.
+    stateFormat: stateFormat === 0 ? 1 : stateFormat,
+    ...(memberId !== "" && { memberId: memberId as MemberId }),
   };
 }
 
-interface WireMember {
-  memberId: string;
-  address: string;
-}
-
-function enlistResponseCodec(): Codec<JoinRaftResponse> {
-  const wireType = messageType<{ self: WireMember; others: readonly WireMember[] }>(
-    "skep.members.v1.EnlistResponse",
-  );
-  const known = ({ memberId, address }: WireMember): KnownMember => ({
-    memberId: memberId as MemberId,
-    address,
-  });
-  return {
-    encode: ({ self, others }) => wireType.encode({ self, others }),
-    decode(bytes) {
-      const { self, others } = wireType.decode(bytes);
-      return { self: known(self), others: others.map(known) };
-    },
-  };
+function memberFromWire(member: Decoded<"skep.members.v1.EnlistResponse">["self"]): KnownMember {
+  if (member === null) throw new InvalidArgumentError("the response names no member");
+  return { memberId: member.memberId as MemberId, address: member.address };
 }

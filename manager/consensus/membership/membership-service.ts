@@ -12,6 +12,7 @@ import { type Node, nodeRole } from "../../../shared/model/node.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import { authenticatedNode, type Caller } from "../../../shared/rpc/caller.js";
 import { formatHostPort } from "../../../shared/rpc/host-port.js";
+import type { Empty } from "../../../shared/rpc/rpc-method.js";
 import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
 import type { MemberId } from "../../raft/core/member-id.js";
 import type { StoreAccess, Transaction } from "../../store/store-access.js";
@@ -63,7 +64,7 @@ export class MembershipService {
   }
 
   /** @throws FailedPreconditionError if the others would lose their quorum. */
-  async leave(_request: object, caller: Caller): Promise<object> {
+  async leave(_request: object, caller: Caller): Promise<Empty> {
     const { nodeId } = authenticatedNode(caller);
     await this.#options.store.update((tx) => {
       const node = existing(tx, nodeId);

@@ -1,52 +1,19 @@
 /** Converts Raft messages decoded by protobufjs; `message-writer.ts` encodes them. */
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import type { Decoded } from "../../../shared/rpc/protocol.js";
 import { isSet } from "../../../shared/rpc/protos.js";
 import { decodeMembership, decodeMembershipChange } from "../core/membership-codec.js";
 import type { Append, Entry, EntryId, MessageBody } from "../core/message.js";
 import type { UnaddressedMessage } from "./message-writer.js";
 
-interface WireEntryId {
-  term: number;
-  index: number;
-}
-
-interface WireVoteRequest {
-  preVote: boolean;
-  last: WireEntryId | null;
-  transfer: boolean;
-  committed: WireEntryId | null;
-}
-
-interface WireAppend {
-  previous: WireEntryId | null;
-  commit: number;
-  terms: readonly { term: number; count: number }[];
-  data: readonly Uint8Array[];
-  changes: readonly number[];
-}
-
-export interface WireMessage {
-  term: number;
-  voteRequest: WireVoteRequest | null;
-  voteReply: { preVote: boolean; granted: boolean; committed: WireEntryId | null } | null;
-  append: WireAppend | null;
-  appendAccepted: { index: number } | null;
-  appendRejected: { index: number; hint: WireEntryId | null } | null;
-  outdated: object | null;
-  heartbeat: { commit: number; read: number } | null;
-  heartbeatReply: { read: number } | null;
-  snapshot: { last: WireEntryId | null; membership: string } | null;
-  timeoutNow: object | null;
-  readRequest: { request: string } | null;
-  readReply: { request: string; index: number } | null;
-}
+type RaftMessage = Decoded<"skep.raft.v1.Message">;
 
 /** @throws InvalidArgumentError */
-export function readMessage(wire: WireMessage): UnaddressedMessage {
+export function readMessage(wire: RaftMessage): UnaddressedMessage {
   return { ...readBody(wire), term: wire.term };
 }
 
-function readBody(wire: WireMessage): MessageBody {
+function readBody(wire: RaftMessage): MessageBody {
   if (isSet(wire.append)) return readAppend(wire.append);
   if (isSet(wire.appendAccepted)) {
     return { kind: "append-accepted", index: wire.appendAccepted.index };
@@ -61,13 +28,13 @@ function readBody(wire: WireMessage): MessageBody {
   return readRead(wire) ?? readElection(wire) ?? readRare(wire);
 }
 
-function readRead({ readRequest, readReply }: WireMessage): MessageBody | undefined {
+function readRead({ readRequest, readReply }: RaftMessage): MessageBody | undefined {
   if (isSet(readRequest)) return { kind: "read-request", request: readRequest.request };
   if (!isSet(readReply)) return undefined;
   return { kind: "read-reply", request: readReply.request, index: readReply.index };
 }
 
-function readElection({ voteRequest, voteReply }: WireMessage): MessageBody | undefined {
+function readElection({ voteRequest, voteReply }: RaftMessage): MessageBody | undefined {
   if (isSet(voteRequest)) {
     const { preVote, transfer } = voteRequest;
     const phase = preVote ? "pre-vote" : "vote";
@@ -81,7 +48,7 @@ function readElection({ voteRequest, voteReply }: WireMessage): MessageBody | un
   return { kind: "vote-reply", phase: preVote ? "pre-vote" : "vote", granted, committed };
 }
 
-function readRare(wire: WireMessage): MessageBody {
+function readRare(wire: RaftMessage): MessageBody {
   if (isSet(wire.appendRejected)) {
     const { index, hint } = wire.appendRejected;
     return { kind: "append-rejected", index: index, hint: readEntryId(hint) };
@@ -96,7 +63,7 @@ function readRare(wire: WireMessage): MessageBody {
   throw new InvalidArgumentError("a raft message of an unknown kind");
 }
 
-function readAppend(wire: WireAppend): Append {
+function readAppend(wire: Decoded<"skep.raft.v1.Append">): Append {
   const previous = readEntryId(wire.previous);
   const entries: Entry[] = [];
   let index = previous.index;
@@ -118,7 +85,7 @@ function readAppend(wire: WireAppend): Append {
   return { kind: "append", previous, commit: wire.commit, entries };
 }
 
-function readEntryId(wire: WireEntryId | null): EntryId {
+function readEntryId(wire: Decoded<"skep.raft.v1.EntryId"> | null): EntryId {
   if (!isSet(wire)) return { term: 0, index: 0 };
   return { term: wire.term, index: wire.index };
 }

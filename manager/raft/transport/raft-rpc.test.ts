@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 
 import { assert } from "../../../shared/errors/assert.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
-import { messageType } from "../../../shared/rpc/protos.js";
+import { untypedMessage } from "../../../shared/rpc/protos.js";
 import type { MemberId } from "../core/member-id.js";
 import { type Membership, NO_MEMBERS } from "../core/membership.js";
 import type { Entry, MessageBody } from "../core/message.js";
@@ -137,7 +137,7 @@ describe("messages are decoded as they were encoded", () => {
 });
 
 describe("is rejected", () => {
-  const wire = messageType<object>("skep.raft.v1.Frame");
+  const wire = untypedMessage<object>("skep.raft.v1.Frame");
   test.each([
     ["a message of a kind that this release does not know", { messages: [{ term: 1 }] }],
     ["more entries than data", { messages: [{ append: { terms: [{ term: 1, count: 2 }] } }] }],

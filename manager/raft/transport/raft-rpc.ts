@@ -4,10 +4,11 @@
  */
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { ProtoWriter } from "../../../shared/rpc/proto-writer.js";
-import { isSet, messageType } from "../../../shared/rpc/protos.js";
+import { type Decoded, messageType, methodAt } from "../../../shared/rpc/protocol.js";
+import { isSet } from "../../../shared/rpc/protos.js";
 import type { Codec, StreamMethod } from "../../../shared/rpc/rpc-method.js";
 import type { MemberId } from "../core/member-id.js";
-import { readMessage, type WireMessage } from "./message-reader.js";
+import { readMessage } from "./message-reader.js";
 import { type UnaddressedMessage, writeMessage } from "./message-writer.js";
 
 export interface Hello {
@@ -28,28 +29,14 @@ export interface FrameReply {
   readonly pong: number;
 }
 
-const SERVICE = "/skep.raft.v1.Raft";
-
 export const MESSAGES: StreamMethod<Frame, FrameReply> = {
-  kind: "stream",
-  path: `${SERVICE}/Messages`,
+  ...methodAt("/skep.raft.v1.Raft/Messages"),
   callers: ["manager"],
   request: frameCodec(),
-  response: frameReplyCodec(),
 };
 
-export interface WireHello {
-  from: string;
-  to: string;
-  address: string;
-}
-
 function frameCodec(): Codec<Frame> {
-  const wireType = messageType<{
-    hello: WireHello | null;
-    messages: readonly WireMessage[];
-    ping: number;
-  }>("skep.raft.v1.Frame");
+  const wireType = messageType("skep.raft.v1.Frame");
   const writer = new ProtoWriter();
   return {
     encode(frame) {
@@ -87,15 +74,7 @@ export function writeHello(writer: ProtoWriter, { from, to, address }: Hello): v
   writer.text(3, address);
 }
 
-export function readHello({ from, to, address }: WireHello): Hello {
+export function readHello({ from, to, address }: Decoded<"skep.raft.v1.Hello">): Hello {
   if (from === "" || to === "") throw new InvalidArgumentError("a hello without member ids");
   return { from: from as MemberId, to: to as MemberId, address };
-}
-
-function frameReplyCodec(): Codec<FrameReply> {
-  const wireType = messageType<{ pong: number }>("skep.raft.v1.FrameReply");
-  return {
-    encode: (reply) => wireType.encode(reply),
-    decode: (bytes) => ({ pong: wireType.decode(bytes).pong }),
-  };
 }

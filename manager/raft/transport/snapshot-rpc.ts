@@ -4,12 +4,13 @@
  */
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { ProtoWriter } from "../../../shared/rpc/proto-writer.js";
-import { isSet, messageType } from "../../../shared/rpc/protos.js";
+import { converted, type Decoded, messageType, methodAt } from "../../../shared/rpc/protocol.js";
+import { isSet } from "../../../shared/rpc/protos.js";
 import type { Codec, StreamMethod } from "../../../shared/rpc/rpc-method.js";
 import type { SnapshotMessage } from "../core/message.js";
-import { readMessage, type WireMessage } from "./message-reader.js";
+import { readMessage } from "./message-reader.js";
 import { writeMessage } from "./message-writer.js";
-import { type Hello, readHello, type WireHello, writeHello } from "./raft-rpc.js";
+import { type Hello, readHello, writeHello } from "./raft-rpc.js";
 
 /** A chunk of the snapshot, or a part of one: chunks are split, never merged. */
 export interface Piece {
@@ -44,27 +45,19 @@ export type SnapshotReply =
   | { readonly kind: "done" };
 
 export const SNAPSHOT: StreamMethod<SnapshotPart, SnapshotReply> = {
-  kind: "stream",
-  path: "/skep.raft.v1.Raft/Snapshot",
+  ...methodAt("/skep.raft.v1.Raft/Snapshot"),
   callers: ["manager"],
   request: partCodec(),
-  response: replyCodec(),
+  response: converted(
+    "skep.raft.v1.SnapshotReply",
+    (reply) => (reply.kind === "done" ? { done: true } : { have: reply.pieces }),
+    ({ have = 0, done }): SnapshotReply =>
+      done ? { kind: "done" } : { kind: "have", pieces: have },
+  ),
 };
 
-interface WireBegin {
-  hello: WireHello | null;
-  transfer: string;
-  message: WireMessage | null;
-}
-
-interface WirePart {
-  begin: WireBegin | null;
-  piece: Piece | null;
-  end: { pieces: number; checksum: number } | null;
-}
-
 function partCodec(): Codec<SnapshotPart> {
-  const wireType = messageType<WirePart>("skep.raft.v1.SnapshotPart");
+  const wireType = messageType("skep.raft.v1.SnapshotPart");
   const writer = new ProtoWriter();
   return {
     encode(part) {
@@ -109,7 +102,7 @@ function writePart(writer: ProtoWriter, part: SnapshotPart): void {
   }
 }
 
-function readBegin(wire: WireBegin): SnapshotBegin {
+function readBegin(wire: Decoded<"skep.raft.v1.SnapshotBegin">): SnapshotBegin {
   if (!isSet(wire.hello) || !isSet(wire.message)) {
     throw new InvalidArgumentError("a snapshot without sender or message");
   }
@@ -120,16 +113,4 @@ function readBegin(wire: WireBegin): SnapshotBegin {
   }
   const message = { ...decoded, from: hello.from, to: hello.to };
   return { kind: "begin", hello, transfer: wire.transfer, message };
-}
-
-function replyCodec(): Codec<SnapshotReply> {
-  const wireType = messageType<{ have?: number; done?: boolean }>("skep.raft.v1.SnapshotReply");
-  return {
-    encode: (reply) =>
-      wireType.encode(reply.kind === "done" ? { done: true } : { have: reply.pieces }),
-    decode(bytes) {
-      const { have = 0, done } = wireType.decode(bytes);
-      return done === true ? { kind: "done" } : { kind: "have", pieces: have };
-    },
-  };
 }
