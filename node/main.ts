@@ -23,7 +23,7 @@ void readFlags(process.argv.slice(2)).then(run, (error: unknown) => {
 
 async function run(flags: Flags): Promise<void> {
   const measurements = new Measurements();
-  const logger = reportingBugs(pinoLogger(flags.logLevel), () => measurements.bugs.increase());
+  const logger = reportingBugs(pinoLogger(flags.logLevel), () => measurements.bugs.inc());
   const fail = (cause: unknown): void => {
     const error = explainFullDisk(cause, flags.dataDir);
     logger.error({ error }, "skepd exits after a fatal error");

@@ -10,7 +10,7 @@ import { notAManager, notInSwarm, swarmLocked } from "../manager/api/core/not-a-
 import type { RemoteListener } from "../manager/api/remote-listener.js";
 import { type ApiServer, createApiServer } from "../manager/api/server.js";
 import type { Manager } from "../manager/manager.js";
-import { EngineClient } from "../shared/engine-client.js";
+import { EngineClient } from "../shared/engine/engine-client.js";
 import { ClusterError, NoLeaderError } from "../shared/errors/cluster-error.js";
 import type { Measurements } from "../shared/metrics/measurements.js";
 import type { HostPort } from "../shared/rpc/host-port.js";

@@ -47,7 +47,7 @@ const PROGRAMS = ["cli", "node", "worker", AWS_FOLDER].flatMap((folder) => progr
 /**
  * Libraries of libraries, for what Skep does not use: gRPC's channelz, schemas of fastify's routes and
  * versions of its plugins, cookies of forwarded requests, traces and summaries in metrics, and pino's
- * transports and redaction.
+ * transports and redaction, and dockerode's modem and what it builds images with.
  */
 const OMITTED = [
   "@grpc/proto-loader",
@@ -60,9 +60,14 @@ const OMITTED = [
   "cookie",
   "set-cookie-parser",
   "thread-stream",
+  "docker-modem",
+  "@balena/dockerignore",
+  "tar-fs",
 ];
 /** gRPC's load balancers other than the default one: a client has one address. */
 const OMITTED_BALANCERS = /grpc-js.*load-balancer-(outlier-detection|(weighted-)?round-robin)\.js$/;
+
+const OMITTED_BUILDKIT = /dockerode.lib.(session|buildkit)\.js$/;
 
 const bundle = await rolldown({
   cwd: ROOT,
@@ -88,6 +93,10 @@ const bundle = await rolldown({
     {
       name: "omit balancers",
       load: (id) => (OMITTED_BALANCERS.test(id) ? "exports.setup = () => {};" : undefined),
+    },
+    {
+      name: "omit BuildKit",
+      load: (id) => (OMITTED_BUILDKIT.test(id) ? "module.exports = {};" : undefined),
     },
     {
       name: "parsed protocol files",

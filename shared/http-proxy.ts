@@ -17,7 +17,7 @@ import type { Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
 
 import type { VersionedPath } from "./docker-api/core/versioned-path.js";
-import type { EngineClient } from "./engine-client.js";
+import type { EngineClient } from "./engine/engine-client.js";
 import { pipeInBatches } from "./pipe-in-batches.js";
 
 /** The engine behind a proxy: that of this host, or of another one. */

@@ -31,13 +31,14 @@ let served: ReadonlySet<string>;
 
 beforeAll(async () => {
   const outside = { state: "inactive", role: "none", nodeId: "", nodeAddress: "" } as const;
+  const measurements = new Measurements();
   const monitoring = new Monitoring({
     membership: { node: undefined, status: () => ({ ...outside, managers: [], error: "" }) },
-    measurements: new Measurements(),
+    measurements,
     clock: new ManualClock(),
     logger: silentLogger,
   });
-  const { text } = await new MetricRegistry().write(await monitoring.read());
+  const { text } = await new MetricRegistry(measurements).write(await monitoring.read());
   const types = [...text.matchAll(/^# TYPE (\w+) (counter|gauge|histogram)$/gm)];
   served = new Set(
     types.flatMap(([, name = "", type = "gauge"]) =>

@@ -4,7 +4,7 @@ import type { Duplex } from "node:stream";
 import type { AgentStreamsOptions } from "../manager/node-access/agent-streams.js";
 import { type TunnelLimits, Tunnels } from "../manager/node-access/tunnels/tunnels.js";
 import type { NodeReport } from "../shared/docker-api/cluster-usage.js";
-import { EngineClient } from "../shared/engine-client.js";
+import { EngineClient } from "../shared/engine/engine-client.js";
 import { UnavailableError } from "../shared/errors/cluster-error.js";
 import type { NodeId } from "../shared/model/ids.js";
 import { seededRandom } from "../shared/ports/random.js";

@@ -1,5 +1,5 @@
 /** The dependencies that every route of the API shares, and the linearizable read. */
-import type { EngineClient } from "../../shared/engine-client.js";
+import type { EngineClient } from "../../shared/engine/engine-client.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
-import { EngineClient } from "../../shared/engine-client.js";
+import { EngineClient } from "../../shared/engine/engine-client.js";
 import { silentLogger } from "../../shared/ports/logger.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { openRaw } from "../../test/setup/api-client.js";

@@ -8,15 +8,17 @@ test("requests are counted by route, whatever their path", async () => {
     await api.get(path);
   await api.get("/containers/json");
   const { apiDurations, apiRequests } = api.measurements;
-  const counts = apiRequests.samples.map(
-    ({ labels, value }) => [...Object.values(labels ?? {}), value] as const,
+  const counts = (await apiRequests.get()).values.map(
+    ({ labels, value }) => [...Object.values(labels), value] as const,
   );
   expect(counts).toEqual([
-    ["GET", "/nodes/:id", "404", 2],
-    ["GET", "/swarm", "200", 1],
-    ["GET", "none", "404", 2],
-    ["GET", "engine", "200", 1],
+    ["GET", "/nodes/:id", 404, 2],
+    ["GET", "/swarm", 200, 1],
+    ["GET", "none", 404, 2],
+    ["GET", "engine", 200, 1],
   ]);
-  const routes = apiDurations.samples.filter(({ suffix }) => suffix === "_count");
-  expect(routes.map(({ labels }) => labels?.["route"])).toEqual(["/nodes/:id", "/swarm", "none"]);
+  const routes = (await apiDurations.get()).values.filter(({ metricName }) =>
+    metricName?.endsWith("_count"),
+  );
+  expect(routes.map(({ labels }) => labels.route)).toEqual(["/nodes/:id", "/swarm", "none"]);
 });

@@ -4,6 +4,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import type { Measurements } from "../../shared/metrics/measurements.js";
+import { SECOND_MS } from "../../shared/model/time.js";
 import type { Clock } from "../../shared/ports/clock.js";
 
 /** All paths that the API does not have. */
@@ -24,8 +25,11 @@ export function measureRoutes(
     const { method, routeOptions } = request;
     const { url: route = NO_ROUTE } = routeOptions;
     const nowMs = clock.nowMs();
-    apiRequests.increase(method, route, String(reply.statusCode));
-    apiDurations.observeMs(nowMs - (startedAtMs.get(request) ?? nowMs), method, route);
+    apiRequests.inc({ method, route, code: reply.statusCode });
+    apiDurations.observe(
+      { method, route },
+      (nowMs - (startedAtMs.get(request) ?? nowMs)) / SECOND_MS,
+    );
     done(null, payload);
   });
 }
@@ -35,5 +39,7 @@ export function countEngineRequest(
   { method = "" }: IncomingMessage,
   response: ServerResponse,
 ): void {
-  response.once("close", () => apiRequests.increase(method, "engine", String(response.statusCode)));
+  response.once("close", () =>
+    apiRequests.inc({ method, route: "engine", code: response.statusCode }),
+  );
 }

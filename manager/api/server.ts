@@ -17,7 +17,7 @@ import {
   type RouteOptions,
 } from "fastify";
 
-import { EngineClient } from "../../shared/engine-client.js";
+import { EngineClient } from "../../shared/engine/engine-client.js";
 import { AssertionError } from "../../shared/errors/assert.js";
 import type { ErrorReply } from "../../shared/http-proxy.js";
 import { Measurements } from "../../shared/metrics/measurements.js";

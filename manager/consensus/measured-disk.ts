@@ -1,12 +1,14 @@
 /** Measures how long the disk takes to store what is written to the Raft log. */
-import type { DurationRecorder } from "../../shared/metrics/histogram.js";
+import type { Histogram } from "prom-client";
+
+import { SECOND_MS } from "../../shared/model/time.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Disk, DiskFile } from "../raft/disk.js";
 
 export interface MeasuredDiskOptions {
   /** Only syncs of its files are recorded: those of snapshots take as long as the state is large. */
   readonly folder: string;
-  readonly syncs: DurationRecorder;
+  readonly syncs: Histogram;
   readonly clock: Clock;
 }
 
@@ -34,7 +36,7 @@ function measured(file: DiskFile, { clock, syncs }: MeasuredDiskOptions): DiskFi
     sync: async () => {
       const startMs = clock.nowMs();
       await file.sync();
-      syncs.observeMs(clock.nowMs() - startMs);
+      syncs.observe((clock.nowMs() - startMs) / SECOND_MS);
     },
     close: () => file.close(),
   };

@@ -1,11 +1,13 @@
 /** Measures how long a change takes from its proposal until it is committed and applied. */
-import type { DurationRecorder } from "../../shared/metrics/histogram.js";
+import type { Histogram } from "prom-client";
+
+import { SECOND_MS } from "../../shared/model/time.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { ReplicatedLog } from "../raft/replicated-log.js";
 
 export function measureCommits(
   log: ReplicatedLog,
-  commits: DurationRecorder,
+  commits: Histogram,
   clock: Clock,
 ): ReplicatedLog {
   return {
@@ -17,7 +19,7 @@ export function measureCommits(
       const receipt = log.propose(data);
       // A dropped proposal was never committed. Its caller handles the error.
       receipt.then(
-        () => commits.observeMs(clock.nowMs() - startMs),
+        () => commits.observe((clock.nowMs() - startMs) / SECOND_MS),
         () => undefined,
       );
       return receipt;

@@ -1,5 +1,5 @@
 /** Creates the component that keeps the disk of a host's tasks from filling up. */
-import { EngineClient } from "../../shared/engine-client.js";
+import { EngineClient } from "../../shared/engine/engine-client.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { FIND_NAMED_IMAGES } from "../../shared/rpc/images-rpc.js";

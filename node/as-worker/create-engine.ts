@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-import { EngineClient } from "../../shared/engine-client.js";
+import { EngineClient } from "../../shared/engine/engine-client.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";

@@ -5,7 +5,7 @@
 import { runConcurrently } from "../../shared/async/run-concurrently.js";
 import { onAbort } from "../../shared/async/signals.js";
 import type { GenericResource } from "../../shared/docker-api/resources.js";
-import { EngineClient } from "../../shared/engine-client.js";
+import { EngineClient } from "../../shared/engine/engine-client.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
 import type { EngineHealth } from "../../shared/model/engine-health.js";
 import type { NodeRole } from "../../shared/model/node.js";
@@ -301,7 +301,7 @@ export class Worker {
       },
       onState: ({ kind }) => {
         if (kind !== "connected") return;
-        options.measurements?.sessions.increase();
+        options.measurements?.sessions.inc();
         this.#onFirstSession();
       },
       witness: { port: options.probePort, probe: (probe) => probeNode(probe, clock) },

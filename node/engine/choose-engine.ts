@@ -1,5 +1,5 @@
 /** Chooses the engine that runs this host's tasks. */
-import { EngineClient } from "../../shared/engine-client.js";
+import { EngineClient } from "../../shared/engine/engine-client.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { EngineKind } from "../data-folder/node-settings.js";

@@ -13,8 +13,9 @@ test("a blocked event loop is recorded with its duration", async () => {
   const untilMs = performance.now() + 400;
   while (performance.now() < untilMs);
   await systemClock.sleep(0, new AbortController().signal);
+  const { values } = await eventLoopDelays.get();
   const [count, sum] = ["_count", "_sum"].map(
-    (suffix) => eventLoopDelays.samples.find((sample) => sample.suffix === suffix)?.value,
+    (suffix) => values.find(({ metricName }) => metricName?.endsWith(suffix))?.value,
   );
   expect(count).toBe(1);
   expect(sum).toBeGreaterThanOrEqual(0.29);

@@ -3,18 +3,20 @@
  * time, `skepd` answers nothing. Unlike the samples of Prometheus' library, no scrape resets these:
  * one that is given up during a stall would lose it.
  */
-import type { DurationRecorder } from "../../shared/metrics/histogram.js";
+import type { Histogram } from "prom-client";
+
+import { SECOND_MS } from "../../shared/model/time.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 
 /** A few wake-ups per second cost an idle host nothing, and miss no stall that matters. */
 const PERIOD_MS = 100;
 
 export class EventLoopMeter {
-  readonly #delays: DurationRecorder;
+  readonly #delays: Histogram;
   readonly #clock: Clock;
   #timer: Timer | undefined;
 
-  constructor(delays: DurationRecorder, clock: Clock) {
+  constructor(delays: Histogram, clock: Clock) {
     this.#delays = delays;
     this.#clock = clock;
   }
@@ -32,7 +34,7 @@ export class EventLoopMeter {
   #next(): void {
     const dueMs = this.#clock.nowMs() + PERIOD_MS;
     this.#timer = this.#clock.after(PERIOD_MS, () => {
-      this.#delays.observeMs(Math.max(0, this.#clock.nowMs() - dueMs));
+      this.#delays.observe(Math.max(0, this.#clock.nowMs() - dueMs) / SECOND_MS);
       this.#next();
     });
   }

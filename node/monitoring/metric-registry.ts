@@ -1,11 +1,8 @@
-/**
- * Writes metrics in Prometheus' text format, together with those of the process. The library is
- * loaded with the first scrape: skepd starts without it, and hosts that nothing scrapes never pay
- * for it.
- */
-import type { Metric as LibraryMetric, Registry } from "prom-client";
+/** Writes metrics in Prometheus' text format, together with those of the process. */
+import { collectDefaultMetrics, type Metric as LibraryMetric, Registry } from "prom-client";
 
 import type { Metric } from "../../shared/metrics/core/metric.js";
+import type { Measurements } from "../../shared/metrics/measurements.js";
 
 /** Gauges with the names of counters, and the event loop's, which `event-loop-meter.ts` replaces. */
 const OMITTED = /^nodejs_active_\w+_total$|^nodejs_eventloop_/;
@@ -18,22 +15,23 @@ export interface Exposition {
 }
 
 export class MetricRegistry {
-  /** CPU time, memory, open files, garbage collection. */
-  #process: Promise<Registry> | undefined;
+  readonly #recorded: Registry;
+  /** CPU time, memory, open files, garbage collection. Hosts that nothing scrapes do not collect them. */
+  #process: Registry | undefined;
+
+  constructor({ registry }: Measurements) {
+    this.#recorded = registry;
+  }
 
   async write(metrics: readonly Metric[]): Promise<Exposition> {
-    const process = await (this.#process ??= processMetrics());
-    const { Registry: NewRegistry } = await import("prom-client");
-    const registry = new NewRegistry();
+    const registry = Registry.merge([this.#recorded, (this.#process ??= processMetrics())]);
     for (const metric of metrics) registry.registerMetric(adapted(metric));
-    const texts = await Promise.all([registry.metrics(), process.metrics()]);
-    return { contentType: registry.contentType, text: texts.join("\n") };
+    return { contentType: registry.contentType, text: await registry.metrics() };
   }
 }
 
-async function processMetrics(): Promise<Registry> {
-  const { collectDefaultMetrics, Registry: NewRegistry } = await import("prom-client");
-  const register = new NewRegistry();
+function processMetrics(): Registry {
+  const register = new Registry();
   collectDefaultMetrics({ register, eventLoopMonitoringPrecision: UNUSED_PRECISION_MS });
   for (const { name } of register.getMetricsAsArray())
     if (OMITTED.test(name)) register.removeSingleMetric(name);
@@ -42,11 +40,7 @@ async function processMetrics(): Promise<Registry> {
 
 /** The registry only reads a metric's name, and calls `get`. */
 function adapted({ help, name, samples, type }: Metric): LibraryMetric {
-  const values = samples.map(({ labels = {}, suffix = "", value }) => ({
-    value,
-    labels,
-    metricName: `${name}${suffix}`,
-  }));
+  const values = samples.map(({ labels = {}, value }) => ({ value, labels }));
   const metric = { name, get: () => Promise.resolve({ name, help, type, values }) };
   return metric as unknown as LibraryMetric;
 }

@@ -37,7 +37,7 @@ export interface MonitoringOptions {
 
 export class Monitoring implements MonitoringHandler {
   readonly #options: MonitoringOptions;
-  readonly #registry = new MetricRegistry();
+  readonly #registry: MetricRegistry;
   readonly #eventLoop: EventLoopMeter;
   readonly #routes: Readonly<Record<string, () => Answer | Promise<Answer>>> = {
     "/healthz": () => plain(200, "ok"),
@@ -50,6 +50,7 @@ export class Monitoring implements MonitoringHandler {
 
   constructor(options: MonitoringOptions) {
     this.#options = options;
+    this.#registry = new MetricRegistry(options.measurements);
     this.#eventLoop = new EventLoopMeter(options.measurements.eventLoopDelays, options.clock);
   }
 
@@ -74,10 +75,10 @@ export class Monitoring implements MonitoringHandler {
     );
   }
 
-  /** All metrics but those of the process. */
+  /** The metrics that are read from the state. */
   async read(): Promise<readonly Metric[]> {
     this.#eventLoop.start();
-    const { measurements, membership } = this.#options;
+    const { membership } = this.#options;
     const manager = membership.node?.manager;
     const signal = AbortSignal.timeout(READ_TIMEOUT_MS);
     const worker = await membership.node?.worker?.readFigures(signal);
@@ -94,7 +95,6 @@ export class Monitoring implements MonitoringHandler {
       ...raftMetrics(manager?.raftStatus()),
       ...clusterMetrics(manager?.leaderFigures),
       ...workerMetrics(worker),
-      ...measurements.metrics,
     ];
   }
 

@@ -3,9 +3,7 @@
  * read from the state when Prometheus asks. One object per daemon, which outlives a change of its
  * role, because counters must not fall.
  */
-import type { Metric } from "./core/metric.js";
-import { Counter } from "./counter.js";
-import { Histogram } from "./histogram.js";
+import { Counter, Histogram, Registry } from "prom-client";
 
 /** From a fast disk to one that holds up the cluster. */
 const DISK_BUCKETS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 5];
@@ -15,80 +13,82 @@ const REQUEST_BUCKETS = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 10];
 const START_BUCKETS = [0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 900];
 
 export class Measurements {
+  readonly registry = new Registry();
   readonly raftCommits = new Histogram({
+    registers: [this.registry],
     name: "skep_raft_commit_duration_seconds",
     help: "Time from the proposal of a change on the leader until it is committed and applied.",
-    labels: [],
     buckets: DISK_BUCKETS,
   });
   readonly raftSyncs = new Histogram({
+    registers: [this.registry],
     name: "skep_raft_fsync_duration_seconds",
     help: "Time for the disk to store what was written to the Raft log.",
-    labels: [],
     buckets: DISK_BUCKETS,
   });
   readonly taskStarts = new Histogram({
+    registers: [this.registry],
     name: "skep_task_start_duration_seconds",
     help: "Time from the decision that a task should run until it runs; recorded by the leader.",
-    labels: [],
     buckets: START_BUCKETS,
   });
   readonly apiRequests = new Counter({
+    registers: [this.registry],
     name: "skep_api_requests_total",
     help: "Requests to the API by method, route and status code; route engine: passed to the container engine.",
-    labels: ["method", "route", "code"],
+    labelNames: ["method", "route", "code"],
   });
   readonly apiDurations = new Histogram({
+    registers: [this.registry],
     name: "skep_api_request_duration_seconds",
     help: "Time until the response to an API request begins.",
-    labels: ["method", "route"],
+    labelNames: ["method", "route"],
     buckets: REQUEST_BUCKETS,
   });
   readonly engineRequests = new Counter({
+    registers: [this.registry],
     name: "skep_engine_requests_total",
     help: "Requests of skepd to the container engine, without routine pings; outcome refused: an error status, failed: no response.",
-    labels: ["method", "route", "outcome"],
+    labelNames: ["method", "route", "outcome"],
   });
   readonly engineDurations = new Histogram({
+    registers: [this.registry],
     name: "skep_engine_request_duration_seconds",
     help: "Time until the response of the container engine begins.",
-    labels: ["method", "route"],
+    labelNames: ["method", "route"],
     buckets: REQUEST_BUCKETS,
   });
   readonly sessions = new Counter({
+    registers: [this.registry],
     name: "skep_agent_sessions_total",
     help: "Sessions that this host has established with a manager.",
-    labels: [],
   });
   readonly networkPasses = new Histogram({
+    registers: [this.registry],
     name: "skep_network_programming_duration_seconds",
     help: "Time to bring a change of the cluster's networks into this host's kernel.",
-    labels: [],
     buckets: REQUEST_BUCKETS,
   });
   readonly networkFailures = new Counter({
+    registers: [this.registry],
     name: "skep_network_programming_failures_total",
     help: "Failed attempts to program or check this host's networks.",
-    labels: [],
   });
   readonly networkRepairs = new Counter({
+    registers: [this.registry],
     name: "skep_network_drift_repairs_total",
     help: "Repairs of network settings that something else had changed, by part.",
-    labels: ["part"],
+    labelNames: ["part"],
   });
   readonly bugs = new Counter({
+    registers: [this.registry],
     name: "skep_bugs_total",
     help: "Operations that failed because of a bug in skepd; each is in the log.",
-    labels: [],
   });
   readonly eventLoopDelays = new Histogram({
+    registers: [this.registry],
     name: "skep_event_loop_delay_seconds",
     help: "How late skepd handles events; recorded ten times per second from the first scrape on.",
-    labels: [],
     buckets: REQUEST_BUCKETS,
   });
-
-  get metrics(): readonly Metric[] {
-    return Object.values(this) as readonly Metric[];
-  }
 }

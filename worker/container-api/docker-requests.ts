@@ -4,13 +4,15 @@
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 
+import type Docker from "dockerode";
+
 import {
   type ContainerRoute,
   formatContainerRoute,
   parseContainerRoute,
 } from "../../shared/docker-api/container-routes.js";
 import type { VersionedPath } from "../../shared/docker-api/core/versioned-path.js";
-import { type EngineClient, EngineResponseError } from "../../shared/engine-client.js";
+import { type EngineClient, EngineResponseError } from "../../shared/engine/engine-client.js";
 import { ClusterError, PermissionDeniedError } from "../../shared/errors/cluster-error.js";
 import { STATUS_OF } from "../../shared/errors/status-codes.js";
 import {
@@ -37,7 +39,7 @@ export interface DockerRequestsOptions {
 }
 
 interface InspectedContainer extends Omit<ContainerInspect, "NetworkSettings"> {
-  readonly HostConfig?: { readonly NetworkMode?: string };
+  readonly HostConfig?: { readonly NetworkMode?: string | undefined };
   readonly NetworkSettings?: {
     readonly Networks?: Readonly<
       Record<string, { readonly IPAddress?: string; readonly GlobalIPv6Address?: string } | null>
@@ -120,18 +122,15 @@ export class DockerRequests implements ContainerRequests {
 
   async #containerOf({ kind, id }: ContainerRoute): Promise<string> {
     if (kind === "containers") return id;
-    const path = `/exec/${encodeURIComponent(id)}/json`;
-    const { ContainerID } = await this.#get<{ readonly ContainerID: string }>(path);
-    return ContainerID;
+    return (await this.#docker().getExec(encodeURIComponent(id)).inspect()).ContainerID;
   }
 
   #inspect(id: string): Promise<InspectedContainer> {
-    return this.#get(`/containers/${encodeURIComponent(id)}/json`);
+    return this.#docker().getContainer(encodeURIComponent(id)).inspect();
   }
 
-  async #get<Answer>(path: string): Promise<Answer> {
-    const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS);
-    return await this.#options.client.request<Answer>({ method: "GET", path }, signal);
+  #docker(): Docker {
+    return this.#options.client.docker(AbortSignal.timeout(CHECK_TIMEOUT_MS));
   }
 
   #toReply(error: unknown): ErrorReply {

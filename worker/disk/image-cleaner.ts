@@ -3,7 +3,7 @@
  * are only kept for their logs. The engine refuses to remove an image that has containers, so a task
  * that is created meanwhile is safe.
  */
-import { type EngineClient, EngineResponseError } from "../../shared/engine-client.js";
+import { type EngineClient, EngineResponseError } from "../../shared/engine/engine-client.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { type LocalImage, namesOf, removableImages } from "./core/removable-images.js";
 import type { PulledImages } from "./pulled-images.js";
@@ -56,11 +56,12 @@ export class ImageCleaner {
       const names = namesOf(image);
       if (names.some((name) => named.has(name))) continue;
       const containers = endedTasks.filter(({ ImageID }) => ImageID === image.Id);
-      const paths = [
-        ...containers.map(({ Id }) => `/containers/${Id}`),
-        ...names.map((name) => `/images/${name}`),
+      const docker = this.#options.client.docker(signal);
+      const removable = [
+        ...containers.map(({ Id }) => docker.getContainer(Id)),
+        ...names.map((name) => docker.getImage(name)),
       ];
-      if (!(await this.#remove(paths, signal))) continue;
+      if (!(await this.#remove(removable))) continue;
       await this.#options.pulled.removed(names);
       removed++;
       logger.info({ image: names[0] }, "removed unused image, because the disk is filling up");
@@ -71,12 +72,10 @@ export class ImageCleaner {
 
   async #candidates(signal: AbortSignal): Promise<Candidates> {
     const { client, isTask, pulled } = this.#options;
+    const docker = client.docker(signal);
     const [images, containers, times] = await Promise.all([
-      client.request<readonly LocalImage[]>({ method: "GET", path: "/images/json" }, signal),
-      client.request<readonly LocalContainer[]>(
-        { method: "GET", path: "/containers/json", query: { all: true } },
-        signal,
-      ),
+      docker.listImages(),
+      docker.listContainers({ all: true }),
       pulled.times,
     ]);
     const isEndedTask = ({ Labels, State }: LocalContainer): boolean =>
@@ -90,10 +89,10 @@ export class ImageCleaner {
   }
 
   /** @returns false if the engine refused: a container uses the image since */
-  async #remove(paths: readonly string[], signal: AbortSignal): Promise<boolean> {
-    for (const path of paths) {
+  async #remove(objects: readonly { remove(): Promise<unknown> }[]): Promise<boolean> {
+    for (const object of objects) {
       try {
-        await this.#options.client.request({ method: "DELETE", path }, signal);
+        await object.remove();
       } catch (cause) {
         if (!(cause instanceof EngineResponseError)) throw cause;
         // Digests go with the last tag of their repository.

@@ -100,7 +100,7 @@ export class DriftRepairer {
 
   #log(repairs: Repairs, fields: { readonly what: string; readonly taskId?: TaskId }): void {
     if (repairs.length === 0) return;
-    this.#count?.increase(fields.what);
+    this.#count?.inc({ part: fields.what });
     const summary = { ...fields, repairs: repairs.length, first: repairs.slice(0, LOGGED_REPAIRS) };
     this.#logger.warn(summary, "drift repaired");
   }

@@ -20,6 +20,7 @@ import type { Measurements } from "../../shared/metrics/measurements.js";
 import { backOffMs } from "../../shared/model/back-off.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import type { NodeNetworks } from "../../shared/model/node-networks.js";
+import { SECOND_MS } from "../../shared/model/time.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { DriftCheckSchedule } from "./core/drift-check-schedule.js";
@@ -284,7 +285,7 @@ export class HostNetwork implements NetworkPlane {
     } catch (cause) {
       // A full disk or a refused change may be temporary, and must not stop the tasks.
       if (!(cause instanceof Error)) throw cause;
-      this.#options.measurements?.networkFailures.increase();
+      this.#options.measurements?.networkFailures.inc();
       this.#logger[this.#failures === 0 ? "warn" : "debug"](
         { reason: cause.message, ...(isBug(cause) && { error: cause }) },
         "failed to apply the network state",
@@ -313,7 +314,7 @@ export class HostNetwork implements NetworkPlane {
     const { clock, measurements } = this.#options;
     const startMs = clock.nowMs();
     await this.#program(node);
-    measurements?.networkPasses.observeMs(clock.nowMs() - startMs);
+    measurements?.networkPasses.observe((clock.nowMs() - startMs) / SECOND_MS);
     this.#applied = node;
     this.#onApplied.get(node)?.();
     this.#onApplied.delete(node);

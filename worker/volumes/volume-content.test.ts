@@ -1,7 +1,7 @@
 /** What the engine is asked to do, and what is left after an interruption. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { EngineClient } from "../../shared/engine-client.js";
+import { EngineClient } from "../../shared/engine/engine-client.js";
 import type { ClusterId, NodeId } from "../../shared/model/ids.js";
 import { silentLogger } from "../../shared/ports/logger.js";
 import { systemClock } from "../../shared/ports/system-clock.js";

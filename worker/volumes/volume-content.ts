@@ -10,7 +10,8 @@ import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 
-import { type EngineClient, EngineResponseError } from "../../shared/engine-client.js";
+import { type EngineClient, EngineResponseError } from "../../shared/engine/engine-client.js";
+import { isConflict, isMissing, undefinedIfMissing } from "../../shared/engine/response-status.js";
 import {
   AlreadyExistsError,
   FailedPreconditionError,
@@ -24,7 +25,6 @@ import {
   VOLUME_FOLDER,
 } from "../../shared/tar/volume-archive.js";
 import { taskOf } from "../engine/docker/container-labels.js";
-import { isConflict, isMissing } from "../engine/docker/response-status.js";
 import { UNFINISHED_VOLUME_LABEL, type VolumeList } from "../engine/docker/volume-list.js";
 import type { EngineIdentity } from "../engine/engine.js";
 
@@ -70,11 +70,8 @@ export class VolumeContent {
     if (use === "unused") await this.#endedTasksWith(name, signal);
     const container = await this.#createContainer(name, {}, signal);
     try {
-      const path = `/containers/${container}/archive`;
-      yield* await this.#client.bytes(
-        { method: "GET", path, query: { path: `/${VOLUME_FOLDER}` } },
-        signal,
-      );
+      const source = this.#client.docker(signal).getContainer(container);
+      yield* (await source.getArchive({ path: `/${VOLUME_FOLDER}` })) as AsyncIterable<Buffer>;
     } finally {
       await this.#removeContainer(container);
     }
@@ -130,14 +127,8 @@ export class VolumeContent {
   }
 
   async #exists(name: string, signal: AbortSignal): Promise<boolean> {
-    try {
-      const path = `/volumes/${encodeURIComponent(name)}`;
-      await this.#client.request({ method: "GET", path }, signal);
-      return true;
-    } catch (error) {
-      if (isMissing(error)) return false;
-      throw error;
-    }
+    const volume = this.#client.docker(signal).getVolume(encodeURIComponent(name));
+    return (await volume.inspect().catch(undefinedIfMissing)) !== undefined;
   }
 
   /** @throws FailedPreconditionError another container has the volume */
@@ -155,8 +146,9 @@ export class VolumeContent {
     filters: Readonly<Record<string, readonly string[]>>,
     signal: AbortSignal,
   ): Promise<readonly EngineContainer[]> {
-    const query = { all: true, filters: JSON.stringify(filters) };
-    return await this.#client.request({ method: "GET", path: "/containers/json", query }, signal);
+    return await this.#client
+      .docker(signal)
+      .listContainers({ all: true, filters: JSON.stringify(filters) });
   }
 
   /** Creates the volume if it is missing. */
@@ -166,7 +158,7 @@ export class VolumeContent {
     signal: AbortSignal,
   ): Promise<string> {
     const { labels: Labels = {}, unfinished } = volume;
-    const body = {
+    const body: object = {
       Image: EMPTY_IMAGE,
       Cmd: ["never started"],
       Labels: {
@@ -185,11 +177,8 @@ export class VolumeContent {
         ],
       },
     };
-    const create = async (): Promise<string> => {
-      const path = "/containers/create";
-      return (await this.#client.request<{ Id: string }>({ method: "POST", path, body }, signal))
-        .Id;
-    };
+    const create = async (): Promise<string> =>
+      (await this.#client.docker(signal).createContainer(body)).id;
     try {
       return await create();
     } catch (error) {
@@ -246,21 +235,16 @@ export class VolumeContent {
 
   /** Not cancelled with the transfer, or it would stay. */
   async #removeContainer(id: string): Promise<void> {
-    const query = { force: true };
-    try {
-      await this.#client.request({ method: "DELETE", path: `/containers/${id}`, query }, NEVER);
-    } catch (error) {
-      if (!isMissing(error)) throw error;
-    }
+    await this.#client
+      .docker(NEVER)
+      .getContainer(id)
+      .remove({ force: true })
+      .catch(undefinedIfMissing);
   }
 
   async #removeVolume(name: string, signal: AbortSignal): Promise<void> {
-    const path = `/volumes/${encodeURIComponent(name)}`;
-    try {
-      await this.#client.request({ method: "DELETE", path }, signal);
-    } catch (error) {
-      if (!isMissing(error)) throw error;
-    }
+    const volume = this.#client.docker(signal).getVolume(encodeURIComponent(name));
+    await volume.remove().catch(undefinedIfMissing);
   }
 }
 

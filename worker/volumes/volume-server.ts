@@ -6,7 +6,7 @@ import { setMaxListeners } from "node:events";
 
 import { retry } from "../../shared/async/retry.js";
 import { whenAborted } from "../../shared/async/signals.js";
-import { EngineResponseError } from "../../shared/engine-client.js";
+import { EngineResponseError } from "../../shared/engine/engine-client.js";
 import {
   ClusterError,
   type ErrorCode,

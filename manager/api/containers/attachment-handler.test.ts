@@ -9,7 +9,7 @@ import { text } from "node:stream/consumers";
 
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
-import { EngineClient } from "../../../shared/engine-client.js";
+import { EngineClient } from "../../../shared/engine/engine-client.js";
 import { NotFoundError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { seededRandom } from "../../../shared/ports/random.js";

@@ -5,13 +5,14 @@
 import type { IncomingMessage } from "node:http";
 
 import type { VersionedPath } from "../../../shared/docker-api/core/versioned-path.js";
-import type { EngineClient } from "../../../shared/engine-client.js";
+import type { EngineClient } from "../../../shared/engine/engine-client.js";
+import { undefinedIfMissing } from "../../../shared/engine/response-status.js";
 import type { EngineResponse } from "../../../shared/http-proxy.js";
 import type { ContainerNetworks } from "../api-host.js";
 import { API_VERSION } from "../core/api-version.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import type { PassThrough } from "../engine/pass-through.js";
-import { requestEngine } from "../engine/request-engine.js";
+import { dockerOf } from "../engine/request-engine.js";
 import {
   checkEndpoint,
   endpointConfig,
@@ -163,8 +164,7 @@ export class ConnectHandler {
    */
   async #container({ Container: name }: Fields): Promise<Container | undefined> {
     if (typeof name !== "string" || name === "") return undefined;
-    const path = `/containers/${encodeURIComponent(name)}/json`;
-    const { status, body } = await requestEngine(this.#engine, { method: "GET", path });
-    return status === 200 ? (body as Container) : undefined;
+    const container = dockerOf(this.#engine).getContainer(encodeURIComponent(name));
+    return (await container.inspect().catch(undefinedIfMissing)) as Container | undefined;
   }
 }

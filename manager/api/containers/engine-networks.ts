@@ -3,13 +3,14 @@
  * them, and requests the container's addresses from the managers.
  */
 import type { VersionedPath } from "../../../shared/docker-api/core/versioned-path.js";
-import type { EngineClient } from "../../../shared/engine-client.js";
+import type { EngineClient } from "../../../shared/engine/engine-client.js";
+import { undefinedIfMissing } from "../../../shared/engine/response-status.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import type { AttachRequest } from "../../../shared/model/attachment.js";
 import { ENGINE_NETWORK_LABEL, ENGINE_NETWORK_NAME_LABEL } from "../../../shared/model/network.js";
 import { checkResolverNames } from "../../../shared/model/resolver-names.js";
 import type { AttachedContainer, ContainerNetworks } from "../api-host.js";
-import { ENGINE_TIMEOUT_MS, requestEngine } from "../engine/request-engine.js";
+import { dockerOf, ENGINE_TIMEOUT_MS } from "../engine/request-engine.js";
 import { attachmentError } from "./core/attachment-error.js";
 import {
   type EndpointFormat,
@@ -20,11 +21,6 @@ import {
 import type { ClusterNetworkName, ClusterNetworkNames } from "./core/show-container.js";
 
 type Labels = Readonly<Record<string, string>>;
-
-interface EngineNetwork {
-  readonly Name: string;
-  readonly Labels?: Labels | null;
-}
 
 export class EngineNetworks {
   readonly #engine: EngineClient;
@@ -50,10 +46,8 @@ export class EngineNetworks {
 
   /** All cluster networks that the engine has, by its names of them. */
   async clusterNetworks(): Promise<ClusterNetworkNames> {
-    const query = { filters: JSON.stringify({ label: [ENGINE_NETWORK_LABEL] }) };
-    const list = { method: "GET", path: "/networks", query };
-    const { status, body } = await requestEngine(this.#engine, list);
-    const found = status === 200 ? (body as readonly EngineNetwork[]) : [];
+    const filters = { label: [ENGINE_NETWORK_LABEL] };
+    const found = await dockerOf(this.#engine).listNetworks({ filters });
     return new Map(
       found.flatMap(({ Name, Labels }) => {
         const network = clusterNetworkOf(Labels);
@@ -82,10 +76,9 @@ export class EngineNetworks {
 
   /** @returns undefined if the engine has no such network */
   async #labels(name: string): Promise<Labels | undefined> {
-    const path = `/networks/${encodeURIComponent(name)}`;
-    const { status, body } = await requestEngine(this.#engine, { method: "GET", path });
-    if (status === 404) return undefined;
-    return ((body ?? {}) as { readonly Labels?: Labels | null }).Labels ?? {};
+    const network = dockerOf(this.#engine).getNetwork(encodeURIComponent(name));
+    const found = await network.inspect().catch(undefinedIfMissing);
+    return found && (found.Labels ?? {});
   }
 }
 

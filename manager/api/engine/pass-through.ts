@@ -4,7 +4,7 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
 
 import type { VersionedPath } from "../../../shared/docker-api/core/versioned-path.js";
-import type { EngineClient } from "../../../shared/engine-client.js";
+import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import {
   type EngineResponse,
   type HijackedConnection,

@@ -1,5 +1,8 @@
 /** Short requests of the API to the host's engine, with answers for hosts without one. */
-import type { EngineClient, EngineRequest } from "../../../shared/engine-client.js";
+import type Docker from "dockerode";
+
+import type { EngineClient } from "../../../shared/engine/engine-client.js";
+import type { EngineRequest } from "../../../shared/engine/engine-messages.js";
 import { UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { type FallbackResponse, respondWithoutEngine } from "./core/without-engine.js";
 
@@ -9,6 +12,11 @@ export const ENGINE_TIMEOUT_MS = 20_000;
 export const PING_TIMEOUT_MS = 1_500;
 
 const NEVER = new AbortController().signal;
+
+/** For the API's own questions to the engine. What a client asks is passed on with `requestEngine`. */
+export function dockerOf(engine: EngineClient, limitMs = ENGINE_TIMEOUT_MS): Docker {
+  return engine.docker(new AbortController().signal, limitMs);
+}
 
 /**
  * The engine's response in its newest API version, error statuses included.

@@ -3,7 +3,7 @@
  * JavaScript number.
  */
 import { pause } from "../../../shared/async/signals.js";
-import { type EngineClient, EngineResponseError } from "../../../shared/engine-client.js";
+import { type EngineClient, EngineResponseError } from "../../../shared/engine/engine-client.js";
 import { UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { formatUnixTime } from "../../../shared/model/timestamp.js";
 import type { Clock } from "../../../shared/ports/clock.js";

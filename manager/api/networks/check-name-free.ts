@@ -3,12 +3,12 @@
  * `docker run` would join one of them, and `network inspect` show the other.
  */
 import {
+  ClusterError,
   NameConflictError,
   NotAManagerError,
-  UnavailableError,
 } from "../../../shared/errors/cluster-error.js";
 import type { ApiContext } from "../api-context.js";
-import type { ListedNetwork } from "./select-networks.js";
+import { dockerOf } from "../engine/request-engine.js";
 
 /** An engine that hangs must not hold up the networks of the cluster for long. */
 const ENGINE_LIMIT_MS = 5_000;
@@ -28,14 +28,12 @@ export function checkFreeInCluster({ host }: ApiContext, name: string): void {
 /** Networks of Docker Swarm do not count: a migration creates them again. @throws NameConflictError */
 export async function checkFreeInEngine({ engine }: ApiContext, name: string): Promise<void> {
   if (engine.socketPath === undefined) return;
-  const request = { method: "GET", path: "/networks", limitMs: ENGINE_LIMIT_MS };
-  const { body } = await engine
-    .send(request, new AbortController().signal)
+  const networks = await dockerOf(engine, ENGINE_LIMIT_MS)
+    .listNetworks()
     .catch((error: unknown) => {
-      if (error instanceof UnavailableError) return { body: [] };
+      if (error instanceof ClusterError) return [];
       throw error;
     });
-  const networks = Array.isArray(body) ? (body as readonly ListedNetwork[]) : [];
   if (networks.some(({ Name, Scope }) => Name === name && Scope === "local"))
     throw new NameConflictError("network", name);
 }

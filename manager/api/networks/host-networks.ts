@@ -1,13 +1,14 @@
 /** What a host knows by itself of cluster networks: those that it serves, and its containers on them. */
 import type { EndpointResource, NetworkInspect } from "../../../shared/docker-api/network.js";
+import { undefinedIfMissing } from "../../../shared/engine/response-status.js";
 import { ENGINE_NETWORK_LABEL } from "../../../shared/model/network.js";
 import { isIpv6, type OverlayNetwork } from "../../../shared/model/node-networks.js";
 import type { ApiContext } from "../api-context.js";
 import type { Filters } from "../core/filters.js";
 import { formatTime } from "../core/format-time.js";
-import { requestEngine } from "../engine/request-engine.js";
+import { dockerOf } from "../engine/request-engine.js";
 import { VNI_OPTION } from "./core/show-network.js";
-import { type ListedNetwork, passesNetworkFilters } from "./select-networks.js";
+import { passesNetworkFilters } from "./select-networks.js";
 
 /** As `network ls` shows ids. A shorter text may be the name of one of the engine's networks. */
 const SHORT_ID = 12;
@@ -33,11 +34,14 @@ export async function inspectServed(
     all.find(({ name, networkId }) => name === reference || networkId === reference) ??
     all.find(({ networkId }) => reference.length >= SHORT_ID && networkId.startsWith(reference));
   if (found === undefined) return undefined;
-  const filters = JSON.stringify({ label: [`${ENGINE_NETWORK_LABEL}=${found.networkId}`] });
+  const filters = { label: [`${ENGINE_NETWORK_LABEL}=${found.networkId}`] };
+  const docker = dockerOf(context.engine);
   const Containers: Containers = {};
   // The engine has one network for each subnet.
-  for (const { Id } of (await get<ListedNetwork[]>(context, "/networks", { filters })) ?? [])
-    Object.assign(Containers, (await get<NetworkInspect>(context, `/networks/${Id}`))?.Containers);
+  for (const { Id } of await docker.listNetworks({ filters })) {
+    const network = await docker.getNetwork(Id).inspect().catch(undefinedIfMissing);
+    Object.assign(Containers, network?.Containers);
+  }
   return { ...showServed(found), Containers };
 }
 
@@ -53,10 +57,9 @@ export async function withoutRemoved(
 ): Promise<Containers> {
   const id = own.filter((one) => Object.hasOwn(containers, one));
   if (id.length === 0) return containers;
-  const query = { all: "1", filters: JSON.stringify({ id }) };
-  const present = await get<{ Id: string }[]>(context, "/containers/json", query).catch(
-    () => undefined,
-  );
+  const present = await dockerOf(context.engine)
+    .listContainers({ all: true, filters: { id } })
+    .catch(() => undefined);
   const removed = id.filter((one) => present?.every(({ Id }) => Id !== one));
   return Object.fromEntries(Object.entries(containers).filter(([key]) => !removed.includes(key)));
 }
@@ -83,13 +86,4 @@ function showServed(network: OverlayNetwork): NetworkInspect {
     Containers: {},
     Labels: { ...network.labels },
   };
-}
-
-async function get<T>(
-  { engine }: ApiContext,
-  path: string,
-  query: Record<string, string> = {},
-): Promise<T | undefined> {
-  const { status, body } = await requestEngine(engine, { method: "GET", path, query });
-  return status === 200 ? (body as T) : undefined;
 }

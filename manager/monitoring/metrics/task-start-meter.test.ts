@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { Histogram } from "../../../shared/metrics/histogram.js";
+import { Measurements } from "../../../shared/metrics/measurements.js";
 import type { DesiredState, ObservedState } from "../../../shared/model/task-state.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { sampleTask } from "../../../test/samples/objects.js";
@@ -12,7 +12,7 @@ type Step = readonly [afterMs: number, desired: DesiredState, state: ObservedSta
 /** @returns the number of recorded starts, and their total time in seconds */
 async function recorded(steps: readonly Step[]): Promise<readonly (number | undefined)[]> {
   const clock = new ManualClock();
-  const starts = new Histogram({ name: "start_seconds", help: "-", labels: [], buckets: [1] });
+  const starts = new Measurements().taskStarts;
   let listener: (batch: CommittedBatch) => void = () => undefined;
   const store: StoreWatcher = {
     watch: (added) => {
@@ -31,8 +31,9 @@ async function recorded(steps: readonly Step[]): Promise<readonly (number | unde
   }
   stop.abort();
   await ended;
+  const { values } = await starts.get();
   return ["_count", "_sum"].map(
-    (suffix) => starts.samples.find((sample) => sample.suffix === suffix)?.value,
+    (suffix) => values.find(({ metricName }) => metricName?.endsWith(suffix))?.value,
   );
 }
 

@@ -2,11 +2,13 @@
  * Measures how long tasks take from the decision that they should run until they run. Runs on the
  * leader: a task that was decided on in an earlier term is not counted.
  */
+import type { Histogram } from "prom-client";
+
 import { whenAborted } from "../../../shared/async/signals.js";
-import type { DurationRecorder } from "../../../shared/metrics/histogram.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
+import { SECOND_MS } from "../../../shared/model/time.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { LeaderLoop } from "../../loops/leader-loops.js";
 import type { StoreWatcher } from "../../store/store-access.js";
@@ -14,10 +16,10 @@ import type { StoreWatcher } from "../../store/store-access.js";
 export class TaskStartMeter implements LeaderLoop {
   readonly name = "task start meter";
   readonly #store: StoreWatcher;
-  readonly #starts: DurationRecorder;
+  readonly #starts: Histogram;
   readonly #clock: Clock;
 
-  constructor(store: StoreWatcher, starts: DurationRecorder, clock: Clock) {
+  constructor(store: StoreWatcher, starts: Histogram, clock: Clock) {
     this.#store = store;
     this.#starts = starts;
     this.#clock = clock;
@@ -47,7 +49,8 @@ export class TaskStartMeter implements LeaderLoop {
       decidedAtMs.set(after.id, this.#clock.nowMs());
     const sinceMs = decidedAtMs.get(after.id);
     if (sinceMs === undefined) return;
-    if (after.status.state === "running") this.#starts.observeMs(this.#clock.nowMs() - sinceMs);
+    if (after.status.state === "running")
+      this.#starts.observe((this.#clock.nowMs() - sinceMs) / SECOND_MS);
     else if (isDue(after)) return;
     decidedAtMs.delete(after.id);
   }

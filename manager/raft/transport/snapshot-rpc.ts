@@ -51,8 +51,7 @@ export const SNAPSHOT: StreamMethod<SnapshotPart, SnapshotReply> = {
   response: converted(
     "skep.raft.v1.SnapshotReply",
     (reply) => (reply.kind === "done" ? { done: true } : { have: reply.pieces }),
-    ({ have = 0, done }): SnapshotReply =>
-      done ? { kind: "done" } : { kind: "have", pieces: have },
+    ({ have, done }): SnapshotReply => (done ? { kind: "done" } : { kind: "have", pieces: have }),
   ),
 };
 

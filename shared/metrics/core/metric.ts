@@ -1,9 +1,9 @@
-/** A metric as a scrape reads it, in the terms of Prometheus' text format. */
+/** A metric that is read from the state at each scrape, in the terms of Prometheus' text format. */
 export interface Metric {
   /** With its unit, and `_total` for a counter. */
   readonly name: string;
   readonly help: string;
-  readonly type: "counter" | "gauge" | "histogram";
+  readonly type: "counter" | "gauge";
   readonly samples: readonly Sample[];
 }
 
@@ -11,8 +11,6 @@ export interface Sample {
   readonly value: number;
   /** Their values come from a small set, or name objects of which a cluster has few. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** Only in histograms. */
-  readonly suffix?: "_bucket" | "_sum" | "_count";
 }
 
 export function gauge(name: string, help: string, samples: readonly Sample[]): Metric {

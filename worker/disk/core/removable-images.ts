@@ -3,8 +3,8 @@
 /** As the engine lists it. */
 export interface LocalImage {
   readonly Id: string;
-  readonly RepoTags?: readonly string[] | null;
-  readonly RepoDigests?: readonly string[] | null;
+  readonly RepoTags?: readonly string[] | null | undefined;
+  readonly RepoDigests?: readonly string[] | null | undefined;
 }
 
 export interface ImageUses {

@@ -4,9 +4,12 @@
  * to; one created through the Skep API carries its attachment id as a label.
  */
 import { Limiter } from "../../../shared/async/limiter.js";
-import type { EngineClient } from "../../../shared/engine-client.js";
+import type { EngineClient } from "../../../shared/engine/engine-client.js";
+import { jsonLines } from "../../../shared/engine/engine-messages.js";
+import { undefinedIfMissing } from "../../../shared/engine/response-status.js";
 import { EngineUnavailableError } from "../../../shared/errors/engine-errors.js";
 import type { TaskId } from "../../../shared/model/ids.js";
+import { SECOND_MS } from "../../../shared/model/time.js";
 import type { EngineIdentity } from "../engine.js";
 import {
   type AliasesByNetwork,
@@ -18,7 +21,6 @@ import {
   taskOf,
 } from "./container-labels.js";
 import type { OverlayNetworks } from "./overlay-networks.js";
-import { isMissing } from "./response-status.js";
 
 export interface AttachedContainer {
   readonly attachmentId: TaskId;
@@ -37,16 +39,6 @@ export interface AttachedContainer {
   }[];
 }
 
-interface NetworkSummary {
-  readonly Name: string;
-  readonly Labels?: Readonly<Record<string, string>> | null;
-}
-
-interface ContainerSummary {
-  readonly Id: string;
-  readonly Labels?: Readonly<Record<string, string>> | null;
-}
-
 interface ContainerEvent {
   readonly Actor?: { readonly Attributes?: Readonly<Record<string, string>> };
 }
@@ -63,7 +55,7 @@ interface Inspect {
   readonly Id: string;
   readonly Name: string;
   readonly Config?: { readonly Labels?: Readonly<Record<string, string>> | null };
-  readonly HostConfig?: { readonly Dns?: readonly string[] | null };
+  readonly HostConfig?: { readonly Dns?: readonly string[] | null | undefined };
   readonly State: { readonly Running: boolean; readonly Pid: number };
   readonly NetworkSettings?: { readonly Networks?: Readonly<Record<string, Endpoint>> | null };
 }
@@ -112,11 +104,8 @@ export class AttachedContainers {
   /** Includes stopped containers. @throws EngineUnavailableError, EngineResponseError */
   async list(signal: AbortSignal): Promise<readonly AttachedContainer[]> {
     const { client, identity } = this.#options;
-    const own = { filters: JSON.stringify({ label: ownLabels(identity) }) };
-    const networks = await client.request<readonly NetworkSummary[]>(
-      { method: "GET", path: "/networks", query: own },
-      signal,
-    );
+    const docker = client.docker(signal);
+    const networks = await docker.listNetworks({ filters: { label: [...ownLabels(identity)] } });
     const networkIds = new Map(
       networks.flatMap(({ Name, Labels }): [string, string][] => {
         const networkId = networkOf(Labels);
@@ -124,11 +113,8 @@ export class AttachedContainers {
       }),
     );
     if (networkIds.size === 0) return [];
-    const on = { all: true, filters: JSON.stringify({ network: [...networkIds.keys()] }) };
-    const found = await client.request<readonly ContainerSummary[]>(
-      { method: "GET", path: "/containers/json", query: on },
-      signal,
-    );
+    const filters = { network: [...networkIds.keys()] };
+    const found = await docker.listContainers({ all: true, filters });
     const users = found.filter(({ Labels }) => taskOf(Labels, identity) === undefined);
     const inspected = await Promise.all(
       users.map(({ Id }) =>
@@ -140,12 +126,9 @@ export class AttachedContainers {
 
   /** Yields once at the start and after every event of such a container; ends by throwing. */
   async *changes(sinceWallMs: number, signal: AbortSignal): AsyncIterable<void> {
-    const since = ((sinceWallMs - REPLAY_MS) / 1000).toFixed(3);
-    const query = { filters: JSON.stringify(EVENTS), since };
-    const events = await this.#options.client.lines(
-      { method: "GET", path: "/events", query },
-      signal,
-    );
+    const since = Math.round(sinceWallMs - REPLAY_MS) / SECOND_MS;
+    const docker = this.#options.client.docker(signal);
+    const events = jsonLines(await docker.getEvents({ filters: JSON.stringify(EVENTS), since }));
     yield;
     for await (const event of events) {
       if (this.networks.isEmpty) continue;
@@ -157,13 +140,8 @@ export class AttachedContainers {
 
   /** Disconnects even a running container. Succeeds if the container is gone. */
   async disconnect(containerId: string, engineName: string, signal: AbortSignal): Promise<void> {
-    const body = { Container: containerId, Force: true };
-    const path = `/networks/${engineName}/disconnect`;
-    try {
-      await this.#options.client.request({ method: "POST", path, body }, signal);
-    } catch (cause) {
-      if (!isMissing(cause)) throw cause;
-    }
+    const network = this.#options.client.docker(signal).getNetwork(engineName);
+    await network.disconnect({ Container: containerId, Force: true }).catch(undefinedIfMissing);
   }
 
   /** @returns undefined if the container is gone */
@@ -173,10 +151,8 @@ export class AttachedContainers {
     signal: AbortSignal,
   ): Promise<AttachedContainer | undefined> {
     const { client, identity } = this.#options;
-    const path = `/containers/${id}/json`;
-    const inspect = await client
-      .request<Inspect>({ method: "GET", path }, signal)
-      .catch(undefinedIfMissing);
+    const container = client.docker(signal).getContainer(id);
+    const inspect: Inspect | undefined = await container.inspect().catch(undefinedIfMissing);
     if (inspect === undefined) return undefined;
     const labels = inspect.Config?.Labels;
     const aliasesByNetwork = aliasesOf(labels, identity);
@@ -209,8 +185,3 @@ function attachmentOfContainer(containerId: string): TaskId {
 
 /** Length of the cluster's ids; container ids are longer and hexadecimal. */
 const ID_LENGTH = 25;
-
-function undefinedIfMissing(cause: unknown): undefined {
-  if (isMissing(cause)) return undefined;
-  throw cause;
-}

@@ -1,6 +1,7 @@
 /** Creates the containers of tasks, and pulls their images. */
 import { Limiter } from "../../../shared/async/limiter.js";
-import type { EngineClient, EngineResponseError } from "../../../shared/engine-client.js";
+import type { EngineClient, EngineResponseError } from "../../../shared/engine/engine-client.js";
+import { isConflict, isMissing } from "../../../shared/engine/response-status.js";
 import { TaskRefusedError } from "../../../shared/errors/engine-errors.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import { engineImageName } from "../../../shared/model/image-name.js";
@@ -14,7 +15,6 @@ import { taskOf } from "./container-labels.js";
 import { type ContainerInspect, observationOf } from "./container-state.js";
 import { ImagePuller } from "./image-puller.js";
 import { LogLimits } from "./log-limits.js";
-import { isConflict, isMissing } from "./response-status.js";
 import type { TaskContainers } from "./task-containers.js";
 
 /** Separate from that of starts, so that the first containers start while the last are created. */
@@ -91,25 +91,18 @@ export class ContainerCreator {
     config: ContainerConfig,
     signal: AbortSignal,
   ): Promise<string> {
-    const request = (body: ContainerConfig): Promise<{ Id: string }> => {
-      const path = "/containers/create";
-      return this.#client.request({ method: "POST", path, query: { name }, body }, signal);
-    };
+    const docker = this.#client.docker(signal);
     const sent = this.logs.withLimits(config);
-    const { Id } = await request(sent);
-    if (!(await this.logs.lacksLimits(Id, sent, signal))) return Id;
-    const query = { force: true, v: true };
-    await this.#client.request({ method: "DELETE", path: `/containers/${Id}`, query }, signal);
-    return (await request(this.logs.withLimits(config))).Id;
+    const container = await docker.createContainer({ ...sent, name });
+    if (!(await this.logs.lacksLimits(container.id, sent, signal))) return container.id;
+    await container.remove({ force: true, v: true });
+    return (await docker.createContainer({ ...this.logs.withLimits(config), name })).id;
   }
 
   async #recordPull(image: string, signal: AbortSignal): Promise<void> {
     if (this.#pulledImages === undefined) return;
-    const { RepoDigests } = await this.#client.request<{ readonly RepoDigests?: string[] | null }>(
-      { method: "GET", path: `/images/${engineImageName(image)}/json` },
-      signal,
-    );
-    await this.#pulledImages.pulled(image, RepoDigests ?? []);
+    const inspect = await this.#client.docker(signal).getImage(engineImageName(image)).inspect();
+    await this.#pulledImages.pulled(image, (inspect.RepoDigests as string[] | null) ?? []);
   }
 
   /**
@@ -121,10 +114,10 @@ export class ContainerCreator {
     conflict: EngineResponseError,
     signal: AbortSignal,
   ): Promise<TaskObservation> {
-    const inspect = await this.#client.request<ContainerInspect>(
-      { method: "GET", path: `/containers/${name}/json` },
-      signal,
-    );
+    const inspect: ContainerInspect = await this.#client
+      .docker(signal)
+      .getContainer(name)
+      .inspect();
     if (taskOf(inspect.Config?.Labels, this.#identity) !== taskId) {
       throw new TaskRefusedError(conflict.message, { cause: conflict });
     }

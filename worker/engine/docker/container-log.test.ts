@@ -2,7 +2,7 @@ import type { ServerResponse } from "node:http";
 
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
-import { EngineClient } from "../../../shared/engine-client.js";
+import { EngineClient } from "../../../shared/engine/engine-client.js";
 import type { LogLines, LogOptions } from "../../../shared/model/task-log.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { reply, ScriptedEngine } from "../../../test/scripted-engine.js";

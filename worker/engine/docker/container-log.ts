@@ -1,5 +1,5 @@
 /** Reads the log of a container through the engine's API. */
-import type { EngineClient } from "../../../shared/engine-client.js";
+import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import type { LogLine, LogLines, LogOptions } from "../../../shared/model/task-log.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import { groupLines } from "../log-groups.js";
@@ -21,15 +21,16 @@ export async function* readContainerLog(
   options: LogOptions,
   signal: AbortSignal,
 ): AsyncIterable<LogLines> {
-  const path = `/containers/${containerId}`;
+  // dockerode would read a log that is not followed into memory as a whole.
+  const path = `/containers/${containerId}/logs`;
   const inspect = (): Promise<ContainerInspect> =>
-    client.request({ method: "GET", path: `${path}/json` }, signal);
+    client.docker(signal).getContainer(containerId).inspect();
   const isTerminal = (await inspect()).Config?.Tty === true;
   let position = options.cursor === undefined ? undefined : parseCursor(options.cursor);
   for (;;) {
     const query = queryOf(options, position);
     const requestedMs = clock.wallMs();
-    const chunks = await client.bytes({ method: "GET", path: `${path}/logs`, query }, signal);
+    const chunks = await client.bytes({ method: "GET", path, query }, signal);
     const parser = isTerminal ? new TerminalParser() : new FrameParser();
     const known = position;
     let skipped = 0;

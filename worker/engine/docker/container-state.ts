@@ -18,7 +18,7 @@ export interface ContainerInspect {
     readonly ExitCode: number;
     readonly Error: string;
     readonly OOMKilled: boolean;
-    readonly Health?: ContainerHealth | null;
+    readonly Health?: ContainerHealth | null | undefined;
   };
   readonly NetworkSettings?: {
     readonly Ports?: Readonly<Record<string, readonly PortBinding[] | null>> | null;

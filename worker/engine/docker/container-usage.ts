@@ -1,10 +1,10 @@
 /** Reads the CPU time and memory of containers from the engine. */
 import { Limiter } from "../../../shared/async/limiter.js";
-import type { EngineClient } from "../../../shared/engine-client.js";
+import type { EngineClient } from "../../../shared/engine/engine-client.js";
+import { undefinedIfMissing } from "../../../shared/engine/response-status.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import { NS_PER_MS } from "../../../shared/model/time.js";
 import type { TaskUsage } from "../engine.js";
-import { isMissing } from "./response-status.js";
 
 /** Each request takes the engine about a millisecond. */
 const CONCURRENT_REQUESTS = 8;
@@ -28,19 +28,10 @@ export async function readContainerUsage(
   signal: AbortSignal,
 ): Promise<ReadonlyMap<TaskId, TaskUsage>> {
   const requests = new Limiter(CONCURRENT_REQUESTS);
-  const read = async (id: string): Promise<ContainerStats | undefined> => {
-    // Otherwise the engine waits a second for a second sample.
-    const query = { stream: false, "one-shot": true };
-    try {
-      return await client.request(
-        { method: "GET", path: `/containers/${id}/stats`, query },
-        signal,
-      );
-    } catch (cause) {
-      if (isMissing(cause)) return undefined;
-      throw cause;
-    }
-  };
+  const docker = client.docker(signal);
+  // Without `one-shot` the engine waits a second for a second sample.
+  const read = (id: string): Promise<ContainerStats | undefined> =>
+    docker.getContainer(id).stats({ stream: false, "one-shot": true }).catch(undefinedIfMissing);
   const usages = await Promise.all(
     [...containers].map(async ([taskId, id]) => {
       const usage = usageOf(await requests.run(() => read(id), signal));

@@ -9,12 +9,18 @@ import {
   type ApiVersion,
   EngineClient,
   EngineResponseError,
-} from "../../../shared/engine-client.js";
+} from "../../../shared/engine/engine-client.js";
+import {
+  isConflict,
+  isMissing,
+  undefinedIfMissing,
+} from "../../../shared/engine/response-status.js";
 import { EngineUnavailableError, TaskRefusedError } from "../../../shared/errors/engine-errors.js";
 import type { Measurements } from "../../../shared/metrics/measurements.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import { localVolumes } from "../../../shared/model/local-volumes.js";
 import type { LogLines, LogOptions } from "../../../shared/model/task-log.js";
+import { SECOND_MS } from "../../../shared/model/time.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import { fillPlaceholders, placeholderValues } from "../../../shared/template/core/placeholders.js";
@@ -53,7 +59,6 @@ import { EnginePinger } from "./engine-pinger.js";
 import { FileMounts } from "./file-mounts.js";
 import { configuredNetwork, OverlayNetworks, type PreparedNetworks } from "./overlay-networks.js";
 import { requireApi } from "./required-api.js";
-import { isConflict, isMissing } from "./response-status.js";
 import { TaskContainers } from "./task-containers.js";
 import type { VolumeList } from "./volume-list.js";
 
@@ -220,9 +225,8 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     const containerId = await this.#containers.idOf(taskId, signal);
     if (containerId === undefined) return ABSENT;
     try {
-      const path = `/containers/${containerId}/start`;
-      const start = (): Promise<unknown> => this.#client.request({ method: "POST", path }, signal);
-      await this.#starts.run(start, signal);
+      const container = this.#client.docker(signal).getContainer(containerId);
+      await this.#starts.run(() => container.start(), signal);
     } catch (cause) {
       if (isMissing(cause)) return ABSENT;
       if (!(cause instanceof EngineResponseError)) throw cause;
@@ -246,19 +250,11 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
   async stop(taskId: TaskId, options: StopOptions, signal: AbortSignal): Promise<TaskObservation> {
     const containerId = await this.#containers.idOf(taskId, signal);
     if (containerId === undefined) return ABSENT;
-    try {
-      await this.#client.request(
-        {
-          method: "POST",
-          path: `/containers/${containerId}/stop`,
-          query: { t: Math.ceil(options.graceMs / 1000) },
-          limitMs: options.graceMs + STOP_MARGIN_MS,
-        },
-        signal,
-      );
-    } catch (cause) {
-      if (!isMissing(cause)) throw cause;
-    }
+    await this.#client
+      .docker(signal, options.graceMs + STOP_MARGIN_MS)
+      .getContainer(containerId)
+      .stop({ t: Math.ceil(options.graceMs / SECOND_MS) })
+      .catch(undefinedIfMissing);
     return this.#inspect(taskId, containerId, signal);
   }
 
@@ -277,10 +273,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
 
   async #removeContainer(taskId: TaskId, containerId: string, signal: AbortSignal): Promise<void> {
     try {
-      await this.#client.request(
-        { method: "DELETE", path: `/containers/${containerId}`, query: { force: true, v: true } },
-        signal,
-      );
+      await this.#client.docker(signal).getContainer(containerId).remove({ force: true, v: true });
     } catch (cause) {
       if (isConflict(cause)) {
         // Another removal is in progress; the retry finds out whether it succeeded.
@@ -356,9 +349,8 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     signal: AbortSignal,
   ): Promise<TaskObservation> {
     try {
-      const path = `/containers/${containerId}/json`;
       const inspect = (): Promise<ContainerInspect> =>
-        this.#client.request({ method: "GET", path }, signal);
+        this.#client.docker(signal).getContainer(containerId).inspect();
       const container = await this.#inspects.run(inspect, signal);
       const observation = observationOf(container);
       this.#containers.observed(taskId, containerId, observation);

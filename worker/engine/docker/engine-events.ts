@@ -1,6 +1,8 @@
 /** Converts the engine's event stream to hints which task to inspect. */
-import type { EngineClient } from "../../../shared/engine-client.js";
+import type { EngineClient } from "../../../shared/engine/engine-client.js";
+import { jsonLines } from "../../../shared/engine/engine-messages.js";
 import { EngineUnavailableError } from "../../../shared/errors/engine-errors.js";
+import { SECOND_MS } from "../../../shared/model/time.js";
 import type { EngineEvent, EngineIdentity } from "../engine.js";
 import { ownLabels, taskOf } from "./container-labels.js";
 
@@ -25,9 +27,10 @@ export async function* containerEvents(
     event: ["die", "destroy", "health_status"],
     label: ownLabels(options.identity),
   };
-  const since = ((options.sinceMs - REPLAY_MS) / 1000).toFixed(3);
-  const query = { filters: JSON.stringify(filters), since };
-  const events = await client.lines({ method: "GET", path: "/events", query }, signal);
+  const since = Math.round(options.sinceMs - REPLAY_MS) / SECOND_MS;
+  const events = jsonLines(
+    await client.docker(signal).getEvents({ filters: JSON.stringify(filters), since }),
+  );
   yield { kind: "resync" };
   for await (const event of events) {
     const taskId = taskOf((event as ContainerEvent).Actor?.Attributes, options.identity);

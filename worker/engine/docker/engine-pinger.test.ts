@@ -2,7 +2,7 @@ import { once } from "node:events";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { EngineClient } from "../../../shared/engine-client.js";
+import { EngineClient } from "../../../shared/engine/engine-client.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { reply, ScriptedEngine, type ScriptedResponse } from "../../../test/scripted-engine.js";
 import { EnginePinger } from "./engine-pinger.js";

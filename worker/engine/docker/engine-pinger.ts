@@ -5,7 +5,7 @@
  */
 import { connect, type Socket } from "node:net";
 
-import type { EngineClient } from "../../../shared/engine-client.js";
+import type { EngineClient } from "../../../shared/engine/engine-client.js";
 
 /** The answer to `HEAD` has no body. */
 const REQUEST = "HEAD /_ping HTTP/1.1\r\nHost: localhost\r\n\r\n";

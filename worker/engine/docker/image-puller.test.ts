@@ -3,7 +3,7 @@ import type { ServerResponse } from "node:http";
 
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
-import { EngineClient } from "../../../shared/engine-client.js";
+import { EngineClient } from "../../../shared/engine/engine-client.js";
 import type { ImageRequest } from "../../../shared/model/image-request.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";

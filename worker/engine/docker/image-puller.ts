@@ -8,13 +8,14 @@ import {
   type EngineClient,
   EngineResponseError,
   EngineTimeoutError,
-} from "../../../shared/engine-client.js";
+} from "../../../shared/engine/engine-client.js";
+import { jsonLines } from "../../../shared/engine/engine-messages.js";
 import { ImageUnavailableError } from "../../../shared/errors/engine-errors.js";
 import { engineImageName } from "../../../shared/model/image-name.js";
 import type { ImageRequest } from "../../../shared/model/image-request.js";
 import { registryOfImage } from "../../../shared/model/registry-host.js";
 import type { Logger } from "../../../shared/ports/logger.js";
-import { encodeRegistryAuth, REGISTRY_AUTH_HEADER } from "../../../shared/registry-auth-header.js";
+import { encodeRegistryAuth } from "../../../shared/registry-auth-header.js";
 import type { Images } from "../engine.js";
 
 /** Timeout for the registry's first response. */
@@ -104,8 +105,13 @@ export class ImagePuller implements Images {
   }
 
   async #exists(image: string, signal: AbortSignal): Promise<boolean> {
-    const path = `/images/${engineImageName(image)}/json`;
-    return (await this.#client.send({ method: "GET", path }, signal)).status === 200;
+    try {
+      await this.#client.docker(signal).getImage(engineImageName(image)).inspect();
+      return true;
+    } catch (cause) {
+      if (cause instanceof EngineResponseError) return false;
+      throw cause;
+    }
   }
 
   #start(request: ImageRequest): Pull {
@@ -156,19 +162,10 @@ export class ImagePuller implements Images {
   }
 
   async #pullWith(auth: string | undefined, image: string, signal: AbortSignal): Promise<void> {
-    const progress = await this.#client.lines(
-      {
-        method: "POST",
-        path: "/images/create",
-        query: pullQuery(image),
-        ...(auth !== undefined && {
-          headers: { [REGISTRY_AUTH_HEADER]: encodeRegistryAuth(auth) },
-        }),
-        limitMs: REGISTRY_TIMEOUT_MS,
-      },
-      signal,
-    );
-    for await (const line of progress) throwFailure(line as PullProgress);
+    const login = auth === undefined ? {} : { key: encodeRegistryAuth(auth) };
+    const docker = this.#client.docker(signal, REGISTRY_TIMEOUT_MS);
+    const progress = await docker.createImage(login, pullQuery(image));
+    for await (const line of jsonLines(progress)) throwFailure(line as PullProgress);
   }
 
   #remember(key: string): void {

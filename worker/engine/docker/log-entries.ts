@@ -2,7 +2,7 @@
  * Parses the engine's answer to a request for a container's log with timestamps and details: frames
  * of one entry each, or plain text from a container with a terminal.
  */
-import { EngineResponseError } from "../../../shared/engine-client.js";
+import { EngineResponseError } from "../../../shared/engine/engine-client.js";
 import type { LogLine, LogStream } from "../../../shared/model/task-log.js";
 
 /** Stream type, three zeros, and the length of the entry. */

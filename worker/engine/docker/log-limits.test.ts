@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { EngineClient } from "../../../shared/engine-client.js";
+import { EngineClient } from "../../../shared/engine/engine-client.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { reply, ScriptedEngine } from "../../../test/scripted-engine.js";
 import { LogLimits } from "./log-limits.js";

@@ -2,7 +2,7 @@
  * Bounds the logs of tasks: Docker's default log driver keeps every line for ever, until the disk is
  * full. The options of a service or of the engine's configuration win.
  */
-import type { EngineClient } from "../../../shared/engine-client.js";
+import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import type { ContainerConfig } from "./container-config.js";
 
 /** 100 MB per task, as much as Docker's driver `local` keeps. */
@@ -45,10 +45,8 @@ export class LogLimits {
   ): Promise<boolean> {
     if (hasLogConfig(config)) return false;
     if (this.#defaults !== "unknown") return this.#defaults === "unbounded";
-    const { HostConfig } = await this.#client.request<{
-      readonly HostConfig?: { readonly LogConfig?: LogConfig };
-    }>({ method: "GET", path: `/containers/${containerId}/json` }, signal);
-    const { Type, Config } = HostConfig?.LogConfig ?? {};
+    const { HostConfig } = await this.#client.docker(signal).getContainer(containerId).inspect();
+    const { Type, Config } = logConfigOf({ HostConfig }) ?? {};
     const isUnbounded = Type === LIMITS.Type && Config?.["max-size"] === undefined;
     this.#defaults = isUnbounded ? "unbounded" : "bounded";
     return isUnbounded;

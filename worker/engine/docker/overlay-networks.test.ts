@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 
 import { expect, test } from "vitest";
 
-import { EngineResponseError } from "../../../shared/engine-client.js";
+import { EngineResponseError } from "../../../shared/engine/engine-client.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import type { EngineIdentity } from "../engine.js";

@@ -7,11 +7,13 @@
  * The engine's address range contains only this node's gateway, so that it cannot assign addresses:
  * every container is created with its own. The engine does not configure the bridge's addresses.
  */
+import type { IPAMConfig, NetworkCreateOptions } from "dockerode";
+
 import {
   type ApiVersion,
   type EngineClient,
   EngineResponseError,
-} from "../../../shared/engine-client.js";
+} from "../../../shared/engine/engine-client.js";
 import { TaskRefusedError } from "../../../shared/errors/engine-errors.js";
 import { ENDPOINTS_SINCE_MINOR, staticAddresses } from "../../../shared/model/engine-endpoint.js";
 import type { TaskId } from "../../../shared/model/ids.js";
@@ -37,12 +39,15 @@ const UNPROTECTED_SINCE_MINOR = 48;
 interface EngineNetwork {
   readonly Id: string;
   readonly Name: string;
-  readonly Labels?: Readonly<Record<string, string>> | null;
-  readonly Options?: Readonly<Record<string, string>> | null;
+  readonly Labels?: Readonly<Record<string, string>> | null | undefined;
+  readonly Options?: Readonly<Record<string, string>> | null | undefined;
   readonly Internal?: boolean;
-  readonly IPAM?: {
-    readonly Config?: readonly { readonly Subnet?: string; readonly Gateway?: string }[] | null;
-  };
+  readonly IPAM?: { readonly Config?: readonly SubnetConfig[] | null | undefined } | undefined;
+}
+
+interface SubnetConfig {
+  readonly Subnet?: string | undefined;
+  readonly Gateway?: string | undefined;
 }
 
 export interface OverlayNetworksOptions {
@@ -127,10 +132,10 @@ export class OverlayNetworks {
   ): Promise<void> {
     if (api.minor >= ENDPOINTS_SINCE_MINOR) return;
     for (const attachment of attachments.slice(1)) {
-      const path = `/networks/${attachment.engineName}/connect`;
+      const network = this.#client.docker(signal).getNetwork(attachment.engineName);
       const body = { Container: containerId, EndpointConfig: endpointConfig(attachment, api) };
       try {
-        await this.#client.request({ method: "POST", path, body }, signal);
+        await network.connect(body);
       } catch (cause) {
         // Connected before this daemon was killed.
         if (!(cause instanceof EngineResponseError) || !/already exists/.test(cause.message))
@@ -154,9 +159,8 @@ export class OverlayNetworks {
 
   async #removeUnused(signal: AbortSignal): Promise<void> {
     const wanted = this.plane.networkIds();
-    const query = { filters: JSON.stringify({ label: ownLabels(this.#identity) }) };
-    const list = { method: "GET", path: "/networks", query } as const;
-    const found = await this.#client.request<readonly EngineNetwork[]>(list, signal);
+    const docker = this.#client.docker(signal);
+    const found = await docker.listNetworks({ filters: { label: [...ownLabels(this.#identity)] } });
     for (const id of this.#present)
       if (!wanted.has(id) && !this.plane.networkIds().has(id)) this.#present.delete(id);
     for (const id of found.flatMap(({ Labels }) => networkOf(Labels) ?? [])) this.#present.add(id);
@@ -165,7 +169,7 @@ export class OverlayNetworks {
       const networkId = networkOf(Labels);
       if (networkId === undefined || wanted.has(networkId)) continue;
       try {
-        await this.#client.request({ method: "DELETE", path: `/networks/${Id}` }, signal);
+        await docker.getNetwork(Id).remove();
       } catch (cause) {
         if (!(cause instanceof EngineResponseError)) throw cause;
         this.#logger.debug({ networkId, reason: cause.message }, "network still in use");
@@ -175,13 +179,13 @@ export class OverlayNetworks {
 
   async #ensure(attachment: NetworkAttachment, signal: AbortSignal): Promise<string> {
     this.#present.add(attachment.networkId);
+    const docker = this.#client.docker(signal);
     const present = await this.#list(attachment, signal);
     const existing = present.find((one) => isSubnetOf(one, attachment));
     if (existing !== undefined && isUpToDate(existing, attachment)) return existing.Name;
     if (existing !== undefined) {
-      const path = `/networks/${existing.Id}`;
       try {
-        await this.#client.request({ method: "DELETE", path }, signal);
+        await docker.getNetwork(existing.Id).remove();
       } catch (cause) {
         if (!(cause instanceof EngineResponseError)) throw cause;
         throw new TaskRefusedError(
@@ -198,16 +202,15 @@ export class OverlayNetworks {
       );
     const api = await this.#client.negotiate(signal);
     const body = networkConfig(attachment, bridge, this.#identity, api);
-    const create = { method: "POST", path: "/networks/create", body } as const;
     try {
-      await this.#client.request(create, signal);
+      await docker.createNetwork(body);
     } catch (cause) {
       if (!(cause instanceof EngineResponseError) || !OVERLAPS.test(cause.message)) throw cause;
       // The conflicting network may be one of ours that is not used any more.
       await this.prune(signal);
       // Another caller may be removing it. Its subnet is taken until that has ended.
       await Promise.allSettled(this.#prunes);
-      await this.#client.request(create, signal);
+      await docker.createNetwork(body);
     }
     return engineNetworkName(attachment, bridge);
   }
@@ -217,9 +220,8 @@ export class OverlayNetworks {
     { networkId, bridges }: NetworkAttachment,
     signal: AbortSignal,
   ): Promise<readonly EngineNetwork[]> {
-    const query = { filters: JSON.stringify({ name: [`^skep-${networkId}`] }) };
-    const list = { method: "GET", path: "/networks", query } as const;
-    const found = await this.#client.request<readonly EngineNetwork[]>(list, signal);
+    const filters = { name: [`^skep-${networkId}`] };
+    const found = await this.#client.docker(signal).listNetworks({ filters });
     const names = new Set(
       bridges.map((bridge) => engineNetworkName({ networkId, bridges }, bridge)),
     );
@@ -250,7 +252,7 @@ function networkConfig(
   bridge: string,
   identity: EngineIdentity,
   api: ApiVersion,
-): ContainerConfig {
+): NetworkCreateOptions {
   const { subnets } = attachment;
   return {
     Name: engineNetworkName(attachment, bridge),

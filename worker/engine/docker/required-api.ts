@@ -5,7 +5,7 @@
  */
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
-import type { ApiVersion } from "../../../shared/engine-client.js";
+import type { ApiVersion } from "../../../shared/engine/engine-client.js";
 import { TaskRefusedError } from "../../../shared/errors/engine-errors.js";
 
 interface Requirement {

@@ -2,7 +2,7 @@
  * The containers of this agent's tasks, found by their labels, with the last observation of each.
  * Nothing here is stored: after a restart the engine is asked again.
  */
-import type { EngineClient } from "../../../shared/engine-client.js";
+import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { TaskObservation } from "../core/observation.js";
 import type { EngineIdentity } from "../engine.js";
@@ -88,7 +88,7 @@ export class TaskContainers {
     signal: AbortSignal,
     which: "all" | "running" = "all",
   ): Promise<readonly ContainerSummary[]> {
-    const query = { all: which === "all", filters: JSON.stringify({ label: labels }) };
-    return this.#client.request({ method: "GET", path: "/containers/json", query }, signal);
+    const filters = { label: [...labels] };
+    return this.#client.docker(signal).listContainers({ all: which === "all", filters });
   }
 }

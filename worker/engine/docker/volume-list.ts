@@ -3,7 +3,7 @@
  * tasks by this list, so it is complete before a new task's status is reported.
  */
 import type { ReportedVolumes } from "../../../shared/docker-api/node-spec.js";
-import type { EngineClient } from "../../../shared/engine-client.js";
+import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import {
   isLocalVolume,
   VOLUME_RESTORED_LABEL,
@@ -26,10 +26,6 @@ interface EngineVolume {
   readonly Driver: string;
   readonly Labels?: Readonly<Record<string, string>> | null;
   readonly Options?: Readonly<Record<string, string>> | null;
-}
-
-interface EngineContainer {
-  readonly Labels?: Readonly<Record<string, string>> | null;
 }
 
 export class VolumeList {
@@ -55,18 +51,13 @@ export class VolumeList {
 
   /** @throws EngineUnavailableError */
   async refresh(signal: AbortSignal): Promise<void> {
+    const docker = this.#client.docker(signal);
     const [{ Volumes }, writers] = await Promise.all([
-      this.#client.request<{ readonly Volumes?: readonly EngineVolume[] | null }>(
-        { method: "GET", path: "/volumes" },
-        signal,
-      ),
-      this.#client.request<readonly EngineContainer[]>(
-        { method: "GET", path: "/containers/json", query: { all: true, filters: UNFINISHED } },
-        signal,
-      ),
+      docker.listVolumes(),
+      docker.listContainers({ all: true, filters: UNFINISHED }),
     ]);
-    const unfinished = writers.map(({ Labels }) => Labels?.[UNFINISHED_VOLUME_LABEL] ?? "");
-    const found = reportedVolumes(Volumes ?? [], new Set(unfinished));
+    const unfinished = writers.map(({ Labels }) => Labels[UNFINISHED_VOLUME_LABEL] ?? "");
+    const found = reportedVolumes((Volumes as EngineVolume[] | null) ?? [], new Set(unfinished));
     if (canonicalText(found) === canonicalText(this.#reported)) return;
     if (Object.keys(found.Volumes).length === VOLUMES_MAX)
       this.#logger.warn({ limit: VOLUMES_MAX }, "too many volumes: the managers only know some");

@@ -7,7 +7,6 @@ import { connect, createServer, type Server } from "node:net";
 import { text } from "node:stream/consumers";
 
 import type { Sample } from "../../../shared/metrics/core/metric.js";
-import { Series } from "../../../shared/metrics/series.js";
 
 /** In the server's folder. */
 export const STATISTICS_SOCKET = "statistics.sock";
@@ -18,15 +17,16 @@ const CODE_AT = 3;
 const CODE_BITS = 0x0f;
 
 export class DnsStatistics {
-  readonly #responses = new Series(["code"] as const, () => ({ count: 0 }));
+  readonly #responses = new Map<string, number>();
 
   countResponse(message: Uint8Array): void {
     const code = (message[CODE_AT] ?? 0) & CODE_BITS;
-    this.#responses.of([CODES[code] ?? "other"]).count++;
+    const name = CODES[code] ?? "other";
+    this.#responses.set(name, (this.#responses.get(name) ?? 0) + 1);
   }
 
   get samples(): readonly Sample[] {
-    return [...this.#responses].map(({ labels, value: { count } }) => ({ labels, value: count }));
+    return [...this.#responses].map(([code, value]) => ({ labels: { code }, value }));
   }
 
   /** Sends the samples to each client, as JSON. Replaces the socket of an earlier process. */

@@ -1,11 +1,12 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
-import { reply, ScriptedEngine } from "../test/scripted-engine.js";
+import { reply, ScriptedEngine } from "../../test/scripted-engine.js";
+import { EngineUnavailableError } from "../errors/engine-errors.js";
+import { Measurements } from "../metrics/measurements.js";
+import { ManualClock } from "../ports/manual-clock.js";
+import { systemClock } from "../ports/system-clock.js";
 import { EngineClient, EngineResponseError, EngineTimeoutError } from "./engine-client.js";
-import { EngineUnavailableError } from "./errors/engine-errors.js";
-import { Measurements } from "./metrics/measurements.js";
-import { ManualClock } from "./ports/manual-clock.js";
-import { systemClock } from "./ports/system-clock.js";
+import { jsonLines } from "./engine-messages.js";
 
 const NEVER = new AbortController().signal;
 const PING = { method: "GET", path: "/_ping" } as const;
@@ -80,7 +81,7 @@ describe("an error response", () => {
     const error = await failure(client.request(PING, NEVER));
     expect(error).toBeInstanceOf(EngineResponseError);
     expect(error).toMatchObject({ message, httpStatus: status });
-    const streamed = await failure(client.lines(PING, NEVER));
+    const streamed = await failure(client.bytes(PING, NEVER));
     expect(streamed).toMatchObject({ message, httpStatus: status });
   });
 
@@ -170,7 +171,9 @@ describe("a streamed response", () => {
     const off = new AbortController();
     const seen: unknown[] = [];
     const reading = (async () => {
-      for await (const value of await client.lines({ ...PING, limitMs: 100 }, off.signal)) {
+      for await (const value of jsonLines(
+        await client.bytes({ ...PING, limitMs: 100 }, off.signal),
+      )) {
         seen.push(value);
         await clock.advance(150);
         if (seen.length === 1) finishLine();
@@ -187,13 +190,15 @@ describe("a streamed response", () => {
       setImmediate(() => request.socket.destroy());
     };
     const reading = (async () => {
-      for await (const value of await client.lines(PING, NEVER)) expect(value).toEqual({ n: 1 });
+      for await (const value of jsonLines(await client.bytes(PING, NEVER)))
+        expect(value).toEqual({ n: 1 });
     })();
     expect(await failure(reading)).toBeInstanceOf(EngineUnavailableError);
     engine.answer = (_request, response) => {
       response.end('{"n":1}');
     };
-    for await (const value of await client.lines(PING, NEVER)) expect(value).toEqual({ n: 1 });
+    for await (const value of jsonLines(await client.bytes(PING, NEVER)))
+      expect(value).toEqual({ n: 1 });
   });
 });
 
@@ -264,8 +269,8 @@ test("requests are counted by route and outcome, cancelled ones not at all", asy
   engine.answer = () => undefined;
   await failure(client.request({ ...PING, limitMs: 20 }, NEVER));
   await failure(client.request(PING, AbortSignal.timeout(20)));
-  const counts = measurements.engineRequests.samples.map(
-    ({ labels, value }) => [...Object.values(labels ?? {}), value] as const,
+  const counts = (await measurements.engineRequests.get()).values.map(
+    ({ labels, value }) => [...Object.values(labels), value] as const,
   );
   expect(counts).toEqual([
     ["GET", "/containers/{id}/json", "answered", 1],

@@ -4,7 +4,7 @@
  */
 import type { ClientRequest } from "node:http";
 
-import type { Clock, Timer } from "./ports/clock.js";
+import type { Clock, Timer } from "../ports/clock.js";
 
 export class RequestDeadline {
   readonly #signal: AbortSignal;

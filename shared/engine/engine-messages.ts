@@ -1,7 +1,20 @@
 /** Reads the responses of a Docker engine, and writes the queries of requests. */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 
-import { textLines } from "./text-lines.js";
+import { EngineUnavailableError } from "../errors/engine-errors.js";
+import { textLines } from "../text-lines.js";
+
+export interface EngineRequest {
+  readonly method: string;
+  /** Without the version prefix. */
+  readonly path: string;
+  readonly query?: Readonly<Record<string, string | number | boolean>>;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** An object is sent as JSON. */
+  readonly body?: object | string;
+  /** Overrides the default deadline. */
+  readonly limitMs?: number;
+}
 
 /** Node's `text` creates an iterator and a decoder for each response. */
 export function readText(response: IncomingMessage): Promise<string> {
@@ -15,14 +28,20 @@ export function readText(response: IncomingMessage): Promise<string> {
   });
 }
 
-export async function* jsonLines(stream: IncomingMessage): AsyncIterable<unknown> {
-  for await (const line of textLines(stream)) if (line.trim() !== "") yield JSON.parse(line);
+/** @throws EngineUnavailableError a line is no JSON, and what the stream throws */
+export async function* jsonLines(stream: AsyncIterable<unknown>): AsyncIterable<unknown> {
+  for await (const line of textLines(stream as AsyncIterable<Buffer>)) {
+    const value = parsed(line);
+    if (typeof value === "string")
+      throw new EngineUnavailableError("the Docker engine has sent a line that is no JSON");
+    if (value !== undefined) yield value;
+  }
 }
 
 export function queryOf(
   query: Readonly<Record<string, string | number | boolean>> | undefined,
 ): string {
-  if (query === undefined) return "";
+  if (query === undefined || Object.keys(query).length === 0) return "";
   const fields = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) fields.append(name, String(value));
   return `?${fields.toString()}`;

@@ -1,5 +1,5 @@
 /** The status of the engine's error responses. */
-import { EngineResponseError } from "../../../shared/engine-client.js";
+import { EngineResponseError } from "./engine-client.js";
 
 export function isMissing(cause: unknown): cause is EngineResponseError {
   return cause instanceof EngineResponseError && cause.httpStatus === 404;
@@ -7,4 +7,9 @@ export function isMissing(cause: unknown): cause is EngineResponseError {
 
 export function isConflict(cause: unknown): cause is EngineResponseError {
   return cause instanceof EngineResponseError && cause.httpStatus === 409;
+}
+
+export function undefinedIfMissing(cause: unknown): undefined {
+  if (isMissing(cause)) return undefined;
+  throw cause;
 }

@@ -11,19 +11,21 @@ import {
 } from "node:http";
 import { connect, type Socket } from "node:net";
 
-import { compareVersions } from "./docker-api/core/versioned-path.js";
-import { headerOf, jsonLines, parsed, queryOf, readText } from "./engine-messages.js";
-import { ClusterError } from "./errors/cluster-error.js";
-import { EngineUnavailableError } from "./errors/engine-errors.js";
-import { engineRoute } from "./metrics/core/engine-route.js";
-import type { Measurements } from "./metrics/measurements.js";
-import type { Clock } from "./ports/clock.js";
+import type Docker from "dockerode";
+
+import { compareVersions } from "../docker-api/core/versioned-path.js";
+import { ClusterError } from "../errors/cluster-error.js";
+import { EngineUnavailableError } from "../errors/engine-errors.js";
+import { engineRoute } from "../metrics/core/engine-route.js";
+import type { Measurements } from "../metrics/measurements.js";
+import { SECOND_MS } from "../model/time.js";
+import type { Clock } from "../ports/clock.js";
+import { CREATIONS, dockerodeWith } from "./dockerode-modem.js";
+import { type EngineRequest, headerOf, parsed, queryOf, readText } from "./engine-messages.js";
 import { RequestDeadline } from "./request-deadline.js";
 
 /** Far more than an engine under load needs; a longer request is considered lost. */
 const REQUEST_LIMIT_MS = 120_000;
-/** Never aborted once sent: the engine would complete them after the caller has cleaned up. */
-const CREATIONS = ["/containers/create", "/networks/create"];
 /** The newest API version that this client supports; used with newer engines too. */
 const NEWEST_API = { major: 1, minor: 55 } as const;
 /** API version of engines that send no `Api-Version` header. */
@@ -32,18 +34,6 @@ const ASSUMED_API_VERSION = "1.24";
 const VERSIONS_LIFE_MS = 10_000;
 /** The oldest version is cached for longer, because an engine runs its runtime and its init to answer `/version`. */
 const OLDEST_LIFE_MS = 300_000;
-
-export interface EngineRequest {
-  readonly method: string;
-  /** Without the version prefix. */
-  readonly path: string;
-  readonly query?: Readonly<Record<string, string | number | boolean>>;
-  readonly headers?: Readonly<Record<string, string>>;
-  /** An object is sent as JSON. */
-  readonly body?: object | string;
-  /** Overrides the default deadline. */
-  readonly limitMs?: number;
-}
 
 /** A complete response, whatever its status. */
 export interface EngineReply {
@@ -145,6 +135,16 @@ export class EngineClient {
   }
 
   /**
+   * dockerode, for requests that end when `signal` aborts. They throw as `request` does, and their
+   * streams are iterables as those of `bytes`.
+   */
+  docker(signal: AbortSignal, limitMs = REQUEST_LIMIT_MS): Docker {
+    return dockerodeWith((request, body) =>
+      this[body === "chunks" ? "bytes" : "request"]({ ...request, limitMs }, signal),
+    );
+  }
+
+  /**
    * The body of a successful response.
    * @throws EngineUnavailableError, EngineResponseError
    * @throws the signal's reason when it is aborted.
@@ -164,31 +164,17 @@ export class EngineClient {
   }
 
   /**
-   * Sends a request whose response is a stream of JSON lines. Resolves when the engine has accepted
-   * the request; the deadline only covers that part. The returned iterable must be consumed, and
-   * throws as `request` does.
+   * Sends a request whose response is a stream. Resolves when the engine has accepted the request; the
+   * deadline only covers that part. The returned iterable must be consumed, and throws as `request` does.
    */
-  lines(request: EngineRequest, signal: AbortSignal): Promise<AsyncIterable<unknown>> {
-    return this.#stream(request, signal, jsonLines);
-  }
-
-  /** As `lines`, for a response of any kind. */
-  bytes(request: EngineRequest, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
-    return this.#stream(request, signal, (response) => response as AsyncIterable<Buffer>);
-  }
-
-  async #stream<Item>(
-    request: EngineRequest,
-    signal: AbortSignal,
-    itemsOf: (response: IncomingMessage) => AsyncIterable<Item>,
-  ): Promise<AsyncIterable<Item>> {
+  async bytes(request: EngineRequest, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
     const deadline = this.#withDeadline(signal, request.limitMs);
     try {
       const response = await this.#dial(this.#versionPrefix, request, deadline);
       const { statusCode = 500 } = response;
       if (statusCode >= 400) throw responseError(statusCode, parsed(await readText(response)));
       deadline.disarm();
-      return this.#read(itemsOf(response), { response, deadline, signal });
+      return this.#read(response, deadline, signal);
     } catch (cause) {
       deadline.release();
       throw this.#failure(cause, { request, deadline, signal });
@@ -236,6 +222,7 @@ export class EngineClient {
 
   async #send(prefix: string, request: EngineRequest, signal: AbortSignal): Promise<EngineReply> {
     signal.throwIfAborted();
+    // A creation is never aborted once sent: the engine would complete it after the caller has cleaned up.
     // A signal of its own for each, because Node warns of more than ten listeners.
     const until = CREATIONS.includes(request.path) ? new AbortController().signal : signal;
     const deadline = this.#withDeadline(until, request.limitMs);
@@ -260,8 +247,11 @@ export class EngineClient {
     const record = (outcome: "answered" | "refused" | "failed"): void => {
       const { method, path } = request;
       const route = engineRoute(path);
-      this.#measurements?.engineRequests.increase(method, route, outcome);
-      this.#measurements?.engineDurations.observeMs(this.#clock.nowMs() - startMs, method, route);
+      this.#measurements?.engineRequests.inc({ method, route, outcome });
+      this.#measurements?.engineDurations.observe(
+        { method, route },
+        (this.#clock.nowMs() - startMs) / SECOND_MS,
+      );
     };
     try {
       const response = await this.#connect(prefix, request, deadline);
@@ -298,16 +288,13 @@ export class EngineClient {
     });
   }
 
-  async *#read<Item>(
-    items: AsyncIterable<Item>,
-    {
-      response,
-      deadline,
-      signal,
-    }: { response: IncomingMessage; deadline: RequestDeadline; signal: AbortSignal },
-  ): AsyncIterable<Item> {
+  async *#read(
+    response: IncomingMessage,
+    deadline: RequestDeadline,
+    signal: AbortSignal,
+  ): AsyncIterable<Buffer> {
     try {
-      yield* items;
+      yield* response;
     } catch (cause) {
       signal.throwIfAborted();
       const { message } = cause as Error;
