@@ -3,10 +3,12 @@
  * compared with creating the same thirty containers directly, at the concurrency that suits the
  * engine best. Both are timed by the engine's events, alternating on one engine.
  */
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+
 import type { ServiceSpec } from "../shared/docker-api/service-spec.js";
 import { assert } from "../shared/errors/assert.js";
 import { systemClock } from "../shared/ports/system-clock.js";
-import { benchEngine } from "./bench-engine.js";
 import { EngineCalls } from "./engine-calls.js";
 import { OneHost } from "./one-host.js";
 import { RawContainers } from "./raw-containers.js";
@@ -151,4 +153,34 @@ function serviceSpec(run: string): ServiceSpec {
 
 function seconds(value = Number.NaN): string {
   return `${value.toFixed(2)} s`;
+}
+
+interface BenchEngine {
+  readonly socket: string;
+  stop(): Promise<void>;
+}
+
+/** Interface of `test/setup/engine.mjs`. */
+interface EngineSetup {
+  ensureEngine(options: {
+    readonly log: Progress;
+  }): Promise<
+    | { readonly kind: "ready"; readonly socket: string; stop(): Promise<void> }
+    | { readonly kind: "unavailable"; readonly reason: string }
+  >;
+}
+
+/**
+ * The Docker engine for benchmarks: the tests' engine, started if none is running.
+ * @throws Error if no engine is running and none can be started
+ */
+async function benchEngine(progress: Progress): Promise<BenchEngine> {
+  // Two levels above `dist/bench/`, because files that are not compiled are only in the source
+  // tree.
+  const root = fileURLToPath(new URL("../..", import.meta.url));
+  const path = join(root, "test", "setup", "engine.mjs");
+  const setup = (await import(path)) as EngineSetup;
+  const engine = await setup.ensureEngine({ log: progress });
+  if (engine.kind === "unavailable") throw new Error(`no engine to measure on: ${engine.reason}`);
+  return engine;
 }

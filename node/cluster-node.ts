@@ -21,7 +21,7 @@ import { ownPorts, type ServedAddresses } from "./addresses/own-ports.js";
 import { ManagerRole } from "./as-manager/manager-role.js";
 import { FormerEngine } from "./as-worker/former-engine.js";
 import { type LeaveManner, Worker, type WorkerOptions } from "./as-worker/worker.js";
-import { removeClusterState } from "./data-folder/cluster-state.js";
+import { removeClusterState } from "./data-folder/delete-cluster-state.js";
 import { type NodeSettings, writeNodeSettings } from "./data-folder/node-settings.js";
 import type { NodeIdentity } from "./identity/identity.js";
 import { RootFollower } from "./identity/root-follower.js";

@@ -14,9 +14,9 @@ import { EngineClient } from "../shared/engine/engine-client.js";
 import { ClusterError, NoLeaderError } from "../shared/errors/cluster-error.js";
 import type { Measurements } from "../shared/metrics/measurements.js";
 import type { HostPort } from "../shared/rpc/host-port.js";
+import { interfaceAddresses } from "./addresses/addresses.js";
 import { apiNames } from "./addresses/api-names.js";
-import { interfaceAddresses } from "./addresses/interface-addresses.js";
-import type { AutomaticJoin, JoinAutomation } from "./automatic-join/join-automation.js";
+import type { AutomaticJoin, JoinAutomation } from "./automatic-join/automatic-join.js";
 import { type DataLock, lockDataDir } from "./data-folder/data-lock.js";
 import { EngineSelection, type EngineSelectionOptions } from "./engine/engine-selection.js";
 import { NodeLifecycle, type NodeLifecycleOptions } from "./lifecycle/node-lifecycle.js";
@@ -102,7 +102,7 @@ export class Skepd {
       skepd.#remoteApi = await listenRemotely(api, membership, options);
       const { automaticJoin } = options;
       if (automaticJoin !== undefined) {
-        const { JoinAutomation: Automation } = await import("./automatic-join/join-automation.js");
+        const { JoinAutomation: Automation } = await import("./automatic-join/automatic-join.js");
         skepd.#joining = new Automation({ ...options, ...automaticJoin, lifecycle: membership });
       }
       return skepd;

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 
 import { temporaryCheckout } from "./temporary-checkout.js";
 
-const CORE_FILE = "manager/orchestration/scheduler/core/schedule.ts";
+const CORE_FILE = "manager/scheduler/core/schedule.ts";
 const PURE = "/** Adds. */\nexport const sum = (a: number, b: number): number => a + b;\n";
 const USES_PROCESS = "/** Pid. */\nexport const pid = (): number => process.pid;\n";
 const NAMES_NODE = `/** Names. */

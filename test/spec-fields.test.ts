@@ -20,6 +20,7 @@ import { SecretSpec } from "../shared/docker-api/secret.js";
 import { ServiceSpec } from "../shared/docker-api/service-spec.js";
 import { SwarmInitRequest, SwarmJoinRequest, SwarmSpec } from "../shared/docker-api/swarm-spec.js";
 import { TaskSpec } from "../shared/docker-api/task-spec.js";
+import { GO_STRUCTS } from "../shared/template/core/go-types.js";
 import type { PlaceholderValues } from "../shared/template/core/placeholders.js";
 import { containerConfig } from "../worker/engine/docker/container-config.js";
 
@@ -71,29 +72,29 @@ const READERS: Readonly<Record<string, RegExp>> = {
   "Service.TaskTemplate.ContainerSpec.Secrets": /^worker\/engine\/task-files/,
   "Service.TaskTemplate.ContainerSpec.Privileges.Seccomp.Profile": /container-config/,
   "Service.TaskTemplate.Resources.Reservations": /model\/(generic-)?resources/,
-  "Service.TaskTemplate.RestartPolicy": /^manager\/orchestrator/,
-  "Service.TaskTemplate.Placement": /^manager\/scheduler|platform/,
+  "Service.TaskTemplate.RestartPolicy": /^manager\/orchestration\/orchestrator/,
+  "Service.TaskTemplate.Placement": /^manager\/orchestration\/scheduler|platform/,
   "Service.TaskTemplate.ForceUpdate": /stack-plan/,
-  "Service.TaskTemplate.Networks": /^manager\/network-state|model\/network/,
-  "Service.Networks": /^manager\/network-state|model\/network/,
+  "Service.TaskTemplate.Networks": /^manager\/networks\/state|model\/network/,
+  "Service.Networks": /^manager\/networks\/state|model\/network/,
   "Service.Name": /model\/service/,
-  "Service.Labels": /^manager\/network-state/,
-  "Service.Mode": /^manager\/orchestrator|model\/service/,
+  "Service.Labels": /^manager\/networks\/state/,
+  "Service.Mode": /^manager\/orchestration\/orchestrator|model\/service/,
   "Service.UpdateConfig": /updater/,
   "Service.RollbackConfig": /updater/,
-  "Service.EndpointSpec": /^manager\/allocator/,
+  "Service.EndpointSpec": /^manager\/orchestration\/allocator/,
   Network: /networks\/core\/(network-changes|show-network)/,
-  Node: /^manager\/orchestrator|model\/(node|constraint)/,
+  Node: /^manager\/orchestration\/orchestrator|model\/(node|constraint)/,
   Secret: /file-changes|file-routes/,
   Config: /file-changes|file-routes/,
   Init: /initial-cluster-state|node-lifecycle|resolve-addresses|check-swarm/,
   Join: /join-cluster|node-lifecycle|resolve-addresses/,
   "Swarm.Name": /check-swarm/,
   "Swarm.Labels": /defaults/,
-  "Swarm.Orchestration": /^manager\/(orchestrator|scheduler)/,
+  "Swarm.Orchestration": /^manager\/orchestration/,
   "Swarm.Raft": /cluster-settings/,
-  "Swarm.Dispatcher": /^manager\/dispatcher/,
-  "Swarm.CAConfig": /^manager\/ca/,
+  "Swarm.Dispatcher": /^manager\/dispatcher|liveness-limits/,
+  "Swarm.CAConfig": /^manager\/trust\/ca/,
   "Swarm.EncryptionConfig": /update-swarm/,
 };
 
@@ -167,6 +168,14 @@ describe("each field", () => {
       expect(check).toThrow(/Runtime|not available/);
     },
   );
+
+  test("of a service is known to the templates of `skep inspect`", () => {
+    const known = new Set([...GO_STRUCTS.values()].flat().map(({ jsonName }) => jsonName));
+    const names = FIELDS.filter(({ path }) => path.startsWith("Service.") && !REFUSED.test(path));
+    expect(
+      names.flatMap(({ path }) => path.split(".").slice(1)).filter((name) => !known.has(name)),
+    ).toEqual([]);
+  });
 
   test.each(IGNORED)("%s, which is ignored, has its reason in the manual", (end) => {
     expect(FIELDS.some(({ path }) => path.endsWith(`.${end}`))).toBe(true);

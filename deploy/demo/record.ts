@@ -6,12 +6,11 @@ import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { isAlive } from "../provision/processes.mjs";
+import { endProcesses, isAlive, sendSignal } from "../provision/processes.mjs";
 import { ContainerView } from "./container-view.js";
 import { dockerAt } from "./docker-at.js";
 import { type DemoImage, removeImage } from "./find-image.js";
 import { ProcessView } from "./process-view.js";
-import { stopDaemons } from "./stop-daemons.js";
 import type { TaskView } from "./task-view.js";
 
 export const FOLDER_PREFIX = "skep-demo-";
@@ -79,4 +78,16 @@ function isDaemonOf(folder: string, pid: number): boolean {
   } catch {
     return false;
   }
+}
+
+/** A daemon stops within a second; after this it is killed. */
+const STOP_TIMEOUT_MS = 5_000;
+
+/**
+ * Stops daemons by pid, including suspended ones and those of an earlier run.
+ * Resolves once all have exited.
+ */
+async function stopDaemons(pids: readonly number[]): Promise<void> {
+  for (const pid of pids) sendSignal(pid, "SIGCONT");
+  await endProcesses(pids, "SIGTERM", STOP_TIMEOUT_MS);
 }

@@ -1,4 +1,4 @@
-/** Files of the first release are read, and those of a later one are not taken for damaged. */
+/** Files of release 0.1.0 are read, and those of a later one are not taken for damaged. */
 import { readFile } from "node:fs/promises";
 
 import { describe, expect, test } from "vitest";
@@ -50,7 +50,7 @@ function inFormat(format: number, bytes: Uint8Array, headerBytes: number): Uint8
   return Uint8Array.from([...sealHeader(header), ...bytes.subarray(headerBytes)]);
 }
 
-test("log and snapshots of the first release are read, and the log continues", async () => {
+test("log and snapshots of release 0.1.0 are read, and the log continues", async () => {
   const journal = new LineStore();
   const member = await open(await sampleFiles(), journal);
   expect(journal.lines).toEqual(LINES);

@@ -1,4 +1,4 @@
-/** The audit log is replicated with commands and snapshots that the first release can read. */
+/** The audit log is replicated with commands and snapshots that release 0.1.0 can read. */
 import { expect, test } from "vitest";
 
 import type { AuditEntry } from "../../shared/model/audit-entry.js";

@@ -8,6 +8,8 @@
  */
 import { assert } from "../../shared/errors/assert.js";
 import {
+  ClusterError,
+  type ErrorCode,
   InvalidArgumentError,
   NoLeaderError,
   TryAgainError,
@@ -16,11 +18,11 @@ import type { Clock } from "../../shared/ports/clock.js";
 import { ProtoWriter } from "../../shared/rpc/proto-writer.js";
 import type { Leadership, ReplicatedLog } from "../raft/replicated-log.js";
 import type { EncodedCommand } from "./command-codec.js";
-import type { ApplyResult } from "./core/apply.js";
+import type { ApplyResult, Refusal } from "./core/apply.js";
 import { Head } from "./core/head.js";
 import type { ReplicatedState } from "./core/replicated-state.js";
+import type { RequestOutcome } from "./core/request-history.js";
 import { IN_FLIGHT_BYTES_MAX, IN_FLIGHT_COMMANDS_MAX } from "./limits.js";
-import { RefusedError, replayOutcome } from "./outcome.js";
 import type { Transaction, UpdateOptions } from "./store-access.js";
 import { HeadTransaction } from "./transaction.js";
 
@@ -232,4 +234,23 @@ function checkRequestId(requestId: string | undefined): void {
 
 function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a === b || (a.length === b.length && Buffer.compare(a, b) === 0);
+}
+
+/**
+ * Converts the result of a command to what `update` returns or throws.
+ * The command was rejected by `apply`, now or when the same request was first applied.
+ */
+export class RefusedError extends ClusterError {
+  readonly code: ErrorCode;
+
+  constructor(refusal: Refusal, cause?: unknown) {
+    super(refusal.message, { cause });
+    this.code = refusal.code;
+  }
+}
+
+/** @throws RefusedError the request failed when it was first applied. */
+function replayOutcome<T>(outcome: RequestOutcome, options: UpdateOptions<T>): T {
+  if (outcome.error !== undefined) throw new RefusedError(outcome.error);
+  return options.replay(outcome);
 }

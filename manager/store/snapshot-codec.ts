@@ -3,15 +3,15 @@
  * frame. Objects in the tables are immutable, so the arrays copied at the start are a consistent
  * snapshot while `apply` continues.
  */
-import { UnimplementedError } from "../../shared/errors/cluster-error.js";
+import { type ErrorCode, UnimplementedError } from "../../shared/errors/cluster-error.js";
 import type { AuditEntry } from "../../shared/model/audit-entry.js";
 import { objectCodec } from "../../shared/rpc/object-codec.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import type { ObjectOf, ObjectType, StoreEvent } from "./core/change.js";
 import { addObject, findObject, OBJECT_TYPES } from "./core/object-access.js";
 import type { ReplicatedState } from "./core/replicated-state.js";
+import type { RequestOutcome } from "./core/request-history.js";
 import { DamagedSnapshotError, encodeFrames, FrameReader } from "./frames.js";
-import { requestFromMessage, requestToMessage, type StoredRequest } from "./request-codec.js";
 import { STATE_RULES } from "./state-codec.js";
 
 /** One of them is defined. */
@@ -127,4 +127,22 @@ function load({ tables, requests, hash }: ReplicatedState, item: SnapshotItem): 
     throw new DamagedSnapshotError("it contains an object twice");
   addObject(tables, type, object);
   hash.update([{ type, after: object } as StoreEvent]);
+}
+
+/** The same with its error in two fields of its own. */
+interface StoredRequest extends Omit<RequestOutcome, "error"> {
+  readonly errorCode?: string;
+  readonly errorMessage?: string;
+}
+
+/** Remembered answers to requests, as snapshots hold them. */
+function requestToMessage({ error, ...outcome }: RequestOutcome): StoredRequest {
+  if (error === undefined) return outcome;
+  return { ...outcome, errorCode: error.code, errorMessage: error.message };
+}
+
+function requestFromMessage(stored: StoredRequest): RequestOutcome {
+  const { errorCode, errorMessage = "", ...outcome } = stored;
+  if (errorCode === undefined) return outcome;
+  return { ...outcome, error: { code: errorCode as ErrorCode, message: errorMessage } };
 }

@@ -18,7 +18,7 @@ import { decodeCommand, encodeCommand } from "./command-codec.js";
 import { applyCommand } from "./core/apply.js";
 import type { Command } from "./core/change.js";
 import { emptyReplicatedState, type ReplicatedState } from "./core/replicated-state.js";
-import { RefusedError } from "./outcome.js";
+import { RefusedError } from "./proposals.js";
 import { Store } from "./store.js";
 
 const newStore = (clock: ManualClock): Store => new Store({ clock, logger: silentLogger });

@@ -22,7 +22,7 @@ import {
 import { change, newStore } from "../../test/store/writes.js";
 import { encodeCommand } from "./command-codec.js";
 import { createMemoryStore } from "./memory-store.js";
-import { RefusedError } from "./outcome.js";
+import { RefusedError } from "./proposals.js";
 import type { Transaction } from "./store-access.js";
 
 const S1 = idOf<ServiceId>("s1");

@@ -3,6 +3,7 @@
  * are Docker's.
  */
 import { isIP } from "node:net";
+import { networkInterfaces } from "node:os";
 
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import { CLUSTER_PORT, formatHostPort, type HostPort } from "../../shared/rpc/host-port.js";
@@ -159,4 +160,16 @@ export function chooseAdvertiseHost(addresses: readonly InterfaceAddress[]): str
 /** Interfaces that come and go with containers. */
 export function isEngineInterface(interfaceName: string): boolean {
   return /^(docker\d|docker_gwbridge|br-[0-9a-f]{12}|veth|sk\d|vx\d)/.test(interfaceName);
+}
+
+/** The current addresses of this host's interfaces. */
+export function interfaceAddresses(): InterfaceAddress[] {
+  return Object.entries(networkInterfaces()).flatMap(([interfaceName, addresses]) =>
+    (addresses ?? []).map(({ address, family, internal }) => ({
+      interfaceName,
+      address,
+      family,
+      internal,
+    })),
+  );
 }

@@ -1,7 +1,6 @@
 /** The addresses of this host at each way into a cluster, from its interfaces and its resolver. */
 import type { NodeAddresses } from "../data-folder/node-settings.js";
-import { completeRemoteAddress } from "./addresses.js";
-import { interfaceAddresses } from "./interface-addresses.js";
+import { completeRemoteAddress, interfaceAddresses } from "./addresses.js";
 import {
   type AddressFlags,
   type AddressRequest,

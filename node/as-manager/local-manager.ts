@@ -9,7 +9,7 @@ import { Manager, type ManagerOptions } from "../../manager/manager.js";
 import { ClusterError, FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { formatHostPort, type HostPort, parseHostPort } from "../../shared/rpc/host-port.js";
 import { RpcServer } from "../../shared/rpc/rpc-server.js";
-import { interfaceAddresses } from "../addresses/interface-addresses.js";
+import { interfaceAddresses } from "../addresses/addresses.js";
 import { explainListenError } from "../addresses/port-conflicts.js";
 import { managerAdvertiseHost } from "../addresses/resolve-addresses.js";
 import { hasJoinedRaftGroup, managerFolder } from "../data-folder/manager-folder.js";

@@ -1,6 +1,5 @@
 /** Creates the engine that runs this host's tasks, and the parts that depend on its kind. */
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 
 import { EngineClient } from "../../shared/engine/engine-client.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
@@ -19,6 +18,7 @@ import { ProcessEngine } from "../../worker/engine/process/process-engine.js";
 import type { NetworkCapability } from "../../worker/network/core/network-capability.js";
 import type { NetworkPlane } from "../../worker/network/network-plane.js";
 import type { EngineKind } from "../data-folder/node-settings.js";
+import { API_SOCKET_PROGRAM } from "../helper-programs.js";
 
 export interface HostEngine {
   /** Answers managers about containers of tasks. */
@@ -35,10 +35,6 @@ export interface HostEngine {
   /** Absent for tasks that are processes, which have none. */
   readonly volumes?: VolumeList;
 }
-
-const API_SOCKET_PROGRAM = fileURLToPath(
-  new URL("../../worker/api-socket/api-socket-main.js", import.meta.url),
-);
 
 export function createEngine(
   kind: EngineKind,

@@ -1,6 +1,5 @@
 /** Creates the component that configures the cluster's networks on this host. */
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 
 import type { Measurements } from "../../shared/metrics/measurements.js";
 import type { NodeId } from "../../shared/model/ids.js";
@@ -12,9 +11,7 @@ import { HostNetwork } from "../../worker/network/host-network.js";
 import { hostRoutes } from "../../worker/network/kernel/core/host-routes.js";
 import { Kernel } from "../../worker/network/kernel/kernel.js";
 import type { EngineKind } from "../data-folder/node-settings.js";
-
-/** The DNS server runs as a process of its own. */
-const DNS_SERVER = fileURLToPath(new URL("../../worker/network/dns/dns-main.js", import.meta.url));
+import { DNS_SERVER } from "../helper-programs.js";
 
 export interface NetworkOptions {
   readonly engine: EngineKind;

@@ -11,12 +11,12 @@ import { DEFAULT_DISK_LIMITS } from "../../worker/disk/core/disk-space.js";
 import {
   completeRemoteAddress,
   DEFAULT_LISTEN_ADDRESS,
+  interfaceAddresses,
   parseAddress,
   parseApiAddress,
   parseMetricsAddress,
 } from "../addresses/addresses.js";
 import { isApiName } from "../addresses/api-names.js";
-import { interfaceAddresses } from "../addresses/interface-addresses.js";
 import { openJoinSource } from "../automatic-join/sources/open-join-source.js";
 import {
   DEFAULT_ENGINE_SOCKET,

@@ -9,14 +9,14 @@ import { readFormerNode, writeFormerNode } from "./former-node.js";
 import { type NodeSettings, readNodeSettings, writeNodeSettings } from "./node-settings.js";
 
 const LISTEN = { host: "0.0.0.0", port: 2377 };
-/** As the first release wrote it. */
+/** As release 0.1.0 wrote it. */
 const FIRST_FORMAT: NodeSettings = {
   addresses: { listen: LISTEN, found: "192.0.2.1", daemon: { listen: LISTEN } },
   managers: ["192.0.2.2:2377"],
   engine: "docker",
 };
 
-test("settings have a format; those of the first release have none and are read", async () => {
+test("settings have a format; those of release 0.1.0 have none and are read", async () => {
   const folder = await temporaryFolder();
   const path = join(folder, "member.json");
   await writeFile(path, JSON.stringify(FIRST_FORMAT));

@@ -50,7 +50,7 @@ export type StoredSettings = Static<typeof StoredSettings>;
 export type NodeSettings = StoredSettings & { readonly addresses: NodeAddresses };
 
 /**
- * The name is that of the first release, which takes a host without this file for one whose join
+ * The name is that of release 0.1.0, which takes a host without this file for one whose join
  * was interrupted, and deletes its state.
  */
 const FILE = "member.json";

@@ -1,6 +1,6 @@
 /**
- * The version of small JSON files in the data folder: the field `format`. Files of the first
- * release have none. A new optional field needs no new version: other releases ignore it.
+ * The version of small JSON files in the data folder: the field `format`. Files of release
+ * 0.1.0 have none. A new optional field needs no new version: other releases ignore it.
  */
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 

@@ -12,7 +12,7 @@ import { type NetworkId, newId } from "../../shared/model/ids.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { CertifiedNode } from "../../shared/rpc/tls-identity.js";
-import { interfaceAddresses } from "../addresses/interface-addresses.js";
+import { interfaceAddresses } from "../addresses/addresses.js";
 
 /** Incremented by each restore and by `--force-new-cluster`. */
 const FIRST_EPOCH = 1;

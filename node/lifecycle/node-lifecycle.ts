@@ -20,7 +20,7 @@ import {
 } from "../addresses/host-addresses.js";
 import { checkDataPathPort } from "../addresses/port-conflicts.js";
 import type { ClusterNode, ClusterNodeOptions } from "../cluster-node.js";
-import { hasRunAsNode, removeClusterState } from "../data-folder/cluster-state.js";
+import { hasRunAsNode, removeClusterState } from "../data-folder/delete-cluster-state.js";
 import { type FormerNode, readFormerNode, removeFormerNode } from "../data-folder/former-node.js";
 import { explainFullDisk } from "../data-folder/full-disk.js";
 import { hasIdentity, missingIdentity } from "../data-folder/identity-files.js";

@@ -81,3 +81,11 @@ function allOptional<T extends TProperties>(properties: T): AllOptional<T> {
   const entries = Object.entries(properties).map(([name, schema]) => [name, Type.Optional(schema)]);
   return Object.fromEntries(entries) as AllOptional<T>;
 }
+
+/**
+ * For `satisfies`, where a spec is written or translated field by field: the compiler then names each
+ * such place that lacks a new field.
+ */
+export type EveryField<Spec, Elsewhere extends keyof Spec = never> = Readonly<
+  Record<Exclude<keyof Spec, Elsewhere>, unknown>
+>;

@@ -49,7 +49,7 @@ test("the same part never has the same nonce twice", () => {
   expect(new Set(nonces).size).toBe(nonces.length);
 });
 
-test("a part in the format of the first release with encryption is read", () => {
+test("a part in the format of release 0.2.0 is read", () => {
   const [key] = decodeKeyFile("keys", SAMPLE.keyFile);
   const file = { header: HEADER, reference: Buffer.from(SAMPLE.reference, "hex") };
   expect(keyIdOf(file.reference)).toBe(key!.id);

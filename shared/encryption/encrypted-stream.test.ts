@@ -102,7 +102,7 @@ test.each([
   await expect(keyOfPassphrase("x", { ...SCRYPT, ...changed })).rejects.toThrow("out of range");
 });
 
-test("a file in the format of the first release with passphrases is read", async () => {
+test("a file in the format of release 0.2.0 is read", async () => {
   const bytes = Buffer.from(SAMPLE, "base64");
   const key = await keyOfPassphrase("correct horse", keyOfStream(bytes)!.scrypt!);
   expect((await decrypted(bytes, key)).toString()).toBe("state");

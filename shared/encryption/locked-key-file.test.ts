@@ -56,7 +56,7 @@ test("an altered or truncated file never yields other keys", () => {
   }
 });
 
-test("a file in the format of the first release with autolock is read", () => {
+test("a file in the format of release 0.2.0 is read", () => {
   const unlockKey = "SWMKEY-1-3Ar/EevMqUqcyg2JhifJWgbnQzzhxGx8aVkINPxtKbQ";
   const [key] = decodeKeyFile("keys", unlockKeyFile("keys", SAMPLE, { random, unlockKey }));
   expect(key!.id).toBe("c2915eca4d70f7d3");

@@ -115,3 +115,9 @@ export function hasNetworkPlugin({ description }: Node, name: string): boolean {
   const known = description?.Engine?.Plugins ?? [];
   return known.some((plugin) => plugin.Type === "Network" && plugin.Name === name);
 }
+
+/** Release 0.1.0 announces no number, and 0.2.0 announces itself as 0.1.0. */
+export function releaseOf({ Release }: NodeDescription): string {
+  if (Release?.Version === undefined) return "0.1.0";
+  return Release.Version === "0.1.0" ? "0.2.0" : Release.Version;
+}

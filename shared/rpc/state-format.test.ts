@@ -11,7 +11,7 @@ test("no field is newer than the newest format", () => {
       expect(formatOfField(name, field), `${name}.${field.name}`).toBeLessThanOrEqual(STATE_FORMAT);
 });
 
-test("a field after those of the first release needs a later format; other packages have none", () => {
+test("a field after those of release 0.1.0 needs a later format; other packages have none", () => {
   expect(formatOfField("skep.state.v1.Task", { number: 15 })).toBe(1);
   expect(formatOfField("skep.state.v1.Task", { number: 16 })).toBeGreaterThan(1);
   expect(formatOfField("skep.dispatcher.v1.Hello", { number: 99 })).toBe(1);

@@ -8,7 +8,7 @@
  * the protocol file and to the newest format, or to a new one if the newest was released. Its absence
  * must mean what the state meant before; `docs/data-format.md` lists the formats.
  *
- * The audit log belongs to the first format, although it is younger: the first release skips it, and
+ * The audit log belongs to the first format, although it is younger: release 0.1.0 skips it, and
  * the rest of the state does not depend on it.
  */
 import { isSet } from "./protos.js";

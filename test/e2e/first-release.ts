@@ -1,4 +1,4 @@
-/** Builds the first release from git, to run it together with the current sources. */
+/** Builds release 0.1.0 from git, to run it together with the current sources. */
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";

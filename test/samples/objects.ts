@@ -53,7 +53,7 @@ export interface NodeSketch {
   readonly architecture?: string;
   /** Absent: the node has no description. */
   readonly networkPlugins?: readonly string[];
-  /** Absent: the first release. */
+  /** Absent: release 0.1.0. */
   readonly release?: ReleaseDescription;
 }
 

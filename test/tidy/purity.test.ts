@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { globalClockAndRandom } from "./purity.js";
 import { treeOf } from "./source-tree.js";
 
-const CORE_FILE = "manager/orchestration/scheduler/core/schedule.ts";
+const CORE_FILE = "manager/scheduler/core/schedule.ts";
 
 test.each([
   "export const at = Date.now();",
@@ -28,9 +28,6 @@ test.each([
 
 test("other code and the tests of core/ may use the clock", () => {
   const text = "export const at = Date.now();";
-  const tree = treeOf({
-    "manager/orchestration/scheduler/scheduler.ts": text,
-    "worker/core/a.test.ts": text,
-  });
+  const tree = treeOf({ "manager/scheduler/scheduler.ts": text, "worker/core/a.test.ts": text });
   expect(globalClockAndRandom(tree)).toEqual([]);
 });

@@ -35,7 +35,7 @@ test.each([
   ["worker/misc.mjs", 1],
   ["shared/model/index.ts", 1],
   ["shared/model/common-name.ts", 0],
-  ["manager/orchestration/scheduler/core/node-index.ts", 0],
+  ["manager/scheduler/core/node-index.ts", 0],
 ])("%s: %i findings", (path, findings) => {
   expect(vagueFileNames(treeOf({ [path]: "" }))).toHaveLength(findings);
 });

@@ -82,7 +82,7 @@ describe("a damaged file", () => {
 });
 
 describe("the format", () => {
-  test("of the first release is read", async () => {
+  test("of release 0.1.0 is read", async () => {
     // As written by commit b8e4330.
     const assignments = `{"fence":{"epoch":1,"term":2,"sequence":57},"managers":["127.0.0.1:45133"],"tasks":[{"id":"jd0dtu3bgg340c2uirc32nbhg","version":30,"createdAtMs":1797610115489,"updatedAtMs":1797610120126,"serviceId":"eoo7wg82fx03spxtunaz5eld6","revision":1,"slot":2,"nodeId":"o92jph7b06rphdlwwwxn9xeft","desired":"shutdown","status":{"state":"running","atMs":1797610117374,"message":"started"}}],"templates":[]}`;
     const statuses = `{"fence":{"epoch":1,"term":2,"sequence":50},"statuses":[{"taskId":"jd0dtu3bgg340c2uirc32nbhg","status":{"state":"shutdown","message":"shutdown","atMs":1797610121379},"delivery":"stored"}]}`;

@@ -33,7 +33,7 @@ interface StoredStatuses extends Fenced {
   readonly statuses: readonly StoredStatus[];
 }
 
-/** Since the first release. A new one is added to the formats that `decode` reads. */
+/** Since release 0.1.0. A new one is added to the formats that `decode` reads. */
 const FORMAT = 1;
 const ASSIGNMENTS_FILE = "assignments.json";
 const STATUSES_FILE = "statuses.json";

@@ -11,7 +11,7 @@ import type { Logger } from "../../shared/ports/logger.js";
 
 export class NetworkStateFile {
   readonly #path: string;
-  /** The name in version 0.1.0. */
+  /** The name in release 0.1.0. */
   readonly #formerPath: string;
   readonly #logger: Logger;
   #isMigrated = false;

@@ -61,7 +61,7 @@ function targetInService(
   info: NetworkServiceInfo,
   name: string,
 ): TraceTarget | undefined {
-  // Version 0.1.0 sends all addresses in one field.
+  // Release 0.1.0 sends all addresses in one field.
   const vips = info.VirtualIPs ?? (info.VIP ?? "").split(" ").filter((vip) => vip !== "");
   const own = [service, ...(info.Aliases ?? [])].map((one) => one.toLowerCase());
   const vip = vips.find((one) => one === name) ?? (own.includes(name) ? vips[0] : undefined);

@@ -4,6 +4,7 @@ import type {
   DNSConfig,
   HealthConfig,
 } from "../../../shared/docker-api/container-spec.js";
+import type { EveryField } from "../../../shared/docker-api/schema.js";
 import { UsageError } from "../../errors.js";
 import { normalizeCapability } from "../../flags/container-values.js";
 import { cut } from "../../flags/parse-line.js";
@@ -11,7 +12,10 @@ import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
 import { editByKey, editMap, editSet, ifEdited, keyOfPair } from "./edit-lists.js";
 import type { UpdateFlags } from "./update-flags.js";
 
-/** Secrets, configs and credentials are resolved by the daemon and edited in `update.ts`. */
+type Lists = "DNSConfig" | "Env" | "Groups" | "Hosts" | "Labels" | "Mounts" | "Sysctls" | "Ulimits";
+/** They are resolved by the daemon, and edited in `update.ts`. */
+type References = "Configs" | "Privileges" | "Secrets";
+
 export function editedContainer(before: ContainerSpec, flags: UpdateFlags): ContainerSpec {
   return {
     ...before,
@@ -30,7 +34,10 @@ export function editedContainer(before: ContainerSpec, flags: UpdateFlags): Cont
       TTY: flags.tty,
       ReadOnly: flags["read-only"],
       Healthcheck: editedHealth(before.Healthcheck, flags),
-    }),
+    } satisfies EveryField<
+      ContainerSpec,
+      Lists | References | `Capability${"Add" | "Drop"}` | "OpenStdin"
+    >),
     ...editedLists(before, flags),
     ...editedCapabilities(before, flags),
   };
@@ -66,7 +73,7 @@ function editedLists(before: ContainerSpec, flags: UpdateFlags): ContainerSpec {
     Groups: ifEdited(groups, (edit) => editSet(before.Groups, edit)),
     DNSConfig: editedDns(before.DNSConfig ?? {}, flags),
     Hosts: editedHosts(before.Hosts ?? [], flags),
-  });
+  } satisfies Record<Lists, unknown>);
 }
 
 function editedDns(before: DNSConfig, flags: UpdateFlags): DNSConfig | undefined {

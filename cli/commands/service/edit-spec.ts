@@ -1,6 +1,7 @@
 /** Applies the flags of `service update` to a service's spec; everything else stays unchanged. */
 import type { EndpointPortConfig, EndpointSpec } from "../../../shared/docker-api/endpoint.js";
 import type { GenericResource } from "../../../shared/docker-api/resources.js";
+import type { EveryField } from "../../../shared/docker-api/schema.js";
 import type { ServiceMode, ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type {
   Placement,
@@ -46,7 +47,10 @@ function editedTask(before: TaskSpec, flags: UpdateFlags): TaskSpec {
       Placement: editedPlacement(before.Placement ?? {}, flags),
       ForceUpdate: flags.force === true ? (before.ForceUpdate ?? 0) + 1 : undefined,
       LogDriver: logDriverFrom(flags, before.LogDriver),
-    }),
+    } satisfies EveryField<
+      TaskSpec,
+      "ContainerSpec" | "NetworkAttachmentSpec" | "Networks" | "PluginSpec" | "Runtime"
+    >),
   };
 }
 

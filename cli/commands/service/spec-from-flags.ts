@@ -1,5 +1,6 @@
 /** Converts the flags of `service create` to a service spec; the daemon fills in the defaults. */
 import type { ContainerSpec, HealthConfig } from "../../../shared/docker-api/container-spec.js";
+import type { EveryField } from "../../../shared/docker-api/schema.js";
 import type {
   RollbackConfig,
   ServiceMode,
@@ -94,7 +95,10 @@ function taskSpec(flags: CreateFlags, command: ContainerCommand): TaskSpec {
     Placement: placement(flags),
     Networks: flags.network,
     LogDriver: logDriverFrom(flags),
-  });
+  } satisfies EveryField<
+    TaskSpec,
+    "ForceUpdate" | "NetworkAttachmentSpec" | "PluginSpec" | "Runtime"
+  >);
 }
 
 function containerSpec(flags: CreateFlags, command: ContainerCommand): ContainerSpec {
@@ -130,7 +134,7 @@ function containerSpec(flags: CreateFlags, command: ContainerCommand): Container
     Ulimits: flags.ulimit && lastByName(flags.ulimit),
     OomScoreAdj: flags["oom-score-adj"],
     Privileges: credentials && { CredentialSpec: credentials },
-  });
+  } satisfies EveryField<ContainerSpec, "Configs" | "OpenStdin" | "Secrets">);
 }
 
 function healthConfig(flags: FlagValues<typeof HEALTH_FLAGS>): HealthConfig | undefined {

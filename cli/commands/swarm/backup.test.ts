@@ -81,7 +81,7 @@ function runWith(options: Partial<SkepOptions>, args: readonly string[]): Promis
 }
 
 test.each([undefined, "false"])(
-  "a swarm without secrets (%s) is saved as in the first release",
+  "a swarm without secrets (%s) is saved as in release 0.1.0",
   async (header) => {
     hasSecrets = header;
     const file = join(folder, `plain-${header}`);

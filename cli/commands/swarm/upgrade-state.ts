@@ -1,6 +1,7 @@
 /** What an upgrade of the cluster still has to do, and what stands in its way. */
 import type { Node, ReleaseDescription } from "../../../shared/docker-api/node-spec.js";
 import type { RaftMemberReport, RaftReport } from "../../../shared/docker-api/raft-report.js";
+import { releaseOf } from "../../../shared/model/node.js";
 import { compareNaturally } from "../../output/human.js";
 
 export interface HostState {
@@ -48,7 +49,7 @@ export function upgradeState(
       hostname: hostnameOf(node),
       role: roleOf(node),
       status: node.Status.State ?? "unknown",
-      release: node.Description.Release?.Version ?? "first release",
+      release: releaseOf(node.Description),
       progress: !isOld(node) ? "upgraded" : node === next ? "next" : "later",
     })),
   };

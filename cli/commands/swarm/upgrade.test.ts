@@ -65,9 +65,9 @@ test("managers come first, the leader last among them", async () => {
   expect(rows(run)).toEqual([
     `host2|Manager|Ready|${SKEP_VERSION}|Upgraded`,
     `host3|Manager|Ready|${SKEP_VERSION}|Next`,
-    "host1|Leader|Ready|first release|Later",
+    "host1|Leader|Ready|0.1.0|Later",
     `host9|Worker|Ready|${SKEP_VERSION}|Upgraded`,
-    "host10|Worker|Ready|first release|Later",
+    "host10|Worker|Ready|0.1.0|Later",
   ]);
 });
 
@@ -78,8 +78,8 @@ test("a host that is down is not the next one", async () => {
     { name: "host3" },
   ]);
   expect(rows(run).slice(1)).toEqual([
-    "host2|Worker|Down|first release|Later",
-    "host3|Worker|Ready|first release|Next",
+    "host2|Worker|Down|0.1.0|Later",
+    "host3|Worker|Ready|0.1.0|Next",
   ]);
 });
 

@@ -2,11 +2,13 @@
  * `skep volume move VOLUME --to NODE`: copies a volume to another node, where its tasks start from
  * then on. The original is removed once the copy was read back and compared.
  */
+import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
+import { TarReader } from "../../../shared/tar/tar-reader.js";
 import { VOLUME_ARCHIVE_TYPE } from "../../../shared/tar/volume-archive.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
@@ -16,7 +18,6 @@ import { namesOf } from "../../flags/completion-sources.js";
 import { type FlagSet, text } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { humanSize } from "../../output/human.js";
-import { digestOf } from "./archive-digest.js";
 import { untilUnused, whileStopped } from "./stop-services.js";
 import { NODE_FLAG, volumePath } from "./volume-path.js";
 
@@ -136,4 +137,36 @@ async function moveVolume(client: Client, { volume, target }: Move): Promise<num
 
 function isRefusal(error: unknown): boolean {
   return error instanceof DaemonResponseError && error.httpStatus < 500;
+}
+
+interface ArchiveDigest {
+  readonly hash: string;
+  /** Of all files. */
+  readonly contentBytes: number;
+}
+
+/**
+ * A digest of a volume's archive, to compare the volumes of two nodes. It covers names, content,
+ * types, owners, permissions, links and extended attributes, but not how they are encoded, which
+ * differs between releases of the engine.
+ * @throws InvalidArgumentError, and what `archive` throws
+ */
+export async function digestOf(archive: AsyncIterable<Uint8Array>): Promise<ArchiveDigest> {
+  const hash = createHash("sha256");
+  let contentBytes = 0;
+  const reader = new TarReader({
+    entry: ({ name, type, mode, uid, gid, size, link, attributes }) => {
+      const extended = Object.entries(attributes).filter(([key]) =>
+        key.startsWith("SCHILY.xattr."),
+      );
+      hash.update(JSON.stringify([name, type, mode, uid, gid, size, link, extended.sort()]));
+    },
+    content: (bytes) => {
+      hash.update(bytes);
+      contentBytes += bytes.length;
+    },
+  });
+  for await (const chunk of archive) reader.write(chunk);
+  reader.end();
+  return { hash: hash.digest("hex"), contentBytes };
 }

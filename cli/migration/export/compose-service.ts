@@ -9,6 +9,7 @@ import type {
   Ulimit,
 } from "../../../shared/docker-api/container-spec.js";
 import type { EndpointPortConfig } from "../../../shared/docker-api/endpoint.js";
+import type { EveryField } from "../../../shared/docker-api/schema.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { NetworkAttachmentConfig } from "../../../shared/docker-api/task-spec.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
@@ -44,50 +45,55 @@ function composeContainer(container: ContainerSpec, keys: StackKeys): ComposeSec
   const { DNSConfig: dns = {}, StopGracePeriod: gracePeriodNs = STOP_GRACE_PERIOD_NS } = container;
   const { [STACK_LABEL]: _, ...labels } = container.Labels ?? {};
   const credentials = container.Privileges?.CredentialSpec ?? {};
-  return omitUndefined({
-    image: container.Image,
-    entrypoint: filled(container.Command),
-    command: filled(container.Args),
-    hostname: text(container.Hostname),
-    environment: undefinedIfEmpty(environment(container.Env ?? [])),
-    working_dir: text(container.Dir),
-    user: text(container.User),
-    labels: undefinedIfEmpty(labels),
-    init: container.Init,
-    tty: container.TTY === true ? true : undefined,
-    stdin_open: container.OpenStdin === true ? true : undefined,
-    read_only: container.ReadOnly === true ? true : undefined,
-    isolation: container.Isolation === "default" ? undefined : container.Isolation,
-    stop_signal: text(container.StopSignal),
-    stop_grace_period:
-      gracePeriodNs === STOP_GRACE_PERIOD_NS ? undefined : goDuration(gracePeriodNs),
-    healthcheck: container.Healthcheck && composeHealthcheck(container.Healthcheck),
-    dns: filled(dns.Nameservers),
-    dns_search: filled(dns.Search),
-    extra_hosts: filled(container.Hosts?.flatMap(hostEntries)),
-    sysctls: undefinedIfEmpty(container.Sysctls ?? {}),
-    cap_add: filled(container.CapabilityAdd),
-    cap_drop: filled(container.CapabilityDrop),
-    ulimits: undefinedIfEmpty(Object.fromEntries((container.Ulimits ?? []).map(composeUlimit))),
-    oom_score_adj: container.OomScoreAdj === 0 ? undefined : container.OomScoreAdj,
-    credential_spec: undefinedIfEmpty({
-      config: credentials.Config === undefined ? undefined : keys.configs.keyOf(credentials.Config),
-      file: text(credentials.File),
-      registry: text(credentials.Registry),
-    }),
-    volumes: filled(container.Mounts?.map((mount) => composeVolume(mount, keys.volumes))),
-    secrets: filled(
-      container.Secrets?.map(({ SecretName: name = "", File: file = {} }) =>
-        composeFile(name, file, keys.secrets),
-      ),
-    ),
-    // Without a file: the one that holds the credential spec.
-    configs: filled(
-      container.Configs?.flatMap(({ ConfigName: name = "", File: file }) =>
-        file === undefined ? [] : [composeFile(name, file, keys.configs)],
-      ),
-    ),
+  const credentialSpec = undefinedIfEmpty({
+    config: credentials.Config === undefined ? undefined : keys.configs.keyOf(credentials.Config),
+    file: text(credentials.File),
+    registry: text(credentials.Registry),
   });
+  const secrets = container.Secrets?.map(({ SecretName: name = "", File: file = {} }) =>
+    composeFile(name, file, keys.secrets),
+  );
+  // Without a file: the one that holds the credential spec.
+  const configs = container.Configs?.flatMap(({ ConfigName: name = "", File: file }) =>
+    file === undefined ? [] : [composeFile(name, file, keys.configs)],
+  );
+  const ulimits = container.Ulimits ?? [];
+  const keysByField = {
+    Image: { image: container.Image },
+    Command: { entrypoint: filled(container.Command) },
+    Args: { command: filled(container.Args) },
+    Hostname: { hostname: text(container.Hostname) },
+    Env: { environment: undefinedIfEmpty(environment(container.Env ?? [])) },
+    Dir: { working_dir: text(container.Dir) },
+    User: { user: text(container.User) },
+    Labels: { labels: undefinedIfEmpty(labels) },
+    Init: { init: container.Init },
+    TTY: { tty: container.TTY === true ? true : undefined },
+    OpenStdin: { stdin_open: container.OpenStdin === true ? true : undefined },
+    ReadOnly: { read_only: container.ReadOnly === true ? true : undefined },
+    Isolation: { isolation: container.Isolation === "default" ? undefined : container.Isolation },
+    StopSignal: { stop_signal: text(container.StopSignal) },
+    StopGracePeriod: {
+      stop_grace_period:
+        gracePeriodNs === STOP_GRACE_PERIOD_NS ? undefined : goDuration(gracePeriodNs),
+    },
+    Healthcheck: {
+      healthcheck: container.Healthcheck && composeHealthcheck(container.Healthcheck),
+    },
+    DNSConfig: { dns: filled(dns.Nameservers), dns_search: filled(dns.Search) },
+    Hosts: { extra_hosts: filled(container.Hosts?.flatMap(hostEntries)) },
+    Sysctls: { sysctls: undefinedIfEmpty(container.Sysctls ?? {}) },
+    CapabilityAdd: { cap_add: filled(container.CapabilityAdd) },
+    CapabilityDrop: { cap_drop: filled(container.CapabilityDrop) },
+    Ulimits: { ulimits: undefinedIfEmpty(Object.fromEntries(ulimits.map(composeUlimit))) },
+    OomScoreAdj: { oom_score_adj: container.OomScoreAdj === 0 ? undefined : container.OomScoreAdj },
+    Privileges: { credential_spec: credentialSpec },
+    Mounts: { volumes: filled(container.Mounts?.map((one) => composeVolume(one, keys.volumes))) },
+    Secrets: { secrets: filled(secrets) },
+    Configs: { configs: filled(configs) },
+    Groups: {}, // `docker stack` has no key for them
+  } satisfies EveryField<ContainerSpec>;
+  return omitUndefined(Object.assign({}, ...Object.values(keysByField)) as ComposeSection);
 }
 
 function text(value: string | undefined): string | undefined {

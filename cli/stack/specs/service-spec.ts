@@ -4,6 +4,7 @@ import type {
   HealthConfig,
   Ulimit,
 } from "../../../shared/docker-api/container-spec.js";
+import type { EveryField } from "../../../shared/docker-api/schema.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type {
   Placement,
@@ -64,7 +65,7 @@ export function serviceSpec(
       Mode: deploy.endpoint_mode,
       Ports: service.ports && publishedPorts(service.ports),
     }),
-  });
+  } satisfies EveryField<ServiceSpec, "Networks">);
 }
 
 function taskSpec(name: string, service: ComposeService, context: ServiceContext): TaskSpec {
@@ -81,7 +82,10 @@ function taskSpec(name: string, service: ComposeService, context: ServiceContext
         Name: logging.driver,
         Options: logging.options && Object.fromEntries(logging.options),
       }),
-  });
+  } satisfies EveryField<
+    TaskSpec,
+    "ForceUpdate" | "NetworkAttachmentSpec" | "PluginSpec" | "Runtime"
+  >);
 }
 
 function containerSpec(
@@ -124,7 +128,7 @@ function containerSpec(
     CapabilityDrop: drop.length === 0 ? undefined : drop,
     Ulimits: service.ulimits && [...service.ulimits].map(ulimit),
     OomScoreAdj: service.oom_score_adj,
-  });
+  } satisfies EveryField<ContainerSpec, "Configs" | "Privileges" | "Secrets">);
 }
 
 function nanoseconds(duration: string | undefined): number | undefined {

@@ -2,10 +2,12 @@
  * What gives a task access to its host. Whoever may start such a task owns the host, and on a manager
  * the keys of the cluster, so only administrators may.
  */
+import { KindGuard, type TSchema } from "@sinclair/typebox";
+
 import type { ContainerSpec, Privileges } from "../../../shared/docker-api/container-spec.js";
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import { TaskSpec } from "../../../shared/docker-api/task-spec.js";
-import { unknownField } from "./unknown-field.js";
+import { isZero } from "../../../shared/model/comparable-spec.js";
 
 /** Capabilities that containers have without asking for them. */
 const USUAL_CAPABILITIES: ReadonlySet<string> = new Set([
@@ -93,4 +95,26 @@ function accessByPrivileges({
   )
     return "have an SELinux context of their own";
   return credentials === undefined ? undefined : "use credentials of the host";
+}
+
+/**
+ * Finds the fields of a value that its schema does not describe.
+ * Go's clients send zero values for the fields of later versions, which do not count.
+ * @param value in canonical form
+ * @returns the path of the first one, such as `ContainerSpec.Devices`
+ */
+function unknownField(schema: TSchema, value: unknown): string | undefined {
+  if (typeof value !== "object" || value === null) return undefined;
+  if (KindGuard.IsArray(schema))
+    return Object.values(value)
+      .map((item) => unknownField(schema.items, item))
+      .find(Boolean);
+  if (!KindGuard.IsObject(schema)) return undefined;
+  for (const [name, field] of Object.entries(value)) {
+    const known = Object.hasOwn(schema.properties, name) ? schema.properties[name] : undefined;
+    if (known === undefined && !isZero(field)) return name;
+    const below = known && unknownField(known, field);
+    if (below !== undefined) return `${name}.${below}`;
+  }
+  return undefined;
 }

@@ -26,7 +26,7 @@ test("is read as it was written, and names its format", async () => {
 });
 
 test.each([
-  ["of the first release, without a format", JSON.stringify(FILE), undefined],
+  ["of release 0.1.0, without a format", JSON.stringify(FILE), undefined],
   [
     "of a later release",
     JSON.stringify({ format: 2, member: "1.7" }),

@@ -14,7 +14,7 @@ import {
 } from "../../../shared/errors/cluster-error.js";
 import { laterFormatError } from "../../raft/files/log-errors.js";
 
-/** Increased with every change that this release could not read. The first release wrote none. */
+/** Increased with every change that this release could not read. Release 0.1.0 wrote none. */
 const FORMAT = 1;
 
 const MemberFile = Type.Object({

@@ -28,7 +28,7 @@ test("entries of the same moment keep their order", () => {
   expect(log.entries().map(({ outcome }) => outcome)).toEqual(outcomes);
 });
 
-/** The first release takes a longer object in a snapshot for damage. */
+/** Release 0.1.0 takes a longer object in a snapshot for damage. */
 const FRAME_BYTES_MAX = 4 * 2 ** 20;
 
 test("the longest entries fit into the header of a snapshot", () => {

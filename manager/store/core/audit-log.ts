@@ -1,7 +1,7 @@
 /**
  * The audit log: the newest entries, replicated with the commands that they are about.
  *
- * Managers of the first release skip it, so it is no part of the state's hash, and none of its
+ * Managers of release 0.1.0 skip it, so it is no part of the state's hash, and none of its
  * entries needs a newer format.
  */
 import type { AuditEntry } from "../../../shared/model/audit-entry.js";

@@ -25,5 +25,5 @@ test("a format is refused until every manager can read it; workers do not matter
   }).not.toThrow();
   expect(() => {
     checkReadableByManagers(clusterOf({ a: 2, b: 1, c: undefined }), 2);
-  }).toThrow("update b (0.9), c (first release) first");
+  }).toThrow("update b (0.9), c (0.1.0) first");
 });

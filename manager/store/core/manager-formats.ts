@@ -1,6 +1,6 @@
 /** Which format of the state all managers can read, by the releases that their nodes announced. */
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
-import { type Node, nodeHostname, readableFormat } from "../../../shared/model/node.js";
+import { nodeHostname, readableFormat, releaseOf } from "../../../shared/model/node.js";
 import type { StoreView } from "./view.js";
 
 /** @throws FailedPreconditionError naming the managers that cannot read the format. */
@@ -9,13 +9,11 @@ export function checkReadableByManagers(view: StoreView, format: number): void {
     .nodes()
     .filter((node) => node.manager !== undefined && readableFormat(node) < format);
   if (older.length === 0) return;
-  const names = older.map((node) => `${nodeHostname(node)} (${releaseOf(node)})`);
+  const names = older.map(
+    (node) =>
+      `${nodeHostname(node)} (${node.description ? releaseOf(node.description) : "not connected yet"})`,
+  );
   throw new FailedPreconditionError(
     `this needs a newer release of Skep on every manager; update ${names.join(", ")} first`,
   );
-}
-
-function releaseOf({ description }: Node): string {
-  if (description === undefined) return "not connected yet";
-  return description.Release?.Version ?? "first release";
 }

@@ -170,7 +170,7 @@ describe("a power failure at any moment leaves files that one key opens, if auto
     }
   });
 
-  test("is turned on with the data of the first release", async () => {
+  test("is turned on with the data of release 0.1.0", async () => {
     const sample = new URL("../../../test/samples/raft-b8e4330.json", import.meta.url);
     const stored = JSON.parse(await readFile(sample, "utf8")) as Record<string, string>;
     const files = new Map(

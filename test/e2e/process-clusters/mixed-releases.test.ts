@@ -1,4 +1,4 @@
-/** Hosts of the first release and of this one in one cluster, and the upgrade from one to the other. */
+/** Hosts of release 0.1.0 and of this one in one cluster, and the upgrade from one to the other. */
 import { beforeAll, expect, test } from "vitest";
 
 import type { Node } from "../../../shared/docker-api/node-spec.js";
@@ -88,7 +88,7 @@ describeIf("mixed releases", firstReleaseMissing(), () => {
       await expectManagers(all);
       await expectSameState(all);
     }
-    // A leader of the first release drops what it does not know of a description.
+    // A leader of release 0.1.0 drops what it does not know of a description.
     await eventuallyPasses(async () => {
       const upgraded = { Description: { Release: { StateFormat: STATE_FORMAT } } };
       expect(await a.request<Node[]>("/nodes")).toMatchObject(all.map(() => upgraded));

@@ -1,4 +1,4 @@
-/** The upgrade from the first release, host by host, under requests and changes. */
+/** The upgrade from release 0.1.0, host by host, under requests and changes. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -61,7 +61,7 @@ class Writer {
   }
 }
 
-describeWithLab(`${HOSTS} hosts of the first release`, () => {
+describeWithLab(`${HOSTS} hosts of release 0.1.0`, () => {
   describeIf("with its sources", firstReleaseMissing(), () => {
     const dir = labFolder();
     let lab: Laboratory;

@@ -28,7 +28,7 @@ export interface SimClusterOptions {
   readonly workers: number;
   /** Number of workers that run on the managers' hosts. */
   readonly ownWorkers: number;
-  /** Without them, as with agents of the first release, only the time limits apply. */
+  /** Without them, as with agents of release 0.1.0, only the time limits apply. */
   readonly hasWitnesses: boolean;
   /** Whether the worker exists from the start; the default is all. */
   readonly joins?: (index: number) => "at once" | "later";

@@ -6,6 +6,7 @@
 import type { ContainerSpec, Privileges } from "../../../shared/docker-api/container-spec.js";
 import type { EndpointPortConfig } from "../../../shared/docker-api/endpoint.js";
 import type { Mount } from "../../../shared/docker-api/mount.js";
+import type { EveryField } from "../../../shared/docker-api/schema.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { localVolumes, VOLUME_SLOT_LABEL } from "../../../shared/model/local-volumes.js";
 import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
@@ -50,28 +51,36 @@ export interface ConfiguredNetwork {
   readonly endpoints: ContainerConfig;
 }
 
+/** The fields that become part of `HostConfig`. Secrets and configs are mounted as `files`. */
+type HostField =
+  | `Capability${"Add" | "Drop"}`
+  | ("Configs" | "DNSConfig" | "Groups" | "Hosts" | "Init" | "Isolation" | "Mounts")
+  | ("OomScoreAdj" | "Privileges" | "ReadOnly" | "Secrets" | "Sysctls" | "Ulimits");
+
 /** @throws InvalidArgumentError for an invalid placeholder. */
 export function containerConfig(input: ContainerConfigInput): ContainerConfig {
   const { spec, values, hostPorts } = input;
   const container = spec.ContainerSpec ?? {};
-  return compact({
-    Image: container.Image,
+  const command = nonEmpty(container.Command);
+  const byField = {
+    Image: { Image: container.Image },
     // A command replaces the image's entrypoint and arguments; arguments alone replace only the
     // arguments. An empty word removes the entrypoint alone.
-    Entrypoint: nonEmpty(container.Command)?.filter(
-      (word, _index, all) => word !== "" || all.length > 1,
-    ),
-    Cmd: nonEmpty(container.Args),
-    Env: environment(input, container),
-    WorkingDir: container.Dir,
-    User: container.User,
-    Hostname: fillPlaceholders(container.Hostname ?? "", values) || undefined,
-    Labels: { ...container.Labels, ...input.labels },
-    Tty: container.TTY,
-    OpenStdin: container.OpenStdin,
-    StopSignal: container.StopSignal,
-    StopTimeout: stopTimeoutSeconds(container),
-    Healthcheck: container.Healthcheck,
+    Command: { Entrypoint: command?.filter((word) => word !== "" || command.length > 1) },
+    Args: { Cmd: nonEmpty(container.Args) },
+    Env: { Env: environment(input, container) },
+    Dir: { WorkingDir: container.Dir },
+    User: { User: container.User },
+    Hostname: { Hostname: fillPlaceholders(container.Hostname ?? "", values) || undefined },
+    Labels: { Labels: { ...container.Labels, ...input.labels } },
+    TTY: { Tty: container.TTY },
+    OpenStdin: { OpenStdin: container.OpenStdin },
+    StopSignal: { StopSignal: container.StopSignal },
+    StopGracePeriod: { StopTimeout: stopTimeoutSeconds(container) },
+    Healthcheck: { Healthcheck: container.Healthcheck },
+  } satisfies EveryField<ContainerSpec, HostField>;
+  return compact({
+    ...(Object.assign({}, ...Object.values(byField)) as ContainerConfig),
     ExposedPorts: hostPorts.length === 0 ? undefined : exposedPorts(hostPorts),
     HostConfig: hostConfig(input, container),
     ...input.network?.endpoints,
@@ -87,7 +96,10 @@ function environment(
   return generics.length === 0 ? filled : [...(filled ?? []), ...genericEnvironment(generics)];
 }
 
-function hostConfig(input: ContainerConfigInput, container: ContainerSpec): ContainerConfig {
+function hostConfig(
+  input: ContainerConfigInput,
+  container: Pick<ContainerSpec, HostField>,
+): ContainerConfig {
   const { spec, values, hostPorts, network, files = [] } = input;
   const [attachment] = spec.Networks ?? [];
   const isEngines = PREDEFINED_NETWORKS.includes(attachment?.Target ?? "");

@@ -7,7 +7,7 @@
  * The engine's address range contains only this node's gateway, so that it cannot assign addresses:
  * every container is created with its own. The engine does not configure the bridge's addresses.
  */
-import type { IPAMConfig, NetworkCreateOptions } from "dockerode";
+import type { NetworkCreateOptions } from "dockerode";
 
 import {
   type ApiVersion,

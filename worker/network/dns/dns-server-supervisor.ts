@@ -37,7 +37,7 @@ interface DnsServerProcess extends ProcessIdentity {
 
 /** A server that takes longer also keeps resolvers waiting. */
 const STATISTICS_TIMEOUT_MS = 500;
-/** Names of version 0.1.0. */
+/** Names of release 0.1.0. */
 const FORMER_PROCESS_FILE = "answerer.json";
 const FORMER_LOG = "answerer.log";
 

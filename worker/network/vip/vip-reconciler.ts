@@ -3,6 +3,8 @@
  * addresses, and routes to the other subnets of its networks. A namespace is identified by the
  * task's first process and disappears with it.
  */
+import { readFile } from "node:fs/promises";
+
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { NodeNetworks } from "../../../shared/model/node-networks.js";
 import type { NftTable } from "../kernel/core/nft-table.js";
@@ -23,7 +25,7 @@ import {
   type TaskTables,
   vipTablesOfTasks,
 } from "./core/task-tables.js";
-import { hasUdpSockets } from "./udp-sockets.js";
+import { hasNonLoopbackSockets } from "./core/udp-sockets.js";
 
 /** Concurrent processes; each mostly waits for the kernel. */
 const CONCURRENCY = 16;
@@ -186,4 +188,18 @@ export class VipReconciler {
     };
     await Promise.all(Array.from({ length: CONCURRENCY }, work));
   }
+}
+
+/**
+ * Whether a process's network namespace has UDP sockets that are not on loopback. Only then can
+ * stale UDP flows exist. Reading `/proc` is much cheaper than running `conntrack` in each
+ * namespace.
+ */
+async function hasUdpSockets(pid: number): Promise<boolean> {
+  for (const table of ["udp", "udp6"]) {
+    const sockets = await readFile(`/proc/${pid}/net/${table}`, "utf8").catch(() => undefined);
+    // Unreadable counts as having sockets.
+    if (sockets === undefined ? table === "udp" : hasNonLoopbackSockets(sockets)) return true;
+  }
+  return false;
 }

@@ -6,9 +6,9 @@ import { isRemoved, type Network, networkName } from "../../../../shared/model/n
 import { nodeHostname } from "../../../../shared/model/node.js";
 import { isRegistryHost } from "../../../../shared/model/registry-host.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { changedFields } from "./changed-fields.js";
 
 export type DescribedChange = Pick<
   AuditEntry,
@@ -141,4 +141,25 @@ function certificateChanges(
       { ...object, before: present && certificate, after: isRevoked ? undefined : certificate },
     ];
   });
+}
+
+/** Their keys are users' texts, and not fields. */
+const MAPS: ReadonlySet<string> = new Set(["DriverOpts", "Labels", "Options", "Sysctls"]);
+
+/** Names of the fields in which two specs differ: `TaskTemplate.ContainerSpec.Image`. */
+function changedFields(before: unknown, after: unknown, path = ""): readonly string[] {
+  if (before === after) return [];
+  const isMap = MAPS.has(path.slice(path.lastIndexOf(".") + 1));
+  if (!isObject(before) || !isObject(after) || isMap)
+    return canonicalText(before) === canonicalText(after) ? [] : [path];
+  const names = new Set([...Object.keys(before), ...Object.keys(after)]);
+  return [...names]
+    .sort()
+    .flatMap((name) =>
+      changedFields(before[name], after[name], path === "" ? name : `${path}.${name}`),
+    );
+}
+
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

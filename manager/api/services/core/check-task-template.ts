@@ -10,7 +10,6 @@ import { checkResolverNames } from "../../../../shared/model/resolver-names.js";
 import { NANO_CPUS_PER_CPU } from "../../../../shared/model/resources.js";
 import { MalformedRequestError } from "../../core/malformed-request.js";
 import { checkContainer } from "./check-container.js";
-import { formatNumber } from "./format-number.js";
 
 /** A thousandth of a CPU, the smallest share that the kernel can schedule. */
 const NANO_CPUS_MIN = 1e6;
@@ -85,4 +84,12 @@ function checkRuntime(template: TaskSpec): void {
     throw new MalformedRequestError("mismatched Runtime and *Spec fields");
   }
   checkContainer(template.ContainerSpec);
+}
+
+const EXPONENT_BELOW = 1e-4;
+
+/** Formats numbers as Go's `%g`: small ones get an exponent of two digits, `1e-05`. */
+function formatNumber(value: number): string {
+  if (value === 0 || Math.abs(value) >= EXPONENT_BELOW) return String(value);
+  return value.toExponential().replace(/e([+-])(\d)$/, "e$10$2");
 }

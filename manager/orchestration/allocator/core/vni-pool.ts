@@ -3,7 +3,7 @@ import type { Network } from "../../../../shared/model/network.js";
 
 /**
  * Docker Swarm and Calico count from 4,096, and a kernel has each VNI only once per port. Networks of
- * version 0.1.0 have VNIs from there.
+ * release 0.1.0 have VNIs from there.
  */
 const VNI_MIN = 1 << 20;
 /** RFC 7348 section 4: 24 bits. */

@@ -11,7 +11,6 @@ import type { LeaderObservations } from "../../orchestrator/core/leader-observat
 import { isOnDownNode } from "../../orchestrator/core/node-eligibility.js";
 import { type PlanTime, ServiceContext } from "../../orchestrator/core/service-context.js";
 import { groupBySlot } from "../../orchestrator/core/slot.js";
-import { describeMode } from "./describe-mode.js";
 import { dryRun, type DryRunResult } from "./dry-run.js";
 import { lastFailure } from "./last-failure.js";
 import { serviceConditions } from "./service-conditions.js";
@@ -93,4 +92,19 @@ function shownTasks(tasks: readonly Task[]): readonly Task[] {
     ...active,
     ...[...past, ...removing].filter(({ status }) => !isTerminal(status.state)),
   ]);
+}
+
+/** Describes the mode and size of a service in a short phrase. */
+function describeMode({ frame: { Mode: mode = {} } }: Service): string {
+  if (mode.Global !== undefined) return "one task on every eligible node";
+  if (mode.GlobalJob !== undefined) return "one completion on every eligible node";
+  if (mode.ReplicatedJob !== undefined) {
+    const { TotalCompletions: total = 1, MaxConcurrent: atOnce = 1 } = mode.ReplicatedJob;
+    return `${count(total, "completion")}, ${atOnce} at a time`;
+  }
+  return count(mode.Replicated?.Replicas ?? 1, "replica");
+}
+
+function count(number: number, noun: string): string {
+  return number === 1 ? `1 ${noun}` : `${number} ${noun}s`;
 }

@@ -109,7 +109,7 @@ function hasVolumeOf(task: Task, node: Node, volumes: SlotVolumes): boolean {
   const { Volumes: reported } = node.description ?? {};
   if (reported !== undefined)
     return volumeNamesOn(node, volumes).some((name) => Object.hasOwn(reported, name));
-  // The first release reports no volumes. A waiting task was bound because of an earlier one.
+  // Release 0.1.0 reports no volumes. A waiting task was bound because of an earlier one.
   return task.ranAtMs !== undefined || (!isPlaced(task) && task.relieves === undefined);
 }
 

@@ -39,7 +39,7 @@ export interface Demand {
   readonly platforms: readonly Platform[];
   /** Drivers of the task's overlay networks, which the node must have. */
   readonly networkPlugins: readonly string[];
-  /** What the node's release must support; only features that the first release lacks. */
+  /** What the node's release must support; only features that release 0.1.0 lacks. */
   readonly features: readonly Feature[];
   /** Labels to spread over, outermost first: `node.labels.zone`. */
   readonly spreadOver: readonly string[];

@@ -4,7 +4,7 @@
  *
  * ```
  *  0  8 bytes  "skep-log"
- *  8  u32      format: 1 since the first release, 2 if the records are encrypted
+ *  8  u32      format: 1 since release 0.1.0, 2 if the records are encrypted
  * 12  u64      segment number, consecutive
  * 20  u64      index of the next entry when the segment was created
  * 28  u64      term of the entry before it

@@ -4,7 +4,7 @@
  *
  * ```
  *  0  8 bytes  "skep-snp"
- *  8  u32      format: 2 since the first release, 3 if the chunks are encrypted
+ *  8  u32      format: 2 since release 0.1.0, 3 if the chunks are encrypted
  * 12  u64      index of the last entry in it
  * 20  u64      its term
  * 28  u32      CRC-32C of all preceding bytes

@@ -17,7 +17,6 @@ import {
 } from "../../../../shared/model/task-state.js";
 import type { ChangeOf } from "../change.js";
 import type { Draft } from "../draft.js";
-import { copyTask } from "./copy-task.js";
 import { deleteUnusedNetworks } from "./network.js";
 import { existingNetwork, existingNode, existingService, existingTask } from "./preconditions.js";
 import { sameContainer, sameStatus } from "./same-status.js";
@@ -128,4 +127,33 @@ function expectNode(task: Task, status: TaskStatus): void {
   const placed = observedRank(status.state) >= observedRank("assigned");
   if (placed && !isTerminal(status.state) && task.nodeId === undefined)
     throw new FailedPreconditionError(`task ${task.id} has no node and cannot be ${status.state}`);
+}
+
+/** Every field, also those that this task does not have. */
+type TaskFields = { -readonly [Field in keyof Task]-?: Task[Field] | undefined };
+
+/**
+ * Copies of tasks.
+ * A copy to change. Its fields are written out because the scheduler is measurably slower with a
+ * spread (`npm run bench -- schedule`).
+ */
+function copyTask(task: Task): { -readonly [Field in keyof Task]: Task[Field] } {
+  const copy: TaskFields = {
+    id: task.id,
+    version: task.version,
+    createdAtMs: task.createdAtMs,
+    updatedAtMs: task.updatedAtMs,
+    serviceId: task.serviceId,
+    revision: task.revision,
+    slot: task.slot,
+    nodeId: task.nodeId,
+    desired: task.desired,
+    status: task.status,
+    ranAtMs: task.ranAtMs,
+    restartsAtMs: task.restartsAtMs,
+    addresses: task.addresses,
+    generics: task.generics,
+    relieves: task.relieves,
+  };
+  return copy as Task;
 }

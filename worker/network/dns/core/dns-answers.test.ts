@@ -141,7 +141,7 @@ test("a service's virtual address as a resolver stands for its tasks", () => {
   expect(answer).toEqual({ kind: "forward", resolvers: ["10.250.1.5", "192.0.2.53"] });
 });
 
-test("the state of version 0.1.0 is read", () => {
+test("the state of release 0.1.0 is read", () => {
   const askers = [
     { addresses: [WEB], networkIds: ["n"], namespace: "programmed", resolvers: [] },
   ] as const;

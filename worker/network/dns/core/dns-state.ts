@@ -71,7 +71,7 @@ export interface TaskDns extends Pick<DnsClient, "namespace"> {
   readonly process?: Omit<ClientProcess, "gateways">;
 }
 
-/** Version 0.1.0 had the clients under another name, all with the host's resolvers. */
+/** Release 0.1.0 had the clients under another name, all with the host's resolvers. */
 interface FormerState extends Omit<DnsState, "clients"> {
   readonly askers: readonly Omit<DnsClient, "fallback">[];
 }

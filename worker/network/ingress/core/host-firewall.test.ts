@@ -80,7 +80,7 @@ test("DNS queries are accepted first where the host's firewall drops what comes 
   expect(firewallChanges("filter", inPlace, networks)).toEqual([]);
 });
 
-test("rules that version 0.1.0 wrote into the user's chain are deleted", () => {
+test("rules that release 0.1.0 wrote into the user's chain are deleted", () => {
   const [rule, users] = [
     `DOCKER-USER -o skep4096 -m comment --comment "skep ingress" -j ACCEPT`,
     "-A DOCKER-USER -i eth0 -j DROP",

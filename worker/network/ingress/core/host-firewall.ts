@@ -118,7 +118,7 @@ function placeInForward(rules: readonly string[]): number {
   return /^-A FORWARD -j (?:DROP|REJECT)\b/.test(last) ? rules.length - 1 : rules.length;
 }
 
-/** Version 0.1.0 wrote its rules into the user's chain. */
+/** Release 0.1.0 wrote its rules into the user's chain. */
 function isFormerRule(line: string): boolean {
   return line.startsWith(`-A ${USER_CHAIN} `) && /--comment "skep (?:ingress|network )/.test(line);
 }

@@ -45,7 +45,7 @@ const ISOLATION = [
 /** Before Docker's DNAT chain at -100. */
 const DNAT_HOOKS = "priority -110; policy accept;";
 const DNS_PORT = 53;
-/** The lowest VNI of a cluster that was created with version 0.1.0. */
+/** The lowest VNI of a cluster that was created with release 0.1.0. */
 const VNI_MIN = 4096;
 
 /** @param ownPorts of `skepd`, such as `2377/tcp`: a stored service may still publish one */

@@ -12,7 +12,7 @@ import { patientClock } from "../../test/setup/patient-clock.js";
 import { waitFor } from "../../test/setup/wait-for.js";
 import { createHost, temporaryFolder } from "../../test/test-host.js";
 import type { NodeLifecycle } from "../lifecycle/node-lifecycle.js";
-import { JoinAutomation } from "./join-automation.js";
+import { JoinAutomation } from "./automatic-join.js";
 import { openJoinSource } from "./sources/open-join-source.js";
 
 /** The back-off grows to 10 s, and a few attempts in a row would use up the test's patience. */
