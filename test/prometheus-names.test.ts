@@ -5,12 +5,8 @@ import { fileURLToPath } from "node:url";
 import { beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
 
-import { MetricRegistry } from "../node/monitoring/metric-registry.js";
-import { Monitoring } from "../node/monitoring/monitoring.js";
-import { Measurements } from "../shared/metrics/measurements.js";
-import { silentLogger } from "../shared/ports/logger.js";
-import { ManualClock } from "../shared/ports/manual-clock.js";
 import { dashboardQueries } from "./clients/dashboard.js";
+import { emptyScrape } from "./setup/empty-scrape.js";
 
 interface Rules {
   readonly groups: readonly {
@@ -30,15 +26,7 @@ const METRIC_NAME = /\b(?:skep|process|nodejs)_\w+/g;
 let served: ReadonlySet<string>;
 
 beforeAll(async () => {
-  const outside = { state: "inactive", role: "none", nodeId: "", nodeAddress: "" } as const;
-  const measurements = new Measurements();
-  const monitoring = new Monitoring({
-    membership: { node: undefined, status: () => ({ ...outside, managers: [], error: "" }) },
-    measurements,
-    clock: new ManualClock(),
-    logger: silentLogger,
-  });
-  const { text } = await new MetricRegistry(measurements).write(await monitoring.read());
+  const text = await emptyScrape();
   const types = [...text.matchAll(/^# TYPE (\w+) (counter|gauge|histogram)$/gm)];
   served = new Set(
     types.flatMap(([, name = "", type = "gauge"]) =>
@@ -62,6 +50,6 @@ test("every metric of the dashboard is served", () => {
 });
 
 test("the documentation says what to do about each alert", () => {
-  const described = read("../docs/operations.md").matchAll(/^\*\*(Skep\w+)\*\* /gm);
+  const described = read("../docs/troubleshooting.md").matchAll(/^\*\*(Skep\w+)\*\* /gm);
   expect([...described].map(([, name]) => name)).toEqual(alerts.map(({ alert }) => alert));
 });

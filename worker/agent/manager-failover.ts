@@ -34,7 +34,7 @@ const NEXT_ATTEMPT_DELAY_MS = 500;
  * take many seconds to retransmit on its connection.
  */
 const RECHECK_MS = 3_000;
-/** Each takes a place in the manager's queue, so they are rarer in a large cluster. */
+/** Each check of the host takes a place in the manager's queue, so a large cluster checks less often. */
 const RECHECKS_IN_QUEUE = 10;
 /** Delay between checks while no manager address is known: the configuration may change. */
 const NO_MANAGER_DELAY_MS = 1_000;

@@ -37,6 +37,7 @@ export function listOf<T>(
   const expected = `a list of ${item.expected}`;
   return {
     expected,
+    keys: item.keys,
     read(node, reading) {
       if (node.kind !== "list") return refuse(node, reading, expected);
       return list(
@@ -64,6 +65,7 @@ export function mapOf<T>(value: Shape<T>): Shape<ReadonlyMap<string, T>> {
   const expected = `a mapping from names to ${value.expected}`;
   return {
     expected,
+    keys: value.keys,
     read(node, reading) {
       if (node.kind !== "map") return refuse(node, reading, "a mapping");
       const entries = [...node.entries].map(
@@ -102,6 +104,7 @@ export function struct<F extends Fields>(fields: F): StructShape<Struct<F>> {
   };
   return {
     expected: "a mapping",
+    keys: fields,
     read(node, reading) {
       if (node.kind !== "map") return refuse(node, reading, "a mapping");
       const entries = [...node.entries].map(([key, value]) => {

@@ -17,6 +17,8 @@ export interface Shape<T> {
   readonly expected: string;
   /** Why the key has no effect; it is read nevertheless, and named in a warning. */
   readonly ignored?: string;
+  /** The keys of a mapping, or of the items of a collection. The manual lists them. */
+  readonly keys?: Readonly<Record<string, Shape<unknown>>> | undefined;
   /**
    * The canonical form, in which a meaning has one spelling. Reports a value that does not fit, and
    * returns it as it was.
@@ -232,6 +234,7 @@ export function scalarOr<A, B>(single: Shape<A>, other: Shape<B>): Shape<A | B> 
   const shapeOf = (node: YamlNode): Shape<A | B> => (node.kind === "scalar" ? single : other);
   return {
     expected: `${single.expected} or ${other.expected}`,
+    keys: other.keys,
     read: (node, reading) => shapeOf(node).read(node, reading),
     merge: (base, over, rules) =>
       base.kind === over.kind ? shapeOf(over).merge(base, over, rules) : over,

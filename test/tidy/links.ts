@@ -1,0 +1,31 @@
+/** Finds links in the manual to files or sections that do not exist. */
+import { dirname, join } from "node:path/posix";
+
+import type { Finding, Tree } from "./source-tree.js";
+
+const LINK = /\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)/g;
+
+export function brokenLinks(tree: Tree): Finding[] {
+  const pages = [...tree.values()].filter(({ path }) => path.endsWith(".md"));
+  return pages.flatMap(({ path, text }) =>
+    [...text.matchAll(LINK)].flatMap(([link, file = "", section]) => {
+      const target = file === "" ? path : join(dirname(path), file);
+      // The tree has neither pictures nor folders.
+      if (!/\.(md|ts|yaml)$/.test(target)) return [];
+      const found = tree.get(target)?.text;
+      const exists =
+        found !== undefined && (section === undefined || sectionsOf(found).includes(section));
+      return exists ? [] : [{ path, message: `has the broken link ${link.slice(1)}` }];
+    }),
+  );
+}
+
+/** As GitHub names them. */
+function sectionsOf(text: string): string[] {
+  return [...text.matchAll(/^#+ (.*)$/gm)].map(([, title = ""]) =>
+    title
+      .toLowerCase()
+      .replace(/[^\w -]/g, "")
+      .replaceAll(" ", "-"),
+  );
+}
