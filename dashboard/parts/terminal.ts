@@ -4,14 +4,10 @@ import "@xterm/xterm/css/xterm.css";
 import { FitAddon } from "@xterm/addon-fit";
 import { Terminal } from "@xterm/xterm";
 
-import { onAbort } from "../../shared/async/signals.js";
 import { post } from "../api/requests.js";
 
 const SHELL = {
-  AttachStdin: true,
-  AttachStdout: true,
-  AttachStderr: true,
-  Tty: true,
+  ...{ AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: true },
   Cmd: ["sh", "-c", "command -v bash >/dev/null && exec bash; exec sh"],
   Env: ["TERM=xterm-256color"],
 };
@@ -43,7 +39,7 @@ export async function openTerminal(
   const size = new ResizeObserver(() => fit.fit());
   size.observe(parent);
   terminal.focus();
-  onAbort(closed, () => {
+  closed.addEventListener("abort", () => {
     size.disconnect();
     socket.close();
     terminal.dispose();

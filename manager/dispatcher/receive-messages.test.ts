@@ -7,8 +7,8 @@ import type { AgentMessage, ManagerMessage } from "../../shared/rpc/dispatcher-m
 import { sampleCluster, sampleNode } from "../../test/samples/objects.js";
 import { createMemoryStore } from "../store/memory-store.js";
 import type { AgentConnection } from "./agent-connection.js";
-import { Liveness } from "./liveness/core/liveness.js";
 import type { Hello } from "./handshake.js";
+import { Liveness } from "./liveness/core/liveness.js";
 import { NodeMonitor } from "./liveness/node-monitor.js";
 import { NodeProber } from "./liveness/node-prober.js";
 import { NodeWriter } from "./liveness/node-writer.js";

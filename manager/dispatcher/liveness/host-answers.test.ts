@@ -9,8 +9,8 @@ import { sampleNode } from "../../../test/samples/objects.js";
 import { closedAddress } from "../../../test/setup/closed-address.js";
 import { createMemoryStore } from "../../store/memory-store.js";
 import { CHECK_PERIOD_MS, Liveness } from "./core/liveness.js";
-import { NodeProber } from "./node-prober.js";
 import { answers } from "./host-answers.js";
+import { NodeProber } from "./node-prober.js";
 
 const ID = "a" as NodeId;
 

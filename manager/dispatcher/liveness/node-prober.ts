@@ -8,9 +8,9 @@ import type { Clock } from "../../../shared/ports/clock.js";
 import { CLUSTER_PORT, formatHostPort } from "../../../shared/rpc/host-port.js";
 import type { StoreReader } from "../../store/store-access.js";
 import type { AgentConnection } from "../agent-connection.js";
+import type { Hello } from "../handshake.js";
 import type { Liveness } from "./core/liveness.js";
 import { type ProbedNode, type Verdict, Witnesses } from "./core/witnesses.js";
-import type { Hello } from "../handshake.js";
 
 /** With a single silent node, the fault is as likely that node's as the leader's. */
 const SILENT_IF_ISOLATED = 2;

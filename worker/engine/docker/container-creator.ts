@@ -102,7 +102,8 @@ export class ContainerCreator {
   async #recordPull(image: string, signal: AbortSignal): Promise<void> {
     if (this.#pulledImages === undefined) return;
     const inspect = await this.#client.docker(signal).getImage(engineImageName(image)).inspect();
-    await this.#pulledImages.pulled(image, (inspect.RepoDigests as string[] | null) ?? []);
+    // oxlint-disable-next-line typescript/no-unnecessary-condition -- engines send null for none
+    await this.#pulledImages.pulled(image, inspect.RepoDigests ?? []);
   }
 
   /**

@@ -57,7 +57,8 @@ export class VolumeList {
       docker.listContainers({ all: true, filters: UNFINISHED }),
     ]);
     const unfinished = writers.map(({ Labels }) => Labels[UNFINISHED_VOLUME_LABEL] ?? "");
-    const found = reportedVolumes((Volumes as EngineVolume[] | null) ?? [], new Set(unfinished));
+    // oxlint-disable-next-line typescript/no-unnecessary-condition -- engines send null for none
+    const found = reportedVolumes(Volumes ?? [], new Set(unfinished));
     if (canonicalText(found) === canonicalText(this.#reported)) return;
     if (Object.keys(found.Volumes).length === VOLUMES_MAX)
       this.#logger.warn({ limit: VOLUMES_MAX }, "too many volumes: the managers only know some");
