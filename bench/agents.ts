@@ -7,7 +7,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { MIB } from "../shared/model/bytes.js";
+import { MIB } from "../shared/core/bytes.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { Fleets } from "./agents/fleets.js";
 import { ManagerProcess } from "./agents/manager-process.js";

@@ -6,8 +6,8 @@ import { readFileSync } from "node:fs";
 
 import type { Daemon } from "../deploy/demo/daemon.js";
 import { DemoFailure } from "../deploy/demo/demo-failure.js";
+import { KIB, MIB } from "../shared/core/bytes.js";
 import { assert } from "../shared/errors/assert.js";
-import { KIB, MIB } from "../shared/model/bytes.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { EngineCalls } from "./engine-calls.js";
 import type { Progress, Report } from "./report.js";

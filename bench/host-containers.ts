@@ -5,7 +5,7 @@
 import { createInterface } from "node:readline";
 
 import { Wakeup } from "../shared/async/wakeup.js";
-import { NS_PER_MS } from "../shared/model/time.js";
+import { NS_PER_MS } from "../shared/core/time.js";
 import { EngineCalls } from "./engine-calls.js";
 import { RUN_LABEL } from "./start-events.js";
 

@@ -1,7 +1,7 @@
 /** Start times of containers from the engine's event stream. */
 import { createInterface } from "node:readline";
 
-import { NS_PER_MS } from "../shared/model/time.js";
+import { NS_PER_MS } from "../shared/core/time.js";
 import type { EngineCalls } from "./engine-calls.js";
 
 /** Label whose value is the id of a benchmark run. */

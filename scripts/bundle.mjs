@@ -75,6 +75,7 @@ const bundle = await rolldown({
     PROGRAMS.map((path) => [path.replace(AWS_FOLDER, "aws").replace(/\.ts$/, ""), path]),
   ),
   platform: "node",
+  transform: { target: "node20" }, // which lacks `using`
   // Of ES modules, only the parts that are used are bundled.
   resolve: { mainFields: ["module", "main"] },
   // Optional native addons of ws, which does without them.

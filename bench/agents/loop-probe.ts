@@ -4,7 +4,7 @@
  */
 import { monitorEventLoopDelay } from "node:perf_hooks";
 
-import { NS_PER_MS } from "../../shared/model/time.js";
+import { NS_PER_MS } from "../../shared/core/time.js";
 
 export interface LoopDelay {
   readonly p999Ms: number;

@@ -4,7 +4,7 @@ import { openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { SKEPD } from "../../deploy/lab/built-programs.js";
-import { KIB } from "../../shared/model/bytes.js";
+import { KIB } from "../../shared/core/bytes.js";
 import { endProcess, freePorts } from "../child-processes.js";
 import { EngineCalls } from "../engine-calls.js";
 import { waitUntil } from "../wait-until.js";

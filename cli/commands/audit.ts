@@ -1,6 +1,6 @@
 /** `skep audit`: who changed what, when and from where. */
+import { SECOND_MS } from "../../shared/core/time.js";
 import type { ShownAuditEntry } from "../../shared/docker-api/audit.js";
-import { SECOND_MS } from "../../shared/model/time.js";
 import { defineCommand, NO_ARGUMENTS } from "../command.js";
 import { type FlagSet, text } from "../flags/flag.js";
 import { unixTime } from "../flags/unix-time.js";

@@ -1,5 +1,5 @@
 /** `skep import`: takes over the services of a Docker Swarm. */
-import { NS_PER_MS } from "../../shared/model/time.js";
+import { NS_PER_MS } from "../../shared/core/time.js";
 import { defineCommand, NO_ARGUMENTS } from "../command.js";
 import { BadValueError, UsageError } from "../errors.js";
 import { positiveDuration } from "../flags/amounts.js";

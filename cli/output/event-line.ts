@@ -1,6 +1,6 @@
 /** Prints events as `docker events` does: a line of text, JSON, or through a template. */
+import { MINUTE_MS, NS_PER_MS } from "../../shared/core/time.js";
 import type { EventMessage } from "../../shared/docker-api/events.js";
-import { MINUTE_MS, NS_PER_MS } from "../../shared/model/time.js";
 
 const NS_DIGITS = 9;
 /** As in `2026-01-31T10:00:00`. */

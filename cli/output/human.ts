@@ -1,6 +1,6 @@
 /** Formats values for humans as Docker does: ages, sizes, shortened texts, natural order. */
-import { inLargestUnit } from "../../shared/model/bytes.js";
-import { HOUR_MS, MINUTE_MS, NS_PER_MS, SECOND_MS, SECOND_NS } from "../../shared/model/time.js";
+import { inLargestUnit } from "../../shared/core/bytes.js";
+import { HOUR_MS, MINUTE_MS, NS_PER_MS, SECOND_MS, SECOND_NS } from "../../shared/core/time.js";
 
 const SHORT_ID_LENGTH = 12;
 const SIZE_DIGITS = 4;

@@ -1,6 +1,6 @@
 /** Deploys the stack of a project: its networks, secrets and configs, then its services. */
+import { NS_PER_MS } from "../../shared/core/time.js";
 import type { SystemInfo } from "../../shared/docker-api/system.js";
-import { NS_PER_MS } from "../../shared/model/time.js";
 import { type CommandContext, printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { idsIn } from "../operations/resolve-references.js";

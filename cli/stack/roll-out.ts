@@ -2,10 +2,10 @@
  * Deploys the services of a stack, each when those that it depends on are ready, and waits until
  * all tasks run.
  */
+import { NS_PER_MS } from "../../shared/core/time.js";
 import type { Node } from "../../shared/docker-api/node-spec.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
-import { NS_PER_MS } from "../../shared/model/time.js";
 import type { CommandContext } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { PartialFailureError } from "../errors.js";

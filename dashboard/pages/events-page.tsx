@@ -2,7 +2,7 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
-import { NS_PER_MS } from "../../shared/model/time.js";
+import { NS_PER_MS } from "../../shared/core/time.js";
 import { useStream } from "../api/use-api.js";
 import { formatTime } from "../parts/format.js";
 import { nodeLink, serviceLink, taskLink } from "../parts/object-lists.js";

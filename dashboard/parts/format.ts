@@ -1,5 +1,5 @@
 /** Numbers, times and names for display. */
-import { GIB, MIB } from "../../shared/model/bytes.js";
+import { GIB, MIB } from "../../shared/core/bytes.js";
 
 const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
 const DATE = new Intl.DateTimeFormat(undefined, { dateStyle: "medium" });

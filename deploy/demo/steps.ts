@@ -2,8 +2,8 @@
  * The steps of the demo. Each acts on the cluster, then polls the containers or processes until
  * they have the expected state.
  */
+import { SECOND_NS } from "../../shared/core/time.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
-import { SECOND_NS } from "../../shared/model/time.js";
 import type { DemoCluster } from "./cluster.js";
 import type { Daemon } from "./daemon.js";
 import type { DemoEngine } from "./find-engine.js";

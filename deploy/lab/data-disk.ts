@@ -4,7 +4,7 @@
  */
 import { existsSync, renameSync, truncateSync, writeFileSync } from "node:fs";
 
-import { GIB } from "../../shared/model/bytes.js";
+import { GIB } from "../../shared/core/bytes.js";
 import { installMissing } from "../provision/packages.mjs";
 import { commandInHost, type HostContext } from "./host-command.js";
 import type { DataFileSystem, HostSettings } from "./host-settings.js";

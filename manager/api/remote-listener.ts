@@ -11,6 +11,7 @@ import { createServer, type Server, type TLSSocket } from "node:tls";
 
 import { pause } from "../../shared/async/signals.js";
 import { createCertificateRequest } from "../../shared/certificate-request.js";
+import { DAY_MS } from "../../shared/core/time.js";
 import {
   ClusterError,
   UnauthenticatedError,
@@ -18,7 +19,6 @@ import {
 } from "../../shared/errors/cluster-error.js";
 import { type ClientCertificate, isAccepted } from "../../shared/model/client-certificate.js";
 import type { Cluster } from "../../shared/model/cluster.js";
-import { DAY_MS } from "../../shared/model/time.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { addressOfPeer } from "../../shared/rpc/caller.js";

@@ -3,8 +3,8 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
+import { SECOND_MS } from "../../shared/core/time.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
-import { SECOND_MS } from "../../shared/model/time.js";
 import type { Clock } from "../../shared/ports/clock.js";
 
 /** All paths that the API does not have. */

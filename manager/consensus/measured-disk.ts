@@ -1,7 +1,7 @@
 /** Measures how long the disk takes to store what is written to the Raft log. */
 import type { Histogram } from "prom-client";
 
-import { SECOND_MS } from "../../shared/model/time.js";
+import { SECOND_MS } from "../../shared/core/time.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Disk, DiskFile } from "../raft/disk.js";
 

@@ -1,7 +1,7 @@
 /** Measures how long a change takes from its proposal until it is committed and applied. */
 import type { Histogram } from "prom-client";
 
-import { SECOND_MS } from "../../shared/model/time.js";
+import { SECOND_MS } from "../../shared/core/time.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { ReplicatedLog } from "../raft/replicated-log.js";
 

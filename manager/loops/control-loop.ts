@@ -6,7 +6,7 @@
  */
 import { onAbort } from "../../shared/async/signals.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
-import { backOffMs } from "../../shared/model/back-off.js";
+import { backOffMs } from "../../shared/core/back-off.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 

@@ -2,8 +2,8 @@
  * Size limits of commands. Larger ones are rejected; large operations are split into several
  * commands (`batches.ts`).
  */
+import { KIB, MIB } from "../../shared/core/bytes.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
-import { KIB, MIB } from "../../shared/model/bytes.js";
 
 /**
  * Size of one log entry. etcd and SwarmKit use 1.5 MiB too: the largest object that Docker accepts

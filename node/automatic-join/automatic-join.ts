@@ -82,7 +82,7 @@ const REMINDER_MS = 10 * 60_000;
  * removed it: a user decides then.
  * @throws the signal's reason once it is aborted
  */
-export async function joinAutomatically(
+async function joinAutomatically(
   options: AutomaticJoinOptions,
   signal: AbortSignal,
 ): Promise<void> {

@@ -5,7 +5,7 @@
  */
 import type { Histogram } from "prom-client";
 
-import { SECOND_MS } from "../../shared/model/time.js";
+import { SECOND_MS } from "../../shared/core/time.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 
 /** A few wake-ups per second cost an idle host nothing, and miss no stall that matters. */

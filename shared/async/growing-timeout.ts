@@ -2,7 +2,7 @@
  * A timeout for something that is tried again after it expires. A fixed one allows no progress on a
  * link or a host that always needs longer, and a long one detects failures late.
  */
-import type { BackOff } from "../model/back-off.js";
+import type { BackOff } from "../core/back-off.js";
 
 export class GrowingTimeout {
   readonly #firstMs: number;

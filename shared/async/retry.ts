@@ -1,5 +1,5 @@
 /** Repeats an operation until it succeeds, with exponential back-off and jitter. */
-import { type BackOff, backOffMs } from "../model/back-off.js";
+import { type BackOff, backOffMs } from "../core/back-off.js";
 import type { Clock } from "../ports/clock.js";
 import type { Random } from "../ports/random.js";
 

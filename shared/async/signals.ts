@@ -20,7 +20,7 @@ export function whenAborted(signal: AbortSignal): Promise<void> {
 export function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const unlisten = onAbort(signal, () => reject(signal.reason as Error));
-    promise.then(resolve, reject).finally(unlisten);
+    promise.finally(unlisten).then(resolve, reject);
   });
 }
 

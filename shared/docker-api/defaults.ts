@@ -12,7 +12,7 @@
  */
 import type { Static, TSchema } from "@sinclair/typebox";
 
-import { NS_PER_MS, SECOND_NS } from "../model/time.js";
+import { NS_PER_MS, SECOND_NS } from "../core/time.js";
 import { canonicalForm } from "./canonical-form.js";
 import type { ContainerSpec } from "./container-spec.js";
 import type { EndpointSpec } from "./endpoint.js";

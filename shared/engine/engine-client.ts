@@ -13,12 +13,12 @@ import { connect, type Socket } from "node:net";
 
 import type Docker from "dockerode";
 
+import { SECOND_MS } from "../core/time.js";
 import { compareVersions } from "../docker-api/core/versioned-path.js";
 import { ClusterError } from "../errors/cluster-error.js";
 import { EngineUnavailableError } from "../errors/engine-errors.js";
 import { engineRoute } from "../metrics/core/engine-route.js";
 import type { Measurements } from "../metrics/measurements.js";
-import { SECOND_MS } from "../model/time.js";
 import type { Clock } from "../ports/clock.js";
 import { CREATIONS, dockerodeWith } from "./dockerode-modem.js";
 import { type EngineRequest, headerOf, parsed, queryOf, readText } from "./engine-messages.js";

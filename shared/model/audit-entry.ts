@@ -1,8 +1,6 @@
 /** An entry of the audit log: one change by a user, or an attempt that was refused. */
 import type { AuditOutcome } from "../docker-api/audit.js";
 
-export const AUDIT_OUTCOMES = ["done", "failed", "refused"] as const satisfies AuditOutcome[];
-
 export interface AuditEntry {
   /** Wall clock (ms). Set by the store from the command. */
   readonly atMs: number;

@@ -1,6 +1,6 @@
 /** Timeouts after which a node counts as down, from the cluster's spec. */
+import { NS_PER_MS } from "../core/time.js";
 import type { DispatcherConfig } from "../docker-api/swarm-spec.js";
-import { NS_PER_MS } from "./time.js";
 
 export interface LivenessLimits {
   /** Without any message; at least three heartbeat periods are always allowed. */

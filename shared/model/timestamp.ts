@@ -2,7 +2,7 @@
  * Points in time as users write them for `--since`, `--until` and the filter `until`: a duration
  * before now, seconds since 1970, or a date, in the forms that Docker accepts.
  */
-import { NS_PER_MS } from "./time.js";
+import { NS_PER_MS } from "../core/time.js";
 
 const NS_DIGITS = 9;
 

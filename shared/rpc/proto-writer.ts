@@ -3,8 +3,8 @@
  * which made a change of a task ten times as expensive and `bench schedule` a third slower. Decoding
  * uses protobufjs, and tests compare the output of both.
  */
+import { KIB } from "../core/bytes.js";
 import { assert, AssertionError } from "../errors/assert.js";
-import { KIB } from "../model/bytes.js";
 
 const FIRST_BYTES = 4 * KIB;
 

@@ -3,7 +3,7 @@
  * that the agents of a failed manager spread over the remaining ones; the manager whose session has
  * just broken comes last. Backs off only after all of them have failed.
  */
-import { backOffMs } from "../../shared/model/back-off.js";
+import { backOffMs } from "../../shared/core/back-off.js";
 import type { Random } from "../../shared/ports/random.js";
 
 /** After a round in which all managers failed. An agent reconnects within a second of their return. */

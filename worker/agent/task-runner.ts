@@ -7,13 +7,13 @@
 import { type Failure, retry } from "../../shared/async/retry.js";
 import { childController } from "../../shared/async/signals.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
+import { NS_PER_MS } from "../../shared/core/time.js";
 import { isBug } from "../../shared/errors/bugs.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError, TaskRefusedError } from "../../shared/errors/engine-errors.js";
 import type { TaskId } from "../../shared/model/ids.js";
 import type { TaskStatus } from "../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
-import { NS_PER_MS } from "../../shared/model/time.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";

@@ -13,14 +13,14 @@ import { join } from "node:path";
 
 import { pause } from "../../shared/async/signals.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
+import { backOffMs } from "../../shared/core/back-off.js";
+import { SECOND_MS } from "../../shared/core/time.js";
 import type { NetworkDescription } from "../../shared/docker-api/node-spec.js";
 import { isBug } from "../../shared/errors/bugs.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
-import { backOffMs } from "../../shared/model/back-off.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import type { NodeNetworks } from "../../shared/model/node-networks.js";
-import { SECOND_MS } from "../../shared/model/time.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { DriftCheckSchedule } from "./core/drift-check-schedule.js";

@@ -3,13 +3,13 @@ import { API_VERSION, Client } from "../../../cli/daemon/client.js";
 import { chooseAddress, parseAddress } from "../../../cli/daemon/endpoint.js";
 import { DaemonResponseError } from "../../../cli/errors.js";
 import { updateNode } from "../../../cli/operations/update-node.js";
+import { MINUTE_NS } from "../../../shared/core/time.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { RaftReport } from "../../../shared/docker-api/raft-report.js";
 import type { RegistryLogin } from "../../../shared/docker-api/registry.js";
 import type { SystemInfo } from "../../../shared/docker-api/system.js";
 import type { Task } from "../../../shared/docker-api/task.js";
 import { isTerminal, type ObservedState } from "../../../shared/model/task-state.js";
-import { MINUTE_NS } from "../../../shared/model/time.js";
 import { DRAIN_DEADLINE_MINUTES } from "../shared-settings.js";
 import type { ClusterNode } from "./core/leaving-hosts.js";
 

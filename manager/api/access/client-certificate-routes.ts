@@ -1,6 +1,7 @@
 /** `/skep/v1/client-certs`: issues, lists and revokes the certificates of clients. */
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
+import { HOUR_MS, NS_PER_MS } from "../../../shared/core/time.js";
 import {
   ClientCertificateRequest,
   type IssuedClientCertificate,
@@ -8,7 +9,6 @@ import {
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import type { ClientCertificate } from "../../../shared/model/client-certificate.js";
 import type { Cluster } from "../../../shared/model/cluster.js";
-import { HOUR_MS, NS_PER_MS } from "../../../shared/model/time.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { MalformedRequestError } from "../core/malformed-request.js";

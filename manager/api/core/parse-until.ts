@@ -1,5 +1,5 @@
 /** The `until` filter of prune requests. */
-import { NS_PER_MS } from "../../../shared/model/time.js";
+import { NS_PER_MS } from "../../../shared/core/time.js";
 import { parseTimestamp } from "../../../shared/model/timestamp.js";
 import { MalformedRequestError } from "./malformed-request.js";
 

@@ -5,10 +5,10 @@
 import type { Histogram } from "prom-client";
 
 import { whenAborted } from "../../../shared/async/signals.js";
+import { SECOND_MS } from "../../../shared/core/time.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
-import { SECOND_MS } from "../../../shared/model/time.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { LeaderLoop } from "../../loops/leader-loops.js";
 import type { StoreWatcher } from "../../store/store-access.js";

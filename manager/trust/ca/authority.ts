@@ -15,10 +15,10 @@ import {
   privateKeyPem,
   SIGNING_ALGORITHM,
 } from "../../../shared/certificate-request.js";
+import { DAY_MS, HOUR_MS } from "../../../shared/core/time.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { Authority } from "../../../shared/model/cluster.js";
 import type { ClusterId } from "../../../shared/model/ids.js";
-import { DAY_MS, HOUR_MS } from "../../../shared/model/time.js";
 import type { CertifiedNode } from "../../../shared/rpc/tls-identity.js";
 import { authorityKeyIdentifier, openSigner, pemOf } from "./signer.js";
 

@@ -6,9 +6,9 @@ import "reflect-metadata"; // @peculiar/x509 does not load without it
 
 import * as x509 from "@peculiar/x509";
 
+import { HOUR_MS } from "../../../shared/core/time.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import type { Authority } from "../../../shared/model/cluster.js";
-import { HOUR_MS } from "../../../shared/model/time.js";
 import { authorityKeyIdentifier, openSigner, pemOf } from "./signer.js";
 
 /**

@@ -3,6 +3,7 @@
  * tokens, and renews them. Hosts that join have no certificate yet, so its methods are open to all
  * callers; every request is authenticated here, and each rejection has its own message.
  */
+import { NS_PER_MS } from "../../../shared/core/time.js";
 import type { CAConfig } from "../../../shared/docker-api/swarm-spec.js";
 import type { TLSInfo } from "../../../shared/docker-api/tls-info.js";
 import {
@@ -19,7 +20,6 @@ import {
   type NodeRole,
   REPLACES_LABEL,
 } from "../../../shared/model/node.js";
-import { NS_PER_MS } from "../../../shared/model/time.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";

@@ -1,5 +1,5 @@
 /** Go's `time.Duration` and `time.Time`, with the methods that templates call. */
-import { SECOND_NS } from "../../model/time.js";
+import { SECOND_NS } from "../../core/time.js";
 import { GoValue } from "./values.js";
 
 /** A method with arguments: `{{.CreatedAt.Format "2006-01-02"}}`. */

@@ -43,7 +43,7 @@ SecretReference File:*FileTarget SecretID:string SecretName:string
 ConfigReference File:*FileTarget Runtime:*any ConfigID:string ConfigName:string
 FileTarget Name:string UID:string GID:string Mode:int
 Ulimit Name:string Hard:int Soft:int
-ResourceRequirements Limits:*Limit Reservations:*Resources
+ResourceRequirements Limits:*Limit Reservations:*Resources SwapBytes:*int MemorySwappiness:*int
 Limit NanoCPUs:int MemoryBytes:int Pids:int
 Resources NanoCPUs:int MemoryBytes:int GenericResources:[]GenericResource
 GenericResource NamedResourceSpec:*NamedGenericResource DiscreteResourceSpec:*DiscreteGenericResource

@@ -4,12 +4,12 @@
  * to; one created through the Skep API carries its attachment id as a label.
  */
 import { Limiter } from "../../../shared/async/limiter.js";
+import { SECOND_MS } from "../../../shared/core/time.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import { jsonLines } from "../../../shared/engine/engine-messages.js";
 import { undefinedIfMissing } from "../../../shared/engine/response-status.js";
 import { EngineUnavailableError } from "../../../shared/errors/engine-errors.js";
 import type { TaskId } from "../../../shared/model/ids.js";
-import { SECOND_MS } from "../../../shared/model/time.js";
 import type { EngineIdentity } from "../engine.js";
 import {
   type AliasesByNetwork,

@@ -3,6 +3,7 @@
  * contains every difference between the two formats; fields with the same name are passed
  * unchanged, including unknown ones.
  */
+import { SECOND_NS } from "../../../shared/core/time.js";
 import type { ContainerSpec, Privileges } from "../../../shared/docker-api/container-spec.js";
 import type { EndpointPortConfig } from "../../../shared/docker-api/endpoint.js";
 import type { Mount } from "../../../shared/docker-api/mount.js";
@@ -13,7 +14,6 @@ import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
 import { portKey } from "../../../shared/model/port-key.js";
 import type { HostPortConfig } from "../../../shared/model/revision.js";
 import type { GenericShare } from "../../../shared/model/task.js";
-import { SECOND_NS } from "../../../shared/model/time.js";
 import {
   fillEnvironment,
   fillPlaceholders,

@@ -1,9 +1,9 @@
 /** Reads the CPU time and memory of containers from the engine. */
 import { Limiter } from "../../../shared/async/limiter.js";
+import { NS_PER_MS } from "../../../shared/core/time.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import { undefinedIfMissing } from "../../../shared/engine/response-status.js";
 import type { TaskId } from "../../../shared/model/ids.js";
-import { NS_PER_MS } from "../../../shared/model/time.js";
 import type { TaskUsage } from "../engine.js";
 
 /** Each request takes the engine about a millisecond. */

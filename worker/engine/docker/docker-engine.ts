@@ -4,6 +4,7 @@
  * secrets and configs in memory: after a restart all containers are found by label.
  */
 import { Limiter } from "../../../shared/async/limiter.js";
+import { SECOND_MS } from "../../../shared/core/time.js";
 import type { NodeDescription } from "../../../shared/docker-api/node-spec.js";
 import {
   type ApiVersion,
@@ -20,7 +21,6 @@ import type { Measurements } from "../../../shared/metrics/measurements.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import { localVolumes } from "../../../shared/model/local-volumes.js";
 import type { LogLines, LogOptions } from "../../../shared/model/task-log.js";
-import { SECOND_MS } from "../../../shared/model/time.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import { fillPlaceholders, placeholderValues } from "../../../shared/template/core/placeholders.js";

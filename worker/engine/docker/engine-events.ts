@@ -1,8 +1,8 @@
 /** Converts the engine's event stream to hints which task to inspect. */
+import { SECOND_MS } from "../../../shared/core/time.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import { jsonLines } from "../../../shared/engine/engine-messages.js";
 import { EngineUnavailableError } from "../../../shared/errors/engine-errors.js";
-import { SECOND_MS } from "../../../shared/model/time.js";
 import type { EngineEvent, EngineIdentity } from "../engine.js";
 import { ownLabels, taskOf } from "./container-labels.js";
 

@@ -1,6 +1,6 @@
 /** The state of a host as metrics: its session, engine, DNS server, and what its tasks use. */
+import { SECOND_MS } from "../../../shared/core/time.js";
 import { gauge, type Metric, oneSample, type Sample } from "../../../shared/metrics/core/metric.js";
-import { SECOND_MS } from "../../../shared/model/time.js";
 import type { UsageByService } from "./service-usage.js";
 
 export interface WorkerFigures {

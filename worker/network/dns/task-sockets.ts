@@ -8,7 +8,7 @@ import { writeFileSync } from "node:fs";
 import type { Server } from "node:net";
 import { constants, setPriority } from "node:os";
 
-import { backOffMs } from "../../../shared/model/back-off.js";
+import { backOffMs } from "../../../shared/core/back-off.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import { namespaceOf } from "../kernel/kernel.js";
 import type { ClientProcess, DnsClient } from "./core/dns-state.js";

@@ -8,7 +8,7 @@ import { constants } from "node:fs";
 import { access, readFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 
-import { SECOND_MS } from "../../../shared/model/time.js";
+import { SECOND_MS } from "../../../shared/core/time.js";
 import {
   assessNetwork,
   NETWORK_PROGRAMS,

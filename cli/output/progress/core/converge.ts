@@ -2,9 +2,9 @@
  * Decides whether a change to a service has converged: all tasks run, and kept running for the
  * monitor period of the service. Pure; called once per observation.
  */
+import { NS_PER_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import type { Service, UpdateStatus } from "../../../../shared/docker-api/service-spec.js";
 import type { Task } from "../../../../shared/docker-api/task.js";
-import { NS_PER_MS, SECOND_MS } from "../../../../shared/model/time.js";
 import { countTasks, type Observation } from "./count-tasks.js";
 import { type ProgressRow, reasonText } from "./rows.js";
 

@@ -1,5 +1,5 @@
 /** The formats of an event stream: JSON objects, each on a line of its own. */
-import { NS_PER_MS, SECOND_MS } from "../../../../shared/model/time.js";
+import { NS_PER_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import type { ClusterEvent } from "../../../monitoring/events/core/cluster-event.js";
 
 export interface StreamFormat {

@@ -1,4 +1,5 @@
 /** API representation of planned steps and waiting tasks. */
+import { NS_PER_MS } from "../../../../shared/core/time.js";
 import type {
   PlannedAction as ShownAct,
   PlannedStep as ShownStep,
@@ -6,7 +7,6 @@ import type {
 } from "../../../../shared/docker-api/plan-and-explain.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
-import { NS_PER_MS } from "../../../../shared/model/time.js";
 import type { NodeRefusal } from "../../../orchestration/explain/core/explain-placement.js";
 import type {
   PlannedAction,

@@ -2,6 +2,7 @@
  * Validates changes to a node by users, and turns them into store changes: spec updates, drains and
  * removals.
  */
+import { NS_PER_MS } from "../../../../shared/core/time.js";
 import type {
   NodeDrainRequest,
   NodeSpec,
@@ -18,7 +19,6 @@ import {
   nodeAvailability,
   nodeRole,
 } from "../../../../shared/model/node.js";
-import { NS_PER_MS } from "../../../../shared/model/time.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { formatTime } from "../../core/format-time.js";

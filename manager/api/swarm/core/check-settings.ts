@@ -2,9 +2,9 @@
  * Validates the durations and limits in a swarm spec. Values outside the supported range are
  * rejected rather than adjusted.
  */
+import { DAY_NS, HOUR_NS, MINUTE_NS, NS_PER_MS, SECOND_NS } from "../../../../shared/core/time.js";
 import type { SwarmSpec } from "../../../../shared/docker-api/swarm-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
-import { DAY_NS, HOUR_NS, MINUTE_NS, NS_PER_MS, SECOND_NS } from "../../../../shared/model/time.js";
 import { FAILURES_COUNTED_MAX } from "../../../orchestration/scheduler/core/failure-log.js";
 
 /**

@@ -3,7 +3,7 @@
  * return within a few minutes, a node must stay connected for some time before it counts as ready;
  * the time doubles with each failure.
  */
-import { backOffMs } from "../../../../shared/model/back-off.js";
+import { backOffMs } from "../../../../shared/core/back-off.js";
 
 const WAIT = { firstMs: 1_000, limitMs: 60_000 };
 /** Older failures are ignored. */

@@ -1,5 +1,5 @@
 /** The heartbeat period of agents: from the cluster's spec, longer in large clusters. */
-import { NS_PER_MS, SECOND_MS } from "../../../../shared/model/time.js";
+import { NS_PER_MS, SECOND_MS } from "../../../../shared/core/time.js";
 
 /** Limit for all agents together: more would keep one core of the leader busy. */
 const MAX_HEARTBEATS_PER_SECOND = 1_500;

@@ -2,11 +2,11 @@
  * The state machine of one node's liveness. All times are on the stall-compensated clock; whether a
  * mass failure suppresses `down` is decided by the caller.
  */
+import { SECOND_MS } from "../../../../shared/core/time.js";
 import { assertNever } from "../../../../shared/errors/assert.js";
 import type { EngineHealth } from "../../../../shared/model/engine-health.js";
 import { type LivenessLimits, SILENCE_LIMIT_MS } from "../../../../shared/model/liveness-limits.js";
 import type { NodeState } from "../../../../shared/model/node.js";
-import { SECOND_MS } from "../../../../shared/model/time.js";
 import { FailureHistory } from "./failure-history.js";
 import { SilenceEvidence } from "./witnesses.js";
 

@@ -1,5 +1,5 @@
 /** The cluster's orchestration settings, converted from the spec. */
-import { NS_PER_MS } from "../../../../shared/model/time.js";
+import { NS_PER_MS } from "../../../../shared/core/time.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { DEFAULT_BACK_OFF, type RestartBackOff } from "./restart.js";
 

@@ -7,11 +7,11 @@
  * survives a change of leader and ends with the revision, because tasks created by an update start
  * without it.
  */
+import { type BackOff, backOffMs } from "../../../../shared/core/back-off.js";
+import { NS_PER_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import type { RestartPolicy } from "../../../../shared/docker-api/task-spec.js";
-import { type BackOff, backOffMs } from "../../../../shared/model/back-off.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
-import { NS_PER_MS, SECOND_MS } from "../../../../shared/model/time.js";
 import type { RestartHistory } from "./action.js";
 
 /** Docker's default, for templates without a delay. */

@@ -2,6 +2,7 @@
  * The input of a plan for one service: the store view, the service, the time, and the times that
  * this leader has observed. Templates are parsed once per revision, not once per task.
  */
+import { NS_PER_MS } from "../../../../shared/core/time.js";
 import type { Platform } from "../../../../shared/docker-api/platform.js";
 import type { UpdateConfig } from "../../../../shared/docker-api/service-spec.js";
 import type { RestartPolicy, TaskSpec } from "../../../../shared/docker-api/task-spec.js";
@@ -17,7 +18,6 @@ import { matchesPlatform } from "../../../../shared/model/platform.js";
 import { compareRevisions, type RevisionDifference } from "../../../../shared/model/revision.js";
 import { isJob, type Service } from "../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
-import { NS_PER_MS } from "../../../../shared/model/time.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Goal } from "./action.js";
 import { type NodeEligibility, nodeEligibility } from "./node-eligibility.js";

@@ -2,10 +2,10 @@
  * Recent task failures of one revision per node. A node on which tasks fail repeatedly (a broken
  * disk, a missing device) is avoided for a while.
  */
+import { MINUTE_NS, NS_PER_MS } from "../../../../shared/core/time.js";
 import type { Cluster } from "../../../../shared/model/cluster.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import type { Task } from "../../../../shared/model/task.js";
-import { MINUTE_NS, NS_PER_MS } from "../../../../shared/model/time.js";
 
 /** SwarmKit's values. */
 const FAILURES_AVOIDED = 5;

@@ -2,8 +2,8 @@
  * Describes what a node lacks for a task, as a phrase that follows the node's name: "lacks 120 MiB
  * of memory", "lacks label zone=a".
  */
+import { inLargestUnit } from "../../../../shared/core/bytes.js";
 import type { Platform } from "../../../../shared/docker-api/platform.js";
-import { inLargestUnit } from "../../../../shared/model/bytes.js";
 import {
   type Constraint,
   constraintValue,

@@ -1,6 +1,6 @@
 /** The cluster's rebalance settings, converted from the spec. */
+import { NS_PER_MS } from "../../../../../shared/core/time.js";
 import type { RebalanceConfig } from "../../../../../shared/docker-api/swarm-spec.js";
-import { NS_PER_MS } from "../../../../../shared/model/time.js";
 import type { StoreView } from "../../../../store/core/view.js";
 
 export interface RebalanceSettings {

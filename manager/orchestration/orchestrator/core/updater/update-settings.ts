@@ -1,9 +1,9 @@
 /**
  * The settings of a rolling update, converted from the spec. A rollback has settings of its own.
  */
+import { NS_PER_MS } from "../../../../../shared/core/time.js";
 import type { UpdateConfig } from "../../../../../shared/docker-api/service-spec.js";
 import type { Service, UpdateProgress } from "../../../../../shared/model/service.js";
-import { NS_PER_MS } from "../../../../../shared/model/time.js";
 
 export interface UpdateSettings {
   /** Slots at a time. */
