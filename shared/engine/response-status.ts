@@ -13,3 +13,9 @@ export function undefinedIfMissing(cause: unknown): undefined {
   if (isMissing(cause)) return undefined;
   throw cause;
 }
+
+/** For a question whose error the engine repeats when the client's own request is passed on. */
+export function undefinedIfRefused(cause: unknown): undefined {
+  if (cause instanceof EngineResponseError) return undefined;
+  throw cause;
+}

@@ -35,6 +35,9 @@ const ANSWERS: Readonly<Record<string, readonly [number, unknown]>> = {
   "GET /networks/mine": [200, { Name: "mine", Labels: {} }],
   "GET /networks/bridge": [200, { Name: "bridge" }],
   "GET /networks/skep-w1": [200, { Name: "skep-w1", Labels: LABELS }],
+  "GET /networks/twice": [400, { message: "network twice is ambiguous" }],
+  "POST /v1.41/networks/twice/connect": [400, { message: "network twice is ambiguous" }],
+  "GET /containers/a/json": [400, { message: "multiple IDs found with provided prefix: a" }],
   "GET /containers/web/json": [200, CONTAINER],
   "GET /v1.41/containers/json": [
     200,
@@ -238,6 +241,15 @@ describe("an existing container", () => {
     const sent = { Container: "web" };
     expect((await post("/networks/mine/connect", sent)).status).toBe(200);
     expect(engineRequests).toEqual([`POST /v1.41/networks/mine/connect ${JSON.stringify(sent)}`]);
+    expect(networkCalls).toEqual([]);
+  });
+
+  test.each([
+    ["twice", "web", 400],
+    ["mine", "a", 200],
+  ])("is left to the engine if a name is ambiguous: %s, %s", async (network, Container, status) => {
+    expect((await post(`/networks/${network}/connect`, { Container })).status).toBe(status);
+    expect(engineRequests).toHaveLength(1);
     expect(networkCalls).toEqual([]);
   });
 

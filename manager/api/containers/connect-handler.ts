@@ -6,7 +6,7 @@ import type { IncomingMessage } from "node:http";
 
 import type { VersionedPath } from "../../../shared/docker-api/core/versioned-path.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
-import { undefinedIfMissing } from "../../../shared/engine/response-status.js";
+import { undefinedIfRefused } from "../../../shared/engine/response-status.js";
 import type { EngineResponse } from "../../../shared/http-proxy.js";
 import type { ContainerNetworks } from "../api-host.js";
 import { API_VERSION } from "../core/api-version.js";
@@ -165,6 +165,6 @@ export class ConnectHandler {
   async #container({ Container: name }: Fields): Promise<Container | undefined> {
     if (typeof name !== "string" || name === "") return undefined;
     const container = dockerOf(this.#engine).getContainer(encodeURIComponent(name));
-    return (await container.inspect().catch(undefinedIfMissing)) as Container | undefined;
+    return (await container.inspect().catch(undefinedIfRefused)) as Container | undefined;
   }
 }

@@ -4,7 +4,7 @@
  */
 import type { VersionedPath } from "../../../shared/docker-api/core/versioned-path.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
-import { undefinedIfMissing } from "../../../shared/engine/response-status.js";
+import { isMissing, undefinedIfRefused } from "../../../shared/engine/response-status.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import type { AttachRequest } from "../../../shared/model/attachment.js";
 import { ENGINE_NETWORK_LABEL, ENGINE_NETWORK_NAME_LABEL } from "../../../shared/model/network.js";
@@ -47,9 +47,9 @@ export class EngineNetworks {
   /** All cluster networks that the engine has, by its names of them. */
   async clusterNetworks(): Promise<ClusterNetworkNames> {
     const filters = { label: [ENGINE_NETWORK_LABEL] };
-    const found = await dockerOf(this.#engine).listNetworks({ filters });
+    const found = await dockerOf(this.#engine).listNetworks({ filters }).catch(undefinedIfRefused);
     return new Map(
-      found.flatMap(({ Name, Labels }) => {
+      found?.flatMap(({ Name, Labels }) => {
         const network = clusterNetworkOf(Labels);
         return network === undefined ? [] : [[Name, network] as const];
       }),
@@ -77,8 +77,11 @@ export class EngineNetworks {
   /** @returns undefined if the engine has no such network */
   async #labels(name: string): Promise<Labels | undefined> {
     const network = dockerOf(this.#engine).getNetwork(encodeURIComponent(name));
-    const found = await network.inspect().catch(undefinedIfMissing);
-    return found && (found.Labels ?? {});
+    try {
+      return (await network.inspect()).Labels ?? {};
+    } catch (cause) {
+      return isMissing(cause) ? undefined : (undefinedIfRefused(cause) ?? {});
+    }
   }
 }
 

@@ -1,6 +1,6 @@
 /** What a host knows by itself of cluster networks: those that it serves, and its containers on them. */
 import type { EndpointResource, NetworkInspect } from "../../../shared/docker-api/network.js";
-import { undefinedIfMissing } from "../../../shared/engine/response-status.js";
+import { undefinedIfRefused } from "../../../shared/engine/response-status.js";
 import { ENGINE_NETWORK_LABEL } from "../../../shared/model/network.js";
 import { isIpv6, type OverlayNetwork } from "../../../shared/model/node-networks.js";
 import type { ApiContext } from "../api-context.js";
@@ -38,8 +38,8 @@ export async function inspectServed(
   const docker = dockerOf(context.engine);
   const Containers: Containers = {};
   // The engine has one network for each subnet.
-  for (const { Id } of await docker.listNetworks({ filters })) {
-    const network = await docker.getNetwork(Id).inspect().catch(undefinedIfMissing);
+  for (const { Id } of (await docker.listNetworks({ filters }).catch(undefinedIfRefused)) ?? []) {
+    const network = await docker.getNetwork(Id).inspect().catch(undefinedIfRefused);
     Object.assign(Containers, network?.Containers);
   }
   return { ...showServed(found), Containers };
