@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { Laboratory } from "../../deploy/lab/laboratory.js";
+import { SECOND_NS } from "../../shared/core/time.js";
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { EngineCalls } from "../engine-calls.js";
 import { HostContainers } from "../host-containers.js";
@@ -42,7 +43,7 @@ export class MeasuredService implements AsyncDisposable {
     const spec: ServiceSpec = {
       ...base,
       TaskTemplate: { ...base.TaskTemplate, Networks },
-      UpdateConfig: { Parallelism: 10, Monitor: 1e9 },
+      UpdateConfig: { Parallelism: 10, Monitor: SECOND_NS },
       EndpointSpec: { Ports: networking === "plain" ? [] : [{ TargetPort: 80 }] },
     };
     await this.#change(TASKS, () => this.#api.call("POST", "/services/create", spec));

@@ -8,6 +8,7 @@ import {
   createCertificateRequest,
   issueCertificate,
 } from "../../manager/trust/ca/authority.js";
+import { HOUR_MS } from "../../shared/core/time.js";
 import { assert } from "../../shared/errors/assert.js";
 import type { Authority } from "../../shared/model/cluster.js";
 import { type ClusterId, newId, type NodeId } from "../../shared/model/ids.js";
@@ -18,7 +19,7 @@ import type { Storage } from "../report.js";
 import type { LoadFigures, LoadRequest, MemberRequest, MemberResponse } from "./member-messages.js";
 
 const PROGRAM = fileURLToPath(new URL("./member-process.js", import.meta.url));
-const CERTIFICATE_LIFE_MS = 3_600_000;
+const CERTIFICATE_LIFE_MS = HOUR_MS;
 const IDS = ["one", "two", "three"] as const;
 /** Followers apply entries shortly after the leader. */
 const AGREED_WITHIN_MS = 10_000;

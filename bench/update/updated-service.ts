@@ -1,10 +1,11 @@
 /** The service of the benchmark `update`. */
+import { SECOND_NS } from "../../shared/core/time.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { RUN_LABEL } from "../start-events.js";
 
 export const REPLICAS = 30;
 export const PARALLELISM = 10;
-const MONITOR_NS = 1e9;
+const MONITOR_NS = SECOND_NS;
 
 export const OLD_IMAGE = "skep/busybox:1";
 export const NEW_IMAGE = "skep/busybox:2";

@@ -1,17 +1,7 @@
 /** Flags for amounts with units: durations, bytes and CPUs. */
+import { NS_PER_UNIT } from "../../shared/core/time.js";
 import { BadValueError } from "../errors.js";
 import { type Flag, type FlagOptions, single } from "./flag.js";
-
-const NS_PER_UNIT: Readonly<Record<string, number>> = {
-  ns: 1,
-  us: 1e3,
-  "\u00b5s": 1e3, // the micro sign
-  "\u03bcs": 1e3, // the Greek letter
-  ms: 1e6,
-  s: 1e9,
-  m: 60e9,
-  h: 3600e9,
-};
 
 const DURATION_PART = /(\d+(?:\.\d*)?|\.\d+)([a-z\u00b5\u03bc]+)/gy;
 const BYTES = /^(\d+(?:\.\d*)?|\.\d+) ?([a-z]*)$/i;

@@ -95,7 +95,7 @@ export function parseDnsSearch(input: string): string {
 
 /**
  * Reads the Linux capabilities that a user adds or drops.
- * Adding wins over dropping, and `ALL` replaces all other names. Without duplicates, sorted.
+ * Adding wins over dropping, and `ALL` replaces all other names. Each list is sorted and has no duplicates.
  */
 export function capabilities(
   added: readonly string[],

@@ -5,7 +5,6 @@ import {
   capitalized,
   compareNaturally,
   ellipsis,
-  goDuration,
   humanDuration,
   humanSize,
   shortImage,
@@ -49,21 +48,6 @@ test.each([
   [2 ** 50, "1PiB"],
 ])("%d bytes are %s", (bytes, text) => {
   expect(humanSize(bytes)).toBe(text);
-});
-
-test.each([
-  [0, "0s"],
-  [5, "5ns"],
-  [1500, "1.5µs"],
-  [5e8, "500ms"],
-  [1e9, "1s"],
-  [1.5e9, "1.5s"],
-  [9e10, "1m30s"],
-  [3600e9, "1h0m0s"],
-  [7776e12, "2160h0m0s"],
-  [-1e9, "-1s"],
-])("%d ns are %s", (durationNs, text) => {
-  expect(goDuration(durationNs)).toBe(text);
 });
 
 test.each([

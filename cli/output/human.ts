@@ -1,6 +1,6 @@
 /** Formats values for humans as Docker does: ages, sizes, shortened texts, natural order. */
 import { inLargestUnit } from "../../shared/core/bytes.js";
-import { HOUR_MS, MINUTE_MS, NS_PER_MS, SECOND_MS, SECOND_NS } from "../../shared/core/time.js";
+import { HOUR_MS, MINUTE_MS, NS_PER_MS, SECOND_MS } from "../../shared/core/time.js";
 
 const SHORT_ID_LENGTH = 12;
 const SIZE_DIGITS = 4;
@@ -79,30 +79,6 @@ export function shortImage(image: string): string {
   const tagged = /^([^@]*\/)?[^/:@]+:[^/@]+(?=@|$)/.exec(image)?.[0];
   if (tagged === undefined) return image;
   return tagged.replace(/^(index\.)?docker\.io\//, "").replace(/^library\/(?=[^/]+$)/, "");
-}
-
-const NS_PER_US = 1e3;
-const S_PER_MINUTE = 60;
-const S_PER_HOUR = 3600;
-
-/** Go's notation of a duration: `1m30s`, `500ms`, `1h0m0s`, `0s`. */
-export function goDuration(durationNs: number): string {
-  const sign = durationNs < 0 ? "-" : "";
-  const ns = Math.abs(durationNs);
-  if (ns === 0) return "0s";
-  if (ns < NS_PER_US) return `${sign}${ns}ns`;
-  if (ns < NS_PER_MS) return `${sign}${ns / NS_PER_US}µs`;
-  if (ns < SECOND_NS) return `${sign}${ns / NS_PER_MS}ms`;
-  const totalSeconds = Math.trunc(ns / SECOND_NS);
-  const hours = Math.trunc(totalSeconds / S_PER_HOUR);
-  const minutes = Math.trunc((totalSeconds % S_PER_HOUR) / S_PER_MINUTE);
-  const seconds = (totalSeconds % S_PER_MINUTE) + (ns % SECOND_NS) / SECOND_NS;
-  const shown = [
-    hours > 0 ? `${hours}h` : "",
-    totalSeconds >= S_PER_MINUTE ? `${minutes}m` : "",
-    `${Number(seconds.toFixed(9))}s`,
-  ];
-  return sign + shown.join("");
 }
 
 /** Go's time format, as Docker prints it: `2026-01-01 10:00:00.5 +0000 Utc`. */

@@ -1,11 +1,11 @@
 /** Renders `service plan`: the steps, their totals, and the tasks that remain pending. */
+import { goDuration } from "../../shared/core/time.js";
 import type {
   PlannedAction,
   PlannedStep,
   ServicePlan,
   WaitingTasks,
 } from "../../shared/docker-api/plan-and-explain.js";
-import { goDuration } from "./human.js";
 import { page } from "./page.js";
 import { renderTable } from "./table.js";
 

@@ -1,9 +1,10 @@
 /** Renders `skep service inspect --pretty`. */
+import { goDuration } from "../../shared/core/time.js";
 import type { ContainerSpec, HealthConfig } from "../../shared/docker-api/container-spec.js";
 import type { Service, ServiceMode, UpdateConfig } from "../../shared/docker-api/service-spec.js";
 import type { Placement, ResourceRequirements } from "../../shared/docker-api/task-spec.js";
 import { NANO_CPUS_PER_CPU } from "../../shared/model/resources.js";
-import { goDuration, humanDuration, humanSize } from "./human.js";
+import { humanDuration, humanSize } from "./human.js";
 import { line, page, type PageLine, pairLines, section } from "./page.js";
 
 export interface ServicePageOptions {

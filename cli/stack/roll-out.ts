@@ -2,7 +2,7 @@
  * Deploys the services of a stack, each when those that it depends on are ready, and waits until
  * all tasks run.
  */
-import { NS_PER_MS } from "../../shared/core/time.js";
+import { goDuration, NS_PER_MS } from "../../shared/core/time.js";
 import type { Node } from "../../shared/docker-api/node-spec.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
@@ -11,7 +11,6 @@ import type { Client } from "../daemon/client.js";
 import { PartialFailureError } from "../errors.js";
 import { filterQuery } from "../flags/filter.js";
 import { failureDetails } from "../output/failure-details.js";
-import { goDuration } from "../output/human.js";
 import type { Observation } from "../output/progress/core/count-tasks.js";
 import type { ProgressRow } from "../output/progress/core/rows.js";
 import { createDisplay, NO_DISPLAY, type ProgressDisplay } from "../output/progress/display.js";

@@ -7,7 +7,10 @@ import { Terminal } from "@xterm/xterm";
 import { post } from "../api/requests.js";
 
 const SHELL = {
-  ...{ AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: true },
+  AttachStdin: true,
+  AttachStdout: true,
+  AttachStderr: true,
+  Tty: true,
   Cmd: ["sh", "-c", "command -v bash >/dev/null && exec bash; exec sh"],
   Env: ["TERM=xterm-256color"],
 };

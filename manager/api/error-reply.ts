@@ -4,11 +4,11 @@
  */
 import type { FastifyReply } from "fastify";
 
-import { ClusterError, TooLargeError } from "../../shared/errors/cluster-error.js";
+import { ClusterError, type ErrorCode, TooLargeError } from "../../shared/errors/cluster-error.js";
 import { STATUS_OF } from "../../shared/errors/status-codes.js";
 import type { ErrorReply } from "../../shared/http-proxy.js";
 import type { Logger } from "../../shared/ports/logger.js";
-import { formatErrorMessage } from "./core/error-message.js";
+import { MalformedRequestError, SwarmNotLockedError } from "./core/malformed-request.js";
 import { RequestTimeoutError } from "./raw-body.js";
 
 const REQUEST_TIMEOUT = 408;
@@ -42,4 +42,30 @@ function frameworkErrorOf(error: unknown): ErrorReply | undefined {
 export async function sendError(reply: FastifyReply, answer: ErrorReply): Promise<void> {
   if (answer.status === REQUEST_TIMEOUT) reply.header("connection", "close");
   await reply.code(answer.status).send({ message: answer.message });
+}
+
+const RPC_CODE: Partial<Record<ErrorCode, string>> = {
+  "invalid-argument": "InvalidArgument",
+  "name-conflict": "AlreadyExists",
+  "already-exists": "AlreadyExists",
+  "stale-version": "Unknown",
+  "failed-precondition": "FailedPrecondition",
+  "too-large": "ResourceExhausted",
+  "no-leader": "Unknown",
+  unimplemented: "Unimplemented",
+};
+
+/**
+ * Formats error messages as Docker's daemon does. It calls its managers over gRPC and prefixes
+ * their errors with `rpc error: code = … desc = `; clients search these messages (`update out of
+ * sequence`, `already exists`). Errors of the daemon itself have no prefix.
+ */
+function formatErrorMessage(error: ClusterError): string {
+  const code = RPC_CODE[error.code];
+  if (code === undefined || isDaemonError(error)) return error.message;
+  return `rpc error: code = ${code} desc = ${error.message}`;
+}
+
+function isDaemonError(error: ClusterError): boolean {
+  return error instanceof MalformedRequestError || error instanceof SwarmNotLockedError;
 }

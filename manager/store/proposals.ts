@@ -236,10 +236,7 @@ function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a === b || (a.length === b.length && Buffer.compare(a, b) === 0);
 }
 
-/**
- * Converts the result of a command to what `update` returns or throws.
- * The command was rejected by `apply`, now or when the same request was first applied.
- */
+/** The command was rejected by `apply`, now or when the same request was first applied. */
 export class RefusedError extends ClusterError {
   readonly code: ErrorCode;
 

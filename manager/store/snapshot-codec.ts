@@ -129,13 +129,12 @@ function load({ tables, requests, hash }: ReplicatedState, item: SnapshotItem): 
   hash.update([{ type, after: object } as StoreEvent]);
 }
 
-/** The same with its error in two fields of its own. */
+/** The remembered answer to a request, as snapshots hold it: its error has two fields of its own. */
 interface StoredRequest extends Omit<RequestOutcome, "error"> {
   readonly errorCode?: string;
   readonly errorMessage?: string;
 }
 
-/** Remembered answers to requests, as snapshots hold them. */
 function requestToMessage({ error, ...outcome }: RequestOutcome): StoredRequest {
   if (error === undefined) return outcome;
   return { ...outcome, errorCode: error.code, errorMessage: error.message };

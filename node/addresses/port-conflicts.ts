@@ -47,8 +47,8 @@ const STATE = 3;
 const INODE = 9;
 
 /**
- * Finds the program that has a port open, for messages about ports in use.
- * `dockerd (pid 21)`; undefined if no program has it open, the kernel has (for a VXLAN device), or
+ * Finds the program that has a port open.
+ * @returns such as `dockerd (pid 21)`; undefined if no program has it open, the kernel has (for a VXLAN device), or
  * the host does not say.
  */
 async function portHolder(protocol: "tcp" | "udp", port: number): Promise<string | undefined> {

@@ -12,7 +12,7 @@
  */
 import type { Static, TSchema } from "@sinclair/typebox";
 
-import { NS_PER_MS, SECOND_NS } from "../core/time.js";
+import { DAY_NS, NS_PER_MS, SECOND_NS } from "../core/time.js";
 import { canonicalForm } from "./canonical-form.js";
 import type { ContainerSpec } from "./container-spec.js";
 import type { EndpointSpec } from "./endpoint.js";
@@ -32,7 +32,7 @@ const STOP_GRACE_PERIOD_NS = 10 * SECOND_NS;
 const HEARTBEAT_PERIOD_NS = 500 * NS_PER_MS;
 /** Longer than the cycle of a host that repeatedly fails shortly after its start. */
 const REBALANCE_COOL_DOWN_NS = 60 * SECOND_NS;
-const NODE_CERT_EXPIRY_NS = 90 * 24 * 3600 * SECOND_NS;
+const NODE_CERT_EXPIRY_NS = 90 * DAY_NS;
 
 /** The default for an absent update config. */
 const ONE_AT_A_TIME: RollbackConfig = { Parallelism: 1 };
@@ -147,7 +147,7 @@ const DEFAULT_SWARM_SPEC = {
     Rebalance: { When: "on-request", Parallelism: 1, CoolDown: REBALANCE_COOL_DOWN_NS },
     RestartBackOff: { FreeRestarts: 5, First: SECOND_NS, Limit: 60 * SECOND_NS },
     NodeAvoidance: { Failures: 5, Within: 300 * SECOND_NS },
-    OrphanAfter: 24 * 3600 * SECOND_NS,
+    OrphanAfter: DAY_NS,
     StopPatience: 60 * SECOND_NS,
   },
   Raft: {

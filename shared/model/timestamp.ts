@@ -2,19 +2,10 @@
  * Points in time as users write them for `--since`, `--until` and the filter `until`: a duration
  * before now, seconds since 1970, or a date, in the forms that Docker accepts.
  */
-import { NS_PER_MS } from "../core/time.js";
+import { NS_PER_MS, NS_PER_UNIT, SECOND_MS } from "../core/time.js";
 
 const NS_DIGITS = 9;
 
-const MS_PER_UNIT: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  µs: 1e-3,
-  ms: 1,
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-};
 const UNIT = "ns|us|µs|ms|s|m|h";
 const AMOUNT = String.raw`\d+(?:\.\d*)?|\.\d+`;
 const DURATION = new RegExp(`^(?<sign>[+-]?)(?:(?:${AMOUNT})(?:${UNIT}))+$`);
@@ -31,14 +22,15 @@ const DATE =
 export function parseTimestamp(text: string, nowMs: number): bigint | undefined {
   const duration = DURATION.exec(text);
   if (duration !== null) {
-    const ms = [...text.matchAll(PARTS)].reduce((sum, { groups = {} }) => {
-      return sum + Number(groups["amount"]) * (MS_PER_UNIT[groups["unit"] ?? ""] ?? 0);
+    const ns = [...text.matchAll(PARTS)].reduce((sum, { groups = {} }) => {
+      return sum + Number(groups["amount"]) * (NS_PER_UNIT[groups["unit"] ?? ""] ?? 0);
     }, 0);
-    const atMs = duration.groups?.["sign"] === "-" ? nowMs + ms : nowMs - ms;
+    const atMs =
+      duration.groups?.["sign"] === "-" ? nowMs + ns / NS_PER_MS : nowMs - ns / NS_PER_MS;
     return Number.isFinite(atMs) ? msToNs(Math.max(0, atMs)) : undefined;
   }
   const unix = UNIX_SECONDS.exec(text)?.groups;
-  if (unix !== undefined) return msToNs(Number(unix["seconds"]) * 1_000) + nanoseconds(unix);
+  if (unix !== undefined) return msToNs(Number(unix["seconds"]) * SECOND_MS) + nanoseconds(unix);
   const date = DATE.exec(text)?.groups;
   if (date === undefined) return undefined;
   const { day = "", hour = "00", minute = ":00", second = "", zone = "" } = date;

@@ -18,9 +18,9 @@ import {
   type Assignments,
   beginSession,
   raiseFence,
+  withRegistryAuths,
 } from "./core/apply-assignments.js";
 import { addDependencies } from "./core/known-dependencies.js";
-import { withRegistryAuths } from "./core/registry-auths.js";
 import type { RunnerSet } from "./runner-set.js";
 import type { StatusReporter } from "./status-reporter.js";
 import { restoreAssignments, toStoredAssignments } from "./stored-assignments.js";

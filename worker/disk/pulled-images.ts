@@ -2,6 +2,7 @@
  * Remembers which images were pulled for tasks, and when they were last used. Only these may be
  * removed when the disk fills up. A lost record keeps the images.
  */
+import { HOUR_MS } from "../../shared/core/time.js";
 import { readReplaceableJson, replaceFile } from "../../shared/durable-file.js";
 import { engineImageName } from "../../shared/model/image-name.js";
 import type { Clock } from "../../shared/ports/clock.js";
@@ -16,7 +17,7 @@ export interface PulledImagesOptions {
 type Times = Map<string, number>;
 
 /** Uses are written no more often: they only decide which image is the oldest. */
-const USE_PRECISION_MS = 3_600_000;
+const USE_PRECISION_MS = HOUR_MS;
 
 export class PulledImages {
   readonly #options: PulledImagesOptions;

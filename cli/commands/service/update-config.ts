@@ -1,4 +1,5 @@
 /** Update and rollback configuration from the `--update-…` and `--rollback-…` flags. */
+import { SECOND_NS } from "../../../shared/core/time.js";
 import type { RollbackConfig, UpdateConfig } from "../../../shared/docker-api/service-spec.js";
 import type { FlagValues } from "../../flags/flag.js";
 import { undefinedIfEmpty } from "../../omit-undefined.js";
@@ -13,7 +14,7 @@ type SharedValues = FlagValues<typeof SHARED_FLAGS>;
 const DEFAULTS = {
   Parallelism: 1,
   Delay: 0,
-  Monitor: 5e9,
+  Monitor: 5 * SECOND_NS,
   FailureAction: "pause",
   MaxFailureRatio: 0,
   Order: "stop-first",

@@ -1,4 +1,5 @@
 /** The `deploy` section of a service in a stack file. */
+import { goDuration, SECOND_NS } from "../../../shared/core/time.js";
 import type {
   ServiceMode,
   ServiceSpec,
@@ -12,12 +13,11 @@ import type {
 import { NANO_CPUS_PER_CPU } from "../../../shared/model/resources.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
-import { goDuration } from "../../output/human.js";
 import { IMAGE_LABEL } from "../../stack/specs/stack-names.js";
 import type { ComposeSection } from "./compose-volumes.js";
 
-const DEFAULT_DELAY_NS = 5e9;
-const DEFAULT_MONITOR_NS = 5e9;
+const DEFAULT_DELAY_NS = 5 * SECOND_NS;
+const DEFAULT_MONITOR_NS = 5 * SECOND_NS;
 
 export function composeDeploy(spec: ServiceSpec): ComposeSection {
   const { TaskTemplate: task = {}, EndpointSpec: endpoint = {} } = spec;

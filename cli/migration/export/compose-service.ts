@@ -2,6 +2,7 @@
  * The spec of a service as a service of a stack file, in keys of format v3 that `docker stack`
  * knows. Values that are the default stay out of the file.
  */
+import { goDuration, SECOND_NS } from "../../../shared/core/time.js";
 import type {
   ContainerSpec,
   FileTarget,
@@ -14,14 +15,13 @@ import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { NetworkAttachmentConfig } from "../../../shared/docker-api/task-spec.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
-import { goDuration } from "../../output/human.js";
 import { scopedName } from "../../stack/specs/stack-names.js";
 import { composeDeploy } from "./compose-deploy.js";
 import { type ComposeSection, composeVolume } from "./compose-volumes.js";
 import type { ObjectKeys, StackKeys } from "./object-keys.js";
 
 const READABLE_BY_ALL = 0o444;
-const STOP_GRACE_PERIOD_NS = 10e9;
+const STOP_GRACE_PERIOD_NS = 10 * SECOND_NS;
 
 /** @param spec complete, and with names instead of ids */
 export function composeService(name: string, spec: ServiceSpec, keys: StackKeys): ComposeSection {

@@ -1,10 +1,10 @@
 /** Shapes of the values that flags of `service create` have too: amounts, commands, labels. */
 import { constants } from "node:os";
 
+import { goDuration } from "../../../shared/core/time.js";
 import { BadValueError } from "../../errors.js";
 import { parseBytes, parseDuration, parseNanoCpus } from "../../flags/amounts.js";
 import { shellWords } from "../../flags/shell-words.js";
-import { goDuration } from "../../output/human.js";
 import { listOf, mapOf, pairs, replacedList } from "../core/collections.js";
 import {
   mergedInV3,

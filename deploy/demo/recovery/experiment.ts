@@ -2,6 +2,7 @@
 import { randomUUID } from "node:crypto";
 
 import type { CallOptions, Method } from "../../../cli/daemon/client.js";
+import { SECOND_NS } from "../../../shared/core/time.js";
 import type { Service, ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { pollUntil } from "../../lab/poll-until.js";
@@ -180,7 +181,7 @@ export class Experiment {
           Env: [...(container?.Env ?? []), `VERSION=${++this.#version}`],
         },
       },
-      UpdateConfig: { Parallelism: 2, Order: "start-first", Monitor: 1e9 },
+      UpdateConfig: { Parallelism: 2, Order: "start-first", Monitor: SECOND_NS },
     };
   }
 }

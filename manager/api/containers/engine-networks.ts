@@ -3,15 +3,15 @@
  * them, and requests the container's addresses from the managers.
  */
 import type { VersionedPath } from "../../../shared/docker-api/core/versioned-path.js";
-import type { EngineClient } from "../../../shared/engine/engine-client.js";
+import { type EngineClient, EngineResponseError } from "../../../shared/engine/engine-client.js";
 import { isMissing, undefinedIfRefused } from "../../../shared/engine/response-status.js";
-import { ClusterError } from "../../../shared/errors/cluster-error.js";
+import { ClusterError, type ErrorCode } from "../../../shared/errors/cluster-error.js";
 import type { AttachRequest } from "../../../shared/model/attachment.js";
 import { ENGINE_NETWORK_LABEL, ENGINE_NETWORK_NAME_LABEL } from "../../../shared/model/network.js";
 import { checkResolverNames } from "../../../shared/model/resolver-names.js";
 import type { AttachedContainer, ContainerNetworks } from "../api-host.js";
+import { MalformedRequestError } from "../core/malformed-request.js";
 import { dockerOf, ENGINE_TIMEOUT_MS } from "../engine/request-engine.js";
-import { attachmentError } from "./core/attachment-error.js";
 import {
   type EndpointFormat,
   endpointFormatFor,
@@ -80,7 +80,8 @@ export class EngineNetworks {
     try {
       return (await network.inspect()).Labels ?? {};
     } catch (cause) {
-      return isMissing(cause) ? undefined : (undefinedIfRefused(cause) ?? {});
+      if (!(cause instanceof EngineResponseError)) throw cause;
+      return isMissing(cause) ? undefined : {};
     }
   }
 }
@@ -133,4 +134,27 @@ export function endpointsByTarget(
       ];
     }),
   );
+}
+
+/** Names of gRPC status codes. Errors with other codes are not refusals and pass unchanged. */
+const GRPC_CODE_NAMES: Partial<Record<ErrorCode, string>> = {
+  "invalid-argument": "InvalidArgument",
+  "not-found": "NotFound",
+  "permission-denied": "PermissionDenied",
+  "failed-precondition": "FailedPrecondition",
+};
+
+/**
+ * Docker's error for a container that could not be attached to a network. It is never "not found": a
+ * client that creates a container takes that for a missing image and pulls it.
+ * @param target network id or name as the user wrote it
+ */
+function attachmentError(target: string, error: ClusterError): ClusterError {
+  const codeName = GRPC_CODE_NAMES[error.code];
+  return codeName === undefined
+    ? error
+    : new MalformedRequestError(
+        `Could not attach to network ${target}: rpc error: code = ${codeName} desc = ${error.message}`,
+        { cause: error },
+      );
 }

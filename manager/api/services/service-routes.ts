@@ -1,9 +1,10 @@
-/** `/services`: lists, creates, inspects, updates and removes services. */
+/** `/services`: lists, creates, inspects, updates, rolls back, rebalances and removes services. */
 import type { FastifyInstance } from "fastify";
 
 import { completeUpdates } from "../../../shared/docker-api/defaults.js";
 import type { Service } from "../../../shared/model/service.js";
 import { countTasks } from "../../orchestration/orchestrator/core/count-tasks.js";
+import { planServiceCredential } from "../../orchestration/orchestrator/core/updater/service-credential.js";
 import type { Transaction } from "../../store/store-access.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
@@ -11,18 +12,27 @@ import { parseFilters } from "../core/filters.js";
 import { findService } from "../core/find-object.js";
 import { selectServices, SERVICE_FILTERS } from "../core/select-objects.js";
 import { idempotent, pathId, queryBoolean, queryText } from "../request-input.js";
+import { planRebalanceRequest } from "./core/rebalance-request.js";
 import { serializeServices } from "./core/serialize-services.js";
 import { changedService } from "./core/service-changes.js";
 import { serviceWarnings } from "./core/service-warnings.js";
+import { showHistory } from "./core/show-history.js";
 import { showService } from "./core/show-service.js";
 import { ServiceList } from "./service-list.js";
-import { readServiceCreate, readServiceUpdate, type ServiceRequest } from "./service-request.js";
+import {
+  readServiceCreate,
+  readServiceRollback,
+  readServiceUpdate,
+  type ServiceRequest,
+} from "./service-request.js";
 
 /** Response to a repeated request, which has no content. */
 const replay = (): void => undefined;
 const NO_WARNINGS: { readonly Warnings: string[] | null } = { Warnings: null };
 
 export function serveServices(app: FastifyInstance, context: ApiContext): void {
+  serveServiceHistory(app, context);
+  serveServiceRebalance(app, context);
   const list = new ServiceList();
 
   app.get("/services", async (request, reply) => {
@@ -89,4 +99,44 @@ function applyRequest(
   for (const one of [change, ...ofCredential]) tx.apply(one);
   const warnings = serviceWarnings(tx.view, changedService(change));
   return warnings.length === 0 ? null : warnings;
+}
+
+/** `POST /skep/v1/services/{id}/rebalance`: moves tasks to nodes with fewer tasks of the service. */
+function serveServiceRebalance(app: FastifyInstance, context: ApiContext): void {
+  app.post("/skep/v1/services/:id/rebalance", async (request, reply) => {
+    const store = writerFor(request, context);
+    await store.update(
+      (tx) => {
+        tx.apply(planRebalanceRequest(findService(tx.view, pathId(request)), tx.atMs));
+      },
+      idempotent(request, "rebalance-service", () => undefined),
+    );
+    return await reply.code(200).send();
+  });
+}
+
+/**
+ * `/skep/v1/services/…`: revision history, and rollback to any stored revision. Docker can only go
+ * back one step.
+ */
+function serveServiceHistory(app: FastifyInstance, context: ApiContext): void {
+  app.get(
+    "/skep/v1/services/:id/history",
+    async (request) =>
+      await readCommitted(context, (view) => showHistory(view, findService(view, pathId(request)))),
+  );
+
+  app.post("/skep/v1/services/:id/rollback", async (request, reply) => {
+    const store = writerFor(request, context);
+    const changeOf = readServiceRollback(request);
+    await store.update(
+      (tx) => {
+        const service = findService(tx.view, pathId(request));
+        tx.apply(changeOf(tx.view, tx.atMs));
+        for (const kept of planServiceCredential(tx.view, service.id, "current")) tx.apply(kept);
+      },
+      idempotent(request, "rollback-service", () => undefined),
+    );
+    return await reply.send({ Warnings: null });
+  });
 }

@@ -1,4 +1,4 @@
-/** `/skep/v1/swarm/…`: Raft status, backup and restore. Extensions to Docker's API. */
+/** `/skep/v1/swarm/…`: the status of Raft and of the state, backup and restore. They extend Docker's API. */
 import type { Readable } from "node:stream";
 
 import type { FastifyInstance } from "fastify";
@@ -18,6 +18,7 @@ import { forward, isForwarded } from "../forwarding.js";
 import { queryText } from "../request-input.js";
 
 export function serveRaft(app: FastifyInstance, context: ApiContext): void {
+  serveState(app, context);
   const { host } = context;
 
   // Only the leader knows the replication progress of each member, so a follower forwards the
@@ -72,4 +73,19 @@ export function serveRaft(app: FastifyInstance, context: ApiContext): void {
 
 function hasLeader({ members }: RaftReport): boolean {
   return members.some(({ role }) => role === "leader");
+}
+
+/**
+ * `GET /skep/v1/state`: the sequence number and hash of this manager's state. Managers with the
+ * same sequence number must have the same hash, also after a restart.
+ */
+function serveState(app: FastifyInstance, context: ApiContext): void {
+  app.get(
+    "/skep/v1/state",
+    async () =>
+      await readCommitted(context, ({ sequence }, { store }) => ({
+        sequence,
+        stateHash: store.stateHash(),
+      })),
+  );
 }

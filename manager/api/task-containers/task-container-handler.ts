@@ -38,8 +38,7 @@ import { showTask } from "../tasks/core/show-task.js";
 import { checkConfined, ConfinedExecs, unprivilegedExec } from "./check-confined.js";
 import { accessAction } from "./core/access-action.js";
 import { formatExecId, parseExecId } from "./core/exec-id.js";
-import { findContainerTasks, onlyTask } from "./core/find-container-task.js";
-import { NoContainerError } from "./core/no-container-error.js";
+import { findContainerTasks, NoContainerError, onlyTask } from "./core/find-container-task.js";
 import { proxyToNode } from "./node-proxy.js";
 
 /**

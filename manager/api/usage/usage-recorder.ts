@@ -2,6 +2,7 @@
  * Asks all nodes for their usage periodically, from the first request for the history until a week
  * after the last: a cluster that is never watched pays nothing.
  */
+import { DAY_MS } from "../../../shared/core/time.js";
 import type { NodeReport, UsagePoint } from "../../../shared/docker-api/cluster-usage.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
@@ -12,7 +13,7 @@ import { UsageHistory } from "./core/usage-history.js";
 const FIRST_PERIOD_MS = 1_000;
 /** Shorter than agents keep an idle connection for tunnels. */
 const PERIOD_MS = 20_000;
-const UNWATCHED_MS = 7 * 24 * 3_600_000;
+const UNWATCHED_MS = 7 * DAY_MS;
 const NODES_AT_ONCE = 8;
 
 export class UsageRecorder {

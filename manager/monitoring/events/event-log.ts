@@ -10,8 +10,12 @@ import type { Task } from "../../../shared/model/task.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { CommittedBatch, StoreReader, StoreWatcher } from "../../store/store-access.js";
-import { auditEvent } from "./core/audit-event.js";
-import type { Attributes, ClusterEvent, EventContext } from "./core/cluster-event.js";
+import {
+  type Attributes,
+  auditEvent,
+  type ClusterEvent,
+  type EventContext,
+} from "./core/cluster-event.js";
 import { describeChange } from "./core/describe-change.js";
 import { leaderEvents } from "./core/object-events.js";
 import { accessEvent } from "./core/task-events.js";

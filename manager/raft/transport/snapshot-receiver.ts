@@ -1,5 +1,5 @@
 /** Receives snapshots from other managers, one at a time, each in one or more calls. */
-import { onAbort } from "../../../shared/async/signals.js";
+import { abortable } from "../../../shared/async/signals.js";
 import {
   PermissionDeniedError,
   TryAgainError,
@@ -31,11 +31,10 @@ export class SnapshotReceiver {
     this.#options.onHello(first.value.hello);
     const incoming = await this.#incomingFor(first.value);
     const call = incoming.attach();
-    const over = aborted(call.signal);
     try {
       stream.send({ kind: "have", pieces: incoming.receivedPieces });
       for (;;) {
-        const next = await Promise.race([over, parts.next()]);
+        const next = await abortable(parts.next(), call.signal);
         call.signal.throwIfAborted();
         if (next.done === true) return;
         admission.check();
@@ -75,16 +74,4 @@ export class SnapshotReceiver {
     this.#incoming = new IncomingSnapshot(begin, listener, this.#options.clock);
     return this.#incoming;
   }
-}
-
-/** Rejects with the signal's reason once it is aborted. */
-function aborted(signal: AbortSignal): Promise<never> {
-  const over = new Promise<never>((_resolve, reject) => {
-    onAbort(signal, () => {
-      reject(signal.reason as Error);
-    });
-  });
-  // The promise may not be awaited when it rejects.
-  over.catch(() => undefined);
-  return over;
 }

@@ -9,6 +9,7 @@ import { isIP } from "node:net";
 
 import * as x509 from "@peculiar/x509";
 
+import { HOUR_MS } from "../../../shared/core/time.js";
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import type { Cluster } from "../../../shared/model/cluster.js";
@@ -17,7 +18,7 @@ import { issuingRoot } from "./core/root-rotation.js";
 import { authorityKeyIdentifier, openSigner, pemOf } from "./signer.js";
 
 /** Certificates are backdated to tolerate clock skew between hosts. */
-const BACKDATED_MS = 3_600_000;
+const BACKDATED_MS = HOUR_MS;
 
 /** When a certificate is issued, and for how long. */
 interface Validity {

@@ -11,12 +11,13 @@ import {
 
 import * as x509 from "@peculiar/x509";
 
+import { DAY_MS } from "../../../shared/core/time.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { Authority } from "../../../shared/model/cluster.js";
 import { pemOf, signingAlgorithmOf } from "./signer.js";
 
 /** As Docker Swarm requires. */
-const MIN_LEFT_MS = 365 * 24 * 3_600_000;
+const MIN_LEFT_MS = 365 * DAY_MS;
 const MIN_RSA_BITS = 2_048;
 const WEAK_HASHES = ["MD5", "SHA-1"];
 

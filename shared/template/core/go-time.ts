@@ -1,5 +1,12 @@
 /** Go's `time.Duration` and `time.Time`, with the methods that templates call. */
-import { SECOND_NS } from "../../core/time.js";
+import {
+  goDuration,
+  HOUR_NS,
+  MINUTE_NS,
+  NS_PER_MS,
+  NS_PER_US,
+  SECOND_NS,
+} from "../../core/time.js";
 import { GoValue } from "./values.js";
 
 /** A method with arguments: `{{.CreatedAt.Format "2006-01-02"}}`. */
@@ -26,15 +33,15 @@ export class GoDuration extends GoValue {
       case "Nanoseconds":
         return this.number;
       case "Microseconds":
-        return Math.trunc(this.number / 1e3);
+        return Math.trunc(this.number / NS_PER_US);
       case "Milliseconds":
-        return Math.trunc(this.number / 1e6);
+        return Math.trunc(this.number / NS_PER_MS);
       case "Seconds":
         return this.number / SECOND_NS;
       case "Minutes":
-        return this.number / SECOND_NS / 60;
+        return this.number / MINUTE_NS;
       case "Hours":
-        return this.number / SECOND_NS / 3600;
+        return this.number / HOUR_NS;
       case "String":
         return this.toString();
       default:
@@ -42,20 +49,8 @@ export class GoDuration extends GoValue {
     }
   }
 
-  /** `1h0m0s`, `1.5s`, `20ms`; the largest unit below a second is used alone. */
   override toString(): string {
-    const size = Math.abs(this.number);
-    const sign = this.number < 0 ? "-" : "";
-    if (size === 0) return "0s";
-    if (size < 1e3) return `${sign}${size}ns`;
-    if (size < 1e6) return `${sign}${size / 1e3}µs`;
-    if (size < SECOND_NS) return `${sign}${size / 1e6}ms`;
-    const minutes = Math.floor(size / SECOND_NS / 60);
-    // Whole nanoseconds: a remainder of fractions would be inexact.
-    const seconds = (size - minutes * 60 * SECOND_NS) / SECOND_NS;
-    const hours = Math.floor(minutes / 60);
-    const larger = `${hours > 0 ? `${hours}h` : ""}${minutes > 0 ? `${minutes % 60}m` : ""}`;
-    return `${sign}${larger}${seconds}s`;
+    return goDuration(this.number);
   }
 
   toJSON(): number {

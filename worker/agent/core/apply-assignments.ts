@@ -9,6 +9,8 @@ import type {
 } from "../../../shared/model/assignment.js";
 import { compareFences, type Fence, LOWEST_FENCE } from "../../../shared/model/fence.js";
 import type { ServiceId, TaskId } from "../../../shared/model/ids.js";
+import { authsFor } from "../../../shared/model/registry-credential.js";
+import { registryOfImage } from "../../../shared/model/registry-host.js";
 import type { Task } from "../../../shared/model/task.js";
 import {
   addDependencies,
@@ -155,4 +157,16 @@ function withoutExcessTemplates(
   const dropped = new Set(spare.slice(0, Math.max(0, spare.length - MAX_UNUSED_TEMPLATES)));
   if (dropped.size === 0) return templates;
   return new Map([...templates].filter(([key]) => !dropped.has(key)));
+}
+
+/** Selects the registry credentials of a task from those that arrived with its assignment. */
+export function withRegistryAuths(
+  assignment: Assignment,
+  { registryCredentials = [] }: Pick<AssignmentSet, "registryCredentials">,
+): Assignment {
+  const { task, template } = assignment;
+  const registry = registryOfImage(template?.template.ContainerSpec?.Image ?? "");
+  const own = registryCredentials.filter(({ id }) => id === task.serviceId || id === registry);
+  const registryAuths = authsFor(registry, own);
+  return registryAuths.length === 0 ? assignment : { ...assignment, registryAuths };
 }

@@ -9,7 +9,6 @@ import * as packets from "dns-packet";
 
 import { Wakeup } from "../../../shared/async/wakeup.js";
 import type { Clock, Timer } from "../../../shared/ports/clock.js";
-import { ClientCounts } from "./core/client-counts.js";
 import { NameIndex } from "./core/dns-answers.js";
 import type { DnsState } from "./core/dns-state.js";
 import { Forwarder, LengthPrefixed, type Transport, withLength } from "./dns-forward.js";
@@ -241,5 +240,30 @@ function decodeQuery(message: Buffer): packets.DecodedPacket | undefined {
     return packet.type === "query" ? packet : undefined;
   } catch {
     return undefined; // not a DNS message
+  }
+}
+
+/** Counts what each client has open, up to a limit. */
+class ClientCounts {
+  readonly #max: number;
+  readonly #counts = new Map<string, number>();
+
+  /** @param max for each client */
+  constructor(max: number) {
+    this.#max = max;
+  }
+
+  /** @returns false, and counts nothing, if the client has reached the limit */
+  add(client: string): boolean {
+    const count = this.#counts.get(client) ?? 0;
+    if (count >= this.#max) return false;
+    this.#counts.set(client, count + 1);
+    return true;
+  }
+
+  remove(client: string): void {
+    const count = (this.#counts.get(client) ?? 0) - 1;
+    if (count > 0) this.#counts.set(client, count);
+    else this.#counts.delete(client);
   }
 }

@@ -4,6 +4,7 @@
  */
 import ipaddr from "ipaddr.js";
 
+import { NS_PER_MS } from "../../../../shared/core/time.js";
 import type {
   ConfigFileReference,
   ContainerSpec,
@@ -16,7 +17,7 @@ import { checkResolverNames } from "../../../../shared/model/resolver-names.js";
 import { parseImageReference } from "./image-reference.js";
 
 /** The engine's own minimum for the durations of a health check. */
-const HEALTH_TIME_MIN_NS = 1e6;
+const HEALTH_TIME_MIN_NS = NS_PER_MS;
 
 /** @throws InvalidArgumentError */
 export function checkContainer(container: ContainerSpec): void {

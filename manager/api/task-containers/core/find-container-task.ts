@@ -2,7 +2,7 @@
  * Finds the task that a user means where Docker expects a container: by slot (`web.1`, or
  * `agent.host1` for a global service), by the task's id, or by its container's name or id.
  */
-import { NotFoundError } from "../../../../shared/errors/cluster-error.js";
+import { ClusterError, NotFoundError } from "../../../../shared/errors/cluster-error.js";
 import type { TaskId } from "../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
@@ -78,4 +78,15 @@ function tasksOfSlotName(view: StoreView, name: string): readonly Task[] {
 function newestWithContainer(slot: Slot): Task | undefined {
   const isRunning = ({ status }: Task): boolean => status.state === "running";
   return slot.active.findLast(isRunning) ?? latestTask(slot) ?? slot.removing.at(-1);
+}
+
+/** A task that has no container yet, or none any more. */
+export class NoContainerError extends ClusterError {
+  readonly code = "not-found";
+
+  constructor(view: StoreView, task: Task) {
+    const { error, state } = task.status;
+    const reason = error === undefined || error === "" ? "" : `: ${error}`;
+    super(`task ${taskName(view, task)} has no container, its state is ${state}${reason}`);
+  }
 }

@@ -1,4 +1,5 @@
 /** CPU and memory of the last hour: of the cluster, of each node and of each service. */
+import { HOUR_MS } from "../../../../shared/core/time.js";
 import type {
   NodeReport,
   TaskUsage,
@@ -7,7 +8,7 @@ import type {
 import type { NodeId, TaskId } from "../../../../shared/model/ids.js";
 import type { StoreView } from "../../../store/core/view.js";
 
-const KEPT_MS = 3_600_000;
+const KEPT_MS = HOUR_MS;
 /** In place of the id of a node or a service. */
 export const WHOLE_CLUSTER = "";
 

@@ -1,4 +1,5 @@
 /** An event of the cluster, in the terms of `docker events`. */
+import type { AuditEntry } from "../../../../shared/model/audit-entry.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -44,4 +45,24 @@ export function difference(
   if (after === undefined || before === after) return {};
   const old: Attributes = before === undefined ? {} : { [`${name}.old`]: before };
   return { ...old, [`${name}.new`]: after };
+}
+
+/** Who made a change, as an event of its own: the events of objects say what has changed. */
+export function auditEvent(entry: AuditEntry): ClusterEvent {
+  const { action, address, fields, objectId, objectName, objectType, outcome, role } = entry;
+  return {
+    type: "audit",
+    action,
+    id: objectId,
+    attributes: {
+      name: objectName,
+      object: objectType,
+      by: entry.user,
+      ...(role !== "" && { role }),
+      ...(address !== "" && { address }),
+      ...(fields !== "" && { fields }),
+      ...(outcome !== "done" && { outcome }),
+    },
+    atMs: entry.atMs,
+  };
 }

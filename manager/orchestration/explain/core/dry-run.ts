@@ -3,6 +3,7 @@
  * a copy of the state, with agents that do what they are assigned and a clock that jumps to the
  * next timer. Each pass runs every component once, in the order in which store events reach them.
  */
+import { DAY_MS } from "../../../../shared/core/time.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
@@ -33,7 +34,7 @@ const TASK_READS_PER_PASS = 20;
 /** Upper bound on the length of the answer. */
 const STEPS_MAX = 500;
 /** A plan further ahead is unlikely to hold. */
-const HORIZON_MS = 7 * 24 * 3_600_000;
+const HORIZON_MS = 7 * DAY_MS;
 
 /** Modifies `simulation`. */
 export function dryRun(

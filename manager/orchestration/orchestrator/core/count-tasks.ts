@@ -1,11 +1,10 @@
-/** Counts the running, desired and completed tasks of a service. */
+/** Counts the running, desired and completed tasks of a service, as `service ls` shows them. */
 import type { ServiceStatus } from "../../../../shared/docker-api/service-spec.js";
 import { isJob, type Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
 
-/** Task counts of a service, as in `service ls`. */
 export function countTasks(view: StoreView, service: Service): ServiceStatus {
   const { ReplicatedJob: job, Replicated: replicated } = service.frame.Mode ?? {};
   if (isJob(service.frame)) {

@@ -1,10 +1,10 @@
 /** The cluster's orchestration settings, converted from the spec. */
-import { NS_PER_MS } from "../../../../shared/core/time.js";
+import { DAY_MS, NS_PER_MS } from "../../../../shared/core/time.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { DEFAULT_BACK_OFF, type RestartBackOff } from "./restart.js";
 
 /** SwarmKit's value. */
-export const ORPHANED_AFTER_MS = 24 * 3_600_000;
+export const ORPHANED_AFTER_MS = DAY_MS;
 /** Matches Docker's timeout of one minute. */
 const STOP_TIMEOUT_MS = 60_000;
 

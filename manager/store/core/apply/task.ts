@@ -133,8 +133,7 @@ function expectNode(task: Task, status: TaskStatus): void {
 type TaskFields = { -readonly [Field in keyof Task]-?: Task[Field] | undefined };
 
 /**
- * Copies of tasks.
- * A copy to change. Its fields are written out because the scheduler is measurably slower with a
+ * Makes a copy to change. Its fields are written out because the scheduler is measurably slower with a
  * spread (`npm run bench -- schedule`).
  */
 function copyTask(task: Task): { -readonly [Field in keyof Task]: Task[Field] } {

@@ -7,6 +7,7 @@
  * terminates: each move improves the spread by a whole number (`spread.ts`), and a node on which a
  * move failed is not tried again.
  */
+import { HOUR_MS } from "../../../../../shared/core/time.js";
 import type { NodeId } from "../../../../../shared/model/ids.js";
 import { type Node, nodeAvailability } from "../../../../../shared/model/node.js";
 import type { RebalanceProgress } from "../../../../../shared/model/service.js";
@@ -38,7 +39,7 @@ const NOTHING: RebalancePlan = { actions: [], affectedSlots: new Set() };
 /** Limit per plan with unlimited parallelism: running tasks trigger the next plan. */
 const MOVES_PER_PLAN = 100;
 /** How long an automatic rebalance avoids a node on which a move failed. */
-const AVOIDED_MS = 3_600_000;
+const AVOIDED_MS = HOUR_MS;
 
 /** @param slots the held slots that stay */
 export function planRebalance(
