@@ -36,7 +36,7 @@ interface SteadyState {
 
 export async function benchAgents(progress: Progress): Promise<Report> {
   const folder = mkdtempSync(join(tmpdir(), "skep-agents-"));
-  // In memory if possible: a thousand hosts would not share one disk.
+  // The folder is in memory if possible: a thousand hosts would not share one disk.
   const memory = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
   const agents = mkdtempSync(join(memory, "skep-agents-"));
   const manager = await ManagerProcess.create(folder);

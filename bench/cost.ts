@@ -5,7 +5,7 @@ import { type Part, processorSeconds } from "./cost/host-usage.js";
 import { MeasuredService, type Networking, NETWORKINGS, TASKS } from "./cost/measured-service.js";
 import type { Figure, Progress, Report } from "./report.js";
 
-/** For what follows the last container: names, statuses, removals. */
+/** The wait for what follows the last container: names, statuses, removals. */
 const SETTLE_MS = 3_000;
 const START_TARGETS_S: Partial<Record<Networking, number>> = { plain: 0.04, published: 0.08 };
 

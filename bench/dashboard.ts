@@ -20,7 +20,7 @@ const LOADS = 5;
 const CHANGES = 200;
 const CHANGE_EVERY_MS = 100;
 
-/** In the page. A frame is on the screen when the next one begins. */
+/** This script runs in the page. A frame is on the screen when the next one begins. */
 const PROBE = `window.probe = { framesMs: [] };
 let before = {};
 requestAnimationFrame(function onFrame() {
@@ -90,7 +90,7 @@ async function loadRepeatedly(browser: Browser, url: string, progress: Progress)
   return loads;
 }
 
-/** With an empty cache. */
+/** Opens the map with an empty cache. */
 async function openMap(browser: Browser, url: string): Promise<Page> {
   const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
   await page.addInitScript(PROBE);

@@ -49,7 +49,7 @@ export class HostContainers {
     return this.#endedAtMs;
   }
 
-  /** Sorted by start time. */
+  /** The containers, sorted by start time. */
   get running(): readonly HostContainer[] {
     return [...this.#running.values()].sort((a, b) => a.startedAtMs - b.startedAtMs);
   }

@@ -14,7 +14,7 @@ import { loseSwarmHost } from "./recover/swarm-loss.js";
 import { WorkerLoss, type WorkerRound } from "./recover/worker-loss.js";
 import { type Figure, median, type Progress, type Report } from "./report.js";
 
-/** Enough hosts that none is lost often enough to count as flapping. */
+/** With this many hosts, none is lost often enough to count as flapping. */
 const HOSTS = 5;
 const MANAGERS = 3;
 const ROUNDS = 20;

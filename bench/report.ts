@@ -4,11 +4,11 @@ import { cpus, release, totalmem } from "node:os";
 /** Written to standard error, so that standard output has the report only. */
 export type Progress = (line: string) => void;
 
-/** Of the managers' logs and snapshots. */
+/** How the managers store their logs and snapshots. */
 export type Storage = "plain" | "encrypted";
 
 export interface Figure {
-  /** As in the tables of `docs/benchmarks.md`. */
+  /** The name in the tables of `docs/benchmarks.md`. */
   readonly name: string;
   readonly value: number;
   readonly unit: "ms" | "s" | "us" | "x" | "/s" | "MB" | "B" | "%" | "count";

@@ -62,7 +62,7 @@ export async function benchShells(progress: Progress): Promise<Report> {
   }
 }
 
-/** Or its end, which fails the benchmark later. */
+/** Waits for the client's first output, or for its end, which fails the benchmark later. */
 async function firstOutput(client: ChildProcess): Promise<void> {
   assert(client.stdout !== null, "the output is a pipe");
   const signal = AbortSignal.timeout(START_LIMIT_MS);

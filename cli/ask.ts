@@ -12,7 +12,7 @@ export function askAtTerminal(interrupted: AbortSignal): CommandContext["ask"] {
     if (!input.isTTY) throw new UsageError(`cannot ask for "${question}" without a terminal`);
     const hidden = new Writable({ write: (_chunk, _encoding, done) => done() });
     const output = echo === "hidden" ? hidden : stderr;
-    // As a terminal, which turns off the kernel's own echo, before the user can type an answer.
+    // In terminal mode, the kernel's own echo is turned off before the user can type an answer.
     const lines = createInterface({ input, output, terminal: true });
     stderr.write(`${question}: `);
     try {

@@ -55,7 +55,7 @@ export interface CommandGroup {
   readonly kind: "group";
   readonly name: string;
   readonly summary: string;
-  /** For a line whose first word is no subcommand: `skep client-cert alice`. */
+  /** The verb for a line whose first word is no subcommand: `skep client-cert alice`. */
   readonly impliedVerb?: string;
   load(): Promise<readonly Subcommand[]>;
 }

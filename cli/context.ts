@@ -33,7 +33,7 @@ export interface InputStream {
    * @returns a function that restores the terminal
    */
   startRawMode(): () => void;
-  /** Of the terminal on standard output; undefined without one. */
+  /** The size of the terminal on standard output; undefined without one. */
   windowSize(): WindowSize | undefined;
   /** @returns a function that ends it */
   onResize(listener: () => void): () => void;

@@ -18,9 +18,9 @@ const FILE_MODE = 0o600;
 export interface OutputFile {
   /** False for the standard output, a device or a pipe: no other file belongs next to it. */
   readonly isRegular: boolean;
-  /** For messages, which must not become part of the content. */
+  /** The stream for messages, which must not become part of the content. */
   readonly messages: OutputStream;
-  /** Also prints the size. A regular file is replaced only by complete content. */
+  /** Writes the content and prints its size. A regular file is replaced only by complete content. */
   write(content: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
@@ -71,7 +71,7 @@ async function replace(path: string, content: AsyncIterable<Uint8Array>): Promis
   await syncFolder(dirname(path));
 }
 
-/** Also of a link to a file that does not exist yet. `stat` has refused loops. */
+/** Follows links, even to a file that does not exist yet. `stat` has refused loops. */
 async function linkTarget(path: string): Promise<string> {
   const target = await readlink(path).catch(() => undefined);
   if (target === undefined) return path;

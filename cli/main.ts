@@ -18,7 +18,7 @@ const COLUMNS_WITHOUT_TERMINAL = 80;
 /** Twice the size of the largest config, for which the daemon has a better message. */
 const INPUT_BYTES_MAX = 2 * 1000 * 1024;
 
-/** Not `process.stdin.fd`, whose stream would make reads fail that have to wait. */
+/** The stream of `process.stdin.fd` would make reads fail that have to wait. */
 const STDIN_FD = 0;
 
 /** Each request listens until its connection is idle again, and a deployment sends many at once. */

@@ -8,7 +8,7 @@ const FAILURES = {
   missing: (error: unknown): boolean =>
     error instanceof DaemonResponseError && error.httpStatus === HTTP_NOT_FOUND,
   refused: (error: unknown): boolean => error instanceof DaemonResponseError,
-  /** Also if the daemon cannot be reached. */
+  /** This includes a daemon that cannot be reached. */
   failed: (error: unknown): boolean => error instanceof ClusterError,
 };
 

@@ -83,7 +83,7 @@ export class Manager implements ApiManager {
   readonly #closing = new AbortController();
   #started = false;
   #knownManagers = "";
-  /** Of the current term, or of the last one. */
+  /** The loops of the current term, or of the last one. */
   #taskLoops: TaskLoops | undefined;
 
   /**

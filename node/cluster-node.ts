@@ -111,7 +111,7 @@ export class ClusterNode {
       requestRenewal: (request) => this.#client.requestRenewal(request),
       random: options.random.fork("root"),
     });
-    // Not `founding`: a node that is promoted again joins the cluster instead of creating another.
+    // `founding` is dropped: a node that is promoted again joins the cluster instead of creating another.
     const { founding: _founding, ...roleOptions } = options;
     this.#role = new ManagerRole({
       ...roleOptions,

@@ -162,7 +162,7 @@ export class Skepd {
   }
 }
 
-/** On both sockets if systemd opened another one than `--socket` names. */
+/** Listens on both sockets if systemd opened another one than `--socket` names. */
 async function listen(
   api: ApiServer,
   { activatedSocket, socketPath }: SkepdOptions,

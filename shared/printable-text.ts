@@ -12,7 +12,7 @@ export function printable(text: string): string {
   return text.replace(CONTROLS, escaped);
 }
 
-/** As `printable`, but keeps line ends and tabs. */
+/** Works as `printable`, but keeps line ends and tabs. */
 export function printableLines(text: string): string {
   return text.replace(CONTROLS_IN_LINES, escaped);
 }

@@ -2,7 +2,7 @@
 
 export const REGISTRY_AUTH_HEADER = "x-registry-auth";
 
-/** With padding, which Node omits: without it, engines ignore the credential and report nothing. */
+/** Adds the padding that Node omits: without it, engines ignore the credential and report nothing. */
 export function encodeRegistryAuth(json: string): string {
   return Buffer.from(json).toString("base64").replaceAll("+", "-").replaceAll("/", "_");
 }

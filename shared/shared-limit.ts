@@ -5,7 +5,7 @@
  */
 export class SharedLimit {
   readonly #max: number;
-  /** By the function that ends it, oldest first. */
+  /** The size of each occupation, by the function that ends it. The oldest comes first. */
   readonly #occupied = new Map<() => void, number>();
   #total = 0;
 

@@ -1,4 +1,4 @@
-/** Far more than any event or progress report of an engine. */
+/** This is far more than any event or progress report of an engine. */
 const LINE_LENGTH_MAX = 16 * 1024 * 1024;
 
 /**

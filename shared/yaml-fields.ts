@@ -20,7 +20,7 @@ import { isNestedTooDeeply } from "./yaml-nesting.js";
 
 export interface Field {
   readonly key: string;
-  /** From 1. */
+  /** Lines are counted from 1. */
   readonly line: number;
   /** A single text for `key: text`. */
   readonly value: string | readonly string[];

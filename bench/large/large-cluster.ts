@@ -22,7 +22,7 @@ export class LargeCluster implements AsyncDisposable {
   readonly manager: ManagerProcess;
   readonly #fleets = new Fleets();
   readonly #managerFolder: string;
-  /** In memory if possible, because real hosts have a disk each. */
+  /** The folder is in memory if possible, because real hosts have a disk each. */
   readonly #agentsFolder = mkdtempSync(
     join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "skep-large-"),
   );

@@ -57,7 +57,7 @@ export interface PathRatios {
   readonly vip: number;
   readonly overlay: number;
   readonly underlayGbitS: number;
-  /** With the hand-written rules, in the same rounds. */
+  /** The rates with the hand-written rules, in the same rounds. */
   readonly byHand: { readonly ingressRemote: number; readonly overlay: number };
 }
 

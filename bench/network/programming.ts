@@ -92,7 +92,7 @@ async function timeToApply(network: HostNetwork, desired: NodeNetworks): Promise
   return performance.now() - begunMs;
 }
 
-/** They are opened in the background, and would take processor time from the changes. */
+/** The sockets open in the background, and would take processor time from the changes. */
 async function waitForDnsSockets(namespaces: readonly string[]): Promise<void> {
   for (const namespace of namespaces) {
     while (!runInside(namespace, ["nft", "list", "tables"]).includes("skep_dns"))

@@ -14,9 +14,9 @@ const LIMIT_MS = 120_000;
 const POLL_EVERY_MS = 20;
 
 export interface UpdateRound {
-  /** From the request to the end of the last old container and the start of the last new one. */
+  /** The time from the request to the end of the last old container and the start of the last new one. */
   readonly replacedS: number;
-  /** From the request to the update status `completed`, which includes the monitor period. */
+  /** The time from the request to the update status `completed`, which includes the monitor period. */
   readonly completedS: number;
 }
 

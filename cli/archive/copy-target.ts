@@ -4,7 +4,7 @@ import { posix } from "node:path";
 import { BadValueError } from "../errors.js";
 
 export interface CopySource {
-  /** Without `/.` at its end. */
+  /** The path, without `/.` at its end. */
   readonly path: string;
   readonly kind: "directory" | "other";
   /** `contents`: the path ended with `/.` */
@@ -12,7 +12,7 @@ export interface CopySource {
 }
 
 export interface CopyDestination {
-  /** As the user wrote it. */
+  /** The path as the user wrote it. */
   readonly path: string;
   readonly kind: "absent" | "directory" | "other";
 }

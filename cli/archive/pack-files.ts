@@ -47,7 +47,7 @@ async function* packContent(path: string, entry: TarEntry): AsyncIterable<Buffer
   yield encodeHeader(entry);
   let bytes = 0;
   if (size > 0) {
-    // Up to the size in the header: the file may be growing.
+    // Reading goes up to the size in the header: the file may be growing.
     const options = { highWaterMark: READ_BYTES, end: size - 1 };
     for await (const chunk of createReadStream(path, options) as AsyncIterable<Buffer>) {
       bytes += chunk.length;

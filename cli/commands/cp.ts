@@ -19,7 +19,7 @@ import { toggle } from "../flags/numbers.js";
 import { containerReference } from "./task-reference.js";
 
 const TAR = "application/x-tar";
-/** In the mode of Go's `os.FileMode`. */
+/** These bits are in the mode of Go's `os.FileMode`. */
 const GO_DIRECTORY = 2 ** 31;
 const GO_SYMBOLIC_LINK = 2 ** 27;
 

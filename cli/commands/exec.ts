@@ -86,7 +86,7 @@ export const execCommand = defineCommand({
 });
 
 interface Streams {
-  /** Of the exec instance. */
+  /** The API path of the exec instance. */
   readonly path: string;
   readonly interactive: boolean;
   readonly tty: boolean;

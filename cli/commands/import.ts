@@ -8,7 +8,7 @@ import { type FlagSet, list, repeatable, single, text } from "../flags/flag.js";
 import { toggle } from "../flags/numbers.js";
 
 const ORDERS = ["start-first", "stop-first"] as const;
-/** As for the deployment of a stack. */
+/** The same limit applies to the deployment of a stack. */
 const TIMEOUT_MS = 600_000;
 
 const FLAGS = {

@@ -12,7 +12,7 @@ import { drawScreen, type ScreenLine } from "../top/draw-screen.js";
 
 /** Long enough that reading the usage costs the engines little. */
 const PERIOD_MS = 2_000;
-/** Until the first rates. */
+/** The time until the first rates. */
 const FIRST_PERIOD_MS = 1_000;
 
 const ENTER_SCREEN = "\u001B[?1049h\u001B[?25l";
@@ -62,7 +62,7 @@ class Console {
     this.#rows = usageRows(undefined, usage);
   }
 
-  /** Until the user quits. */
+  /** Runs until the user quits. */
   async run(): Promise<void> {
     const { clock, input, interrupted } = this.#context;
     const quit = new AbortController();

@@ -50,7 +50,7 @@ export interface ClientOptions {
   readonly signal: AbortSignal;
   /** Called before the first request to a unix socket. */
   readonly waitForSocket?: (path: string) => Promise<void>;
-  /** For connections with TLS or through SSH. */
+  /** The options for connections with TLS or through SSH. */
   readonly connection?: ConnectionOptions;
 }
 
@@ -120,7 +120,7 @@ export class Client {
     return { headers: response.headers, content: this.#chunksOf(response, signal) };
   }
 
-  /** Only the headers. @throws as `call` */
+  /** Requests only the headers. @throws as `call` */
   async head(path: string, query: Query): Promise<IncomingHttpHeaders> {
     const signal = this.#signal;
     const response = await this.#send("HEAD", path, { signal, query });
@@ -211,7 +211,7 @@ export class Client {
     const body = options.body === undefined ? undefined : JSON.stringify(options.body);
     const { target } = this.#endpoint;
     if (target.kind === "unix") {
-      // Before the request, because a streamed body cannot be sent twice.
+      // The wait comes before the request, because a streamed body cannot be sent twice.
       await (this.#socketWait ??= this.#waitForSocket?.(target.socketPath));
     }
     return await new Promise((resolve, reject) => {
@@ -300,7 +300,7 @@ function errorMessageOf(text: string, response: IncomingMessage): string {
     const { message } = JSON.parse(text) as { message?: unknown };
     if (typeof message === "string" && message.trim() !== "") return message.trim();
   } catch {
-    // Not JSON: the text itself is the message.
+    // The body is not JSON, so the text itself is the message.
   }
   return text.trim() === "" ? (response.statusMessage ?? "no reason given") : text.trim();
 }

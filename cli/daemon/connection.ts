@@ -30,7 +30,7 @@ export class Connector {
     this.#options = options;
   }
 
-  /** For requests: keeps idle connections, because a progress display polls several times a second. */
+  /** The agent keeps idle connections, because a progress display polls several times a second. */
   agent(): Agent {
     const agent = new Agent({ keepAlive: true });
     const isDirect = this.#target.kind === "unix" || this.#target.kind === "tcp";
@@ -62,7 +62,7 @@ export class Connector {
   }
 }
 
-/** As for `docker`: `ca.pem`, `cert.pem` and `key.pem` in `DOCKER_CERT_PATH`. */
+/** Reads the same files as `docker`: `ca.pem`, `cert.pem` and `key.pem` in `DOCKER_CERT_PATH`. */
 function readCertificates({ env, readFile }: ConnectionOptions): Certificates {
   const folder = env["DOCKER_CERT_PATH"] || `${env["HOME"] ?? ""}/.docker`;
   const read = (name: string): string =>

@@ -10,7 +10,7 @@ const DEFAULT_TCP_PORT = 2375;
 const DEFAULT_TLS_PORT = 2376;
 
 export interface Endpoint {
-  /** As given by the user, for messages. */
+  /** The address as given by the user, for messages. */
   readonly address: string;
   readonly target: Target;
 }
@@ -25,7 +25,7 @@ export interface SshTarget {
   readonly host: string;
   readonly port?: number;
   readonly user?: string;
-  /** On the other host; absent: the one that `skep` uses there. */
+  /** The socket on the other host. If it is absent, it is the one that `skep` uses there. */
   readonly socketPath?: string;
 }
 

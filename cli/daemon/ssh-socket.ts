@@ -9,7 +9,7 @@ import { text } from "node:stream/consumers";
 import { SshError } from "../errors.js";
 import type { Environment, SshTarget } from "./endpoint.js";
 
-/** As `docker`. */
+/** `docker` has the same timeout. */
 const CONNECT_TIMEOUT_S = 30;
 
 export class SshSocket extends Duplex {

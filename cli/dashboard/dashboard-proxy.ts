@@ -105,7 +105,7 @@ export class DashboardProxy implements Disposable {
   }
 }
 
-/** Without `Origin`: a manager refuses pages of other sites, and does not know this one. */
+/** Removes `Origin`: a manager refuses pages of other sites, and does not know this one. */
 function asOwn({ origin: _, ...headers }: OutgoingHttpHeaders): OutgoingHttpHeaders {
   return { ...headers, "user-agent": USER_AGENT };
 }

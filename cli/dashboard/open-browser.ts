@@ -6,7 +6,7 @@ import { join } from "node:path";
 
 import type { Environment } from "../daemon/endpoint.js";
 
-/** Through a private file that leads there, because all users can read the arguments of a program. */
+/** The browser gets a private file that leads to `url`, because all users can read its arguments. */
 export function openBrowser(url: string, env: Environment): void {
   const program = env["BROWSER"] ?? desktopOpener(env);
   if (!program) return;

@@ -20,7 +20,7 @@ export interface ParsedLine<F extends FlagSet> {
 export interface LineGrammar<F extends FlagSet> {
   readonly flags: F;
   readonly flagPosition: FlagPosition;
-  /** As typed by the user (`skep service create`), for messages. */
+  /** The command as typed by the user (`skep service create`), for messages. */
   readonly commandPath: string;
 }
 

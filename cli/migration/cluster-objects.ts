@@ -16,15 +16,15 @@ import { withNamedReferences } from "./named-references.js";
 import { networkSettings } from "./network-settings.js";
 
 export interface NamedService {
-  /** As the daemon returned it, for later changes. */
+  /** The service as the daemon returned it, for later changes. */
   readonly service: Service;
-  /** With names instead of ids. */
+  /** The spec, with names instead of ids. */
   readonly spec: ServiceSpec;
 }
 
 export interface ClusterObjects {
   readonly services: readonly NamedService[];
-  /** As requests that create them; without the ingress network. */
+  /** The requests that create the networks, except the ingress network. */
   readonly networks: readonly NetworkCreateRequest[];
   readonly secrets: readonly Secret[];
   readonly configs: readonly Config[];

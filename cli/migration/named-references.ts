@@ -8,7 +8,7 @@ import type { NetworkAttachmentConfig } from "../../shared/docker-api/task-spec.
 import { isJob } from "../../shared/model/service.js";
 import { omitUndefined } from "../omit-undefined.js";
 
-/** By id. */
+/** The names of objects, by id. */
 export interface ObjectNames {
   readonly networks: ReadonlyMap<string, string>;
   readonly secrets: ReadonlyMap<string, string>;

@@ -21,7 +21,7 @@ export interface NetworkSurroundings {
   readonly swarm: Pick<ClusterInfo, "DefaultAddrPool" | "SubnetSize"> | undefined;
 }
 
-/** Without subnets that the cluster assigned: the other cluster assigns its own. */
+/** Leaves out subnets that the cluster assigned: the other cluster assigns its own. */
 export function networkSettings(
   network: Network,
   surroundings: NetworkSurroundings,

@@ -21,7 +21,7 @@ export function inspectService(client: Client, reference: string): Promise<Servi
 }
 
 export interface ServiceUpdate {
-  /** As read before the update: the daemon rejects the update if the service has changed since. */
+  /** The service as read before the update: the daemon rejects the update if the service has changed since. */
   readonly before: Service;
   readonly spec: ServiceSpec;
   readonly rollback?: "previous";

@@ -50,7 +50,7 @@ export async function pinImage(
   return kept;
 }
 
-/** With the digest and platforms of `before`, if that has the same image; otherwise `task` itself. */
+/** Takes over the digest and platforms of `before` if that has the same image. */
 export function withFormerDigest(task: TaskSpec, before: TaskSpec | undefined): TaskSpec {
   const former = before?.ContainerSpec?.Image ?? "";
   if (!former.startsWith(`${task.ContainerSpec?.Image ?? ""}@`)) return task;

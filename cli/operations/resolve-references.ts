@@ -20,7 +20,7 @@ export async function networkId(client: Client, reference: string): Promise<stri
   return network.Id;
 }
 
-/** Sorted by id, so that reordering the flags does not change the spec. */
+/** The result is sorted by id, so that reordering the flags does not change the spec. */
 export async function resolveNetworks(
   client: Client,
   attachments: readonly NetworkAttachmentConfig[],

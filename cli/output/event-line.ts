@@ -3,7 +3,7 @@ import { MINUTE_MS, NS_PER_MS } from "../../shared/core/time.js";
 import type { EventMessage } from "../../shared/docker-api/events.js";
 
 const NS_DIGITS = 9;
-/** As in `2026-01-31T10:00:00`. */
+/** The length of `2026-01-31T10:00:00`. */
 const SECONDS_LENGTH = 19;
 
 /** Converts an event, as the daemon sent it, to a line of output. */

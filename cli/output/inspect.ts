@@ -16,7 +16,7 @@ export interface Inspection {
   readonly references: readonly string[];
   /** Returns the response body as received. */
   readonly fetch: (reference: string) => Promise<string>;
-  /** Its name in `template/go-types.ts`, for templates. */
+  /** The object's type in `template/go-types.ts`, for templates. */
   readonly type: "Config" | "Network" | "Node" | "Secret" | "Service" | "Swarm";
   /** Undefined if `--pretty` is not supported. */
   readonly renderPage?: (answer: string) => Promise<string>;

@@ -22,7 +22,7 @@ const SPACE = 0x20;
 
 export class LogLineFormatter {
   readonly #options: LogLineOptions;
-  /** By details: those of a task's lines are usually the same. */
+  /** The prefixes by the details of a line, which are usually the same for all lines of a task. */
   readonly #prefixes = new Map<string, string>();
 
   constructor(options: LogLineOptions) {

@@ -74,7 +74,7 @@ export async function deployFiles(
       const Except = stack.services.map((service) => service.spec.Name);
       await client.call("POST", `/skep/v1${path}/rotate`, { body: { Data: spec.Data, Except } });
     }
-    // For its labels.
+    // The object is read for its labels.
     const { ID: id, Version } = await client.call<Secret | Config>("GET", path);
     const query = { version: Version.Index };
     await client.call("POST", `/${kind}s/${id}/update`, { query, body: spec });

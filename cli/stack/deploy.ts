@@ -15,7 +15,7 @@ import { ServiceDeployer } from "./service-deployer.js";
 import { type ServiceRequest, type StackSpec, stackSpec } from "./specs/stack-spec.js";
 import { findStackObjects } from "./stack-objects.js";
 
-/** As long as Kubernetes waits for the progress of a deployment. */
+/** The timeout is as long as Kubernetes waits for the progress of a deployment. */
 const TIMEOUT_MS = 600_000;
 
 interface Deployment {

@@ -89,7 +89,7 @@ function readDifferently(found: EnvironmentEntries, text: string): string[] {
   return [...found.keys()].filter((name) => raw.get(name) !== found.get(name));
 }
 
-/** Without the values, which may be passwords. */
+/** The text omits the values, which may be passwords. */
 function difference(name: string, path: string): string {
   return `${name} in ${shownPath(path)} has another value than with \`docker stack\`, which keeps quotes, comments and $ as they are (\`format: raw\` does the same)`;
 }

@@ -30,7 +30,7 @@ const STDIN = "-";
 const PROJECT_NAME = "COMPOSE_PROJECT_NAME";
 
 export interface FileSource {
-  /** As given by the user; `-` is the standard input. */
+  /** The paths as given by the user; `-` is the standard input. */
   readonly files: readonly string[];
   /** Undefined takes the `name` of the files. */
   readonly stackName: string | undefined;
@@ -41,11 +41,11 @@ export interface FileSource {
 }
 
 export interface LoadedFiles {
-  /** In canonical form. */
+  /** The merged files, in canonical form. */
   readonly root: MapNode;
   /** Those of the environment, and of the `.env` file for what it does not set. */
   readonly variables: Variables;
-  /** Those that are active. */
+  /** The active profiles. */
   readonly profiles: readonly string[];
   readonly problems: Problems;
 }

@@ -28,11 +28,11 @@ import {
   type YamlNode,
 } from "./core/yaml-tree.js";
 
-/** As much as the API accepts in a request. */
+/** A file may have as much as the API accepts in a request. */
 const TEXT_LENGTH_MAX = 4 * 2 ** 20;
 /** Including the expanded anchors; the largest public stack files have a few thousand. */
 const VALUES_MAX = 200_000;
-/** Of all values and keys, including the expanded anchors. */
+/** The total length of all values and keys, including the expanded anchors. */
 const CHARACTERS_MAX = 4 * TEXT_LENGTH_MAX;
 const DEPTH_MAX = 100;
 

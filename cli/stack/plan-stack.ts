@@ -22,7 +22,7 @@ export interface StackChanges {
   readonly stack: StackSpec;
   /** Services that the deployment removes. */
   readonly unused: readonly Service[];
-  /** Those that do not exist yet. */
+  /** The networks that do not exist yet. */
   readonly networks: readonly NetworkCreateRequest[];
 }
 

@@ -6,11 +6,11 @@ import { type FileSource, loadFiles } from "./load-files.js";
 import { type ComposeFile, composeFile } from "./schema/compose-file.js";
 
 export interface Project {
-  /** In canonical form, for its positions and for printing. */
+  /** The merged files in canonical form, for its positions and for printing. */
   readonly root: MapNode;
   readonly model: ComposeFile;
   readonly variables: Variables;
-  /** With file and line. */
+  /** Each warning comes with file and line. */
   readonly warnings: readonly string[];
 }
 

@@ -5,7 +5,7 @@ import type { FileFlags } from "./file-flags.js";
 import type { FileSource } from "./load-files.js";
 import { loadProject, type Project } from "./project.js";
 
-/** In the order in which Compose looks for them. */
+/** The names are in the order in which Compose looks for them. */
 const DEFAULT_FILES = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 
 /** Prints the warnings. @throws UsageError without a file, ComposeFileError */

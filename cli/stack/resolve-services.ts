@@ -7,7 +7,7 @@ import {
 } from "../operations/resolve-references.js";
 import type { ServiceRequest, StackService } from "./specs/stack-spec.js";
 
-/** For a dry run, which finds them by their names: some do not exist yet. */
+/** A dry run finds objects by their names, because some do not exist yet. */
 export const NAMES_AS_IDS: FindIds = (_kind, names) =>
   Promise.resolve(new Map(names.map((name) => [name, name])));
 

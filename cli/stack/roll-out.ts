@@ -163,7 +163,7 @@ class Rollout {
   }
 }
 
-/** By id of the service. */
+/** The observations are keyed by id of the service. */
 async function observeServices(
   client: Client,
   stack: string | undefined,

@@ -16,7 +16,7 @@ import { requestedImage } from "./specs/image-name.js";
 import { IMAGE_LABEL } from "./specs/stack-names.js";
 
 export interface DeployerOptions {
-  /** Of the stack. */
+  /** The services of the stack. */
   readonly existing: readonly Service[];
   readonly resolveImage: ImageResolution;
   readonly registryAuth: "sent" | "omitted";
@@ -25,7 +25,7 @@ export interface DeployerOptions {
 export class ServiceDeployer {
   readonly #context: CommandContext;
   readonly #options: DeployerOptions;
-  /** By name of the service. Looked up once, so that the deployment has the digest of its plan. */
+  /** The templates by service name. They are looked up once, so the deployment has its plan's digest. */
   readonly #pinned = new Map<string | undefined, TaskSpec>();
 
   constructor(context: CommandContext, options: DeployerOptions) {
@@ -33,7 +33,7 @@ export class ServiceDeployer {
     this.#options = options;
   }
 
-  /** Its warnings are not printed: the plan had them. */
+  /** Deploys a service without printing its warnings, which the plan has shown. */
   async deploy(
     spec: ServiceSpec,
     step: Pick<ServiceStep, "Do" | "Forced">,

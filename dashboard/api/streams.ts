@@ -1,7 +1,7 @@
 /** Reads the API's endless responses as lines. */
 
 const MULTIPLEXED = "application/vnd.docker.multiplexed-stream";
-/** Of Docker's frames: stream, three zeros, length. */
+/** The header of Docker's frames: stream, three zeros, length. */
 const HEADER_BYTES = 8;
 
 /** The complete lines of each piece that arrives. */

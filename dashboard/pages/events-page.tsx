@@ -13,7 +13,7 @@ import type { ClusterProps } from "../state/cluster.js";
 import type { Health } from "../state/health.js";
 
 const TYPES = { "": "All", node: "Nodes", service: "Services", task: "Tasks", audit: "Users" };
-/** As many as a manager keeps. */
+/** The page keeps as many as a manager keeps. */
 const EVENTS_KEPT = 10_000;
 const COLUMNS = 60;
 

@@ -37,7 +37,7 @@ export function ServiceList({ services }: { readonly services: readonly ServiceS
   );
 }
 
-/** Those that have ended come last. */
+/** Tasks that have ended come last. */
 export function TaskList({
   cluster,
   tasks,

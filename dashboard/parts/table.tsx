@@ -8,7 +8,7 @@ interface TableProps<Row> {
   /** What the rows are, in the plural. */
   readonly label: string;
   readonly rows: readonly Row[];
-  /** By heading. */
+  /** The columns, by heading. */
   readonly columns: Readonly<Record<string, (row: Row) => ComponentChildren>>;
 }
 

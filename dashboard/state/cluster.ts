@@ -59,7 +59,7 @@ export class Cluster {
   /** All tasks have arrived. */
   isComplete = false;
   #role: ClientRole = "viewer";
-  /** By the ids of nodes and services. */
+  /** The tasks, by the ids of nodes and services. */
   readonly #tasksOf = new Map<string, Collection<TaskSummary>>();
 
   /** Id of its node. */

@@ -9,5 +9,5 @@ export const DRAIN_DEADLINE_MINUTES = 10;
 /** Then an instance is terminated in any case. It includes the time until a manager notices. */
 export const HOOK_TIMEOUT_MINUTES = 15;
 
-/** Of all backups: their bucket keeps former versions. */
+/** All backups have this name; their bucket keeps former versions. */
 export const BACKUP_NAME = "skep.backup";

@@ -8,7 +8,7 @@ import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { SKEPD } from "../lab/built-programs.js";
 import { DemoFailure } from "./demo-failure.js";
 
-/** Enough to show why the daemon exited. */
+/** So many lines are enough to show why the daemon exited. */
 const TAIL_LINES = 15;
 
 /** Calls take milliseconds; the timeout is for a daemon that hangs. */
@@ -21,7 +21,7 @@ export type DaemonEngine =
 export interface DaemonOptions {
   /** Hostname in the cluster. */
   readonly name: string;
-  /** For state, socket and log. */
+  /** The folder of the daemon's state, socket and log. */
   readonly folder: string;
   readonly engine: DaemonEngine;
   readonly signal: AbortSignal;

@@ -18,7 +18,7 @@ export class ImageUnavailable extends Error {}
 /** Small images that are often present. */
 const COMMON_IMAGES = ["busybox:latest", IMAGE, "alpine:latest"];
 const PULLED_IMAGE = "busybox:latest";
-/** Enough for 2 MB on a slow connection. */
+/** The timeout is enough for 2 MB on a slow connection. */
 const PULL_TIMEOUT_MS = 30_000;
 
 /** @throws ImageUnavailable no candidate works. */
@@ -57,7 +57,7 @@ async function pull(docker: Docker, signal: AbortSignal): Promise<boolean> {
   }
 }
 
-/** From this machine's busybox, or from Debian's. */
+/** Builds the image from this machine's busybox, or from Debian's. */
 async function buildImage(docker: Docker, socket: string): Promise<boolean> {
   try {
     await ensureImage(socket);

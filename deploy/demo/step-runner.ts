@@ -30,7 +30,7 @@ export class StepRunner {
     for (const step of steps) await this.#runStep(step, stage);
   }
 
-  /** On a terminal, also shows the step in progress. */
+  /** Runs a step. On a terminal, it also shows the step in progress. */
   async #runStep({ doing, done, act }: DemoStep, stage: DemoContext): Promise<void> {
     const beganMs = this.#clock.nowMs();
     if (this.#stream.isTTY) this.#stream.write(`${"…".padStart(TIME_WIDTH)}  ${doing}`);

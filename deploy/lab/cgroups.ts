@@ -19,7 +19,7 @@ import { join } from "node:path";
 import { LabError } from "./lab-error.js";
 import { pollUntil, type WaitOptions } from "./poll-until.js";
 
-/** For the containers of one host: as much as its two daemons have. */
+/** The containers of one host get as many CPU shares as its two daemons have. */
 const CONTAINER_SHARES = 2 * 1024;
 
 export interface CgroupMounts {

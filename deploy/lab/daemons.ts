@@ -19,7 +19,7 @@ import { launchDaemon, SYSTEM_PATH } from "./run-program.js";
 export const DAEMONS = ["skepd", "dockerd"] as const;
 export type DaemonName = (typeof DAEMONS)[number];
 
-/** Enough to show why the daemon exited. */
+/** So many lines are enough to show why the daemon exited. */
 const LOG_TAIL_LINES = 8;
 
 /** Pid files of earlier daemons. dockerd refuses to start if any process has that pid by now. */

@@ -4,7 +4,7 @@ import { startTicks } from "../provision/processes.mjs";
 import { LAB } from "./built-programs.js";
 import { RECORD_FILE } from "./record.js";
 
-/** By folder of the laboratory. */
+/** The watchers, by folder of the laboratory. */
 const watchers = new Map<string, AfterExit>();
 
 /** By then, the folder may contain a laboratory of another process. */
@@ -26,7 +26,7 @@ export function watchOwner(dir: string): void {
   watchers.set(dir, runAfterExit(["sh", "-c", REMOVE_IF_OWNED, ...args], { SKEP_LAB_DIR: dir }));
 }
 
-/** To be called when the laboratory was removed. */
+/** Ends the watcher of a laboratory that was removed. */
 export async function dismissWatcher(dir: string): Promise<void> {
   const watcher = watchers.get(dir);
   watchers.delete(dir);

@@ -4,7 +4,7 @@ import { SWITCH } from "./layout.js";
 import { runProgram } from "./run-program.js";
 
 export interface PacketLoss {
-  /** From 1 to 100. */
+  /** The loss, from 1 to 100. */
   readonly percent: number;
   /** Names of hosts. Default: between all. */
   readonly path?: readonly [from: string, to: string];

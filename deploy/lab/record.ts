@@ -70,7 +70,7 @@ export function writeFirstRecord(
   return record;
 }
 
-/** For temporary files of `up`. Removed with the laboratory. */
+/** The folder for temporary files of `up`. It is removed with the laboratory. */
 export function scratchFolder(dir: string): string {
   const folder = join(dir, SCRATCH);
   mkdirSync(folder, { recursive: true });

@@ -47,7 +47,7 @@ export function runForResult(
 ): Promise<ProgramResult> {
   signal?.throwIfAborted();
   return new Promise((resolve, reject) => {
-    // In its own session, so that Ctrl-C reaches only this process, which then cleans up in order.
+    // The child has its own session, so that Ctrl-C reaches only this process, which cleans up in order.
     const child = spawn(program, args, {
       detached: true,
       cwd,

@@ -51,7 +51,7 @@ export async function setUpHost(
   signal: AbortSignal,
 ): Promise<void> {
   mkdirSync(host.dockerEtc, { recursive: true });
-  // Not overwritten at the next boot: users may edit it.
+  // The file is not overwritten at the next boot, because users may edit it.
   if (!existsSync(host.dockerConfig)) writeFileSync(host.dockerConfig, "{}\n");
   const lines = hosts.map(({ address, name }) => `${address} ${name}\n`).join("");
   const command = [

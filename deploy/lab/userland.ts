@@ -31,7 +31,7 @@ const PACKAGES = [
   ...["docker.io", "iptables", "nftables", "iproute2", "conntrack", "kmod"],
   ...["util-linux", "mount", "procps", "hostname", "libc-bin", "coreutils", "findutils", "bash"],
   ...["grep", "sed", "mawk", "tar", "xz-utils", "ncurses-base", "curl"],
-  // For this machine's Node.
+  // This machine's Node needs these libraries.
   ...["libstdc++6", "libatomic1"],
 ];
 /** Before, the command line was in docker.io. */

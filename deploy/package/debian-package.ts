@@ -199,7 +199,7 @@ function changelog(version: string, when: Date): string {
 `;
 }
 
-/** Without a time, so that the package is reproducible. */
+/** Compresses without a time, so that the package is reproducible. */
 function compressed(content: string | Buffer): Buffer {
   return gzipSync(content, { level: 9 });
 }

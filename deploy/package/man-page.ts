@@ -9,7 +9,7 @@ export interface ManPage {
   readonly date: string;
 }
 
-/** In the format of man(7). */
+/** Writes the page in the format of man(7). */
 export function formatManPage({ name, section, summary, help, date }: ManPage): string {
   return [
     `.TH ${name.toUpperCase()} ${section} ${date} Skep`,

@@ -12,7 +12,7 @@ import { dirname, join } from "node:path";
 import { PackageError } from "./package-error.js";
 import { runTool } from "./run-tool.js";
 
-/** In Node's own archives, and in the packages of NodeSource and Debian. */
+/** Where the licence is in Node's own archives, and in the packages of NodeSource and Debian. */
 const LICENSES = [
   join(dirname(process.execPath), "..", "LICENSE"),
   "/usr/share/doc/nodejs/LICENSE",
@@ -43,7 +43,7 @@ export function describeRuntime(): NodeRuntime {
   };
 }
 
-/** Without symbols for debuggers, a tenth of its size. */
+/** Copies Node without its symbols for debuggers, which saves a tenth of its size. */
 export function copyRuntime(target: string): void {
   copyFileSync(process.execPath, target);
   chmodSync(target, 0o755);

@@ -6,9 +6,9 @@ import { ROOT } from "./package-error.js";
 import { runTool } from "./run-tool.js";
 
 export interface SourceRevision {
-  /** As Debian compares versions. */
+  /** The version, in the form that Debian compares. */
   readonly version: string;
-  /** Of the commit, in seconds since 1970. */
+  /** The time of the commit, in seconds since 1970. */
   readonly time: number;
 }
 

@@ -42,7 +42,7 @@ import type {
 export interface ApiFrontendOptions {
   /** Serves the API's own paths; they arrive without their version prefix. */
   readonly own: RequestListener;
-  /** Of the unix socket. */
+  /** The client of the unix socket. */
   readonly localClient: ApiClient;
   readonly passThrough: PassThrough;
   /** Adds the events of the cluster to those of the engine. */
@@ -89,7 +89,7 @@ export class ApiFrontend {
   readonly #server: Server;
   /** Upgraded connections, which the HTTP server no longer tracks. */
   readonly #upgraded = new Set<Duplex>();
-  /** Of connections over TCP. */
+  /** The clients of connections over TCP. */
   readonly #remoteClients = new WeakMap<Duplex, () => ApiClient>();
 
   constructor(options: ApiFrontendOptions) {
@@ -129,7 +129,7 @@ export class ApiFrontend {
     this.#server.emit("connection", socket);
   }
 
-  /** Also closes attached streams: an open event stream would keep the daemon from exiting. */
+  /** This also closes attached streams: an open event stream would keep the daemon from exiting. */
   async close(): Promise<void> {
     await new Promise<void>((resolve) => {
       this.#server.close(() => resolve());
@@ -162,7 +162,7 @@ export class ApiFrontend {
     }
   }
 
-  /** By the API's own routes, or by the host's engine. */
+  /** Answers by the API's own routes, or by the host's engine. */
   #answerHere(
     request: IncomingMessage,
     response: ServerResponse,

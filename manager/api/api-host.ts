@@ -121,7 +121,7 @@ export interface LocalNodeStatus {
 
 export interface ApiManager {
   readonly store: AuditReader & StoreReader & StoreWatcher;
-  /** For `access/client-writer.ts`, through which all routes write. */
+  /** The writer for `access/client-writer.ts`, through which all routes write. */
   readonly writer: StoreWriter;
   /** Reads the logs of tasks on all nodes. */
   readonly logs: Pick<LogReader, "read">;
@@ -149,7 +149,7 @@ export interface ApiManager {
   /** @throws FailedPreconditionError the remaining managers would have no quorum. */
   checkDemotion(node: Node): void;
   readonly issuer: Pick<Issuer, "certifyClient" | "planRootChange" | "tlsInfo">;
-  /** After a change of the unlock key: resolves when this manager has tried to lock its files. */
+  /** Resolves when this manager has tried to lock its files after a change of the unlock key. */
   followUnlockKey(): Promise<void>;
   /** Records that a client has received the key. `followUnlockKey` waits for the result. */
   confirmUnlockKey(unlockKey: string): void;

@@ -14,7 +14,7 @@ export type ListenAddress =
   /** A listening socket that this process inherited. Its file stays when the server closes. */
   | { readonly fd: number };
 
-/** Like Docker's own socket: write access to it equals root access. */
+/** The socket has the mode of Docker's own: write access to it equals root access. */
 const SOCKET_UMASK = 0o117;
 
 /** @throws UnavailableError another process listens on this address. */

@@ -63,7 +63,7 @@ export class RemoteListener {
   readonly #closing = new AbortController();
   /** Undefined for a client that had no access from the start. */
   readonly #connections = new Map<TLSSocket, (() => ApiClient) | undefined>();
-  /** Without their TLS, also those whose handshake has not ended. */
+  /** The sockets below TLS, including those whose handshake has not ended. */
   readonly #sockets = new Set<Socket>();
   /** What the present certificate was issued for. */
   #issuedFor = "";
@@ -133,7 +133,7 @@ export class RemoteListener {
     }
   }
 
-  /** Also after a rotation of the root, and when this host gets another address. */
+  /** Renews the certificate, also after a rotation of the root or a change of this host's address. */
   async #renewCertificate(): Promise<void> {
     const { clock, logger } = this.#options;
     const cluster = this.#cluster();

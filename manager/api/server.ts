@@ -94,7 +94,7 @@ export interface ApiServer {
    * @throws NoLeaderError this manager does not lead; the request must go to another one.
    */
   handleForwarded(request: HttpRequest): Promise<HttpAnswer>;
-  /** Also closes attached streams. */
+  /** This also closes attached streams. */
   close(): Promise<void>;
 }
 

@@ -17,7 +17,7 @@ const GRACE_MS = 1_000;
 const READ_MS = 30_000;
 const SLOWEST_BYTES_PER_MS = 64;
 
-/** Of all clients: whole responses, and what event streams have buffered. */
+/** This limit covers all clients: whole responses, and what event streams have buffered. */
 export const UNREAD = new SharedLimit(UNREAD_BYTES_MAX);
 
 /** Large texts as bytes: a text would be in memory three times while it is sent. */

@@ -72,7 +72,7 @@ const TRANSFER_POLL_MS = 10;
 /** How long a joining manager waits for its vote, which needs the state of the others. */
 const VOTER_TIMEOUT_MS = 5_000;
 const VOTER_POLL_MS = 20;
-/** For the state that names a calling member; shorter than the time after which it dials again. */
+/** The wait for the state that names a calling member. It ends before the member dials again. */
 const IDENTIFY_TIMEOUT_MS = 500;
 
 export class Consensus {
@@ -202,7 +202,7 @@ export class Consensus {
     return catchUp(this.log, this.#clock, timeoutMs);
   }
 
-  /** Before a stop: a leader transfers leadership if another voter is reachable. */
+  /** Before a stop, a leader transfers its leadership if another voter is reachable. */
   async transferLeadership(): Promise<void> {
     const { log, managers } = this;
     const hasCandidate = managers.reachableVoters.some((member) => member !== this.memberId);

@@ -20,7 +20,7 @@ import { nextEpochMemberId } from "./membership/start-epoch.js";
 
 export interface Backup {
   readonly content: Readable;
-  /** It must not reach a disk unencrypted. */
+  /** A backup with secrets must not reach a disk unencrypted. */
   readonly hasSecrets: boolean;
 }
 
@@ -29,7 +29,7 @@ export interface FolderOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly random: Random;
-  /** With autolock: the key that locks the folder. */
+  /** The key that locks the folder, if autolock is on. */
   readonly unlockKey?: string | undefined;
 }
 

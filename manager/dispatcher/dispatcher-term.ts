@@ -44,7 +44,7 @@ export interface DispatcherOptions
     Pick<NodeMonitorOptions, "quorum" | "ownAgent">,
     Pick<NodeProberOptions, "answers">,
     Pick<NodeWriterOptions, "onDownProposed"> {
-  /** Of this manager. */
+  /** The node id of this manager. */
   readonly nodeId: NodeId;
   readonly store: StoreAccess;
   readonly clock: Clock;

@@ -30,7 +30,7 @@ export function receiveMessages(
   messages: AsyncIterator<AgentMessage>,
   handlers: MessageHandlers,
 ): Promise<void> {
-  // Once per session: a listener per message would cost more than handling a heartbeat.
+  // The signal is watched once per session: a listener per message would cost more than a heartbeat.
   return abortable(handleMessages(connection, messages, handlers), connection.signal);
 }
 

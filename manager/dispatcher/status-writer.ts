@@ -41,7 +41,7 @@ export class StatusWriter {
   readonly #store: StoreReader & StoreWriter;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  /** At most one per task; reports of unknown tasks are dropped before. */
+  /** Each task has at most one report here; reports of unknown tasks are dropped before. */
   readonly #reports = new PendingReports();
   #waiters: Waiter[] = [];
   readonly #wakeup = new Wakeup();

@@ -21,7 +21,7 @@ import type { ConnectAgentRequest, StreamPurpose } from "../../shared/rpc/stream
 import type { Dispatcher } from "../dispatcher/dispatcher.js";
 import type { LeaderClient } from "../forward/leader-client.js";
 
-/** For the connection of the agent, and for its first message. */
+/** The timeout for the connection of the agent, and for its first message. */
 const CONNECT_TIMEOUT = { firstMs: 5_000, limitMs: 20_000 };
 
 const WHAT: Readonly<Record<StreamPurpose, string>> = {
@@ -70,7 +70,7 @@ export class AgentStreams<Up, Down> {
   readonly #protocol: AgentStreamProtocol<Up, Down>;
   readonly #options: AgentStreamsOptions;
   readonly #expected = new Map<string, ExpectedStream<Up, Down>>();
-  /** Only of nodes that have connected too late: a slow one must not delay errors about others. */
+  /** Only nodes that have connected too late have one: a slow node must not delay errors about others. */
   readonly #timeouts = new Map<NodeId, GrowingTimeout>();
 
   constructor(protocol: AgentStreamProtocol<Up, Down>, options: AgentStreamsOptions) {
@@ -108,7 +108,7 @@ export class AgentStreams<Up, Down> {
     try {
       const method = this.#protocol.connect;
       const handleLocally = (): Promise<Nothing> => this.#connectAgent(request);
-      // Not repeated: the agent may already be connecting.
+      // The call is not repeated, because the agent may already be connecting.
       const call = { method, request, handleLocally, idempotent: "no" } as const;
       await abortable(leader.call(call), signal).catch((error: unknown) => {
         throw this.#explainOldLeader(error);

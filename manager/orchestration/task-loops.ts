@@ -12,7 +12,7 @@ import { Allocator, type AllocatorOptions } from "./allocator/allocator.js";
 import { Orchestrator, type OrchestratorOptions } from "./orchestrator/orchestrator.js";
 import { Scheduler } from "./scheduler/scheduler.js";
 
-/** These bound the time in which the event loop is blocked, and the size of the commands. */
+/** These limits bound the time in which the event loop is blocked, and the size of the commands. */
 const SERVICES_MAX = 64;
 const TASKS_MAX = 400;
 

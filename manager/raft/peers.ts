@@ -6,7 +6,7 @@ import type { MemberId } from "./core/member-id.js";
 import type { Message, SnapshotMessage } from "./core/message.js";
 
 export interface Peers {
-  /** Never blocks: undeliverable messages are dropped, and reported with `unreachable`. */
+  /** This never blocks: undeliverable messages are dropped, and reported with `unreachable`. */
   send(messages: readonly Message[]): void;
   /**
    * Sends a snapshot with its data. The receiver delivers `message` once the data is complete.

@@ -22,7 +22,7 @@ export interface LogFolder {
   readonly logger: Logger;
   readonly random: Random;
   readonly policy: EncryptionPolicy;
-  /** With autolock: see `RaftMemberOptions`. */
+  /** The key of autolock, as in `RaftMemberOptions`. */
   readonly unlockKey?: string | undefined;
 }
 

@@ -40,7 +40,7 @@ interface QueuedWrite {
 
 export class WriteQueue {
   readonly #options: WriteQueueOptions;
-  /** In order; the first ones are already passed to the log. */
+  /** The writes, in order; the first ones are already passed to the log. */
   #writes: QueuedWrite[] = [];
   #hardState: Write["hardState"];
   #state: "open" | "installing" | "full" | "failed" = "open";

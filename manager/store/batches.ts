@@ -10,7 +10,7 @@ import type { StoreWriter, Transaction } from "./store-access.js";
 const BATCH_CHANGES = CHANGES_PER_COMMAND_MAX / 2;
 const BATCH_BYTES = COMMAND_BYTES_MAX / 2;
 
-/** Enough to saturate the log, while leaving most of the in-flight limit to other writers. */
+/** So many batches saturate the log, and leave most of the in-flight limit to other writers. */
 const BATCHES_IN_FLIGHT = 8;
 
 export interface BatchOptions {

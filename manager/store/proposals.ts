@@ -44,7 +44,7 @@ export class Proposals {
   #log: ReplicatedLog | undefined;
   #leading = false;
   #head: Head | undefined;
-  /** In proposal order, not yet committed. */
+  /** The proposals that are not committed yet, in their order. */
   readonly #inFlight: Proposal[] = [];
   #inFlightBytes = 0;
   /**

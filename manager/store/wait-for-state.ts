@@ -5,7 +5,7 @@ import type { StoreView } from "./core/view.js";
 import type { StoreReader, StoreWatcher } from "./store-access.js";
 
 export interface WaitOptions {
-  /** Of the objects that the condition depends on. */
+  /** The type of the objects that the condition depends on. */
   readonly type: StoreEvent["type"];
   readonly clock: Clock;
   readonly timeoutMs: number;

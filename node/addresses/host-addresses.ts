@@ -21,7 +21,7 @@ export interface AddressOptions extends AddressFlags, Omit<HostNameOptions, "loo
   readonly lookUpHost?: LookUpHost;
 }
 
-/** At `init`, `join` and `restore`. */
+/** The addresses at `init`, `join` and `restore`. */
 export async function firstAddresses(
   request: AddressRequest,
   options: AddressOptions,
@@ -43,7 +43,7 @@ export async function addressesAfterRestart(
   return updateAddresses(stored, options, interfaces, resolved.AdvertiseAddr);
 }
 
-/** At `--force-new-cluster`. */
+/** The addresses at `--force-new-cluster`. */
 export async function addressesOfNewCluster(
   present: NodeAddresses,
   request: AddressRequest,

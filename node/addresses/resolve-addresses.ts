@@ -19,7 +19,7 @@ import {
 export interface AddressFlags {
   /** Listen address as a manager. */
   readonly listen: HostPort;
-  /** As the user wrote it; undefined: detected. */
+  /** The address as the user wrote it. If it is undefined, it is detected. */
   readonly advertise: string | undefined;
 }
 

@@ -21,7 +21,7 @@ const HOST_NAME_LENGTH_MAX = 255;
 const HOST_NAME =
   /^(?=.*[a-z])[a-z\d_]([a-z\d_-]*[a-z\d_])?(\.[a-z\d_]([a-z\d_-]*[a-z\d_])?)*\.?$/i;
 
-/** With the host's own resolver, `/etc/hosts` included. */
+/** Looks up a name with the host's own resolver, `/etc/hosts` included. */
 export async function lookUpHost(host: string): Promise<readonly string[]> {
   return (await lookup(host, { all: true })).map(({ address }) => address);
 }

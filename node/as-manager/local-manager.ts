@@ -27,7 +27,7 @@ export class LocalManager {
   readonly manager: Manager;
   readonly #server: RpcServer;
   readonly #dataDir: string;
-  /** With the actual port and the detected address. */
+  /** The addresses, with the actual port and the detected address. */
   addresses: NodeAddresses;
 
   /**

@@ -19,7 +19,7 @@ export interface NetworkOptions {
   readonly nodeId: NodeId;
   /** See `swarm init --data-path-addr`. */
   readonly dataPath?: string;
-  /** Never redirected, such as `2377/tcp`. */
+  /** These ports, such as `2377/tcp`, are never redirected. */
   readonly ownPorts?: readonly string[];
   readonly dataDir: string;
   /** Search path for network programs, in the form of `PATH`. */

@@ -44,7 +44,7 @@ export class FormerEngine {
       const worker = new Worker({ ...this.#options, network, storage: this.#storage() });
       await worker.leave("requested", signal);
     } catch (error) {
-      // Also a refusal: it must not stop the node, whose new engine works.
+      // This includes a refusal, which must not stop the node, whose new engine works.
       const level = this.#hasFailed ? "debug" : "warn";
       this.#hasFailed = true;
       logger[level]({ engine, error }, "cannot remove the tasks of the former engine; retrying");

@@ -48,11 +48,11 @@ import { createNetwork } from "./create-network.js";
 export interface WorkerOptions {
   readonly dataDir: string;
   readonly hostname: string;
-  /** From `--generic-resource`. */
+  /** The resources from `--generic-resource`. */
   readonly genericResources?: readonly GenericResource[];
   readonly engine: EngineKind;
   readonly engineSocket: string;
-  /** From `--clean-disk-above` and `--disk-full-above`. */
+  /** The limits from `--clean-disk-above` and `--disk-full-above`. */
   readonly diskLimits?: DiskLimits;
   /** Socket of the public API. */
   readonly socketPath: string;
@@ -69,7 +69,7 @@ export interface WorkerOptions {
   readonly address?: string;
   /** The port at which other nodes probe this one. */
   readonly probePort: number;
-  /** Such as `2377/tcp`. */
+  /** The ports of `skepd`, such as `2377/tcp`. */
   readonly ownPorts: readonly string[];
   readonly onRole: (role: NodeRole) => void;
   readonly onRoots: (roots: TrustedRoots) => void;
@@ -211,7 +211,7 @@ export class Worker {
     return this.#agent.engineHealth;
   }
 
-  /** For metrics. What does not answer before `signal` aborts is left out. */
+  /** Reads the figures for metrics. What does not answer before `signal` aborts is left out. */
   async readFigures(signal: AbortSignal): Promise<WorkerFigures> {
     const engineAnswers = this.engineHealth?.kind === "answers";
     const [usages, dns] = await Promise.all([

@@ -32,7 +32,7 @@ const RETRY_MS = 30_000;
 
 export class JoinPublisher {
   readonly #options: JoinPublisherOptions;
-  /** By this manager, since it leads. */
+  /** What this manager has published since it became the leader. */
   #published: readonly string[] = [];
   #problem = "";
 
@@ -76,7 +76,7 @@ export class JoinPublisher {
     logger.info({ source: source.name }, "published how to join this cluster");
   }
 
-  /** In the order of the roles; empty on a follower. */
+  /** Returns the documents in the order of the roles, and none on a follower. */
   #documents(): readonly string[] {
     const manager = this.#options.manager();
     const nodeId = this.#options.nodeId();
@@ -107,7 +107,7 @@ export class JoinPublisher {
     );
   }
 
-  /** Never replaces the documents of another cluster. */
+  /** This check keeps the documents of another cluster from being replaced. */
   async #checkOwner(signal: AbortSignal): Promise<void> {
     const { dataDir, source } = this.#options;
     const present = await source.read("worker", signal);

@@ -63,11 +63,11 @@ function valueOf(option: Option, { key, value }: Field, fail: (reason: string) =
   const { parseArg } = option;
   if (parseArg === undefined) return texts[0];
   try {
-    // As on the command line, where each repetition adds a value.
+    // Each value is added as if its flag were repeated on the command line.
     return texts.reduce<unknown>((before, text) => parseArg(text, before), option.defaultValue);
   } catch (error) {
     if (!(error instanceof InvalidOptionError)) throw error;
-    // Of a choice, the message names the allowed values only.
+    // For a choice, the parser's message names only the allowed values.
     const given = option.argChoices === undefined ? "" : `${JSON.stringify(texts[0])}: `;
     throw fail(`${key}: ${given}${error.message}`);
   }

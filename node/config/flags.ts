@@ -140,7 +140,7 @@ function withApiFlags(program: Command): Command {
     );
 }
 
-/** For hosts that no user sets up. */
+/** Adds the flags for hosts that no user sets up. */
 function withJoinFlags(program: Command): Command {
   return program
     .option(

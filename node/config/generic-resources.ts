@@ -12,7 +12,7 @@ const WHOLE_NUMBER = /^-?\d+$/;
 export function parseGenericResources(flags: readonly string[]): GenericResource[] {
   const parsed = flags.flatMap((list) => list.split(",")).map(parseOne);
   for (const [i, one] of parsed.entries()) expectConsistent(one, parsed.slice(0, i));
-  // Sorted, so that equal resources give equal node descriptions.
+  // The resources are sorted, so that equal resources give equal node descriptions.
   return genericResources(genericShares(parsed));
 }
 

@@ -27,7 +27,7 @@ const LOCK_CIPHER = "aes-256-cbc";
 /** An identity whose private key cannot be read without the right unlock key. */
 export type LockedIdentity = Omit<TlsIdentity, "keyPem"> & { readonly keyPem?: undefined };
 
-/** Also for a damaged one. */
+/** A damaged identity counts, too. */
 export async function hasIdentity(dataDir: string): Promise<boolean> {
   return (await readFileIfExists(join(dataDir, FOLDER, ROOT_FILE))) !== undefined;
 }
@@ -123,7 +123,7 @@ function damaged(path: string, what: string): FailedPreconditionError {
   return new FailedPreconditionError(`the node's identity is damaged: ${path} ${what}. ${REMEDY}`);
 }
 
-/** For a node whose settings exist. */
+/** The error for a node whose settings exist. */
 export function missingIdentity(dataDir: string): FailedPreconditionError {
   return damaged(join(dataDir, FOLDER, NODE_FILE), "is missing");
 }

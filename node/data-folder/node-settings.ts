@@ -77,7 +77,7 @@ export function changeEngine(settings: StoredSettings, engine: EngineKind): Stor
   return { ...settings, engine, formerEngine: settings.engine };
 }
 
-/** For a host that has run as a node: its settings were lost. */
+/** The error for a host that has run as a node: its settings were lost. */
 export function missingNodeSettings(dataDir: string): FailedPreconditionError {
   const path = join(dataDir, FILE);
   return new FailedPreconditionError(

@@ -58,7 +58,7 @@ export class EngineSelection {
     return await this.#select(known?.engine ?? (await this.#choose()));
   }
 
-  /** For a host that enters a cluster. */
+  /** Selects the engine for a host that enters a cluster. */
   async selectAtEntry(): Promise<SelectedEngine> {
     if (this.#selected?.engine === "docker") return this.#selected;
     return await this.#select(await this.#choose());

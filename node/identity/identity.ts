@@ -120,7 +120,7 @@ export class NodeIdentity implements IdentitySource, LockableIdentity {
     return this.#node;
   }
 
-  /** As the managers see it. */
+  /** The certificate as the managers see it. */
   get tls(): TLSInfo {
     const { certificatePem, rootPem } = this.#current;
     return tlsInfo(rootPem, issuerOf(certificatePem) ?? rootPem);
@@ -204,7 +204,7 @@ export class NodeIdentity implements IdentitySource, LockableIdentity {
       if (this.#node !== renewed) dueWallMs = renewalTime(this.#node, random);
       renewed = this.#node;
       const nowWallMs = clock.wallMs();
-      // Not valid yet: issued while a clock was ahead. Managers reject it, so renew now.
+      // A certificate that is not valid yet was issued while a clock was ahead. Managers reject it.
       if (nowWallMs >= dueWallMs || nowWallMs < this.#node.validFromMs) {
         try {
           await this.renew(requestRenewal);
@@ -256,7 +256,7 @@ export async function initIdentity(options: {
   readonly dataDir: string;
   /** The user's own, with its key. */
   readonly root?: Authority | undefined;
-  /** With autolock. */
+  /** The unlock key, if autolock is on. */
   readonly unlockKey?: string | undefined;
   readonly clock: Clock;
   readonly random: Random;
@@ -277,7 +277,7 @@ export async function issueFirstCertificate(options: {
   readonly dataDir: string;
   readonly authority: Authority;
   readonly clusterId: ClusterId;
-  /** With autolock. */
+  /** The unlock key, if autolock is on. */
   readonly unlockKey?: string | undefined;
   readonly clock: Clock;
   readonly random: Random;

@@ -22,7 +22,7 @@ export function initialClusterState(
   issued: {
     readonly node: CertifiedNode;
     readonly authority: Authority;
-    /** With autolock. */
+    /** The unlock key, if autolock is on. */
     readonly unlockKey?: string | undefined;
   },
   { clock, random }: { readonly clock: Clock; readonly random: Random },

@@ -7,7 +7,7 @@ import type { Logger } from "../../shared/ports/logger.js";
 import { joinCluster, type NodeIdentity } from "../identity/identity.js";
 import { firstReachable } from "../manager-calls/first-reachable.js";
 
-/** Per manager: two calls, one of which issues a certificate. */
+/** Each manager gets two calls, one of which issues a certificate. */
 const CALLS_PER_JOIN = 2;
 
 /**

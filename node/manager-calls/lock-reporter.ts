@@ -18,7 +18,7 @@ export interface LockReporterOptions {
   readonly clock: Clock;
 }
 
-/** Until aborted. Managers that are away or have an earlier release are skipped. */
+/** Reports until it is aborted. Managers that are away or have an earlier release are skipped. */
 export async function reportLocked(
   { clock, identity, managers }: LockReporterOptions,
   signal: AbortSignal,

@@ -21,7 +21,7 @@ export interface ManagerClientOptions {
   readonly logger: Logger;
 }
 
-/** Per manager: an unresponsive one must not delay leaving. */
+/** Each manager gets this time: an unresponsive one must not delay leaving. */
 const LEAVE_TIMEOUT_MS = 2_000;
 
 export class ManagerClient {

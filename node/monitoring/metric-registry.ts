@@ -6,7 +6,7 @@ import type { Measurements } from "../../shared/metrics/measurements.js";
 
 /** Gauges with the names of counters, and the event loop's, which `event-loop-meter.ts` replaces. */
 const OMITTED = /^nodejs_active_\w+_total$|^nodejs_eventloop_/;
-/** Of the latter, in ms: as rarely as possible. */
+/** The library's own samples of the event loop are unused, so it takes them as rarely as possible. */
 const UNUSED_PRECISION_MS = 60_000;
 
 export interface Exposition {

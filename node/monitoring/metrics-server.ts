@@ -9,9 +9,9 @@ import type { MonitoringHandler } from "../../manager/api/api-host.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import { formatHostPort, type HostPort } from "../../shared/rpc/host-port.js";
 
-/** Far more than a few Prometheus servers and load balancers keep open. */
+/** This is far more than a few Prometheus servers and load balancers keep open. */
 const CONNECTIONS_MAX = 256;
-/** Without any data in either direction. A scrape takes less than a second. */
+/** A connection has stalled after so long without data. A scrape takes less than a second. */
 const STALLED_MS = 30_000;
 
 export class MetricsServer {

@@ -19,7 +19,7 @@ import type { NodeLifecycle } from "../lifecycle/node-lifecycle.js";
 import { EventLoopMeter } from "./event-loop-meter.js";
 import { type Exposition, MetricRegistry } from "./metric-registry.js";
 
-/** Below the ten seconds after which Prometheus gives up a scrape. */
+/** This is below the ten seconds after which Prometheus gives up a scrape. */
 const READ_TIMEOUT_MS = 5_000;
 
 const TEXT = "text/plain; charset=utf-8";

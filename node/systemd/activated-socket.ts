@@ -8,7 +8,7 @@ import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 
 export interface ActivatedSocket {
   readonly fd: number;
-  /** Of its file. */
+  /** The path of the socket's file. */
   readonly path: string;
 }
 

@@ -6,7 +6,7 @@ import type { Random } from "../ports/random.js";
 /** The back-off is the upper limit of each delay. */
 export interface RetryOptions extends BackOff {
   readonly clock: Clock;
-  /** For the jitter: many hosts retry after the same failure. */
+  /** The source of the jitter: many hosts retry after the same failure. */
   readonly random: Random;
   /** Called after each failure, before the delay. Throws to give up. */
   readonly onFailure: (cause: unknown, failure: Failure) => void;
@@ -17,7 +17,7 @@ export interface RetryOptions extends BackOff {
 export interface Failure {
   /** Failures since the call, including this one. */
   readonly count: number;
-  /** Between half of the current upper limit and the limit. */
+  /** The delay is between half of the current upper limit and the limit. */
   readonly delayMs: number;
 }
 

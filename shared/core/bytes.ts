@@ -6,7 +6,7 @@ export const GIB = 2 ** 30;
 
 const UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
 
-/** In the largest unit of which there is at least one. The caller rounds it. */
+/** Converts to the largest unit of which there is at least one. The caller rounds the result. */
 export function inLargestUnit(bytes: number): { readonly size: number; readonly unit: string } {
   let [size, index] = [bytes, 0];
   while (size >= KIB && index < UNITS.length - 1) [size, index] = [size / KIB, index + 1];

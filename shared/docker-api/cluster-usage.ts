@@ -1,11 +1,11 @@
 /** What nodes and tasks use, as `GET /skep/v1/usage` and the nodes report it. */
 
-/** Of the managers' API, and of the container API of a node. */
+/** The path of the managers' API, and of the container API of a node. */
 export const USAGE_PATH = "/skep/v1/usage";
 
 /** Times only grow: a rate is the difference between two reports. */
 export interface HostUsage {
-  /** By the host's monotonic clock. */
+  /** The time by the host's monotonic clock. */
   readonly AtMs: number;
   /** CPU time of all processes, on all CPUs together. */
   readonly CpuMs: number;
@@ -16,14 +16,14 @@ export interface HostUsage {
 
 export interface TaskUsage {
   readonly CpuMs: number;
-  /** Without the page cache. */
+  /** The memory, without the page cache. */
   readonly MemoryBytes: number;
 }
 
 /** A node's own report. */
 export interface NodeReport {
   readonly Host: HostUsage;
-  /** By task id; only those that run. */
+  /** The usage of the running tasks, by their ids. */
   readonly Tasks: Readonly<Record<string, TaskUsage>>;
 }
 
@@ -49,7 +49,7 @@ export interface TaskWithUsage {
   readonly State: string;
   /** Why it waits or failed. */
   readonly Error?: string;
-  /** Of its slot, as far as the restart policy still counts them. */
+  /** The restarts of its slot, as far as the restart policy still counts them. */
   readonly Restarts: number;
   readonly Usage?: TaskUsage;
 }

@@ -52,14 +52,14 @@ export function formatContainerRoute({ kind, id, action, query }: ContainerRoute
   return `${prefix}/${kind}/${encodeURIComponent(id)}/${action}${query}`;
 }
 
-/** Only the nodes of tasks know it; no engine does. */
+/** Whether only Skep's nodes know the action; no engine does. */
 export function isOwnAction(action: string): boolean {
   return OWN_ACTIONS["POST"]?.includes(action) === true;
 }
 
-/** Of `POST /skep/v1/containers/{id}/probe?port=80&addresses=A,B&vip=A`. */
+/** The response of `POST /skep/v1/containers/{id}/probe?port=80&addresses=A,B&vip=A`. */
 export interface ProbeResponse {
-  /** Of `vip` in the container's rules; empty if it is refused, and absent without a rule. */
+  /** The backends of `vip` in the container's rules; empty if it is refused, and absent without a rule. */
   readonly Backends?: readonly string[];
   /** TCP connections from the container, in the order of `addresses`. */
   readonly Connections: readonly ProbedConnection[];

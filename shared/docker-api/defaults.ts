@@ -30,7 +30,7 @@ const UPDATE_MONITOR_NS = 5 * SECOND_NS;
 const STOP_GRACE_PERIOD_NS = 10 * SECOND_NS;
 /** Docker's is 5 s; a tenth of it detects lost hosts within seconds. */
 const HEARTBEAT_PERIOD_NS = 500 * NS_PER_MS;
-/** Longer than the cycle of a host that repeatedly fails shortly after its start. */
+/** This is longer than the cycle of a host that repeatedly fails shortly after its start. */
 const REBALANCE_COOL_DOWN_NS = 60 * SECOND_NS;
 const NODE_CERT_EXPIRY_NS = 90 * DAY_NS;
 
@@ -104,7 +104,7 @@ function completeContainerSpec(container: ContainerSpec): ContainerSpec {
   };
 }
 
-/** For update and rollback configs, which differ only in the values of `FailureAction`. */
+/** Completes an update or a rollback config; they differ only in the values of `FailureAction`. */
 function completeUpdate<C extends UpdateConfig>(config: C) {
   return {
     Parallelism: 0,

@@ -24,7 +24,7 @@ export type EndpointSpec = Static<typeof EndpointSpec>;
 
 export const EndpointVirtualIP = struct({
   NetworkID: Text,
-  /** In CIDR notation. */
+  /** The address, in CIDR notation. */
   Addr: Text,
 });
 export type EndpointVirtualIP = Static<typeof EndpointVirtualIP>;

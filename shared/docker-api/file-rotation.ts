@@ -22,7 +22,7 @@ const RotatedService = reply(
 
 export const FileRotateResponse = reply(
   {
-    /** Of the current version. */
+    /** The id of the current version. */
     ID: Text,
     Services: Type.Array(RotatedService),
     /** Names of jobs that keep an earlier version, because an update would run them again. */

@@ -89,9 +89,9 @@ export type DiskDescription = Static<typeof DiskDescription>;
 
 /** Extension to Docker's API. Each port is written as `22/tcp`. */
 export const PortsDescription = struct({
-  /** Those of `skepd`, which no service can publish. */
+  /** The ports of `skepd`, which no service can publish. */
   Own: TextList,
-  /** Those of other programs. Absent on a host that redirects no published ports. */
+  /** The ports of other programs. They are absent on a host that redirects no published ports. */
   Listening: TextList,
 });
 export type PortsDescription = Static<typeof PortsDescription>;

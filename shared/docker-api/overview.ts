@@ -21,7 +21,7 @@ export interface ServiceSummary {
   readonly Image: string;
   readonly Revision: number;
   readonly Mode: "replicated" | "global" | "job";
-  /** As in `service ls`, but a job that is complete desires none. */
+  /** Tasks are counted as in `service ls`, but a job that is complete desires none. */
   readonly Running: number;
   readonly Desired: number;
   /** Ids of the secrets and configs of the current revision. */
@@ -54,7 +54,7 @@ export interface TaskSummary {
 
 /** One line. The first has all nodes and services; later ones have the objects that changed. */
 export interface OverviewUpdate {
-  /** Of the client. */
+  /** The role of the client. */
   readonly Role: string;
   readonly Raft: RaftReport;
   readonly Nodes: readonly NodeSummary[];

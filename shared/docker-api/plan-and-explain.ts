@@ -22,7 +22,7 @@ export const PlannedAction = reply(
     Name: Text,
     /** The existing task. */
     TaskID: Text,
-    /** For `replace`. */
+    /** The order for `replace`. */
     Order: choice("stop-first", "start-first"),
     FromNodeID: Text,
     /** Hostname of `FromNodeID`. */
@@ -85,7 +85,7 @@ export const ServicePlan = reply(
     Name: Text,
     /** The service's revision after the change. */
     Revision: Int64,
-    /** In chronological order. */
+    /** The steps, in chronological order. */
     Steps: Type.Array(PlannedStep),
     /** Tasks that still wait after the last step, and the reasons. */
     Waiting: Type.Array(WaitingTasks),
@@ -184,7 +184,7 @@ export const TaskExplanation = reply(
     State: Text,
     DesiredState: Text,
     Standing: Text,
-    /** In chronological order; an entry without a time happened between its neighbours. */
+    /** The entries are in chronological order; an entry without a time happened between its neighbours. */
     Story: Type.Array(TimelineEntry),
     /** The next steps in the task's slot. */
     Next: Type.Array(PlannedStep),

@@ -26,7 +26,7 @@ const UPDATE_FIELDS = {
   Parallelism: Uint64,
   Delay: Nanoseconds,
   Monitor: Nanoseconds,
-  /** From 0 to 1. */
+  /** A ratio from 0 to 1. */
   MaxFailureRatio: Type.Number(),
   Order: choice("stop-first", "start-first"),
 };

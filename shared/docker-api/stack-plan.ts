@@ -18,11 +18,11 @@ const PlannedService = struct({
   RestartWith: TextList,
 });
 
-/** In the order of the changes. */
+/** The fields are in the order of the changes. */
 export const StackPlanRequest = struct({
   /** Ids of services. */
   Remove: TextList,
-  /** Only those that do not exist yet. */
+  /** The networks that do not exist yet. */
   Networks: Type.Array(NetworkCreateRequest),
   Secrets: Type.Array(PlannedFile),
   Configs: Type.Array(PlannedFile),
@@ -47,7 +47,7 @@ const ServiceStep = reply(
     Do: choice("create", "update", "keep"),
     /** One line per changed field: `~ TaskTemplate.ContainerSpec.Image: a → b`. */
     Changes: TextList,
-    /** Its `ForceUpdate` must be raised: it has failed for good, or follows another service. */
+    /** The service's `ForceUpdate` must be raised: it has failed for good, or follows another service. */
     Forced: Flag,
     Plan: ServicePlan,
   },

@@ -58,7 +58,7 @@ export type PlacementPreference = Static<typeof PlacementPreference>;
 export const Placement = struct({
   Constraints: TextList,
   Preferences: Type.Array(PlacementPreference),
-  /** Per node; 0 means as many as fit. */
+  /** The limit per node; 0 means as many as fit. */
   MaxReplicas: Uint64,
   Platforms: Type.Array(Platform),
 });

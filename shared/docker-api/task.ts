@@ -67,7 +67,7 @@ export type TaskStatus = Static<typeof TaskStatus>;
 
 export const NetworkAttachment = struct({
   Network: AttachedNetwork,
-  /** In CIDR notation. */
+  /** The addresses, in CIDR notation. */
   Addresses: TextList,
 });
 export type NetworkAttachment = Static<typeof NetworkAttachment>;
@@ -78,7 +78,7 @@ export const Task = reply(
     Name: Text,
     Labels: TextMap,
     ServiceID: Text,
-    /** From 1; absent on the tasks of a global service. */
+    /** Slots are counted from 1. The tasks of a global service have none. */
     Slot: Int64,
     NodeID: Text,
     AssignedGenericResources: GenericResources,

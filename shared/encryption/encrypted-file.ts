@@ -30,7 +30,7 @@ const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
 export interface NewEncryptedFile {
-  /** To be stored in the file. */
+  /** The reference to the key, which is stored in the file. */
   readonly reference: Uint8Array;
   readonly cipher: FileCipher;
 }

@@ -32,7 +32,7 @@ const LETTERS = Buffer.from("skep-enc");
 const FORMAT = { keyFile: 1, passphrase: 2 } as const;
 const HEADER_BYTES = 12;
 const SCRYPT_BYTES = 4 + SALT_BYTES;
-/** Enough to read everything before the first part, in any format. */
+/** This is enough to read everything before the first part, in any format. */
 export const STREAM_START_BYTES = HEADER_BYTES + SCRYPT_BYTES + KEY_REFERENCE_BYTES;
 const LENGTH_BYTES = 4;
 /** Longer parts are split, and rejected when read, so that damage cannot exhaust memory. */

@@ -10,14 +10,14 @@ import type { EngineRequest } from "./engine-messages.js";
 /** What dockerode passes to `dial` of its modem. */
 interface Dial {
   readonly method: string;
-  /** It ends with `?` if the options are the query. */
+  /** The path ends with `?` if the options are the query. */
   readonly path: string;
   readonly options?: Readonly<Record<string, unknown>>;
   readonly authconfig?: { readonly key?: string };
   readonly isStream?: boolean;
 }
 
-/** Their options are the body, although dockerode also sends them as the query. */
+/** The options of these calls are the body, although dockerode also sends them as the query. */
 export const CREATIONS = ["/containers/create", "/networks/create"];
 
 /** @param send resolves with the body: parsed, or as chunks */

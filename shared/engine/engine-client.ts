@@ -194,7 +194,7 @@ export class EngineClient {
     });
   }
 
-  /** With the message that Docker's own client prints. */
+  /** Makes an error with the message that Docker's own client prints. */
   unreachableError(cause: unknown): EngineUnavailableError {
     const where = `unix://${this.#socketPath() ?? ""}`;
     const { code } = cause as { readonly code?: string };
@@ -206,7 +206,7 @@ export class EngineClient {
     );
   }
 
-  /** Without a version in the path: an engine rejects versions that it does not support. */
+  /** The path has no version, because an engine rejects versions that it does not support. */
   async #ping(limitMs: number, signal: AbortSignal): Promise<EngineVersions> {
     const { status, headers, body } = await this.#send(
       "",

@@ -6,7 +6,7 @@ import { textLines } from "../text-lines.js";
 
 export interface EngineRequest {
   readonly method: string;
-  /** Without the version prefix. */
+  /** The path, without the version prefix. */
   readonly path: string;
   readonly query?: Readonly<Record<string, string | number | boolean>>;
   readonly headers?: Readonly<Record<string, string>>;

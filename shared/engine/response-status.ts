@@ -14,7 +14,7 @@ export function undefinedIfMissing(cause: unknown): undefined {
   throw cause;
 }
 
-/** For a question whose error the engine repeats when the client's own request is passed on. */
+/** Ignores an error that the engine repeats when the client's own request is passed on. */
 export function undefinedIfRefused(cause: unknown): undefined {
   if (cause instanceof EngineResponseError) return undefined;
   throw cause;

@@ -10,7 +10,7 @@ export const CLIENT_ROLES = ["viewer", "operator", "admin"] as const satisfies C
 export interface ClientCertificate {
   /** SHA-256 of the certificate, in hexadecimal digits. */
   readonly id: string;
-  /** Of the user or program; several certificates may have the same. */
+  /** The name of the user or program; several certificates may have the same. */
   readonly name: string;
   readonly role: ClientRole;
   /** Wall clock (ms), as are the other times. */

@@ -30,7 +30,7 @@ export interface Cluster {
    * of them has a certificate from it.
    */
   readonly rootRotation?: Authority;
-  /** Of the API over TCP. Absent until the first one is issued. */
+  /** The certificates for the API over TCP. They are absent until the first one is issued. */
   readonly clientCertificates?: readonly ClientCertificate[];
 }
 

@@ -4,7 +4,7 @@
  */
 import { canonicalText } from "./stable-hash.js";
 
-/** Their entries count whatever their values. A test holds this list against the schema. */
+/** The entries of these maps count whatever their values. A test holds this list against the schema. */
 export const MAP_FIELDS: ReadonlySet<string> = new Set([
   "DriverOpts",
   "Labels",
@@ -12,7 +12,7 @@ export const MAP_FIELDS: ReadonlySet<string> = new Set([
   "Sysctls",
 ]);
 
-/** For these, zero or an empty object means something else than their absence. */
+/** For these fields, zero or an empty object means something else than their absence. */
 const PRESENCE_FIELDS: ReadonlySet<string> = new Set([
   ...["Init", "MemorySwappiness", "SwapBytes", "File", "Runtime"],
   ...["Global", "GlobalJob", "Replicated", "ReplicatedJob", "Replicas"],

@@ -6,7 +6,7 @@ export interface ContainerHealth {
   readonly Log?: readonly { readonly ExitCode: number; readonly Output: string }[] | null;
 }
 
-/** It becomes part of a task's status. Programs print the cause of a failure last. */
+/** The output becomes part of a task's status. Programs print the cause of a failure last. */
 const OUTPUT_CHARACTERS_MAX = 300;
 
 /** What the last check printed, as one line; undefined unless it has failed. */

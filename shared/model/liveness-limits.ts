@@ -3,9 +3,9 @@ import { NS_PER_MS } from "../core/time.js";
 import type { DispatcherConfig } from "../docker-api/swarm-spec.js";
 
 export interface LivenessLimits {
-  /** Without any message; at least three heartbeat periods are always allowed. */
+  /** The limit without any message; at least three heartbeat periods are always allowed. */
   readonly silenceMs: number;
-  /** After the daemon ended its session, or before its first one. */
+  /** The limit after the daemon ended its session, or before its first one. */
   readonly closedMs: number;
   /** While the node's engine is unavailable. */
   readonly engineMs: number;

@@ -20,7 +20,7 @@ export interface Network {
   readonly spec: NetworkCreateRequest;
   /** VXLAN network identifier, unique in the cluster. */
   readonly vni: number;
-  /** In the order in which addresses are allocated. */
+  /** The subnets, in the order in which addresses are allocated. */
   readonly subnets: readonly NetworkSubnet[];
   /**
    * Set when a user removes the network. Its name is free again and no new tasks join it, but its
@@ -41,7 +41,7 @@ export interface NetworkSubnet {
   readonly gateway?: string;
 }
 
-/** Without prefix length; one per family (for nodes: one per subnet). */
+/** The addresses have no prefix length. There is one per family, and for nodes one per subnet. */
 export interface NetworkAddresses {
   readonly networkId: NetworkId;
   readonly addresses: readonly string[];

@@ -35,7 +35,7 @@ export interface OverlayNetwork {
   readonly exit: "open" | "closed";
   /** Packets between hosts are encrypted with IPsec ESP; absent: not encrypted. */
   readonly encryption?: "esp";
-  /** Only shown, as the labels are: the managers decide who may attach. */
+  /** This is only shown, as the labels are: the managers decide who may attach. */
   readonly access?: "attachable";
   readonly labels?: Readonly<Record<string, string>>;
   readonly subnets: readonly Subnet[];

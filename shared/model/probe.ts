@@ -10,9 +10,9 @@ export interface Probe {
 }
 
 export interface Reach {
-  /** Its kernel accepted or refused a TCP connection. A frozen host does that, too. */
+  /** The host's kernel accepted or refused a TCP connection. A frozen host does that, too. */
   readonly hostAnswers: boolean;
-  /** Its `skepd` answered a datagram. */
+  /** The host's `skepd` answered a datagram. */
   readonly daemonAnswers: boolean;
 }
 

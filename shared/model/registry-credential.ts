@@ -14,7 +14,7 @@ export interface RegistryCredential {
   readonly updatedAtMs: number;
   /** A `RegistryAuth` as JSON; empty if the service's current spec came without one. */
   readonly auth: string;
-  /** That of the service's previous spec. */
+  /** The credential of the service's previous spec. */
   readonly previousAuth?: string;
 }
 

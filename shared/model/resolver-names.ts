@@ -1,7 +1,7 @@
 /** Names and options that become words in a container's `resolv.conf` or `hosts`, or names in DNS. */
 import { InvalidArgumentError } from "../errors/cluster-error.js";
 
-/** Of a domain name (RFC 1035 section 2.3.4). */
+/** The maximum length of a domain name (RFC 1035 section 2.3.4). */
 const LENGTH_MAX = 255;
 const SHOWN_MAX = 60;
 

@@ -9,7 +9,7 @@ import type { ServiceId } from "./ids.js";
 import { formatHash, stableHash } from "./stable-hash.js";
 
 export interface HostPortConfig extends EndpointPortConfig {
-  /** From the service's label (`bound-ports.ts`). Absent: every address of the host. */
+  /** The addresses from the service's label (`bound-ports.ts`). The default is all of the host's. */
   readonly HostAddresses?: readonly string[];
 }
 

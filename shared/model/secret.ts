@@ -10,14 +10,14 @@ interface StoredFile<Id, Spec> {
   readonly createdAtMs: number;
   readonly updatedAtMs: number;
   readonly spec: Omit<Spec, "Data">;
-  /** In base64; never empty, and never changed. */
+  /** The data is in base64. It is never empty, and never changes. */
   readonly data: string;
 }
 
 export type Secret = StoredFile<SecretId, SecretSpec>;
 export type Config = StoredFile<ConfigId, ConfigSpec>;
 
-/** On an earlier version: the name that it had, and that the current version has now. */
+/** An earlier version has this label with the name that the current version has now. */
 export const VERSION_OF_LABEL = "skep.version-of";
 
 /**

@@ -1,7 +1,7 @@
 /** Finds the known word that a misspelt one probably means. */
 const TYPING_ERRORS_MAX = 2;
 
-/** Longer than any key: a value in the wrong place. */
+/** A word that is longer than any key is a value in the wrong place. */
 const LENGTH_MAX = 40;
 
 export function nearest(word: string, known: readonly string[]): string | undefined {
@@ -10,7 +10,7 @@ export function nearest(word: string, known: readonly string[]): string | undefi
     .map((candidate) => ({ candidate, distance: editDistance(word, candidate) }))
     .toSorted((a, b) => a.distance - b.distance);
   const [first] = ranked;
-  // Of a short word, two changes leave too little.
+  // Two changes leave too little of a short word.
   const limit = Math.min(TYPING_ERRORS_MAX, Math.floor(word.length / 2));
   return first !== undefined && first.distance <= limit ? first.candidate : undefined;
 }

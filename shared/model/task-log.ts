@@ -3,7 +3,7 @@
 export interface LogOptions {
   /** Continue until the task ends. */
   readonly follow: boolean;
-  /** At least one. */
+  /** There is at least one stream. */
   readonly streams: readonly LogStream[];
   /** Number of lines from the end; absent: all. */
   readonly tail?: number;
@@ -19,7 +19,7 @@ export interface LogLine {
   readonly stream: LogStream;
   /** RFC 3339 with nine decimals, UTC. */
   readonly time: string;
-  /** Those that the engine's log driver adds: `key=value,key=value`, both URL-encoded. */
+  /** The attributes that the engine's log driver adds: `key=value,key=value`, both URL-encoded. */
   readonly attributes: string;
   /** Ends with a line feed, except for parts of a line that the engine has split. */
   readonly text: Uint8Array;

@@ -18,7 +18,7 @@ export interface Task {
   readonly serviceId: ServiceId;
   /** The revision of the service's task template that this task runs. */
   readonly revision: number;
-  /** From 1 in replicated services; 0 in global services, where the node identifies the slot. */
+  /** Replicated services count slots from 1. Global ones have 0, and the node identifies the slot. */
   readonly slot: number;
   /** The task's node. Tasks of global services have one from the start. */
   readonly nodeId?: NodeId;
@@ -76,7 +76,7 @@ export interface ContainerStatus {
   /** 0 if no process is running. */
   readonly pid: number;
   readonly exitCode?: number;
-  /** It is unhealthy and being stopped, and receives no new connections. */
+  /** The task is unhealthy and being stopped, and receives no new connections. */
   readonly isUnhealthy?: true;
 }
 

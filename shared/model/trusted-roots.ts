@@ -1,9 +1,9 @@
 /** The roots of the cluster, as the managers send them to each node. */
 export interface TrustedRoots {
-  /** To be trusted. */
+  /** The root to be trusted. */
   readonly rootPem: string;
-  /** To issue the node's certificate; another one only while the root is being rotated. */
+  /** The issuer of the node's certificate. It differs from the root only during a rotation. */
   readonly issuerPem: string;
-  /** Over which the nodes spread their renewals. */
+  /** The time over which the nodes spread their renewals. */
   readonly spreadMs: number;
 }

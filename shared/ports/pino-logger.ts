@@ -12,7 +12,7 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 
 /** The journal of systemd splits lines of 48 KiB. */
 const LINE_LENGTH_MAX = 32 * 1024;
-/** Of each field, if the line is too long. Lines have some ten fields. */
+/** Each field is cut to this length if the line is too long. Lines have some ten fields. */
 const FIELD_LENGTH_MAX = 1_000;
 
 /** @param destination a file descriptor or path; standard error by default */

@@ -54,7 +54,7 @@ interface ManagerTls {
 /** Cached, because parsing keys and certificates costs more than the handshake itself. */
 const tlsByIdentity = new WeakMap<TlsIdentity, ManagerTls>();
 
-/** For connections of a node of the cluster to a manager. */
+/** The options for connections of a node of the cluster to a manager. */
 export function nodeTls(identity: TlsIdentity): ManagerTls {
   const { rootPem, certificatePem, keyPem } = identity;
   const cached =
@@ -118,7 +118,7 @@ export class NodeServerCredentials extends ServerCredentials {
   }
 }
 
-/** For connections of others to this node. */
+/** The options for connections of others to this node. */
 export function secureContextOptions(identity: TlsIdentity): SecureContextOptions {
   return {
     ca: identity.rootPem,

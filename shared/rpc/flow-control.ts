@@ -18,7 +18,7 @@ interface GrpcCall {
   maxReceiveMessageSize?: number;
 }
 
-/** Once for each: Node destroys a session with more than ten unacknowledged changes of its settings. */
+/** Each session is enlarged once: Node destroys one with over ten unacknowledged changes of settings. */
 const enlarged = new WeakSet<object>();
 
 /**

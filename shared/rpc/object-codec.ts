@@ -49,7 +49,7 @@ export interface FieldRule {
   readonly write: (value: unknown) => unknown;
 }
 
-/** By the message's full name. */
+/** The rules, by the message's full name. */
 export type ObjectRules = Readonly<Record<string, MessageRules>>;
 
 /** A message as protobufjs takes and returns it. */

@@ -10,9 +10,9 @@ import type { NodeId } from "../model/ids.js";
 import type { Clock } from "../ports/clock.js";
 import { SharedLimit } from "../shared-limit.js";
 
-/** Of all agents after the restart of a manager, some thousand connect at once. */
+/** After the restart of a manager, some thousand agents connect at once. */
 const UNIDENTIFIED_MAX = 4_096;
-/** Longer than joining takes. Nodes call as soon as they are connected. */
+/** This is longer than joining takes. Nodes call as soon as they are connected. */
 const UNIDENTIFIED_MS = 30_000;
 /** A node has one for each tunnel (256 at most) and for each reader of its logs. */
 const CONNECTIONS_PER_NODE_MAX = 1_024;

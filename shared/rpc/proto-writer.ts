@@ -162,7 +162,7 @@ export class ProtoWriter {
     this.#bytes[begun - 1] = length >>> 14;
   }
 
-  /** Like `begin`, for up to 256 MiB. @returns the position to pass to `endLong` */
+  /** Works like `begin`, for up to 256 MiB. @returns the position to pass to `endLong` */
   beginLong(field: number): number {
     this.#tag(field, LENGTH_DELIMITED);
     this.#reserve(LONG_LENGTH_BYTES);

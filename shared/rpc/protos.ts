@@ -16,12 +16,12 @@ export interface MessageDescriptor {
 }
 
 export interface FieldDescriptor {
-  /** In camel case. */
+  /** The name, in camel case. */
   readonly name: string;
   readonly number: number;
   readonly label: "LABEL_OPTIONAL" | "LABEL_REPEATED";
   readonly type: `TYPE_${string}`;
-  /** Of a message or an enum. */
+  /** The name of a message or an enum. */
   readonly typeName: string;
 }
 
@@ -128,7 +128,7 @@ function definitions(): Definitions {
   return loaded;
 }
 
-/** Without @grpc/proto-loader, whose descriptors of all messages take a fifth of the start of `skepd`. */
+/** This avoids @grpc/proto-loader, whose descriptors take a fifth of the start of `skepd`. */
 function load(): Definitions {
   const root = protobuf.Root.fromJSON(readProtoFiles());
   root.resolveAll();

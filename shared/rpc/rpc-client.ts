@@ -85,7 +85,7 @@ export class RpcClient {
     readonly windowBytes?: number;
     /** `heartbeats`: the caller finds a dead connection itself. Default: `pings`. */
     readonly keepalive?: "pings" | "heartbeats";
-    /** For calls without a timeout of their own. Default: 5 s. */
+    /** The timeout for calls without a timeout of their own. Default: 5 s. */
     readonly callTimeoutMs?: number;
   }) {
     const { keepalive = "pings", windowBytes } = options;
@@ -237,7 +237,7 @@ function received<Up, Down>(
   cancel: () => void,
 ): AsyncIterable<Down> {
   let failure: ServiceError | undefined;
-  // Not `once`: a second error without a listener would end the process.
+  // The listener stays, because a second error without one would end the process.
   call.on("error", (error) => {
     failure ??= error as ServiceError;
   });

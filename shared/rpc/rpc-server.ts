@@ -65,7 +65,7 @@ const PING_PERIOD_MS = 10_000;
 const PING_TIMEOUT_MS = 10_000;
 /** Callers without a certificate send a join token, a certificate request and a node's id. */
 const OPEN_MESSAGE_LIMIT_BYTES = 64 * 1024;
-/** Of the accept queue: Linux's default `somaxconn`. To agents a full queue looks like a partition. */
+/** The accept queue has Linux's default `somaxconn`. To agents a full queue looks like a partition. */
 const BACKLOG = 4_096;
 /** Anyone can cause them. */
 const REJECTIONS_LOGGED_PER_SECOND = 10;
@@ -257,7 +257,7 @@ export class RpcServer {
       readonly failed: (status: GrpcStatus) => void;
     },
   ): void {
-    // Also catches errors that a handler throws synchronously.
+    // This also catches errors that a handler throws synchronously.
     Promise.resolve()
       .then(work)
       .then(respond.done, (error: unknown) => {

@@ -4,7 +4,7 @@ import { ANY_NODE, type Empty, type StreamMethod, type UnaryMethod } from "./rpc
 import type { ConnectAgentRequest } from "./stream-target.js";
 
 export interface TunnelChunk {
-  /** Only in the agent's first message, which has no data. */
+  /** This field is only in the agent's first message, which has no data. */
   readonly streamId?: string;
   readonly data?: Uint8Array;
   /** No data follows in this direction. */

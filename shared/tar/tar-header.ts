@@ -19,7 +19,7 @@ export interface TarEntry {
   readonly size: number;
   /** Seconds since 1970. */
   readonly mtime: number;
-  /** Of links. */
+  /** The target of a link. */
   readonly target: string;
 }
 
@@ -156,7 +156,7 @@ function writeOctal(block: Buffer, value: number, at: number, bytes: number): vo
   block.write(value.toString(8).padStart(bytes - 1, "0"), at);
 }
 
-/** Up to the first zero. */
+/** Reads the text up to the first zero. */
 export function textAt(bytes: Buffer, start: number, length: number): string {
   const field = bytes.subarray(start, start + length);
   const end = field.indexOf(0);

@@ -32,7 +32,7 @@ export interface TarHandler {
   content?(bytes: Uint8Array): void;
 }
 
-/** For names and extended attributes of one entry; Linux limits the latter to 64 KiB each. */
+/** The limit for names and extended attributes of one entry; Linux limits the latter to 64 KiB each. */
 const EXTENSION_LIMIT_BYTES = 4 * 2 ** 20;
 
 /** Headers that describe the next entry. */
@@ -43,12 +43,12 @@ export class TarReader {
   readonly #handler: TarHandler;
   readonly #header = Buffer.alloc(BLOCK_BYTES);
   #headerBytes = 0;
-  /** Of the current entry. */
+  /** The unread content of the current entry. */
   #contentBytes = 0;
   #paddingBytes = 0;
   #extension: { readonly type: string; readonly parts: Uint8Array[] } | undefined;
   #fields: Record<string, string> = {};
-  /** Of all headers before the next entry. */
+  /** The size of all headers before the next entry. */
   #extensionBytes = 0;
   #stage: "entries" | "ended" = "entries";
 

@@ -52,7 +52,7 @@ export interface AgentOptions extends ManagerSessionsOptions {
   readonly volumes?: () => ReportedVolumes | undefined;
   /** See `hostChanged`. */
   readonly ports?: () => PortsDescription;
-  /** Of this host's certificate. See `hostChanged`. */
+  /** Describes this host's certificate. See `hostChanged`. */
   readonly tls?: () => TLSInfo;
   /**
    * Applies the managers' network state to this host; absent where the host has no cluster
@@ -76,7 +76,7 @@ export class Agent {
   readonly #logger: Logger;
   readonly #assignments: AssignmentHandler;
   readonly #sessions: ManagerSessions;
-  /** As the engine described the host last. */
+  /** The engine's last description of the host. */
   #engineDescription: NodeDescription | undefined;
   #description: NodeDescription | undefined;
   #monitor: EngineMonitor | undefined;

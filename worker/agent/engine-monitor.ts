@@ -108,7 +108,7 @@ export class EngineMonitor {
     const { signal } = silent;
     const timeOut = (): void => {
       this.#pingTimeout.grow();
-      // Always the same text, because each new reason is logged and sent to the managers.
+      // The text is always the same, because each new reason is logged and sent to the managers.
       const reason = `the engine did not answer within ${PING_TIMEOUT.firstMs} ms`;
       silent.abort(new EngineUnavailableError(reason));
     };

@@ -6,7 +6,7 @@
 import { backOffMs } from "../../shared/core/back-off.js";
 import type { Random } from "../../shared/ports/random.js";
 
-/** After a round in which all managers failed. An agent reconnects within a second of their return. */
+/** The delay after all managers have failed. An agent reconnects within a second of their return. */
 const BACK_OFF = { firstMs: 100, limitMs: 900 };
 /** Random delay before each attempt, so that a thousand agents do not connect at the same time. */
 const JITTER_MS = 100;

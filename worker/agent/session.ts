@@ -24,7 +24,7 @@ import type { StatusReporter } from "./status-reporter.js";
  * longer.
  */
 const SILENCE_TIMEOUT_MS = 1_000;
-/** Of the silence timeout: more than a heartbeat period, so that the timer wakes no idle process. */
+/** This share of the silence timeout exceeds a heartbeat period, so the timer wakes no idle process. */
 const FIRST_TIMER_SHARE = 0.55;
 /** Number of heartbeats that may stay unanswered. */
 const MAX_UNANSWERED_HEARTBEATS = 2;

@@ -28,12 +28,12 @@ interface Fenced {
 }
 
 interface StoredStatuses extends Fenced {
-  /** Also stored here: if the other file is damaged, the fence must not decrease. */
+  /** The fence is stored here too: if the other file is damaged, it must not decrease. */
   readonly fence: Fence;
   readonly statuses: readonly StoredStatus[];
 }
 
-/** Since release 0.1.0. A new one is added to the formats that `decode` reads. */
+/** This is the format since release 0.1.0. A new one is added to those that `decode` reads. */
 const FORMAT = 1;
 const ASSIGNMENTS_FILE = "assignments.json";
 const STATUSES_FILE = "statuses.json";

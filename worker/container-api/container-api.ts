@@ -15,7 +15,7 @@ export interface ContainerRequests {
   upgrade(request: IncomingMessage, client: HijackedConnection, target: VersionedPath): void;
 }
 
-/** As the managers' own API: credentials for registries are long. */
+/** The managers' own API has the same limit: credentials for registries are long. */
 const HEADER_LIMIT_BYTES = 256 * 1024;
 
 export class ContainerApi {

@@ -50,7 +50,7 @@ interface InspectedContainer extends Omit<ContainerInspect, "NetworkSettings"> {
 interface CheckedRequest {
   readonly container: InspectedContainer;
   readonly route: ContainerRoute;
-  /** For the engine. */
+  /** The path for the engine. */
   readonly path: string;
 }
 

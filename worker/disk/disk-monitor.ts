@@ -37,7 +37,7 @@ interface Disk {
 }
 
 const PERIOD_MS = 5_000;
-/** After a round that found nothing to remove. */
+/** The pause after a round that found nothing to remove. */
 const PAUSE_MS = 60_000;
 
 export class DiskMonitor {
@@ -49,15 +49,15 @@ export class DiskMonitor {
     this.#options = options;
   }
 
-  /** For the node's description; undefined while there is space. */
+  /** The disk's part of the node's description; undefined while there is space. */
   get description(): DiskDescription | undefined {
     if (this.#full === undefined) return undefined;
     const { fullAbove } = this.#options.limits;
-    // Without the current figure, which would change the description all the time.
+    // The text omits the current figure, which would change the description all the time.
     return { Full: `the disk of ${this.#full.folder} is more than ${fullAbove}% full` };
   }
 
-  /** Until `signal` aborts. */
+  /** Runs until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     try {
       for (;;) {

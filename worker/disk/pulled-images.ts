@@ -28,7 +28,7 @@ export class PulledImages {
     this.#options = options;
   }
 
-  /** By name, when each was last pulled or used (wall clock). */
+  /** When each image was last pulled or used (wall clock), by its name. */
   get times(): Promise<ReadonlyMap<string, number>> {
     return this.#load();
   }
@@ -69,7 +69,7 @@ export class PulledImages {
     return new Map(Object.entries(stored ?? {}));
   }
 
-  /** Never fails: a full disk must not end the daemon that is to clean it. */
+  /** Saving never fails: a full disk must not end the daemon that is to clean it. */
   #save(times: Times): Promise<void> {
     const { logger, path } = this.#options;
     this.#writing = this.#writing

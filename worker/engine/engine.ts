@@ -52,7 +52,7 @@ export type EngineEvent =
   | { readonly kind: "resync" };
 
 export interface StopOptions {
-  /** From the task's spec; default: the image's or the engine's. */
+  /** The signal of the task's spec. The default is the image's or the engine's. */
   readonly stopSignal?: string;
   /** Time between the stop signal and the kill. */
   readonly graceMs: number;
@@ -102,7 +102,7 @@ export interface Images {
 
 /** What a running task has used. */
 export interface TaskUsage {
-  /** Since its start. */
+  /** The task's CPU time since its start. */
   readonly cpuMs: number;
   /** Now, without the page cache. */
   readonly memoryBytes: number;

@@ -91,7 +91,7 @@ export class MemoryFiles {
     else await this.remove(taskId);
   }
 
-  /** Never fails: what remains is tried again, because `tasks` returns it. */
+  /** This never fails: what remains is tried again, because `tasks` returns it. */
   async remove(taskId: TaskId): Promise<void> {
     if (!existsSync(this.#folderOf(taskId))) return; // most tasks have none; no disk can block this
     try {
@@ -101,7 +101,7 @@ export class MemoryFiles {
     }
   }
 
-  /** Of the task's files. */
+  /** The paths of the task's files. */
   async paths(taskId: TaskId): Promise<readonly string[]> {
     const folder = this.#folderOf(taskId);
     const names = existsSync(folder) ? await readdir(folder).catch((): string[] => []) : [];

@@ -14,9 +14,9 @@ import type { TaskRun } from "./engine.js";
 
 export interface TaskFile {
   readonly kind: FileKind;
-  /** For messages: `secret "password"`. */
+  /** The name for messages, such as `secret "password"`. */
   readonly label: string;
-  /** As in the spec: absolute, or relative to a folder that depends on the kind and the engine. */
+  /** The spec's target, which is absolute or relative to a folder that depends on kind and engine. */
   readonly target: string;
   readonly uid: number;
   readonly gid: number;

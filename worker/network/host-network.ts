@@ -62,7 +62,7 @@ export interface HostNetworkOptions {
   readonly dataPath?: string;
   readonly ownPorts?: readonly string[];
   readonly dnsServer: DnsServerSupervisor;
-  /** Its search domains apply to tasks without their own. Default: `/etc/resolv.conf`. */
+  /** The file whose search domains apply to tasks without their own. Default: `/etc/resolv.conf`. */
   readonly hostResolvConf?: string;
   readonly measurements?: Measurements;
   readonly clock: Clock;
@@ -156,7 +156,7 @@ export class HostNetwork implements NetworkPlane {
     while (!signal.aborted && this.#applied !== this.#desired) await this.#waitForPass(signal);
   }
 
-  /** Until `signal` aborts; the kernel keeps its state. */
+  /** Runs until `signal` aborts; the kernel then keeps its state. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock, folder, kernel } = this.#options;
     await this.#restore();

@@ -112,7 +112,7 @@ export class HostTasks {
     this.#repairs.set(taskId, (this.#repairs.get(taskId) ?? 0) + 1);
   }
 
-  /** For the DNS server's state. */
+  /** The tasks, for the DNS server's state. */
   dnsClients(): ReadonlyMap<TaskId, TaskDns> {
     const pids = this.#addresses.pids();
     return new Map(

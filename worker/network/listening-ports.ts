@@ -11,13 +11,13 @@ import type { Clock } from "../../shared/ports/clock.js";
 const PERIOD_MS = 10_000;
 /** Keeps the node's description small. The lowest ports are those that matter. */
 const PORTS_MAX = 1_000;
-/** From here on Linux gives ports to clients, whose UDP sockets look like those of servers. */
+/** Linux gives the ports from this one on to clients, whose UDP sockets look like those of servers. */
 const EPHEMERAL_MIN = 32_768;
-/** In `/proc/net/tcp` and `/proc/net/udp` (proc(5)): the local port of a socket without a peer. */
+/** These match the local port of a socket without a peer in `/proc/net/tcp` and `udp` (proc(5)). */
 const SOCKETS = { tcp: /:([\dA-F]{4}) 0+:0000 0A /g, udp: /:([\dA-F]{4}) 0+:0000 07 /g };
 
 export class ListeningPorts {
-  /** Such as `22/tcp`, the lowest first. */
+  /** The ports, such as `22/tcp`, the lowest first. */
   current: readonly string[] = [];
   readonly #clock: Clock;
   readonly #onChange: () => void;

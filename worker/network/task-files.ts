@@ -20,7 +20,7 @@ import type { TaskDnsConfig } from "./network-plane.js";
 
 export interface TaskRecord {
   readonly resolvers: readonly string[];
-  /** It asks the engine's resolver first, and needs no DNS sockets in its namespace. */
+  /** The task asks the engine's resolver first, and needs no DNS sockets in its namespace. */
   readonly usesEngine?: boolean;
   readonly isMounted?: boolean;
   /** Absent until the task runs. */

@@ -102,7 +102,7 @@ export class VolumeContent {
     await this.#list.refresh(signal);
   }
 
-  /** Also removes the containers of ended tasks that have the volume. @throws as `read` */
+  /** This also removes the containers of ended tasks that have the volume. @throws as `read` */
   async remove(name: string, signal: AbortSignal): Promise<void> {
     if (!(await this.#exists(name, signal))) throw new NotFoundError("volume", name);
     for (const { Id } of await this.#endedTasksWith(name, signal)) await this.#removeContainer(Id);
@@ -253,7 +253,7 @@ function messageOf(body: string): string {
     const { message } = JSON.parse(body) as { readonly message?: unknown };
     if (typeof message === "string") return message;
   } catch {
-    // Not JSON: the text itself is the message.
+    // The body is not JSON, so the text itself is the message.
   }
   return body.trim();
 }

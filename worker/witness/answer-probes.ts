@@ -14,7 +14,7 @@ export interface AnswerProbesOptions {
   readonly logger: Logger;
 }
 
-/** Until `signal` aborts. The node also works without the port. */
+/** Answers until `signal` aborts. The node also works without the port. */
 export async function answerProbes(
   { listen, logger, nodeId }: AnswerProbesOptions,
   signal: AbortSignal,

@@ -10,7 +10,7 @@ export interface TaskEndpoint {
   readonly host: string;
   readonly address: string;
   readonly state: string;
-  /** Of its container, if its service gives it one. */
+  /** The host name of its container, if its service gives it one. */
   readonly hostname?: string | undefined;
 }
 

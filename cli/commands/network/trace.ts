@@ -73,7 +73,7 @@ function targetOf(text: string): { readonly host: string; readonly port: number 
   return { host: text.slice(0, at), port };
 }
 
-/** For a service: its running task on the daemon's own host, or else its first. */
+/** A service stands for its running task on the daemon's own host, or else for its first. */
 async function taskOf(client: Client, reference: string): Promise<Task> {
   const tasks = await runningTasks(client, reference);
   if (tasks?.[0] !== undefined) {

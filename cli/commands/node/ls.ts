@@ -74,7 +74,7 @@ export const listCommand = defineCommand({
     await printList(stdout, VIEW, rows, { format: flags.format, ids });
     if (ids === "only") return;
     for (const { Description, ID, Status } of nodes) {
-      // Of other nodes, the state says enough.
+      // For other nodes, the state says enough.
       if (Status.State !== "ready" || !Status.Message) continue;
       printLine(stderr, `WARNING: ${Description.Hostname ?? ID} ${Status.Message}`);
     }

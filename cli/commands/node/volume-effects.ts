@@ -18,7 +18,7 @@ export async function volumeEffects(
       .filter(({ NodeID }) => NodeID === ID)
       .flatMap(change === "drain" ? ofDrain : ofRemoval);
   } catch (error) {
-    // Also the answer of a daemon without volumes.
+    // A daemon without volumes gives this answer, too.
     if (error instanceof DaemonResponseError && error.code === "not-found") return [];
     throw error;
   }

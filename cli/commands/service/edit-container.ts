@@ -13,7 +13,7 @@ import { editByKey, editMap, editSet, ifEdited, keyOfPair } from "./edit-lists.j
 import type { UpdateFlags } from "./update-flags.js";
 
 type Lists = "DNSConfig" | "Env" | "Groups" | "Hosts" | "Labels" | "Mounts" | "Sysctls" | "Ulimits";
-/** They are resolved by the daemon, and edited in `update.ts`. */
+/** These fields are resolved by the daemon, and edited in `update.ts`. */
 type References = "Configs" | "Privileges" | "Secrets";
 
 export function editedContainer(before: ContainerSpec, flags: UpdateFlags): ContainerSpec {

@@ -16,7 +16,7 @@ import {
   usageRows,
 } from "../../top/core/usage-rates.js";
 
-/** Between the two reports that a rate needs. */
+/** The time between the two reports that a rate needs. */
 const PERIOD_MS = 1_000;
 const CLEAR_SCREEN = "\u001B[H\u001B[J";
 

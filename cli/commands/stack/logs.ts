@@ -31,7 +31,7 @@ export const logsCommand = defineCommand({
         await printLogs(context, logTargetOf(service), flags);
       } catch (error) {
         if (!(error instanceof ClusterError)) throw error;
-        // At once, because the others may be followed for ever.
+        // The error is printed at once, because the other logs may be followed for ever.
         printLine(context.stderr, `${service.Spec.Name ?? ""}: ${error.message}`);
         failed.push(service.Spec.Name ?? "");
       }

@@ -13,7 +13,7 @@ export interface HostState {
 }
 
 export interface UpgradeState {
-  /** In the order in which they are upgraded. */
+  /** The hosts, in the order in which they are upgraded. */
   readonly hosts: readonly HostState[];
   /** Reasons why no host may be restarted now, each with what to do. */
   readonly obstacles: readonly string[];

@@ -141,7 +141,7 @@ function isRefusal(error: unknown): boolean {
 
 interface ArchiveDigest {
   readonly hash: string;
-  /** Of all files. */
+  /** The size of all files. */
   readonly contentBytes: number;
 }
 

@@ -82,7 +82,7 @@ function composeResources({
   });
 }
 
-/** In the largest unit that gives a whole number: `64M`. */
+/** Writes a size in the largest unit that gives a whole number: `64M`. */
 function byteText(bytes = 0): string | undefined {
   if (bytes === 0) return undefined;
   const units = ["", "K", "M", "G"];

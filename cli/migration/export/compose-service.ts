@@ -53,7 +53,7 @@ function composeContainer(container: ContainerSpec, keys: StackKeys): ComposeSec
   const secrets = container.Secrets?.map(({ SecretName: name = "", File: file = {} }) =>
     composeFile(name, file, keys.secrets),
   );
-  // Without a file: the one that holds the credential spec.
+  // A config without a file is the one that holds the credential spec.
   const configs = container.Configs?.flatMap(({ ConfigName: name = "", File: file }) =>
     file === undefined ? [] : [composeFile(name, file, keys.configs)],
   );

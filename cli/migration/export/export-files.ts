@@ -23,7 +23,7 @@ export interface ExportOptions {
 }
 
 export interface Export {
-  /** By path. */
+  /** The files, by path. */
   readonly files: ReadonlyMap<string, string | Uint8Array>;
   /** Stacks by file; undefined for services without a stack. */
   readonly stacks: ReadonlyMap<string, string | undefined>;
@@ -93,7 +93,7 @@ function serviceGroups(
   }
   const missing = selected.filter((stack) => !groups.has(stack));
   if (missing.length > 0) throw new UsageError(`no services in stack: ${missing.join(", ")}`);
-  // Sorted, so that the same cluster gives the same files.
+  // The groups are sorted, so that the same cluster gives the same files.
   return new Map([...groups].toSorted(([a = "~"], [b = "~"]) => (a < b ? -1 : 1)));
 }
 
@@ -103,7 +103,7 @@ function stackOf({ Name: name = "", Labels: labels = {} }: ServiceSpec): string 
   return stack !== undefined && name.startsWith(scopedName(stack, "")) ? stack : undefined;
 }
 
-/** As in the stack file that the service came from, if it still runs that image. */
+/** Uses the image name of the stack file that the service came from, if it still runs that image. */
 function withImageOfFile(spec: ServiceSpec): ServiceSpec {
   const { TaskTemplate: task } = completeServiceSpec(spec);
   const running = (task.ContainerSpec?.Image ?? "").replace(/(?<=:[^/@]+)@.*$/, "");
@@ -115,7 +115,7 @@ function withImageOfFile(spec: ServiceSpec): ServiceSpec {
   };
 }
 
-/** For the file of services without a stack. */
+/** Finds a name for the file of services without a stack. */
 function unusedName(groups: Groups): string {
   const wanted = "no-stack";
   return groups.has(wanted) ? `${wanted}-2` : wanted;

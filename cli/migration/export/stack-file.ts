@@ -89,7 +89,7 @@ export function stackFile(
   };
 }
 
-/** By name. */
+/** The objects that the specs use, by name. */
 function usedObjects(specs: readonly CompleteServiceSpec[]): ExternalObjects {
   const containers = specs.map(({ TaskTemplate: task }) => task.ContainerSpec ?? {});
   const networks = specs.flatMap(({ TaskTemplate: task }) => task.Networks ?? []);
@@ -116,7 +116,7 @@ function without(names: readonly string[], removed: readonly (string | undefined
   return names.filter((name) => !removed.includes(name));
 }
 
-/** Those of the stack that format v3 can describe; it knows no IPv6, gateways and address ranges. */
+/** The stack's networks that format v3 can describe; it knows no IPv6, gateways and address ranges. */
 function ownNetworks(
   stack: string,
   networks: readonly NetworkCreateRequest[],

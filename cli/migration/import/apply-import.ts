@@ -22,7 +22,7 @@ export type RegistryAuth = "sent" | "omitted";
 
 export interface ImportOptions {
   readonly registryAuth: RegistryAuth;
-  /** Of secrets, by name. */
+  /** The values of secrets, by name. */
   readonly values: ReadonlyMap<string, Uint8Array>;
 }
 

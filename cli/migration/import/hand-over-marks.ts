@@ -5,9 +5,9 @@
  */
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 
-/** On a service in Skep until the hand-over. */
+/** This label is on a service in Skep until the hand-over. */
 const WAITING_LABEL = "skep.import.waiting";
-/** On a service in the Docker Swarm after the hand-over: its replicas, or `global`. */
+/** After the hand-over, this label on the Docker Swarm's service has its replicas, or `global`. */
 const HANDED_OVER_LABEL = "skep.import.handed-over";
 
 /** A global service has no tasks if no node meets its constraints. */

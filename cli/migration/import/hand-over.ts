@@ -30,7 +30,7 @@ export interface HandOverOptions {
 export interface HandOver extends HandOverOrder {
   readonly planned: PlannedService;
   readonly spec: ServiceSpec;
-  /** For the user. */
+  /** A text for the user. */
   readonly description: string;
 }
 

@@ -22,7 +22,7 @@ import {
 import { SourceSwarm } from "./source-swarm.js";
 
 export interface ImportRequest extends HandOverOptions {
-  /** Of a manager of the Docker Swarm. */
+  /** The address of a manager of the Docker Swarm. */
   readonly from: string;
   readonly mode: "ask" | "apply" | "show";
   readonly hostPorts: HostPorts;

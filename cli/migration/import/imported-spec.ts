@@ -18,7 +18,7 @@ export function matchingNode(node: Node, others: readonly Node[]): Node | undefi
   return others.find((other) => address !== "" && other.Status.Addr === address);
 }
 
-/** With names instead of ids. */
+/** Returns the spec with names instead of ids. */
 export function importedSpec(
   { service, spec }: NamedService,
   clusters: { readonly source: ClusterObjects; readonly target: Pick<ClusterObjects, "nodes"> },

@@ -48,7 +48,7 @@ export interface PlannedFile extends Planned {
 export interface PlannedService extends Planned {
   readonly kind: "service";
   readonly source: NamedService;
-  /** As it runs after the hand-over. */
+  /** The spec as it runs after the hand-over. */
   readonly spec: ServiceSpec;
   /** An interrupted hand-over can have stopped the old tasks before it started new ones. */
   readonly isHandedOver: boolean;
@@ -219,7 +219,7 @@ function foreignNodes({ TaskTemplate: task }: ServiceSpec, nodes: readonly Node[
     .map(({ Description: { Hostname: hostname = "" } }) => hostname);
 }
 
-/** As `secret password`. */
+/** Lists what the service refers to, in the form `secret password`. */
 export function referencesOf({ TaskTemplate: task = {} }: ServiceSpec): string[] {
   const { Secrets: secrets = [], Configs: configs = [] } = task.ContainerSpec ?? {};
   return [

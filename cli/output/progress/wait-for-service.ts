@@ -20,7 +20,7 @@ import { Poller } from "./poller.js";
 
 export interface WaitOptions {
   readonly serviceId: string;
-  /** As given by the user, for the hint to `skep service ps`. */
+  /** The service's name as given by the user, for the hint to `skep service ps`. */
   readonly reference: string;
   readonly requestedChange: RequestedChange;
   /** The service before the change; undefined for a new one. */

@@ -23,7 +23,7 @@ import {
 export interface ListOptions {
   /** Of two entries with the same key, the later one replaces the other. */
   readonly keyOf?: KeyOf;
-  /** In format v3, if it differs. */
+  /** The key in format v3, if it differs. */
   readonly keyOfV3?: KeyOf;
 }
 
@@ -178,7 +178,7 @@ function mergeEntries(base: YamlNode, over: YamlNode, { rules, shapeOf }: EntryR
   return map(entries, { at: base.at });
 }
 
-/** For a value without one of an earlier file, which `!reset` could remove. */
+/** Removes `!reset` from a value that no earlier file has set. */
 function withoutResets(node: YamlNode): YamlNode {
   if (node.kind === "scalar") return scalar(node.value, { at: node.at });
   if (node.kind === "list") return list(node.items.map(withoutResets), { at: node.at });

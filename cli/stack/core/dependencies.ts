@@ -10,14 +10,14 @@ export interface Dependency {
   readonly condition: Condition;
   /** Whether an update of it restarts the dependent service. */
   readonly restarts: boolean;
-  /** Otherwise a failure of it, or its absence, prevents nothing. */
+  /** If it is not required, its failure or its absence prevents nothing. */
   readonly isRequired: boolean;
 }
 
 export interface Dependent {
   readonly name: string;
   readonly dependencies: readonly Dependency[];
-  /** Of `depends_on`. */
+  /** The position of `depends_on`. */
   readonly at: Position;
 }
 

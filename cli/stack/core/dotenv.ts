@@ -18,11 +18,11 @@ const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", $
 export type EnvironmentEntries = ReadonlyMap<string, string | null>;
 
 export interface DotenvContext {
-  /** For messages. */
+  /** The file's name, for messages. */
   readonly file: string;
-  /** For `$NAME` in values; they win over earlier lines of the file. */
+  /** The variables for `$NAME` in values; they win over earlier lines of the file. */
   readonly variables: Variables;
-  /** Of the files before this one; its own lines win over them. */
+  /** The variables of the files before this one; its own lines win over them. */
   readonly earlier?: Variables;
   readonly problems: Problems;
 }
@@ -40,7 +40,7 @@ export function parseDotenv(text: string, context: DotenvContext): EnvironmentEn
       const at = { file, line };
       const [, name, value] = ASSIGNMENT.exec(first) ?? [];
       if (name === undefined) {
-        // Without the line itself, which may be part of a private key.
+        // The message omits the line itself, which may be part of a private key.
         throw new ComposeFileError(located(at, "expected NAME=value"));
       }
       const quoted = quotedValue(rest.slice(first.length - (value ?? "").length), at);
@@ -112,13 +112,13 @@ function expanded(
     variables,
   }: Omit<DotenvContext, "file"> & {
     readonly at: Position;
-    /** Of the variable that gets the value. */
+    /** The name of the variable that gets the value. */
     readonly name: string;
   },
 ): string {
   if (isLiteral) return text;
   const onUnset = (): void => {
-    // Without the name of the unset variable, which may be part of a password.
+    // The message omits the name of the unset variable, which may be part of a password.
     const hint = "write it in single quotes to keep $";
     problems.warn(at, `the value of ${name} has a variable that is not set (${hint})`);
   };

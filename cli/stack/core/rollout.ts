@@ -23,7 +23,7 @@ export type ServiceState =
       readonly progress: string;
       /** The highest number of running tasks so far: a task that fails repeatedly is no progress. */
       readonly runningMax: number;
-      /** Of the latest task that failed: after a rollback, the cluster no longer lists it here. */
+      /** The error of the latest task that failed: after a rollback, the cluster no longer lists it here. */
       readonly lastError: string;
       /** Ids of failed tasks that do not count for `crashes`; undefined before the first look. */
       readonly earlierFailures: ReadonlySet<string> | undefined;
@@ -204,7 +204,7 @@ function errorOf({ tasks }: Observation): string | undefined {
 }
 
 export interface RolloutStep<T> {
-  /** To be deployed now. */
+  /** The services to be deployed now. */
   readonly next: readonly T[];
   readonly verdict: "waiting" | "converged" | "failed";
   readonly rows: readonly ProgressRow[];
@@ -238,13 +238,13 @@ function isMet({ condition, isRequired }: Dependency, state: ServiceState): bool
   return state.kind !== "waiting" && state.met.includes(condition);
 }
 
-/** Those that wait for a failed service, directly or through others. */
+/** The services that wait for a failed service, directly or through others. */
 function blockedServices(
   services: readonly Dependent[],
   stateOf: (name: string) => ServiceState,
 ): ReadonlySet<string> {
   const blocked = new Set<string>();
-  // In start order, so that a service follows those that it depends on.
+  // The services are in start order, so each follows those that it depends on.
   for (const { name, dependencies } of services) {
     const isBlocked = dependencies.some(
       (dependency) =>

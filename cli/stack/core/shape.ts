@@ -13,7 +13,7 @@ import { type Plain, scalar, textOf, type YamlNode } from "./yaml-tree.js";
 export type MergeRules = "specification" | "v3";
 
 export interface Shape<T> {
-  /** For messages: `a whole number`. */
+  /** What a message says was expected, such as `a whole number`. */
   readonly expected: string;
   /** Why the key has no effect; it is read nevertheless, and named in a warning. */
   readonly ignored?: string;
@@ -24,7 +24,7 @@ export interface Shape<T> {
    * returns it as it was.
    */
   read(node: YamlNode, reading: Reading): YamlNode;
-  /** Both in canonical form; `over` is from the later file. */
+  /** Merges two values in canonical form; `over` is from the later file. */
   merge(base: YamlNode, over: YamlNode, rules: MergeRules): YamlNode;
   /** @param node in canonical form */
   valueOf(node: YamlNode): T;
@@ -64,7 +64,7 @@ export function refuse(node: YamlNode, reading: Reading, expected: string): Yaml
   return node;
 }
 
-/** Of a wrong text, enough to find it. */
+/** So many characters of a wrong text are shown, which is enough to find it. */
 const SHOWN_MAX = 60;
 
 function described(node: YamlNode): string {
@@ -130,7 +130,7 @@ function numberOf(value: Plain): number | undefined {
 }
 
 const TRUE = /^(true|yes|y|on|1)$/i;
-/** As in YAML 1.1, which many files are written for. */
+/** These words are those of YAML 1.1, which many files are written for. */
 export const FALSE = /^(false|no|n|off|0)$/i;
 
 export const flag: Shape<boolean> = plain("true or false", (value) => {
@@ -204,7 +204,7 @@ export function withShortForm<T>(
   };
 }
 
-/** For a value that merges in its own way in format v3. */
+/** Makes a shape for a value that merges in its own way in format v3. */
 export function mergedInV3<T>(
   shape: Shape<T>,
   merge: (base: YamlNode, over: YamlNode) => YamlNode,

@@ -8,7 +8,7 @@ export interface Position {
 export type MergeTag = "reset" | "override";
 
 interface Located {
-  /** Of the key, for a value in a mapping. */
+  /** A value in a mapping has the position of its key. */
   readonly at: Position;
   readonly tag?: MergeTag | undefined;
 }
@@ -77,7 +77,7 @@ export function positionOf(root: YamlNode, path: readonly string[]): Position {
   return node.at;
 }
 
-/** Sorted by key, also within the values. */
+/** Sorts a node by key, also within its values. */
 export function sorted(node: YamlNode): YamlNode {
   if (node.kind === "list") return { ...node, items: node.items.map(sorted) };
   if (node.kind === "scalar") return node;
@@ -89,7 +89,7 @@ export function byKey(a: readonly [string, unknown], b: readonly [string, unknow
   return a[0] < b[0] ? -1 : a[0] > b[0] ? 1 : 0;
 }
 
-/** For comparisons. */
+/** Writes a node as text, for comparisons. */
 export function withoutPositions(node: YamlNode): string {
   return JSON.stringify(node, (key, value: unknown) =>
     key === "at" ? undefined : value instanceof Map ? [...value] : value,

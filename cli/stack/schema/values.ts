@@ -18,13 +18,13 @@ import {
 } from "../core/shape.js";
 import { list, map, scalar, textOf, type YamlNode } from "../core/yaml-tree.js";
 
-/** In Go's notation: `90s` becomes `1m30s`. */
+/** A duration is written in Go's notation: `90s` becomes `1m30s`. */
 export const duration = mergedInV3(
   parsed("a duration such as 10s or 1m30s", (input) => goDuration(parseDuration(input))),
   (base, over) => (textOf(over) === "0s" ? base : over),
 );
 
-/** In bytes: `1k` becomes `1024`. */
+/** A size is written in bytes: `1k` becomes `1024`. */
 export const size = parsed("a size such as 64m or 1.5g", (input) => String(parseBytes(input)));
 
 export const sizeNumber: Shape<number> = {
@@ -53,7 +53,7 @@ export const fileMode = plain("an octal file mode such as 0440", (value) => {
 const SIGNALS = new Set([...Object.keys(constants.signals), "SIGPWR", "SIGSTKFLT"]);
 const REAL_TIME_SIGNAL = /^SIGRTM(IN(\+\d+)?|AX(-\d+)?)$/;
 
-/** By name, with or without `SIG`, or by number. */
+/** A signal is given by name, with or without `SIG`, or by number. */
 export const signal: Shape<string> = plain("a signal such as SIGTERM", (value) => {
   const given = String(value);
   const name = `SIG${given.toUpperCase().replace(/^SIG/, "")}`;

@@ -34,7 +34,7 @@ export function serviceMode(
   }
 }
 
-/** As with Docker, one task at a time unless the file says otherwise. */
+/** As with Docker, one task is updated at a time unless the file says otherwise. */
 export function updateConfig(given: NonNullable<Deploy["update_config"]>): UpdateConfig {
   const { parallelism = 1, delay, monitor } = given;
   return omitUndefined({

@@ -6,7 +6,7 @@ import type { ComposeFile, ComposeNetwork } from "../schema/compose-file.js";
 import type { ComposeService } from "../schema/service.js";
 import { scopedName, stackLabels } from "./stack-names.js";
 
-/** Of services that name no network. */
+/** The network of services that name no network. */
 const DEFAULT_NETWORK = "default";
 
 /** Networks of each host, which exist always and know no aliases. */
@@ -18,7 +18,7 @@ export interface StackNetworks {
   readonly external: readonly string[];
 }
 
-/** Only those that a service uses. */
+/** Returns only the networks that a service uses. */
 export function stackNetworks(stack: string, model: ComposeFile): StackNetworks {
   const services = [...(model.services?.values() ?? [])];
   const used = [...new Set(services.flatMap((service) => networksOf(service)))].toSorted();
@@ -42,7 +42,7 @@ export function isDefined(key: string, model: ComposeFile): boolean {
   return key === DEFAULT_NETWORK || (model.networks?.has(key) ?? false);
 }
 
-/** By name: the cluster replaces them by ids. */
+/** Refers to networks by name; the cluster replaces the names by ids. */
 export function attachments(
   stack: string,
   [name, service]: readonly [string, ComposeService],

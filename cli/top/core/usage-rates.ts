@@ -10,7 +10,7 @@ export interface NodeRow {
   readonly name: string;
   readonly state: string;
   readonly tasks: number;
-  /** Of all CPUs; undefined before the second report. */
+  /** The share of all CPUs; undefined before the second report. */
   readonly cpuPercent?: number;
   readonly memoryBytes?: number;
   readonly memoryTotalBytes?: number;
@@ -38,7 +38,7 @@ export interface ServiceRow {
   readonly cpuPercent?: number;
   readonly memoryBytes?: number;
   readonly restarts: number;
-  /** Of the first task that waits. */
+  /** The problem of the first task that waits. */
   readonly problem: string;
 }
 

@@ -26,9 +26,9 @@ export type SubnetChoice = "public" | "private";
 export interface Network {
   readonly vpc: IVpc;
   readonly hostSubnets: SubnetSelection;
-  /** Of all hosts. */
+  /** The security group of all hosts. */
   readonly hosts: SecurityGroup;
-  /** In addition, of managers. */
+  /** Managers have this security group in addition. */
   readonly managers: SecurityGroup;
   readonly loadBalancer: SecurityGroup;
 }

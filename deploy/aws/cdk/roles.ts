@@ -9,9 +9,9 @@ import { isGiven, type Parameters } from "./parameters.js";
 
 /** Paths in Parameter Store. */
 export interface ParameterPaths {
-  /** Of this stack only: a new one of the same name must not find the former cluster. */
+  /** This path belongs to one stack: a new one of the same name must not find the former cluster. */
   readonly join: string;
-  /** Also for a later stack of the same name, which may restore the backups. */
+  /** A later stack of the same name has this path too, so that it can restore the backups. */
   readonly backupKey: string;
 }
 
@@ -31,7 +31,7 @@ export interface RoleOptions {
 export function createWorkerRole(scope: Construct, { parameters, paths }: RoleOptions): Role {
   return createRole(scope, "WorkerRole", [
     allow(["s3:GetObject"], [packageArn(parameters)]),
-    // Not the token for managers, which gives control of the cluster.
+    // Workers cannot read the token for managers, which gives control of the cluster.
     allow(["ssm:GetParameter"], [parameterArn(`${paths.join}/worker`)]),
   ]);
 }

@@ -72,7 +72,7 @@ export class SkepStack extends Stack {
     workers.group.addResourceDependency(managers.group);
   }
 
-  /** Without an account, the CDK knows only two. */
+  /** Without an account, the CDK knows only two zones. */
   override get availabilityZones(): string[] {
     return firstZones(3);
   }
@@ -85,7 +85,7 @@ function createBackupBucket(scope: Construct): Bucket {
     enforceSSL: true,
     versioned: true,
     lifecycleRules: [
-      // By number, not by age: the newest ones stay, even if no more are made.
+      // Versions expire by number, not by age: the newest ones stay, even if no more are made.
       {
         noncurrentVersionExpiration: Duration.days(1),
         noncurrentVersionsToRetain: BACKUPS_KEPT,

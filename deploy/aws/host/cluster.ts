@@ -38,13 +38,13 @@ export class Cluster {
       const { role } = await this.client.call<RaftReport>("GET", "/skep/v1/swarm/raft");
       return role === "leader";
     } catch (error) {
-      // Not in a cluster yet, or not a manager.
+      // This host is not in a cluster yet, or is not a manager.
       if (error instanceof DaemonResponseError && error.code === "unavailable") return false;
       throw error;
     }
   }
 
-  /** Without the numbers of their tasks. */
+  /** Lists the nodes, without the numbers of their tasks. */
   async nodes(): Promise<readonly ClusterNode[]> {
     const nodes = await this.client.call<readonly Node[]>("GET", "/nodes");
     return nodes.map((node) => ({

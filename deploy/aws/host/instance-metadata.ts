@@ -8,11 +8,11 @@
 import { UnavailableError } from "../../../shared/errors/cluster-error.js";
 
 const TIMEOUT_MS = 5_000;
-/** For the two or three requests of one call. */
+/** The token lasts for the two or three requests of one call. */
 const TOKEN_SECONDS = 60;
 const CREDENTIALS = "iam/security-credentials/";
 
-/** In the form that the AWS SDK expects; it asks again shortly before the expiration. */
+/** Credentials in the form that the AWS SDK expects; it asks again shortly before the expiration. */
 export interface InstanceCredentials {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;

@@ -17,7 +17,7 @@ const LISTED_AFTER_MS = 2 * 60_000;
 
 export interface Claimant {
   readonly instanceId: string;
-  /** As `skepd` names this host in its claim. */
+  /** The name that `skepd` gives this host in its claim. */
   readonly id: string;
 }
 
@@ -66,7 +66,7 @@ export class JoinParameters {
     return (await parameters.read(name)) ?? { value: "", changedAtMs: wallMs() };
   }
 
-  /** Its disk is deleted with it, so it cannot return and create a second cluster. */
+  /** A terminated instance loses its disk, so it cannot return and create a second cluster. */
   async #isTerminated(
     instanceId: string,
     { changedAtMs }: Parameter,

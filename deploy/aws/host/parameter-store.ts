@@ -37,7 +37,7 @@ export class ParameterStore {
     await this.#put(name, value, { Overwrite: true });
   }
 
-  /** In one atomic step: of several concurrent calls, one creates the parameter. */
+  /** This is one atomic step: of several concurrent calls, one creates the parameter. */
   async createUnlessExists(name: string, value: string): Promise<"created" | "exists"> {
     try {
       await this.#put(name, value, { Overwrite: false });

@@ -26,7 +26,7 @@ export interface Settings {
   readonly stack?: string;
   readonly stackResource?: string;
   readonly metadataEndpoint: string;
-  /** For all services; absent: AWS' own addresses in the region of the instance. */
+  /** The endpoint of all services. The default is AWS's own addresses in the instance's region. */
   readonly awsEndpoint?: string;
 }
 

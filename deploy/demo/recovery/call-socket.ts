@@ -22,7 +22,7 @@ export async function callSocket<T>(
   }
 }
 
-/** For `catch`, where failures are expected. */
+/** A handler for `catch`, where failures are expected. */
 export function ignoreFailure(error: unknown): undefined {
   if (!(error instanceof DemoFailure)) throw error;
 }

@@ -19,7 +19,7 @@ import { HOSTS, type Testbed } from "./testbed.js";
 
 /** Docker Swarm needs up to a minute, and so does a host that Skep has lost many times. */
 const LIMIT_MS = 180_000;
-/** Before and after each incident, to show the usual state. */
+/** The pause before and after each incident, to show the usual state. */
 export const CALM_MS = 1_000;
 const ATTEMPTS = 10;
 const SERVICE = "/services/web";

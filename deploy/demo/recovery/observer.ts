@@ -22,7 +22,7 @@ export class Observer {
   readonly requests: RequestOutcome[] = [];
   readonly writesAtMs: number[] = [];
   readonly samples: Sample[] = [];
-  /** They are not asked. */
+  /** These hosts are not asked. */
   readonly brokenHosts = new Set<string>();
   requestsPerSecond = REQUESTS_PER_SECOND;
   /** As the cluster has last listed them. */
@@ -35,7 +35,7 @@ export class Observer {
     this.#testbed = testbed;
   }
 
-  /** Of one intact manager, for as long as it stays intact. */
+  /** The socket of one intact manager, for as long as it stays intact. */
   get socket(): string {
     const intact = [this.#manager, ...HOSTS].find((host) => !this.brokenHosts.has(host));
     this.#manager = intact ?? this.#manager;
@@ -55,7 +55,7 @@ export class Observer {
     createInterface(load.stdout).on("line", (line) =>
       this.requests.push(JSON.parse(line) as RequestOutcome),
     );
-    // Not one after the other: a write that waits for a lost leader must not hide the next leader.
+    // Writes overlap, because one that waits for a lost leader must not hide the next leader.
     const writes = setInterval(() => void this.#write().catch(ignoreFailure), WRITE_EVERY_MS);
     const repeat = async (look: () => Promise<void>): Promise<void> => {
       while (!signal.aborted)

@@ -60,7 +60,7 @@ export async function demonstrate(
     }
   } finally {
     await testbed.remove();
-    // Also after an interruption, for the runs that are complete.
+    // The runs that are complete are reported even after an interruption.
     if (runs.length > 0) {
       const machine = `${cpus().length} × ${cpus()[0]?.model ?? "unknown processor"}`;
       printFigures(runs);

@@ -10,7 +10,7 @@ export interface Testbed {
   readonly system: string;
   /** A web server that answers for one more second after its stop signal. */
   readonly server: Pick<ServiceSpec, "EndpointSpec" | "TaskTemplate">;
-  /** Of the cluster's API. */
+  /** The socket of the cluster's API. */
   socketOf(host: string): string;
   /** `IP:PORT` of a running task; undefined while it has none. */
   addressOf(task: Task, host: string): string | undefined;

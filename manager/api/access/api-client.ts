@@ -12,7 +12,7 @@ import type { AuditedClient } from "../../../shared/model/audit-entry.js";
 import { includesRole } from "../../../shared/model/client-certificate.js";
 
 export interface ApiClient {
-  /** Of the certificate; `local` for users of the unix socket. */
+  /** The name of the certificate; `local` for users of the unix socket. */
   readonly name: string;
   readonly role: ClientRole;
   /** IP address, or the host whose socket was used. */

@@ -15,7 +15,7 @@ import type { ApiHost } from "../api-host.js";
 import type { ObservedRequest } from "./core/observed-requests.js";
 
 const COLLECTED_FOR_MS = 1_000;
-/** Far more than people and their programs reach in a second. */
+/** This is far more than people and their programs reach in a second. */
 const ENTRIES_MAX = 20;
 const FORWARD_TIMEOUT_MS = 5_000;
 

@@ -17,7 +17,7 @@ export function serveAudit(app: FastifyInstance, context: ApiContext): void {
       await readCommitted(context, (_view, { store }) => store.audit().map((one) => show(one))),
   );
 
-  // For entries of other managers (`audit-recorder.ts`).
+  // This route is for entries of other managers (`audit-recorder.ts`).
   app.post("/skep/v1/audit", async (request, reply) => {
     if (!isForwarded(request))
       throw new PermissionDeniedError("only managers add entries to the audit log");

@@ -10,7 +10,7 @@ const UNAUTHORIZED = 401;
 const FORBIDDEN = 403;
 const SWITCHED_PROTOCOLS = 101;
 
-/** Of the path that the client asked for, without its version. */
+/** A request with the path that the client asked for, without its version. */
 export interface AnsweredRequest {
   readonly path: string;
   /** The request is about the container of a task. */

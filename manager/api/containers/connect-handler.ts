@@ -39,7 +39,7 @@ interface Container {
 interface ParsedRequest {
   readonly request: IncomingMessage;
   readonly target: VersionedPath;
-  /** Its id or name, as the user wrote it. */
+  /** The network's id or name, as the user wrote it. */
   readonly network: string;
   readonly body: Fields;
 }
@@ -154,7 +154,7 @@ export class ConnectHandler {
     body: Fields,
   ): Promise<EngineResponse> {
     const path = target.path.replace(CONNECT_OR_DISCONNECT, `/networks/${engineName}/$<verb>`);
-    // In the newest version: Docker 29 drops the MAC address of a request before 1.54.
+    // The newest version is used, because Docker 29 drops the MAC address of a request before 1.54.
     return this.#passThrough.send(request, { version: API_VERSION, path }, JSON.stringify(body));
   }
 

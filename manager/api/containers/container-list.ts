@@ -11,7 +11,7 @@ type Fields = Readonly<Record<string, unknown>>;
 type Values = readonly string[];
 
 export interface ContainerListRequest {
-  /** For the engine. */
+  /** The path for the engine. */
   readonly path: string;
   /** Applies what the engine cannot to its response. */
   readonly select: (containers: readonly Fields[]) => readonly Fields[];
@@ -64,7 +64,7 @@ function engineNames(reference: string, networks: ClusterNetworkNames): Values {
   );
 }
 
-/** Both forms of a filter's values: `["web"]` and `{"web":true}`. */
+/** Reads both forms of a filter's values: `["web"]` and `{"web":true}`. */
 function parseFilterValues(text: string): Readonly<Record<string, Values>> | undefined {
   let parsed: unknown;
   try {

@@ -73,7 +73,7 @@ export function checkKeywords(filters: Filters, key: string, words: readonly str
   }
 }
 
-/** For keys with keyword values: case-insensitive, and empty values are ignored. */
+/** Compares a keyword whatever its case, and ignores empty values. */
 export function passesKeyword(filters: Filters, key: string, word: string): boolean {
   const values = (filters.get(key) ?? []).filter((value) => value !== "");
   return values.length === 0 || values.some((value) => value.toLowerCase() === word);

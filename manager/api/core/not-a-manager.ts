@@ -20,7 +20,7 @@ export function notAManager(managers: readonly string[]): NotAManagerError {
   );
 }
 
-/** For a manager that has restarted with autolock, and waits for `docker swarm unlock`. */
+/** The error for a manager that has restarted with autolock, and waits for `docker swarm unlock`. */
 export function swarmLocked(): NotAManagerError {
   return new NotAManagerError(
     "Swarm is encrypted and needs to be unlocked before it can be used. " +

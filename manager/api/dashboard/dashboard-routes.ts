@@ -30,7 +30,7 @@ export function serveDashboard(app: FastifyInstance, { host }: ApiContext): void
     host.manager();
     return await sendFile(reply, "index.html", "no-store");
   });
-  // Their names contain a hash of their content.
+  // The names of these files contain a hash of their content.
   app.get("/dashboard/:id", (request, reply) =>
     sendFile(reply, pathId(request), "private, max-age=31536000, immutable"),
   );

@@ -13,7 +13,7 @@ export const PING_TIMEOUT_MS = 1_500;
 
 const NEVER = new AbortController().signal;
 
-/** For the API's own questions to the engine. What a client asks is passed on with `requestEngine`. */
+/** The API asks the engine its own questions with this. `requestEngine` passes on a client's. */
 export function dockerOf(engine: EngineClient, limitMs = ENGINE_TIMEOUT_MS): Docker {
   return engine.docker(new AbortController().signal, limitMs);
 }

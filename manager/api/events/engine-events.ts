@@ -18,7 +18,7 @@ export interface EngineEvent {
 
 export interface EngineEventsOptions {
   readonly engine: EngineClient;
-  /** Of the client: newer versions omit fields that it may need. */
+  /** The API version of the client: newer versions omit fields that it may need. */
   readonly apiVersion: string | undefined;
   /** JSON. */
   readonly filters: string;
@@ -26,7 +26,7 @@ export interface EngineEventsOptions {
   readonly logger: Logger;
 }
 
-/** For a request without a version. Later ones have no `status`, `id` and `from`, which scripts read. */
+/** Requests without a version get this one. Later ones lack `status`, `id` and `from`, which scripts read. */
 const UNVERSIONED = "1.50";
 /** Short, because the events of the cluster wait for the past ones of the engine. */
 const TIMEOUT_MS = 5_000;

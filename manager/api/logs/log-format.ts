@@ -43,7 +43,7 @@ export function formatError(message: string, { framing }: LogFormat): Buffer {
   return framing === "raw" ? text : Buffer.concat([frameHeader("error", text.length), text]);
 }
 
-/** Sorted by key. The ids override attributes of the same name. */
+/** The details are sorted by key. The ids override attributes of the same name. */
 function detailsOf(context: readonly string[], attributes: string): string {
   if (attributes === "") return context.join(",");
   const keys = context.map(keyOf);

@@ -10,12 +10,12 @@ import { dockerOf } from "../engine/request-engine.js";
 import { VNI_OPTION } from "./core/show-network.js";
 import { passesNetworkFilters } from "./select-networks.js";
 
-/** As `network ls` shows ids. A shorter text may be the name of one of the engine's networks. */
+/** The length of ids in `network ls`. A shorter text may be the name of an engine's network. */
 const SHORT_ID = 12;
 
 type Containers = Record<string, EndpointResource>;
 
-/** For a host that cannot read the cluster's state. As in Docker, it shows those of its tasks. */
+/** As in Docker, a host that cannot read the cluster's state shows the networks of its tasks. */
 export function servedNetworks({ host }: ApiContext, filters: Filters): readonly NetworkInspect[] {
   return (host.networks?.() ?? [])
     .map(showServed)

@@ -56,7 +56,7 @@ export function serveNetworks(app: FastifyInstance, context: ApiContext): void {
       (tx) => {
         const wasEncrypted = tx.view.networks().some(isEncrypted);
         tx.apply(planNetwork(tx.view, id, tx.atMs, sent, hostRanges(tx.view.nodes())));
-        // In the same command, so that managers that cannot store keys refuse the network.
+        // The keys are in the same command, so that managers that cannot store keys refuse the network.
         if (!wasEncrypted && tx.view.networks().some(isEncrypted))
           tx.apply(firstKeys(tx.view, tx.atMs, context.random));
         return id;

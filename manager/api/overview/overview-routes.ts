@@ -17,7 +17,7 @@ import { UnsentObjects } from "./core/unsent-objects.js";
 
 /** Changes within this time are sent together. */
 const COLLECT_MS = 100;
-/** Without changes, for the state of Raft, and so that a client notices a manager that hangs. */
+/** An update is sent even without changes, for Raft's state, and so that a client notices a hang. */
 const REPEAT_MS = 1_000;
 /** A client that reads nothing for this long is disconnected. */
 const READ_LIMIT_MS = 30_000;

@@ -137,7 +137,7 @@ function readBody<T extends TSchema>(
   }
 }
 
-/** In the form that is stored and compared. @throws MalformedRequestError */
+/** Returns the data in the form that is stored and compared. @throws MalformedRequestError */
 function readData(sent = ""): FileData {
   const text = sent.replaceAll(/[\r\n]/g, "");
   if (text.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(text))

@@ -20,7 +20,7 @@ import type { ApiContext } from "../api-context.js";
 import { idempotent } from "../request-input.js";
 import { checkSwarmSpec, isAutolocked } from "./core/check-swarm.js";
 
-/** Of the state, from which on it records that an unlock key has not been shown. */
+/** From this format on, the state records that an unlock key has not been shown. */
 const UNSEEN_KEY_FORMAT = 5;
 
 interface SwarmUpdate {

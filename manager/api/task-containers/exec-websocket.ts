@@ -8,7 +8,7 @@ import { type Duplex, duplexPair } from "node:stream";
 import { type HijackedConnection, join, responseOn } from "../../../shared/http-proxy.js";
 
 const PATH = /^\/skep\/v1\/exec\/([\w.-]+)\/ws$/;
-/** Far more than a user pastes at once. */
+/** This is far more than a user pastes at once. */
 const MESSAGE_LIMIT_BYTES = 1024 * 1024;
 
 /** @returns the id of the exec instance; undefined for other paths */

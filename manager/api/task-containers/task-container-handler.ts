@@ -52,7 +52,7 @@ export interface TaskRequest {
   readonly access: ContainerAccess;
   readonly manager: ApiManager;
   readonly route: ContainerRoute;
-  /** Of the API, as the client wrote it. */
+  /** The version of the API, as the client wrote it. */
   readonly version: string | undefined;
   /** The tasks that the name may mean; empty for an exec instance of another host. */
   readonly tasks: readonly Task[];
@@ -71,7 +71,7 @@ interface Destination {
 /** The engine's name of a cluster network: one network of the engine for each subnet. */
 const ENGINE_NETWORK = /\bskep-(\w{25})(?:-\d+)?\b/g;
 
-/** Of `docker cp` and `docker export`. */
+/** The actions of `docker cp` and `docker export`. */
 const BULK_ACTIONS: ReadonlySet<string> = new Set(["archive", "export"]);
 
 /** Answers a request by the host's own engine. */

@@ -11,7 +11,7 @@ import { UsageHistory } from "./core/usage-history.js";
 
 /** Doubled up to the period, so that a plot begins soon. */
 const FIRST_PERIOD_MS = 1_000;
-/** Shorter than agents keep an idle connection for tunnels. */
+/** The period is shorter than the time for which agents keep an idle connection for tunnels. */
 const PERIOD_MS = 20_000;
 const UNWATCHED_MS = 7 * DAY_MS;
 const NODES_AT_ONCE = 8;

@@ -27,7 +27,7 @@ export interface ManagerReachability {
   readonly reachability: "unknown" | "unreachable" | "reachable";
   /** `host:port` */
   readonly address: string;
-  /** It is unreachable because it waits for its unlock key. */
+  /** The manager is unreachable because it waits for its unlock key. */
   readonly locked?: boolean;
 }
 

@@ -21,7 +21,7 @@ export interface NodeReplacerOptions {
   readonly logger: Logger;
 }
 
-/** While one waits: the reachability of managers is no event of the store. */
+/** Waiting replacements are checked again, because the reachability of managers is no store event. */
 const RECHECK_MS = 1_000;
 
 export class NodeReplacer implements LeaderLoop {

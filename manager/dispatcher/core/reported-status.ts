@@ -22,7 +22,7 @@ export type ReportClass =
   | "store"
   /** Older than the stored status, or of a removed task: normal after a reconnect. */
   | "stale"
-  /** Of another node's task, or in a state that agents do not report. */
+  /** The report is about another node's task, or has a state that agents do not report. */
   | "foreign";
 
 export function classifyReport(report: ReportedStatus, task: Task | undefined): ReportClass {

@@ -18,7 +18,7 @@ const SILENT_IF_ISOLATED = 2;
 const IDLE_PERIOD_MS = 5_000;
 
 export interface NodeProberOptions {
-  /** Of this manager. */
+  /** The node id of this manager. */
   readonly nodeId: NodeId;
   readonly store: StoreReader;
   readonly clock: Clock;
@@ -31,7 +31,7 @@ export interface NodeProberOptions {
 export class NodeProber {
   readonly #options: NodeProberOptions;
   readonly #witnesses = new Witnesses();
-  /** Of the nodes that accepted probes in their last session. */
+  /** The ports of the nodes that accepted probes in their last session. */
   readonly #ports = new Map<NodeId, number>();
   /** Plans in a row without a suspect, a probe or a new session. */
   #idlePlans = 0;

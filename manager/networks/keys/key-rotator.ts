@@ -66,7 +66,7 @@ export class KeyRotator implements LeaderLoop {
     const { random, store } = this.#options;
     const { committed } = store;
     if (!committed.networks().some(isEncrypted)) return undefined;
-    // By the wall clock, which also runs while no manager does.
+    // The age is measured by the wall clock, which also runs while no manager does.
     return await store.update((tx) => {
       const waitMs = untilRotation(tx.view, tx.atMs);
       if (waitMs > 0) return waitMs;

@@ -113,7 +113,7 @@ class Reading {
       const { before, after } = event;
       if (after === undefined && before !== undefined) this.#requested.delete(before.id);
       if (after === undefined || !isSelected(after, selection) || !hasLog(after)) continue;
-      // From its first line: the reader was there before the task.
+      // The log is read from its first line, because the reader was there before the task.
       const { tail: _tail, since: _since, ...whole } = options;
       if (!this.#requested.has(after.id)) this.#read(after, whole);
     }

@@ -41,7 +41,7 @@ interface Outage {
   readonly isReported: boolean;
 }
 
-/** Between attempts to reach the node's agent. */
+/** The pause between attempts to reach the node's agent. */
 const RETRY_DELAY_MS = 1_000;
 /** A restarted agent is back within this time, and one whose leader has changed. */
 const OUTAGE_LIMIT_MS = 5_000;

@@ -17,7 +17,7 @@ interface ExpectedConnection {
 
 export class BulkTunnels {
   readonly #clock: Clock;
-  /** By the id of their stream. */
+  /** The expected connections, by the id of their stream. */
   readonly #expected = new Map<string, ExpectedConnection>();
 
   constructor(clock: Clock) {

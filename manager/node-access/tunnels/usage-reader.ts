@@ -11,7 +11,7 @@ import type { NodeId } from "../../../shared/model/ids.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Tunnels } from "./tunnels.js";
 
-/** Shorter than the period in which consoles are drawn. */
+/** The time is shorter than the period in which consoles are drawn. */
 const CACHED_MS = 900;
 /** A console is not held up by one slow node. */
 const TIMEOUT_MS = 3_000;

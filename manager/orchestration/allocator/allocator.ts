@@ -17,7 +17,7 @@ import { decideAllocation } from "./core/allocate.js";
 import { type AllocationKey, PendingAllocations } from "./core/pending-allocations.js";
 import type { RecentlyReleased } from "./core/recently-released.js";
 
-/** Per command: some 40 kB in the log. */
+/** So many keys make a command of some 40 kB in the log. */
 const KEYS_PER_COMMAND = 400;
 /** Retry interval of failed allocations; a released address becomes available after a minute. */
 const TRY_AGAIN_MS = 5_000;

@@ -59,7 +59,7 @@ export class Leader implements Role {
     this.#state = state;
     this.replication = new Replication(state);
     this.#changeIndex = state.log.lastIndex;
-    // Once committed, it commits everything that earlier terms left (paper, 5.4.2).
+    // Once this entry is committed, it commits everything that earlier terms left (paper, 5.4.2).
     this.#append([{ kind: "data", data: new Uint8Array() }]);
   }
 

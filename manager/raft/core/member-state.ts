@@ -79,7 +79,7 @@ export class MemberState {
   term: number;
   vote: MemberId | undefined;
   leader: MemberId | undefined;
-  /** Since the leader's last message, or the last election. */
+  /** The ticks since the leader's last message, or the last election. */
   electionElapsedTicks = 0;
   electionTimeoutTicks = 0;
   /** Terms that this member has started since it last knew a leader. */

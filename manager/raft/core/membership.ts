@@ -57,7 +57,7 @@ export function isJoint({ outgoing }: Membership): boolean {
   return outgoing.length > 0;
 }
 
-/** In ascending order. Members of `learnersNext` are included, as outgoing voters. */
+/** Lists the members in ascending order. Those of `learnersNext` are included, as outgoing voters. */
 export function membersOf({ voters, outgoing, learners }: Membership): MemberId[] {
   return ascending([...voters, ...outgoing, ...learners]);
 }
@@ -66,7 +66,7 @@ export function votersOf({ voters, outgoing }: Membership): MemberId[] {
   return ascending([...voters, ...outgoing]);
 }
 
-/** For changes that add or remove at most one voter: any two majorities then overlap. */
+/** Applies changes that add or remove at most one voter: any two majorities then overlap. */
 export function changeOne(membership: Membership, changes: readonly MemberChange[]): Membership {
   if (isJoint(membership)) {
     throw new MembershipChangeError("can't apply simple config change in joint config");
@@ -137,7 +137,7 @@ function without(membership: Membership, id: MemberId): Membership {
   };
 }
 
-/** Without duplicates. */
+/** Sorts the ids, and drops duplicates. */
 function ascending(ids: readonly MemberId[]): MemberId[] {
   return [...new Set(ids)].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
 }

@@ -97,7 +97,7 @@ export type MessageBody =
   | Append
   | AppendAccepted
   | AppendRejected
-  /** To a leader of an older term, which then steps down. */
+  /** This message goes to a leader of an older term, which then steps down. */
   | { readonly kind: "outdated" }
   | Heartbeat
   | { readonly kind: "heartbeat-reply"; readonly read: number }

@@ -39,7 +39,7 @@ import type { ElectionCall, Role, Transition } from "./role.js";
 export interface RaftOptions extends MemberSettings {
   readonly stored: StoredLog & {
     readonly hardState: Pick<HardState, "term" | "vote">;
-    /** As of `stored.appliedIndex`. */
+    /** The membership as of `stored.appliedIndex`. */
     readonly membership: Membership;
   };
   readonly apply: ApplyLimits;
@@ -54,9 +54,9 @@ export interface RaftStatus {
   readonly committedIndex: number;
   readonly appliedIndex: number;
   readonly lastIndex: number;
-  /** On a leader: the target of a leadership transfer in progress. */
+  /** The target of the leadership transfer that this leader has in progress. */
   readonly transferee: MemberId | undefined;
-  /** On a leader: the replication progress of each member. */
+  /** The replication progress of each member, if this one leads. */
   readonly progress: ReadonlyMap<MemberId, Progress>;
 }
 
@@ -160,7 +160,7 @@ export class RaftNode {
     return this.#state.membership;
   }
 
-  /** On a leader: the barrier entry of the last applied membership change. */
+  /** The barrier entry of the last applied membership change, if this member leads. */
   get changeBarrier(): EntryId | undefined {
     return this.#role instanceof Leader ? this.#role.changeBarrier : undefined;
   }

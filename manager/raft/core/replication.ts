@@ -11,7 +11,7 @@ import { reachedByQuorum, voteResult } from "./quorum.js";
 
 export class Replication {
   readonly #state: MemberState;
-  /** In ascending order of id. */
+  /** The members are in ascending order of id. */
   #progress = new Map<MemberId, Progress>();
 
   /** Starts a term, in which the other members' progress is not known yet. */
@@ -96,7 +96,7 @@ export class Replication {
   /** @param read see `Heartbeat`. */
   heartbeatToAll(read: number): void {
     for (const [id, progress] of this.#others()) {
-      // Not beyond `matchIndex`: the member could otherwise commit a conflicting entry.
+      // The commit index ends at `matchIndex`: the member could otherwise commit a conflicting entry.
       const commit = Math.min(progress.matchIndex, this.#state.log.committedIndex);
       this.#state.send(id, { kind: "heartbeat", commit, read });
       progress.sentCommit(commit);

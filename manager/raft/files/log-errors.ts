@@ -52,7 +52,7 @@ export function headerError(file: string, found: HeaderProblem): ClusterError {
   return new DamagedLogError({ file, offset: 0, expected: found.expected });
 }
 
-/** Not damage: the release that wrote the file reads it. */
+/** Such a file is not damaged: the release that wrote it reads it. */
 export function laterFormatError(
   what: string,
   { format, newest }: { readonly format: number; readonly newest: number },

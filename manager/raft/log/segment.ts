@@ -171,7 +171,7 @@ export class Segment {
   async #grow(neededBytes: number): Promise<void> {
     while (this.#allocatedBytes < neededBytes) {
       const at = this.#allocatedBytes;
-      // Up to a multiple of the step, wherever the file ended before.
+      // The file grows up to a multiple of the step, wherever the file ended before.
       const length = Math.min(this.#growBytes - (at % this.#growBytes), ZEROS.length);
       await this.#file.write(at, ZEROS.subarray(0, length));
       this.#allocatedBytes = at + length;

@@ -133,7 +133,7 @@ export class SnapshotStore {
     await disk.syncFolder(folder);
   }
 
-  /** While another member receives one. */
+  /** Whether another member is receiving a snapshot. */
   get isBeingRead(): boolean {
     return this.#reading.size > 0;
   }

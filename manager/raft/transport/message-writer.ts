@@ -99,7 +99,7 @@ function writeAppend(writer: ProtoWriter, { previous, commit, entries }: Append)
     else writer.presentText(4, encodeMembershipChange(entry.change));
   }
   for (const [position, entry] of entries.entries()) {
-    // Not packed, which decodes to the same; membership changes are rare.
+    // The field is not packed, which decodes to the same; membership changes are rare.
     if (entry.kind === "membership") writer.presentUint(5, position);
   }
 }

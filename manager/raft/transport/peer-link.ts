@@ -69,7 +69,7 @@ export class PeerLink {
   /** Ends the connection that finds out whether the peer's host is there. */
   #endProbe: (() => void) | undefined;
   #state: LinkState = "waiting";
-  /** Since the peer last answered. */
+  /** The dials since the peer last answered. */
   #dials = 0;
   #outage: "none" | "logged" = "none";
   #isUsed = true;
@@ -243,7 +243,7 @@ export class PeerLink {
 class PeerWatch {
   readonly #stream: ClientStream<Frame, FrameReply>;
   #hasResponded = false;
-  /** Since the hello. A ping carries this number, and its answer repeats it. */
+  /** The periods since the hello. A ping carries this number, and its answer repeats it. */
   #periods = 0;
   /** When the oldest ping since the last reply, or the hello, was sent. */
   #waitingSince = 0;

@@ -2,7 +2,7 @@
 import { UnavailableError } from "../../../shared/errors/cluster-error.js";
 import type { RpcStream } from "../../../shared/rpc/rpc-stream.js";
 
-/** Never returns by itself. @throws the error that ended the stream. */
+/** Yields the replies, and never returns by itself. @throws the error that ended the stream. */
 export async function* repliesOf<Reply>({
   messages,
 }: Pick<RpcStream<Reply, never>, "messages">): AsyncGenerator<Reply> {

@@ -13,7 +13,7 @@ export const CHANGES_KEPT = 5_000;
  * the changes.
  */
 export const OTHERS_KEPT = 1_000;
-/** Of the state, unlike containers and images of hosts. */
+/** These objects are part of the state, unlike the containers and images of hosts. */
 const CLUSTER_OBJECTS: ReadonlySet<string> = new Set([
   "client-cert",
   "config",
@@ -48,7 +48,7 @@ export class AuditLog {
 
 interface NumberedEntry {
   readonly entry: AuditEntry;
-  /** In the order of addition: several entries may have the same time. */
+  /** Entries are numbered as they are added, because several may have the same time. */
   readonly number: number;
 }
 

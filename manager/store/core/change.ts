@@ -78,7 +78,7 @@ export type Change =
       readonly networkKeys?: readonly NetworkKey[];
       /** Removed by a spec without autolock. */
       readonly unlockKey?: string;
-      /** Only read together with `unlockKey`. */
+      /** This field is only read together with `unlockKey`. */
       readonly unlockKeyUnseen?: boolean;
     }
   | { readonly kind: "create-node"; readonly node: Node }

@@ -10,7 +10,7 @@ const NONE: ReadonlySet<never> = new Set();
 export class LayerIndex<Id extends string, T extends Identified<Id>> {
   readonly #chains: ReadonlyMap<Id, Version<T>>;
   readonly #keyOf: (row: T) => string | undefined;
-  /** By key, the ids of all rows with any version, uncommitted or committed, that has this key. */
+  /** Each key maps to the ids of all rows of which any version, committed or not, has that key. */
   #touched: Map<string, Set<Id>> | undefined;
 
   constructor(chains: ReadonlyMap<Id, Version<T>>, keyOf: (row: T) => string | undefined) {

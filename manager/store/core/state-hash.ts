@@ -41,7 +41,7 @@ interface PendingObject {
 
 export class StateHash {
   readonly #sum = new HashSum();
-  /** By type and key, within a type in insertion order. */
+  /** The pending objects, by type and key, within a type in insertion order. */
   readonly #pending: Readonly<Record<HashedType, Map<string, PendingObject>>> = {
     cluster: new Map(),
     node: new Map(),

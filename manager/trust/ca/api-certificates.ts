@@ -107,7 +107,7 @@ async function issue(
   return { id: fingerprintOf(pem), certificatePem: pem + issuerChain(authority), expiresAtMs };
 }
 
-/** As `ClientCertificate.id`. */
+/** Computes the fingerprint that `ClientCertificate.id` has. */
 function fingerprintOf(pem: string): string {
   return new X509Certificate(pem).fingerprint256.replaceAll(":", "").toLowerCase();
 }

@@ -16,7 +16,7 @@ import { readNodeCertificate, type TlsIdentity } from "../../../shared/rpc/tls-i
 import { type CertificateSubject, issuerChain, requestedKey } from "./authority.js";
 import { openSigner } from "./signer.js";
 
-/** For each URL. Shorter than the timeout of the call for a certificate. */
+/** Each URL gets this time, which is shorter than the timeout of the call for a certificate. */
 const TIMEOUT_MS = 4_000;
 /** A server that is silent for this long no longer holds up the next one. */
 const NEXT_URL_MS = 1_000;
@@ -28,7 +28,7 @@ const BASIC_CONSTRAINTS = "2.5.29.19";
 export interface ExternalCa {
   /** Tried in this order. */
   readonly urls: readonly string[];
-  /** Its certificate; the servers' certificates are verified against it. */
+  /** The root, against whose certificate those of the servers are verified. */
   readonly root: Authority;
   /** This manager's certificate. */
   readonly identity: Pick<TlsIdentity, "certificatePem" | "keyPem">;

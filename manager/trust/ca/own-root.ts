@@ -16,7 +16,7 @@ import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { Authority } from "../../../shared/model/cluster.js";
 import { pemOf, signingAlgorithmOf } from "./signer.js";
 
-/** As Docker Swarm requires. */
+/** Docker Swarm requires the same. */
 const MIN_LEFT_MS = 365 * DAY_MS;
 const MIN_RSA_BITS = 2_048;
 const WEAK_HASHES = ["MD5", "SHA-1"];

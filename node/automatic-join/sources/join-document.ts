@@ -37,7 +37,7 @@ export function formatJoinDocument(
   { clusterId, managers, token }: JoinDocument & { readonly clusterId: string },
   role: NodeRole,
 ): string {
-  // As JSON, because YAML reads `[::1]:2377` as a list.
+  // The addresses are quoted as JSON, because YAML reads `[::1]:2377` as a list.
   const addresses = managers.toSorted().map((address) => JSON.stringify(address));
   return (
     `# How to join this cluster as a ${role}: written by skepd, and a secret.\n` +

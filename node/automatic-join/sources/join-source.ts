@@ -6,7 +6,7 @@ import type { NodeRole } from "../../../shared/model/node.js";
 
 /** All methods throw UnavailableError with a reason for the user. */
 export interface JoinSource {
-  /** For messages; without secrets. */
+  /** The name for messages, which contains no secrets. */
   readonly name: string;
   /** The join document for this role; undefined while there is none. */
   read(role: NodeRole, signal: AbortSignal): Promise<Uint8Array | undefined>;

@@ -5,7 +5,7 @@ import type { JoinSource } from "./join-source.js";
 const TIMEOUT_MS = 10_000;
 
 export class WebSource implements JoinSource {
-  /** Without the query, which may contain a signature. */
+  /** The name omits the query, which may contain a signature. */
   readonly name: string;
   readonly #url: URL;
 

@@ -7,12 +7,12 @@ export interface LocalNodeFacts {
   readonly node?: {
     readonly id: string;
     readonly role: "worker" | "manager";
-    /** Without a port; empty while unknown. */
+    /** The address, without a port; empty while unknown. */
     readonly address: string;
     readonly managers: readonly { readonly nodeId: string; readonly address: string }[];
     /** The managers respond, but have no such node. */
     readonly isUnknown: boolean;
-    /** It waits for `swarm unlock`. */
+    /** Whether the node waits for `swarm unlock`. */
     readonly isLocked: boolean;
     readonly certificateProblem: string | undefined;
   };

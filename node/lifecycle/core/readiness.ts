@@ -1,9 +1,9 @@
 /** Whether this host can do its work in the cluster, and if not, why. */
 
 export interface ReadinessFacts {
-  /** As `docker info` reports it; `error` is empty if there is none. */
+  /** The state as `docker info` reports it; `error` is empty if there is none. */
   readonly swarm: { readonly state: string; readonly error: string };
-  /** On a manager that knows no leader: the reason. */
+  /** Why this manager knows no leader. */
   readonly leaderProblem?: string;
   /** Absent while the host is in no cluster. */
   readonly session?: { readonly kind: "connected" | "searching"; readonly reason?: string };

@@ -3,7 +3,7 @@
  * version means the newest, as in Docker.
  */
 export interface VersionedPath {
-  /** Without the leading `v`; undefined if the path has none. */
+  /** The version without the leading `v`; undefined if the path has none. */
   readonly version: string | undefined;
   /** The rest of the path, query included; begins with `/`. */
   readonly path: string;

@@ -1,6 +1,6 @@
 /** A metric that is read from the state at each scrape, in the terms of Prometheus' text format. */
 export interface Metric {
-  /** With its unit, and `_total` for a counter. */
+  /** The name, with its unit, and `_total` for a counter. */
   readonly name: string;
   readonly help: string;
   readonly type: "counter" | "gauge";
@@ -9,7 +9,7 @@ export interface Metric {
 
 export interface Sample {
   readonly value: number;
-  /** Their values come from a small set, or name objects of which a cluster has few. */
+  /** The values of labels come from a small set, or name objects of which a cluster has few. */
   readonly labels?: Readonly<Record<string, string>>;
 }
 

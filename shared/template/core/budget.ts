@@ -7,7 +7,7 @@ import { TemplateError } from "./syntax.js";
 /** Some 100 ms. The largest config, 1 MB, may pass through ten functions. */
 const CHARACTERS_MAX = 64 * 1024 * 1024;
 
-/** Of each step, in characters that are copied in the same time. */
+/** The cost of each step, in characters that are copied in the same time. */
 const STEP_COST = 32;
 /** Functions look at each character of their arguments. */
 const FUNCTION_COST = 4;

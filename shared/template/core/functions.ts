@@ -62,7 +62,7 @@ function lengthOf(value: unknown): number {
   throw new TemplateError(`len of ${formatValue(value)}`);
 }
 
-/** In bytes, as Go counts. */
+/** The length in bytes, as Go counts. */
 function utf8Length(text: string): number {
   let bytes = 0;
   // A pair of surrogates has four bytes in UTF-8; a single one becomes a character of three.

@@ -3,9 +3,9 @@ import { formatValue, plain } from "./values.js";
 
 const VERB = /%([-+ #0]*)(\d*)(?:\.(\d+))?([a-zA-Z%])/g;
 
-/** Of all values together. Go ignores larger ones too. */
+/** The maximum width of all values together. Go ignores larger ones too. */
 const WIDTH_MAX = 1_000_000;
-/** Of `toFixed`. */
+/** The limit of `toFixed`. */
 const DIGITS_MAX = 100;
 
 export function goFormat(format: string, args: readonly unknown[]): string {

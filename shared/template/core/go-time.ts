@@ -63,10 +63,10 @@ const MONTHS =
   "January February March April May June July August September October November December";
 const DAYS = "Sunday Monday Tuesday Wednesday Thursday Friday Saturday";
 
-/** In UTC, as the daemon sends it. */
+/** A time in UTC, as the daemon sends it. */
 export class GoTime extends GoValue {
   readonly #date: Date;
-  /** Of a second: up to nine digits without trailing zeros. */
+  /** The fraction of a second: up to nine digits without trailing zeros. */
   readonly #fraction: string;
 
   /** @param text as of RFC 3339; undefined is Go's zero time */

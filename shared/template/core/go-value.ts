@@ -78,7 +78,7 @@ class GoStruct extends GoValue {
     return this.#type === "Version" ? values.join("") : `{${values.join(" ")}}`;
   }
 
-  /** In the order of the fields; fields that the daemon left out are left out. */
+  /** The fields keep their order, and those that the daemon left out are left out. */
   toJSON(): object {
     const known = this.#fields.flatMap((field): [string, unknown][] => {
       if (field.isEmbedded) return Object.entries(new GoStruct(field.type, this.#json).#ownJson());

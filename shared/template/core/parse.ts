@@ -11,7 +11,7 @@ import {
 } from "./syntax.js";
 import { type Piece, type Token, tokenizeTemplate } from "./tokens.js";
 
-/** Of blocks and of parentheses. Deeper ones could exhaust the stack. */
+/** The maximum depth of blocks and of parentheses. Deeper ones could exhaust the stack. */
 const DEPTH_MAX = 500;
 
 /** @throws TemplateError */

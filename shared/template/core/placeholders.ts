@@ -25,7 +25,7 @@ export interface PlaceholderValues {
     readonly Platform: { readonly Architecture: string; readonly OS: string };
   };
   readonly Task: { readonly ID: string; readonly Name: string; readonly Slot: string };
-  /** For all placeholders of the task. Default: one for each. */
+  /** All placeholders of the task share this budget. By default, each has its own. */
   readonly budget?: TemplateBudget;
 }
 

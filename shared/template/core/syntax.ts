@@ -13,7 +13,7 @@ export class TemplateError extends InvalidArgumentError {
 
 export interface TemplateTree {
   readonly nodes: readonly TemplateNode[];
-  /** Of `define` and `block`, by name. */
+  /** The templates of `define` and `block`, by name. */
   readonly definitions: ReadonlyMap<string, readonly TemplateNode[]>;
 }
 
@@ -47,7 +47,7 @@ export interface Loop {
 }
 
 export interface Variable {
-  /** With its `$`. */
+  /** The name, with its `$`. */
   readonly name: string;
   /** `:=` declares the variable, `=` assigns to it. */
   readonly operator: ":=" | "=";

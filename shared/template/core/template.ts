@@ -54,10 +54,10 @@ export class Template {
 /** How evaluation continues after a node. */
 type Flow = "on" | "break" | "continue";
 
-/** Far above any real template, and small enough for the memory and the event loop of a daemon. */
+/** This is far above any real template, and small enough for the memory and the event loop of a daemon. */
 const OUTPUT_MAX_CHARACTERS = 16 * 1024 * 1024;
 const ITERATIONS_MAX = 100_000;
-/** Of templates that call each other. */
+/** The maximum depth of templates that call each other. */
 const CALL_DEPTH_MAX = 100;
 
 class Evaluation {

@@ -33,7 +33,7 @@ export const MAP_MODEL: ObjectModel = {
 
 /** A value with a Go type of its own, such as a struct or a duration. */
 export abstract class GoValue {
-  /** For comparisons and numeric formats; undefined if it is no number. */
+  /** The value for comparisons and numeric formats; undefined if it is no number. */
   get number(): number | undefined {
     return undefined;
   }

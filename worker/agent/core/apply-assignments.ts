@@ -37,7 +37,7 @@ export interface Assignments {
   /** Sequence number of the last set applied in this session; 0 before the complete set. */
   readonly sequence: number;
   readonly tasks: ReadonlyMap<TaskId, Assignment>;
-  /** By `templateKey`. Templates received in this session: each is sent only once. */
+  /** The templates that this session has received, by `templateKey`. Each is sent only once. */
   readonly templates: ReadonlyMap<string, TaskTemplate>;
   /** Those of `tasks`, and what has arrived for the next set. */
   readonly dependencies: KnownDependencies;

@@ -23,7 +23,7 @@ export interface DescriptionOverrides {
   readonly disk?: DiskDescription | undefined;
   readonly ports?: PortsDescription | undefined;
   readonly volumes?: ReportedVolumes | undefined;
-  /** Of this host's certificate. */
+  /** The description of this host's certificate. */
   readonly tls?: TLSInfo | undefined;
 }
 

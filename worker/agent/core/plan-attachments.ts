@@ -5,7 +5,7 @@
 import type { NetworkId, TaskId } from "../../../shared/model/ids.js";
 import type { NodeNetworks } from "../../../shared/model/node-networks.js";
 
-/** As the engine reports it. */
+/** A container as the engine reports it. */
 export interface ObservedContainer {
   readonly attachmentId: TaskId;
   readonly networks: readonly { readonly networkId: string }[];
@@ -15,7 +15,7 @@ export interface ObservedContainer {
 export type RegisteredAttachments = ReadonlyMap<TaskId, ReadonlySet<string>>;
 
 export interface AttachmentPlan<Container extends ObservedContainer> {
-  /** Not registered with the managers, or not for all of its networks. */
+  /** These containers are not registered with the managers, or not for all of their networks. */
   readonly claim: readonly Container[];
   /** Attachments whose container is gone, or which have left these networks. */
   readonly release: readonly Release[];

@@ -58,7 +58,7 @@ export type Step =
   | { readonly kind: "remove" }
   /** Nothing is left of the task and it is not assigned: its runner can end. */
   | { readonly kind: "forget" }
-  /** Until the assignment or the engine's state changes. */
+  /** The runner waits until the assignment or the engine's state changes. */
   | { readonly kind: "wait" };
 
 const WAIT: Step = { kind: "wait" };

@@ -4,7 +4,7 @@
 export interface DiskLimits {
   /** From here on unused images are removed. */
   readonly cleanAbove: number;
-  /** From here on the node takes no new tasks. */
+  /** Above this usage, the node takes no new tasks. */
   readonly fullAbove: number;
 }
 
@@ -13,14 +13,14 @@ export const DEFAULT_DISK_LIMITS: DiskLimits = { cleanAbove: 85, fullAbove: 95 }
 /** Below the limits again by this much, or a node would change its state with every log line. */
 const MARGIN = { clean: 5, full: 2 } as const;
 
-/** In blocks, as the kernel reports them. */
+/** The sizes in blocks, as the kernel reports them. */
 export interface DiskBlocks {
   readonly blocks: number;
   readonly bfree: number;
   readonly bavail: number;
 }
 
-/** As `df` counts: blocks reserved for root are neither used nor available. */
+/** As for `df`, blocks that are reserved for root are neither used nor available. */
 export function usedPercent({ blocks, bfree, bavail }: DiskBlocks): number {
   const used = blocks - bfree;
   return used + bavail === 0 ? 0 : (used / (used + bavail)) * 100;

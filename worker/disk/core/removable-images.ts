@@ -1,6 +1,6 @@
 /** Chooses the images that may be removed from a disk that fills up. */
 
-/** As the engine lists it. */
+/** An image as the engine lists it. */
 export interface LocalImage {
   readonly Id: string;
   readonly RepoTags?: readonly string[] | null | undefined;

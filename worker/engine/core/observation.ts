@@ -17,11 +17,11 @@ export type TaskObservation =
       readonly healthOutput?: string;
       readonly ports: readonly PublishedPort[];
     }
-  /** It has no health: engines call every exited container with a check unhealthy. */
+  /** An exited container has no health: engines call every one with a check unhealthy. */
   | {
       readonly kind: "exited";
       readonly containerId: string;
-      /** As a shell reports it: 128 plus the signal number if a signal ended the process. */
+      /** As in a shell, the code is 128 plus the signal's number if a signal ended the process. */
       readonly exitCode: number;
       /** Details that the exit code does not contain, such as an OOM kill. */
       readonly reason?: string;

@@ -26,9 +26,9 @@ export interface AttachedContainer {
   readonly attachmentId: TaskId;
   readonly containerId: string;
   readonly name: string;
-  /** Of the container's first process; 0 if it does not run. */
+  /** The id of the container's first process; 0 if it does not run. */
   readonly pid: number;
-  /** From the container's `--dns` options, including the cluster's DNS server. */
+  /** The resolvers from the container's `--dns` options, including the cluster's DNS server. */
   readonly resolvers: readonly string[];
   readonly networks: readonly {
     readonly networkId: string;

@@ -33,7 +33,7 @@ export interface ContainerConfigInput {
   readonly labels: Readonly<Record<string, string>>;
   /** Secrets and configs. */
   readonly files?: readonly FileMount[];
-  /** By the path in the spec, what to mount in its place. */
+  /** What to mount in place of a path in the spec. */
   readonly sockets?: ReadonlyMap<string, string>;
   /** Set if the task is on cluster networks. */
   readonly network?: ConfiguredNetwork;
@@ -45,7 +45,7 @@ export interface ConfiguredNetwork {
   readonly mode: string;
   /** Path of the file that is mounted as `/etc/resolv.conf`. */
   readonly resolvConf: string;
-  /** For programs that ask the engine's resolver, 127.0.0.11, before it is redirected. */
+  /** These serve programs that ask the engine's resolver, 127.0.0.11, before it is redirected. */
   readonly nameservers: readonly string[];
   /** Top-level fields, outside `HostConfig`. */
   readonly endpoints: ContainerConfig;

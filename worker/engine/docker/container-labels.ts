@@ -58,7 +58,7 @@ export function networkOf(
  */
 export type AliasesByNetwork = Readonly<Record<string, readonly string[]>>;
 
-/** For a container that a user creates on cluster networks through the Skep API. */
+/** The labels for a container that a user creates on cluster networks through the Skep API. */
 export function attachmentLabels(
   attachmentId: TaskId,
   aliases: AliasesByNetwork,

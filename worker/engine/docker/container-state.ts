@@ -46,7 +46,7 @@ export function observationOf(inspect: ContainerInspect): TaskObservation {
       ...(healthOutput !== undefined && { healthOutput }),
     };
   }
-  // Also the status after a failed start: it can be retried, and then fails with the same message.
+  // A container has this status after a failed start, too. A retry then fails with the same message.
   if (state.Status === "created") return { kind: "created", containerId };
   // `OOMKilled` is also set if only another process of the container was killed.
   const isOutOfMemory = state.OOMKilled && state.ExitCode === KILLED_EXIT_CODE;
@@ -62,7 +62,7 @@ export function observationOf(inspect: ContainerInspect): TaskObservation {
 /** The state of a container in `GET /containers/json`. */
 export interface ListedState {
   readonly State?: string;
-  /** For people, such as `Up 2 minutes (healthy)`. */
+  /** A text for people, such as `Up 2 minutes (healthy)`. */
   readonly Status?: string;
 }
 

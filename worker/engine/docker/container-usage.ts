@@ -45,7 +45,7 @@ function usageOf(stats: ContainerStats | undefined): TaskUsage | undefined {
   const cpuNs = stats?.cpu_stats?.cpu_usage?.total_usage;
   const memory = stats?.memory_stats;
   if (cpuNs === undefined || memory?.usage === undefined) return undefined;
-  // As `docker stats`: the page cache that the kernel can drop is not in use (cgroup v1, then v2).
+  // As for `docker stats`, the page cache that the kernel can drop is not in use (cgroup v1, then v2).
   const cacheBytes = memory.stats?.["total_inactive_file"] ?? memory.stats?.["inactive_file"] ?? 0;
   return { cpuMs: cpuNs / NS_PER_MS, memoryBytes: Math.max(0, memory.usage - cacheBytes) };
 }

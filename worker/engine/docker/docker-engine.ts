@@ -142,7 +142,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     this.attached = networks && new AttachedContainers({ client, identity, networks });
   }
 
-  /** With images and containers; empty until the engine has answered. */
+  /** The folders with images and containers; empty until the engine has answered. */
   get dataFolders(): readonly string[] {
     return this.#dataFolders;
   }

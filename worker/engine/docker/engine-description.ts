@@ -13,7 +13,7 @@ export interface EngineInfo {
   readonly MemTotal: number;
   readonly ServerVersion: string;
   readonly Labels?: readonly string[] | null;
-  /** From the engine's configuration (`node-generic-resources`). */
+  /** The resources from the engine's configuration (`node-generic-resources`). */
   readonly GenericResources?: GenericResources | null;
   readonly Plugins?: Readonly<Record<string, readonly string[] | null>> | null;
   readonly SecurityOptions?: readonly string[] | null;
@@ -67,7 +67,7 @@ function labelsOf(entries: readonly string[]): Record<string, string> {
   return Object.fromEntries(labels) as Record<string, string>;
 }
 
-/** Sorted, so that an unchanged host always has the same description. */
+/** The plugins are sorted, so that an unchanged host always has the same description. */
 function pluginsOf(
   byType: Readonly<Record<string, readonly string[] | null>>,
 ): PluginDescription[] {

@@ -46,7 +46,7 @@ export class FileMounts {
     }));
   }
 
-  /** For a container that has ended: `docker cp` needs the source of each of its mounts. */
+  /** Empties the files of a container that has ended: `docker cp` needs the source of each mount. */
   empty(taskId: TaskId, { Mounts }: Pick<ContainerInspect, "Mounts">): Promise<void> {
     return this.#files.empty(
       taskId,
@@ -54,7 +54,7 @@ export class FileMounts {
     );
   }
 
-  /** For a task that has ended, also before its container started. */
+  /** Releases the files of a task that has ended, even before its container started. */
   async release(taskId: TaskId): Promise<void> {
     await this.#files.empty(taskId, await this.#files.paths(taskId));
   }

@@ -98,7 +98,7 @@ function lineOf(stream: LogStream | undefined, entry: Buffer): LogLine {
   return { stream, time, attributes, text: entry.subarray(attributesEnd + 1) };
 }
 
-/** With nine decimals, so that times can be compared as text. */
+/** Writes a time with nine decimals, so that times can be compared as text. */
 function utcTime(text: string): string | undefined {
   const [, second = "", fraction = "", zone = ""] = TIME.exec(text) ?? [];
   const atMs = Date.parse(`${second}${zone}`);

@@ -151,7 +151,7 @@ export class OverlayNetworks {
     return pruned;
   }
 
-  /** As `prune`, without asking the engine if all that it had are still wanted. */
+  /** Works as `prune`, without asking the engine if all networks that it had are still wanted. */
   async pruneIfNeeded(signal: AbortSignal): Promise<void> {
     const wanted = this.plane.networkIds();
     if ([...this.#present].some((id) => !wanted.has(id))) await this.prune(signal);

@@ -75,7 +75,7 @@ export class VolumeList {
 
 const UNFINISHED = JSON.stringify({ label: [UNFINISHED_VOLUME_LABEL] });
 
-/** Those of tasks first: they matter most if there are too many. */
+/** The volumes of tasks come first: they matter most if there are too many. */
 function reportedVolumes(
   volumes: readonly EngineVolume[],
   unfinished: ReadonlySet<string>,

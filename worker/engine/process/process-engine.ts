@@ -342,7 +342,7 @@ export class ProcessEngine implements Engine, LogSource, UsageSource {
 /** The names of `uname -m`, which Docker uses. */
 const MACHINES: Readonly<Record<string, string>> = { x64: "x86_64", arm64: "aarch64" };
 
-/** For waits of milliseconds that must not be interrupted. */
+/** This signal is for waits of milliseconds that must not be interrupted. */
 const NEVER_ABORTED = new AbortController().signal;
 
 async function isRunning(identity: ProcessIdentity, folder: TaskFolder): Promise<boolean> {

@@ -14,7 +14,7 @@ export const OUTPUT_CHUNK_BYTES = 64 * 1024;
 export interface OutputChunk {
   /** Empty at the end of the output. */
   readonly data: Buffer;
-  /** Of the first byte; later than requested if that part is no longer kept. */
+  /** The position of the first byte; later than requested if that part is no longer kept. */
   readonly position: number;
   /** Wall clock of the last write. */
   readonly writtenAtMs: number;

@@ -4,7 +4,7 @@ import { gauge, type Metric, oneSample, type Sample } from "../../../shared/metr
 import type { UsageByService } from "./service-usage.js";
 
 export interface WorkerFigures {
-  /** It has a session with a manager. */
+  /** Whether the agent has a session with a manager. */
   readonly isConnected: boolean;
   readonly engineAnswers: boolean;
   /** Absent if the engine did not answer. */

@@ -89,7 +89,7 @@ export function describeNetwork(
   };
 }
 
-/** Sorted by name, as in an engine's description. */
+/** The plugins are sorted by name, as in an engine's description. */
 function insertPlugins(
   others: readonly PluginDescription[],
   names: readonly string[],

@@ -13,7 +13,7 @@ import { chooseResponse, type Outcome, outcomeOf } from "./core/choose-response.
 const NEXT_RESOLVER_MS = 250;
 /** How long the response of a resolver waits for those before it. */
 const EARLIER_RESOLVERS_MS = 700;
-/** Below the three seconds after which some clients time out (`timeout` in their resolv.conf). */
+/** This is below the three seconds after which some clients time out (`timeout` in their resolv.conf). */
 const RESPONSE_TIMEOUT_MS = 2_800;
 /** A resolver that did not respond is queried last for this long. */
 const UNRESPONSIVE_MS = 30_000;
@@ -114,7 +114,7 @@ function overUdp(
     socket.on("message", (answer) => {
       if (isAnswerTo(query, answer)) finish(answer);
     });
-    // Not as the callback of `connect`, which is also called after an error: without a route.
+    // The callback of `connect` would also be called after an error, such as a missing route.
     socket.on("connect", () => socket.send(query));
     socket.connect(port, resolver);
   });
@@ -167,7 +167,7 @@ export class LengthPrefixed {
   readonly #onMessage: (message: Buffer) => void;
   #chunks: Buffer[] = [];
   #bytes = 0;
-  /** Of the next message with its prefix, as far as it is known. */
+  /** The length of the next message with its prefix, as far as it is known. */
   #neededBytes = PREFIX_BYTES;
 
   constructor(onMessage: (message: Buffer) => void) {

@@ -17,9 +17,9 @@ import { DnsServer } from "./dns-server.js";
 import { STATISTICS_SOCKET } from "./dns-statistics.js";
 import { TaskSockets } from "./task-sockets.js";
 
-/** Without inotify: name changes must take effect within a second. */
+/** The period without inotify: name changes must take effect within a second. */
 const POLL_PERIOD_MS = 500;
-/** With it, only a folder that was moved or replaced goes unnoticed. */
+/** With inotify, only a folder that was moved or replaced goes unnoticed. */
 const WATCHED_POLL_PERIOD_MS = 10_000;
 const DNS_PORT = 53;
 const NEVER_ABORTED = new AbortController().signal;

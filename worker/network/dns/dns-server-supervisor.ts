@@ -44,7 +44,7 @@ const FORMER_LOG = "answerer.log";
 export class DnsServerSupervisor {
   readonly #options: DnsServerSupervisorOptions;
   #lastWritten = "";
-  /** Of the server, when it was last found running. */
+  /** The process id of the server, when it was last found running. */
   #pid: number | undefined;
 
   constructor(options: DnsServerSupervisorOptions) {

@@ -28,7 +28,7 @@ const BIND_RETRY_MS = 100;
 const WAIT_LIMIT_MS = 3_000;
 /** Queries waiting or forwarded; further ones are dropped to bound memory. */
 const PENDING_QUERIES_MAX = 2_000;
-/** Of one client, so that it cannot use up those of the others while its resolver is silent. */
+/** This limit keeps one client from using up the queries of the others while its resolver is silent. */
 const PENDING_QUERIES_PER_CLIENT_MAX = 500;
 /** Resolvers use TCP for single long answers, and close the connection after it. */
 const CONNECTIONS_PER_CLIENT_MAX = 32;

@@ -8,7 +8,7 @@ import { text } from "node:stream/consumers";
 
 import type { Sample } from "../../../shared/metrics/core/metric.js";
 
-/** In the server's folder. */
+/** The socket is in the server's folder. */
 export const STATISTICS_SOCKET = "statistics.sock";
 
 /** The usual names of the response codes (RFC 1035 §4.1.1), by their number. */

@@ -23,10 +23,10 @@ export interface SocketRequest {
   readonly gateways: readonly string[];
 }
 
-/** Before the chain of virtual addresses at -100. */
+/** This chain comes before the chain of virtual addresses at -100. */
 const HOOK = "type nat hook output priority -110; policy accept;";
 const LOOPBACK = { ip: "127.0.0.1", ip6: "::1" } as const;
-/** Of the namespace of the process that reads it. */
+/** The count is that of the namespace of the process that reads it. */
 const FLOW_COUNT = "/proc/sys/net/netfilter/nf_conntrack_count";
 
 /** @throws Error if this is not the task's namespace, or the kernel refused the rules */
@@ -108,7 +108,7 @@ async function forgetQueries(): Promise<void> {
   await once(program, "exit").catch(() => undefined);
 }
 
-/** As an argument: a child's standard input is a socket in Node, which nftables 0.9.8 cannot open. */
+/** The rules are an argument, because nftables 0.9.8 cannot open a socket as its standard input. */
 async function applyRules(text: string): Promise<void> {
   const nft = spawn("nft", [text], { stdio: ["ignore", "ignore", "inherit"] });
   const [code] = (await once(nft, "exit")) as [number | null];

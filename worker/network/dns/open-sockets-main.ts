@@ -6,7 +6,7 @@
  */
 import { openSockets, type SocketRequest } from "./namespace-sockets.js";
 
-/** It takes a tenth of a second. A process that hangs would keep the task's namespace alive. */
+/** Opening takes a tenth of a second. A process that hangs would keep the task's namespace alive. */
 const TIME_LIMIT_MS = 30_000;
 
 AbortSignal.timeout(TIME_LIMIT_MS).addEventListener("abort", () => process.exit(1));

@@ -17,7 +17,7 @@ import type { SocketRequest } from "./namespace-sockets.js";
 
 /** Processes that open sockets at the same time. */
 const CONCURRENCY = 2;
-/** It takes some tenths of a second; a process that hangs would keep others from starting. */
+/** Opening takes some tenths of a second; a process that hangs would keep others from starting. */
 const OPEN_LIMIT_MS = 60_000;
 /** Delay before a failed namespace is tried again, doubled each time. */
 const RETRY = { firstMs: 500, limitMs: 60_000 };
@@ -44,7 +44,7 @@ type TaskSocket = UdpSocket | Server;
 
 export class TaskSockets {
   readonly #options: TaskSocketsOptions;
-  /** By the task's process. */
+  /** The listeners, by the task's process. */
   readonly #listeners = new Map<number, TaskListener>();
   #opening = 0;
 

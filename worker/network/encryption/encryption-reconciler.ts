@@ -34,7 +34,7 @@ export class EncryptionReconciler {
   #known: XfrmState | undefined;
   /** Everything that the applied state was computed from. */
   #inputs: string | undefined;
-  /** Of which only the removals are missing. */
+  /** The state that is applied, except for its removals. */
   #applied: { readonly state: XfrmState; readonly removals: readonly string[] } | undefined;
   #sent: PresentXfrm["sent"] = new Map();
   #spentKey: number | undefined;

@@ -15,7 +15,7 @@ export interface ProgramOutcome {
   readonly stderr: string;
 }
 
-/** Without an exit status: killed, or the shell ended. */
+/** This stands for a missing exit status: the program was killed, or the shell ended. */
 const NO_STATUS = 128;
 
 type Output = Record<"stdout" | "stderr", string>;
@@ -67,7 +67,7 @@ export class ShellSession {
 
   #scriptOf(argv: readonly string[], input: string): string {
     const command = argv.map(quoted).join(" ");
-    // Not as a here-document: some shells store it in a file, and the input may have keys.
+    // A here-document would not do: some shells store it in a file, and the input may have keys.
     const run = input === "" ? `${command} </dev/null` : `printf %s ${quoted(input)} | ${command}`;
     return `${run}\nprintf '${this.#marker} %s\\n' $?; printf ${this.#marker} >&2\n`;
   }
@@ -106,7 +106,7 @@ export class ShellSession {
     }
   }
 
-  /** While it runs nothing, neither the shell nor its pipes keep this process running. */
+  /** While the shell runs nothing, neither it nor its pipes keep this process running. */
   #keepRunning(change: "ref" | "unref"): void {
     for (const pipe of [this.#shell.stdin, this.#shell.stdout, this.#shell.stderr])
       handleOf(pipe)[change]();

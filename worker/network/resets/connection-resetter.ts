@@ -26,7 +26,7 @@ import {
 
 /** Tasks that end within this time are handled together, after their own last packets. */
 const ENDED_DELAY_MS = 1_000;
-/** Longer than a round trip and one retransmission. */
+/** This is longer than a round trip and one retransmission. */
 const ANSWER_LIMIT_MS = 3_000;
 /** Sockets to clients that are open at once. */
 const SOCKETS_MAX = 1_000;
@@ -39,7 +39,7 @@ export interface ResetterOptions {
   readonly kernel: Kernel;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Of the processes whose network namespaces have clients. */
+  /** The ids of the processes whose network namespaces have clients. */
   readonly pids: () => Iterable<number>;
 }
 

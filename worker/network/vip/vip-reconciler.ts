@@ -52,7 +52,7 @@ export interface TaskRepairs {
 export class VipReconciler {
   readonly #kernel: Kernel;
   readonly #tasks = new Map<TaskId, TaskNamespace>();
-  /** As applied last. */
+  /** The tables that were applied last. */
   #tables: TablesByNetworks = new Map();
   /** The namespace could not be programmed: its task has ended, or the next pass retries. */
   readonly #onFailure: (taskId: TaskId, cause: unknown) => void;
@@ -90,7 +90,7 @@ export class VipReconciler {
     return new Map([...this.#tasks].map(([taskId, { pid }]) => [taskId, pid]));
   }
 
-  /** Of the tasks whose namespaces have rules. */
+  /** The processes of the tasks whose namespaces have rules. */
   pidsWithRules(): ReadonlyMap<TaskId, number> {
     return new Map([...this.pids()].filter(([taskId]) => this.#tasks.get(taskId)?.desired.length));
   }

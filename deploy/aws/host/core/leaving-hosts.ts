@@ -8,7 +8,7 @@
  */
 
 export interface Instance {
-  /** Also the name of the host in the cluster. */
+  /** The instance's id is also the name of the host in the cluster. */
   readonly id: string;
   /** Waits for permission to terminate. */
   readonly isLeaving: boolean;

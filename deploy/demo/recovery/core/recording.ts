@@ -31,7 +31,7 @@ export interface Sample {
   readonly atMs: number;
   /** Ids of the tasks that the engines of the intact hosts run. */
   readonly running: readonly string[];
-  /** By the cluster's API. */
+  /** The hosts that the cluster's API calls ready. */
   readonly readyHosts: readonly string[];
 }
 

@@ -27,7 +27,7 @@ export function checkClientName(name: string): void {
   );
 }
 
-/** Also drops the expired ones. @throws FailedPreconditionError there are too many. */
+/** Adds a certificate and drops the expired ones. @throws FailedPreconditionError there are too many. */
 export function addCertificate(
   present: Certificates,
   added: ClientCertificate,

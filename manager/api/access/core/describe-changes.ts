@@ -143,7 +143,7 @@ function certificateChanges(
   });
 }
 
-/** Their keys are users' texts, and not fields. */
+/** The keys of these objects are users' texts, and not fields. */
 const MAPS: ReadonlySet<string> = new Set(["DriverOpts", "Labels", "Options", "Sysctls"]);
 
 /** Names of the fields in which two specs differ: `TaskTemplate.ContainerSpec.Image`. */

@@ -22,7 +22,7 @@ const ROUTE_ROLES: Readonly<Record<string, RouteRole>> = {
   "GET /dashboard": "viewer",
   "GET /dashboard/:id": "viewer",
 
-  // Without the join tokens, unless an administrator asks.
+  // The answer has the join tokens only if an administrator asks.
   "GET /swarm": "viewer",
   "GET /skep/v1/state": "viewer",
   "GET /skep/v1/swarm/raft": "viewer",

@@ -5,9 +5,9 @@
 import { MalformedRequestError } from "../../core/malformed-request.js";
 import { type Fields, fieldsOf, textOf } from "./container-request.js";
 
-/** As `worker/engine/memory-files.ts` and `worker/network/task-files.ts` name them. */
+/** The sources that `worker/engine/memory-files.ts` and `worker/network/task-files.ts` create. */
 const OWN_SOURCE = /^\/dev\/shm\/skep\.docker\.|\/network\/tasks\/\w+\/resolv\.conf$/;
-/** Of an entry of `--volumes-from`: at most one word for the access, and one for SELinux. */
+/** The mode of `--volumes-from` has at most one word for the access, and one for SELinux. */
 const MODE = /^(?:r[ow](?:,[zZ])?|[zZ](?:,r[ow])?)?$/;
 
 /** @param container as inspected or listed; returned itself if it has none */

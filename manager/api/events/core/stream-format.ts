@@ -4,7 +4,7 @@ import type { ClusterEvent } from "../../../monitoring/events/core/cluster-event
 
 export interface StreamFormat {
   readonly contentType: string;
-  /** Before each object. */
+  /** The text before each object. */
   readonly prefix: string;
 }
 

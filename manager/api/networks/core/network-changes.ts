@@ -267,7 +267,7 @@ function chosenSubnet({
   return { cidr, gateway: addressAt(rangeOf(cidr), 1n) };
 }
 
-/** Never a smaller subnet than other networks get. */
+/** The ingress network never gets a smaller subnet than other networks. */
 function ingressBits(pools: readonly string[], subnetBits: number): number {
   const widest = Math.min(...pools.map((pool) => rangeOf(pool).bits));
   return Math.min(subnetBits, Math.max(INGRESS_BITS_MAX, widest + INGRESS_SHARE_BITS));

@@ -48,7 +48,7 @@ export function isDemotion(node: Node, spec: NodeSpec): boolean {
   return nodeRole(node) === "manager" && spec.Role === "worker";
 }
 
-/** Its desired role is worker, but it is still a member of the Raft group. */
+/** Whether the node's desired role is worker, while it is still a member of the Raft group. */
 export function isBeingDemoted(node: Node | undefined): boolean {
   return node?.manager !== undefined && nodeRole(node) === "worker";
 }

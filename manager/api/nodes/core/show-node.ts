@@ -8,7 +8,7 @@ export interface ManagerRaftStatus {
   readonly leader: boolean;
   readonly reachability: "unknown" | "unreachable" | "reachable";
   readonly address: string;
-  /** It is unreachable because it waits for its unlock key. */
+  /** The manager is unreachable because it waits for its unlock key. */
   readonly locked?: boolean;
 }
 

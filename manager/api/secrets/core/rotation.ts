@@ -56,7 +56,7 @@ function versionNumber({ spec: { Name: fullName = "" } }: StoredFile, name: stri
 
 export interface Users {
   readonly services: readonly Service[];
-  /** Not updated, because that would run them again. */
+  /** These jobs are not updated, because that would run them again. */
   readonly outdatedJobs: readonly Service[];
 }
 

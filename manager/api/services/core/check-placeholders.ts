@@ -12,7 +12,7 @@ import {
   placeholderValues,
 } from "../../../../shared/template/core/placeholders.js";
 
-/** As long as real ones, because templates may take parts of them. */
+/** Sample ids are as long as real ones, because templates may take parts of them. */
 const ID = "0".repeat(25);
 const HOSTNAME = "h".repeat(63);
 const PLATFORM = { OS: "linux", Architecture: "x86_64" };

@@ -25,7 +25,7 @@ export function hasFailedForGood(view: StoreView, { id }: Service): boolean {
   );
 }
 
-/** For a comparison that people read: with names in place of ids. */
+/** Returns the spec with names in place of ids, for a comparison that people read. */
 export function namedSpec(view: StoreView, { frame, id, revision }: Service): unknown {
   const { ContainerSpec: container = {}, ...template } =
     view.revision(id, revision)?.template ?? {};

@@ -5,7 +5,7 @@
 import type { NodeId } from "../../../../shared/model/ids.js";
 
 export interface RemoteExecId {
-  /** As the node's engine knows it. */
+  /** The id as the node's engine knows it. */
   readonly id: string;
   readonly nodeId: NodeId;
 }

@@ -9,7 +9,7 @@ import type { NodeId, TaskId } from "../../../../shared/model/ids.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 const KEPT_MS = HOUR_MS;
-/** In place of the id of a node or a service. */
+/** This stands in place of the id of a node or a service. */
 export const WHOLE_CLUSTER = "";
 
 export class UsageHistory {

@@ -38,7 +38,7 @@ export function planRestore(view: StoreView, target: Node, name: string): Restor
   return { slot, replacesCopies: true, warnings: rivals.length === 0 ? [] : [warning] };
 }
 
-/** Of a service with several slots; one that is scaled to 0 counts with those that it had before. */
+/** Finds the slots with this volume, if there are several. A service scaled to 0 has its former slots. */
 function slotsWith(view: StoreView, service: Service, node: Node, name: string): string[] {
   const template = view.revision(service.id, service.revision)?.template ?? {};
   if (isGlobal(service) || localVolumes(template).length === 0) return [];

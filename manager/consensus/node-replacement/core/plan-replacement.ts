@@ -16,7 +16,7 @@ import { checkRemovalKeepsQuorum } from "../../membership/core/quorum-guard.js";
 export interface ReplacementView {
   readonly nodes: readonly Node[];
   readonly voters: readonly MemberId[];
-  /** Those that this manager reaches, itself included. */
+  /** The voters that this manager reaches, itself included. */
   readonly reachableVoters: readonly MemberId[];
   /** Wall clock (ms). */
   readonly nowMs: number;
@@ -57,7 +57,7 @@ function replacedNames({ spec }: Node): readonly string[] {
   return names.filter((name) => name !== "");
 }
 
-/** By a hostname that differs from the successor's. */
+/** Whether a reference names the node by a host name that differs from the successor's. */
 function isNamed(other: Node, references: readonly string[], successor: Node): boolean {
   const name = nodeHostname(other);
   return name !== nodeHostname(successor) && references.includes(name);

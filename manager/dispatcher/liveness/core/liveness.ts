@@ -28,7 +28,7 @@ import type { Verdict } from "./witnesses.js";
  * them may take ten seconds, and the last ones must not count as silent.
  */
 const SESSION_START_MS = 10;
-/** From so many agents on, those that connect at once have to queue. */
+/** With so many agents or more, those that connect at once have to queue. */
 const LARGE_CLUSTER_NODES = 100;
 /** A timer may fire a millisecond early, and the check must find the limit passed. */
 const TIMER_MARGIN_MS = 5;

@@ -7,14 +7,14 @@
 export interface ContactSummary {
   /** Number of nodes that should send messages. */
   readonly expected: number;
-  /** Of these: silent for longer than their limit. */
+  /** The silent nodes that have been silent for longer than their limit. */
   readonly due: number;
   /**
    * Those in `due`, and those within one heartbeat of their limit: they became silent at the same
    * time.
    */
   readonly silent: number;
-  /** Of the others: those with a message within their last two heartbeats. */
+  /** The other nodes that have sent a message within their last two heartbeats. */
   readonly fresh: number;
   /** Whether a majority of managers responded recently; always `fresh` for a single manager. */
   readonly quorum: "fresh" | "stale";
@@ -37,7 +37,7 @@ const RECONNECT_MS = 2_000;
 export class MassFailureGuard {
   /** Start of the current suppression. */
   #sinceMs: number | undefined;
-  /** Since when all nodes that are not silent have responded without a gap. */
+  /** The time since when all nodes that are not silent have responded without a gap. */
   #othersRespondSinceMs: number | undefined;
   /** The last time when more than a third of the nodes did not respond. */
   #lastOutageMs = Number.NEGATIVE_INFINITY;

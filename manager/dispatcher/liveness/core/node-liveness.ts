@@ -23,7 +23,7 @@ const DISCONNECTED_AFTER_MS = 1_000;
  * closed by the host.
  */
 const FRESH_PERIODS = 2;
-/** Also with a short heartbeat period: a shorter outage must move no task. */
+/** This holds even with a short heartbeat period: a shorter outage must move no task. */
 const SUSPECTED_AFTER_MS = 1_000;
 
 export interface LivenessStatus {
@@ -184,7 +184,7 @@ export class NodeLiveness {
     if (this.#status?.state === "down") this.#phase = { ...this.#phase, hold: this.#hold(atMs) };
   }
 
-  /** Its stream ended, and not by the manager. */
+  /** The node's stream has ended, and the manager did not end it. */
   streamClosed(atMs: number): void {
     if (this.#phase.kind !== "connected") return;
     const { lastMessageMs, periodMs } = this.#phase;
@@ -201,13 +201,13 @@ export class NodeLiveness {
     return phase.kind === "awaited" && atMs - phase.lastMessageMs >= DISCONNECTED_AFTER_MS;
   }
 
-  /** It may be queued behind other nodes that connect: its timeout starts again. */
+  /** The node may be queued behind others that connect, so its timeout starts again. */
   keepAwaiting(atMs: number): void {
     if (this.#phase.kind !== "awaited" || this.#evidence?.isUnreachable === true) return;
     this.#phase = { ...this.#phase, lastMessageMs: atMs };
   }
 
-  /** Its host answers, so its daemon is restarting. */
+  /** The node's host answers, so its daemon is restarting. */
   daemonRestarts(): void {
     if (this.#phase.kind === "awaited")
       this.#phase = { kind: "closed", sinceMs: this.#phase.lastMessageMs };

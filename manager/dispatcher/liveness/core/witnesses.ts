@@ -20,7 +20,7 @@ const ROUND_MS = 1_000;
 const SUSPECTS_AT_ONCE = 16;
 /** Working nodes that are probed per check, in turns. */
 const BASELINES_AT_ONCE = 8;
-/** Until a witness that did not reach a working node tries again. */
+/** The time until a witness that did not reach a working node tries again. */
 const RETRY_MS = 60_000;
 /** The same for one that did: firewalls change. */
 const REFRESH_MS = 300_000;
@@ -45,12 +45,12 @@ interface Round {
   readonly node: ProbedNode;
   /** `baseline`: the node works. */
   readonly purpose: "baseline" | "suspicion";
-  /** By witness; undefined until it has answered. */
+  /** The answer of each witness; undefined until it has answered. */
   readonly answers: Map<NodeId, Reach | undefined>;
   endMs: number;
 }
 
-/** By witness: when it was last asked about the working node, and whether it reached the host. */
+/** When each witness was last asked about the working node, and whether it reached the host. */
 type Baseline = Map<NodeId, { readonly askedMs: number; isReached: boolean }>;
 
 export class Witnesses {
@@ -109,7 +109,7 @@ export class Witnesses {
     for (const { of } of this.#baselines.values()) of.delete(nodeId);
   }
 
-  /** Those with a running round, and those that have waited longest for one. */
+  /** Selects the suspects with a running round, and those that have waited longest for one. */
   #nextSuspects(suspects: readonly ProbedNode[], nowMs: number): readonly ProbedNode[] {
     const lastMs = ({ nodeId }: ProbedNode): number => this.#suspectedMs.get(nodeId) ?? -1;
     const starting = suspects

@@ -68,7 +68,7 @@ export function serviceEvents(
   return objectEvents("service", change, serviceName(frame), differences, context);
 }
 
-/** For objects that Docker describes by their name alone. */
+/** The events for objects that Docker describes by their name alone. */
 export function specEvents(
   type: EventType,
   change: Change<NamedObject>,
@@ -102,7 +102,7 @@ interface ObjectState {
   readonly message: string;
 }
 
-/** With the reason, if there is one, which Docker omits. */
+/** The difference includes the reason, if there is one, which Docker omits. */
 function stateDifference(
   name: string,
   before: ObjectState | undefined,

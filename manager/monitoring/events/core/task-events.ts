@@ -156,7 +156,7 @@ function hasHealthCheck({ serviceId, revision }: Task, view: StoreView): boolean
   return kind !== "NONE";
 }
 
-/** As in the name of the container. Slots of jobs are counted from 0. */
+/** Returns the slot as the container's name has it. Slots of jobs are counted from 0. */
 function slotOf({ slot, nodeId }: Task, service: Service | undefined): string {
   if (slot === NO_SLOT) return nodeId ?? "";
   return String(service?.frame.Mode?.ReplicatedJob === undefined ? slot : slot - 1);

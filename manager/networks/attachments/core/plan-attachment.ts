@@ -82,7 +82,7 @@ export function planDetach(
   return putIfChanged(before, { ...before, networks });
 }
 
-/** After a failed allocation: removes the networks that the attachment has no addresses on. */
+/** After a failed allocation, this removes the networks on which the attachment has no addresses. */
 export function planRemoveUnallocated(view: StoreView, id: TaskId): Change | undefined {
   const before = view.attachment(id);
   if (before === undefined) return undefined;

@@ -9,7 +9,7 @@ import type { Endpoint } from "../../../../shared/model/node-networks.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { SHORT_ID_LENGTH } from "./service-endpoints.js";
 
-/** Sorted by id. */
+/** The endpoints are sorted by id. */
 export function attachedEndpoints(view: StoreView, networkId: NetworkId): readonly Endpoint[] {
   return view.attachments().flatMap((attachment) => {
     const { id: taskId, nodeId, addresses: all = [] } = attachment;

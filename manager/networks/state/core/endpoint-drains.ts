@@ -36,7 +36,7 @@ export class EndpointDrains {
   /** Tasks whose removal has not been sent to the nodes yet. */
   readonly #started = new Set<TaskId>();
   readonly #draining = new Set<TaskId>();
-  /** At most one per network update within the timeout. */
+  /** There is at most one group per network update within the timeout. */
   readonly #groups = new Set<Group>();
 
   get isIdle(): boolean {

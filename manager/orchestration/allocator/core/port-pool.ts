@@ -12,7 +12,7 @@ export const DYNAMIC_PORT_MIN = 30_000;
 export const DYNAMIC_PORT_MAX = 32_767;
 
 export class PortPool {
-  /** By `80/tcp`. */
+  /** The owners, by keys such as `80/tcp`. */
   readonly #owners = new Map<string, ServiceId>();
   readonly #cooldowns = new Cooldowns<string>();
   #next = DYNAMIC_PORT_MIN;

@@ -22,7 +22,7 @@ export interface ReleasedAddress {
 }
 
 export class RecentlyReleased {
-  /** By `network address`, the earliest release first, as in `#ports`. */
+  /** The keys are `network address`. The earliest release comes first, as in `#ports`. */
   readonly #addresses = new Map<string, ReleasedAddress>();
   /** Time of release by `80/tcp`. */
   readonly #ports = new Map<string, number>();

@@ -25,7 +25,7 @@ export interface ServiceExplanation {
   /** Tasks that should run and tasks that have not ended yet, ordered by slot. */
   readonly tasks: readonly { readonly task: Task; readonly standing: string }[];
   readonly conditions: readonly string[];
-  /** At the time of the request, not after the dry run. */
+  /** The tasks that wait at the time of the request, not after the dry run. */
   readonly waiting: readonly WaitingTasks[];
   readonly failure: Task | undefined;
   readonly dryRun: DryRunResult;

@@ -8,7 +8,7 @@ import { isRollback, isUpdatePaused } from "../../orchestrator/core/updater/upda
 /** A task that has run for this long is not taken for the next one to crash. */
 const RECOVERED_MS = 60_000;
 
-/** As a shell reports them: 128 plus their number on Linux. */
+/** A shell reports a signal as 128 plus its number on Linux. */
 const SIGNALS: Readonly<Record<number, string>> = {
   129: "SIGHUP",
   130: "SIGINT",

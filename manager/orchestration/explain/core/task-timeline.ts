@@ -36,7 +36,7 @@ export function taskTimeline(task: Task, context: ServiceContext): readonly Time
   ];
 }
 
-/** For a task whose service and revisions were removed. */
+/** The timeline for a task whose service and revisions were removed. */
 export function timelineWithoutService(task: Task): readonly TimelineEntry[] {
   return [
     { atMs: task.createdAtMs, message: `created for revision ${task.revision}` },

@@ -43,7 +43,7 @@ export function nodeEligibility(
   }
 }
 
-/** Its state is only the last one that was reported, and it does not count as running. */
+/** Such a task does not count as running: its state is only the last one that was reported. */
 export function isOnDownNode(view: StoreView, task: Task): boolean {
   if (task.nodeId === undefined || !isPlaced(task) || isTerminal(task.status.state)) return false;
   return view.node(task.nodeId)?.status.state === "down";

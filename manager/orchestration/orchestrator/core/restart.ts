@@ -39,7 +39,7 @@ export const DEFAULT_BACK_OFF: RestartBackOff = {
  */
 const HEALTHY_AFTER_MS = 60_000;
 
-/** Enough to reach the limit of the back-off: 5 free restarts, then 1, 2, 4 … 64 s. */
+/** The number is enough to reach the limit of the back-off: 5 free restarts, then 1, 2, 4 … 64 s. */
 function restartsToKeep({ freeRestarts, firstMs, limitMs }: RestartBackOff): number {
   return freeRestarts + Math.ceil(Math.log2(Math.max(1, limitMs / Math.max(1, firstMs)))) + 1;
 }

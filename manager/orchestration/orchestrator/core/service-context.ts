@@ -47,7 +47,7 @@ export class ServiceContext {
   readonly time: PlanTime;
   readonly #readySince: ReadonlyMap<TaskId, number>;
   readonly #revisions = new Map<number, RevisionFacts>();
-  /** Of each revision from the current one. */
+  /** The difference of each revision from the current one. */
   readonly #differences = new Map<number, RevisionDifference>();
   readonly #isJob: boolean;
   #backOff: RestartBackOff | undefined;

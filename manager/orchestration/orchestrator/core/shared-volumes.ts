@@ -6,7 +6,7 @@ import type { SlotVolumes } from "../../scheduler/core/slot-volumes.js";
 
 export interface VolumePeer {
   readonly service: Service;
-  /** Those that both mount. */
+  /** The volumes that both mount. */
   readonly volumes: readonly string[];
 }
 
@@ -24,7 +24,7 @@ export function volumePeers(
   });
 }
 
-/** Its only task stays with its volumes. Otherwise each host has a volume of its own. */
+/** Whether the service's only task stays with its volumes. Otherwise each host has its own volume. */
 export function hasOneCopy({ frame }: Service): boolean {
   const { Replicated: replicated, ReplicatedJob: job } = frame.Mode ?? {};
   const slots = replicated?.Replicas ?? job?.TotalCompletions ?? Infinity;

@@ -28,7 +28,7 @@ export function slotKey(task: Task): SlotKey {
   return task.slot === NO_SLOT && task.nodeId !== undefined ? task.nodeId : task.slot;
 }
 
-/** By number, or by node id. A service never has both. */
+/** Orders slots by number, or by node id. A service never has both. */
 export function compareSlots(a: Slot, b: Slot): number {
   if (typeof a.key === "number" && typeof b.key === "number") return a.key - b.key;
   return a.key < b.key ? -1 : 1;

@@ -9,17 +9,17 @@ import { hasOneCopy, volumePeers } from "./shared-volumes.js";
 
 export interface VolumeCopy {
   readonly node: Node;
-  /** Those of the slot's volumes that the node has. */
+  /** The slot's volumes that the node has. */
   readonly names: readonly string[];
-  /** For which slots they were created; empty for one that was not created for a task. */
+  /** The slots for which the volumes were created; empty for one that was not created for a task. */
   readonly owners: readonly string[];
-  /** They were created for this slot. */
+  /** Whether the volumes were created for this slot. */
   readonly isOwn: boolean;
   /** Wall clock of its restore, if it replaces earlier copies and has all volumes of the slot. */
   readonly restoredMs: number | undefined;
 }
 
-/** Without copies of the service's other slots, and those on nodes that its constraints exclude. */
+/** Leaves out the copies of the service's other slots, and those on nodes that constraints exclude. */
 export function copiesOf(view: StoreView, volumes: SlotVolumes): readonly VolumeCopy[] {
   const prefix = `${serviceName(volumes.service.frame)}.`;
   const constraints = parseConstraints(volumes.template.Placement?.Constraints ?? []);

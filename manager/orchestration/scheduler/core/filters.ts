@@ -32,7 +32,7 @@ interface Filter {
   readonly failure: (node: NodeLoad, demand: Demand, service: ServiceId) => FilterFailure;
 }
 
-/** For filters without partial matches. */
+/** The shortfall for filters without partial matches. */
 const COMPLETE = 1;
 
 const ready: Filter = {

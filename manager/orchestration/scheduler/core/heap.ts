@@ -14,7 +14,7 @@ export class Heap<T> {
     return this.#items.length;
   }
 
-  /** In no particular order. */
+  /** The items, in no particular order. */
   items(): readonly T[] {
     return this.#items;
   }

@@ -94,7 +94,7 @@ export class NodeIndex {
     this.giveBack(load);
   }
 
-  /** For bulk changes: sorts the lists once, at the end. */
+  /** Makes many changes, and sorts the lists once at the end. */
   changeMany(changes: () => void): void {
     this.#order = "deferred";
     try {

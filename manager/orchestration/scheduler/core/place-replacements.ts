@@ -9,7 +9,7 @@ import { type ClusterState, isWaiting } from "./cluster-state.js";
 import type { Placement } from "./place-tasks.js";
 
 export interface Replacements {
-  /** On the head only; their revisions are committed. */
+  /** These tasks are only on the speculative head; their revisions are committed. */
   readonly taskIds: readonly TaskId[];
   readonly lostNodeIds: readonly NodeId[];
 }

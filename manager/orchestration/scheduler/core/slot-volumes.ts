@@ -12,12 +12,12 @@ import {
 
 export interface SlotVolumes {
   readonly service: Service;
-  /** From 1. */
+  /** Slots are counted from 1. */
   readonly slot: number;
   readonly template: TaskSpec;
 }
 
-/** Their names, which may depend on the node: `data-{{.Node.Hostname}}`. */
+/** The names of the volumes, which may depend on the node: `data-{{.Node.Hostname}}`. */
 export function volumeNamesOn(node: Node, { service, slot, template }: SlotVolumes): string[] {
   return localVolumes(template).flatMap((name) => {
     if (!name.includes("{{")) return [name];

@@ -58,7 +58,7 @@ export interface RecordHeader {
 export interface RecordPosition {
   readonly segment: number;
   readonly offset: number;
-  /** Of the segment, if it is encrypted. */
+  /** The cipher of the segment, if it is encrypted. */
   readonly cipher?: FileCipher | undefined;
 }
 

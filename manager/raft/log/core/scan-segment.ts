@@ -32,7 +32,7 @@ export type ScannedRecord =
       readonly kind: "entry";
       readonly index: number;
       readonly term: number;
-      /** Of a group: the number of its entries. */
+      /** The number of entries in a group. */
       readonly count?: number;
       readonly offset: number;
       readonly endOffset: number;

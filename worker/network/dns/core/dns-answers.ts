@@ -6,7 +6,7 @@ import { isIpv6 } from "../../../../shared/model/node-networks.js";
 import type { DnsClient, DnsState, NetworkNames } from "./dns-state.js";
 
 export interface DnsQuestion {
-  /** Without the trailing dot. */
+  /** The name, without the trailing dot. */
   readonly name: string;
   /** `A`, `AAAA`, `PTR`, `ANY` … */
   readonly type: string;

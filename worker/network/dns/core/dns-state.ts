@@ -47,7 +47,7 @@ export interface DnsClient {
   readonly networkIds: readonly string[];
   /** `programmed`: virtual addresses work in its namespace. Queries are held before that. */
   readonly namespace: "programmed" | "bare";
-  /** For external names, in this order. */
+  /** These resolvers are asked for external names, in this order. */
   readonly resolvers: readonly string[];
   /** `host`: without resolvers of its own, the task uses those of the host. */
   readonly fallback: "host" | "none";

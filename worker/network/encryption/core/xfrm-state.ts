@@ -35,7 +35,7 @@ export const KEY_BYTES = 20;
 /** Values up to 255 are reserved (RFC 4303 section 2.1). */
 const SPI_MIN = 256;
 const UINT32 = 0x1_0000_0000;
-/** Far from any usual distance between the addresses of two hosts. */
+/** The step is far from any usual distance between the addresses of two hosts. */
 const SPI_STEP = 0x9e3779b1;
 
 /**

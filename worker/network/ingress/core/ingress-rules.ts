@@ -25,10 +25,10 @@ export const HOST_TABLE = "skep";
 
 const PORT_KEY = "type inet_proto . inet_service : verdict";
 
-/** As nft lists them (IANA, Protocol Numbers). */
+/** The protocols as nft lists them (IANA, Protocol Numbers). */
 const PROTOCOL_NUMBERS: Readonly<Record<PortProtocol, number>> = { tcp: 6, udp: 17, sctp: 132 };
 
-/** Before Docker's filter chain at priority 0, which might accept what is dropped here. */
+/** This comes before Docker's filter chain at priority 0, which might accept what is dropped here. */
 const FORWARD_HOOK = "type filter hook forward priority -1; policy accept;";
 /**
  * Between networks, and from outside into one, hosts forward only replies and traffic of published
@@ -42,7 +42,7 @@ const ISOLATION = [
   "oifname @overlays drop",
 ];
 
-/** Before Docker's DNAT chain at -100. */
+/** This comes before Docker's DNAT chain at -100. */
 const DNAT_HOOKS = "priority -110; policy accept;";
 const DNS_PORT = 53;
 /** The lowest VNI of a cluster that was created with release 0.1.0. */

@@ -11,7 +11,7 @@ import type { IpRoute } from "./parse-overlay.js";
  */
 const ROUTES_MAX = 200;
 
-/** Without the default route; deterministic for the same set of routes. */
+/** Leaves out the default route. The same set of routes always gives the same result. */
 export function hostRoutes(routes: readonly IpRoute[]): readonly string[] {
   const subnets = routes
     .filter(({ dst, dev = "", type = "unicast" }) => {

@@ -38,7 +38,7 @@ function elementsOf(set: Json): ReadonlyMap<string, string> {
   );
 }
 
-/** In the syntax of nft's rulesets. */
+/** Writes a value in the syntax of nft's rulesets. */
 function textOf(value: unknown): string {
   if (typeof value !== "object" || value === null) return String(value);
   const { concat, prefix, elem, goto, jump } = value as {

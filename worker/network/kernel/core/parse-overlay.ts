@@ -23,11 +23,11 @@ export type Entries = ReadonlyMap<string, string>;
 export interface BridgeLink {
   readonly mac: string;
   readonly mtu: number;
-  /** With prefix length. */
+  /** The addresses, with prefix length. */
   readonly addresses: readonly string[];
   /** Subnets routed to the bridge. The kernel adds a route with each address. */
   readonly routes: readonly string[];
-  /** Sorted. */
+  /** The names are sorted. */
   readonly altNames: readonly string[];
   readonly alias: string;
   readonly isUp: boolean;

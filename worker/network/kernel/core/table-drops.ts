@@ -50,7 +50,7 @@ export const TABLE_FILES: readonly string[] = TABLES.map(({ file }) => file);
 
 export interface TableDrops {
   readonly table: string;
-  /** Since boot, or since the previous check. */
+  /** The drops since boot, or since the previous check. */
   readonly dropped: number;
   /** The sysctl that limits the table's size. */
   readonly setting: string;

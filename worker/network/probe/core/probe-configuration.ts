@@ -64,7 +64,7 @@ const ENCRYPTED: NodeNetworks = {
 export interface ProbeConfiguration {
   /** Lines for `ip -batch`. */
   readonly links: string;
-  /** For `nft -f`. */
+  /** The input for `nft -f`. */
   readonly rules: string;
 }
 

@@ -58,7 +58,7 @@ export function parseFlows(listing: string): Flow[] {
   });
 }
 
-/** For `ss`: the sockets of these flows, and all that are connected to one of these addresses. */
+/** A filter of `ss` for the sockets of these flows, and all that are connected to these addresses. */
 export function socketFilter(flows: readonly Flow[], addresses: readonly string[]): string {
   return [
     ...flows.map(

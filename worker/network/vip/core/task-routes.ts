@@ -46,7 +46,7 @@ export function requiredMacs(node: NodeNetworks, taskId: TaskId): readonly Requi
   );
 }
 
-/** For `ip -batch`. @param links of the namespace */
+/** The commands for `ip -batch`. @param links of the namespace */
 export function macCommands(macs: readonly RequiredMac[], links: readonly IpLink[]): string[] {
   return macs.flatMap(({ address, mac }) => {
     const link = linkWith(links, address);
@@ -55,7 +55,7 @@ export function macCommands(macs: readonly RequiredMac[], links: readonly IpLink
   });
 }
 
-/** For `ip -batch`. @param links of the namespace */
+/** The commands for `ip -batch`. @param links of the namespace */
 export function routeCommands(routes: readonly TaskRoute[], links: readonly IpLink[]): string[] {
   return routes.flatMap(({ cidr, from }) => {
     const link = linkWith(links, from);
@@ -84,7 +84,7 @@ export function replyRoutesOf(node: NodeNetworks, taskId: TaskId): readonly Repl
 /** Number of the routing table and priority of the rules, before those of the main table. */
 const REPLY_TABLE = 4_096;
 
-/** For `ip -batch`. @param links, rules of the namespace */
+/** The commands for `ip -batch`. @param links, rules of the namespace */
 export function replyCommands(
   routes: readonly ReplyRoute[],
   links: readonly IpLink[],

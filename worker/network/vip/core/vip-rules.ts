@@ -69,7 +69,7 @@ export function vipTable(
 }
 
 const DNAT_HOOK = "type nat hook output priority -100; policy accept;";
-/** After DNAT, so that only connections to the virtual address itself match. */
+/** This comes after DNAT, so that only connections to the virtual address itself match. */
 const REJECT_HOOK = "type filter hook output priority 0; policy accept;";
 
 /** Connections to a service without backends fail at once instead of timing out. */

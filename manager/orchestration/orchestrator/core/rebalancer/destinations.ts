@@ -20,7 +20,7 @@ export class Destinations {
   readonly #loads = new Map<NodeId, NodeLoad>();
   readonly #encryptedNetworks: readonly Network[];
 
-  /** For tasks of one revision of the service. */
+  /** Finds destinations for tasks of one revision of the service. */
   constructor(view: StoreView, serviceId: ServiceId, revision: number) {
     this.#view = view;
     this.#encryptedNetworks = view.networks().filter(isEncrypted);
