@@ -27,6 +27,12 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
     load: async () => (await import("./commands/client-cert.js")).CLIENT_CERT_COMMANDS,
   },
   {
+    kind: "group",
+    name: "cluster",
+    summary: "Set up, extend, upgrade and check a cluster over SSH",
+    load: async () => (await import("./commands/cluster.js")).CLUSTER_COMMANDS,
+  },
+  {
     kind: "command",
     name: "completion",
     summary: "Print the completion script for a shell",
@@ -37,6 +43,12 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
     name: "config",
     summary: "Manage configs",
     load: async () => (await import("./commands/config.js")).CONFIG_COMMANDS,
+  },
+  {
+    kind: "group",
+    name: "context",
+    summary: "Choose the cluster that commands go to",
+    load: async () => (await import("./commands/context.js")).CONTEXT_COMMANDS,
   },
   {
     kind: "command",

@@ -6,6 +6,7 @@ import type { Readable } from "node:stream";
 
 import type { Clock } from "../shared/ports/clock.js";
 import type { Client } from "./daemon/client.js";
+import type { DaemonChoice } from "./daemon/contexts.js";
 import type { Environment } from "./daemon/endpoint.js";
 
 export interface OutputStream {
@@ -52,6 +53,8 @@ export interface CommandContext {
   readonly clock: Clock;
   /** Connects at the first request. */
   readonly client: Client;
+  /** The flags before the command that choose the daemon. */
+  readonly choice: DaemonChoice;
   /** Aborted by Ctrl-C. */
   readonly interrupted: AbortSignal;
   /** The bytes of a file. @throws BadValueError */

@@ -7,7 +7,8 @@ import type { Command, CommandGroup } from "./command.js";
 import { COMMAND_TREE, findSubcommand } from "./command-tree.js";
 import type { CommandContext, OutputStream } from "./context.js";
 import { API_VERSION, Client } from "./daemon/client.js";
-import { chooseAddress, type Environment, parseAddress } from "./daemon/endpoint.js";
+import { chooseEndpoint, type DaemonChoice } from "./daemon/contexts.js";
+import { chooseAddress, type Endpoint, type Environment } from "./daemon/endpoint.js";
 import { waitForSocket } from "./daemon/wait-for-socket.js";
 import { exitStatusOf, UsageError } from "./errors.js";
 import { type FlagSet, text } from "./flags/flag.js";
@@ -21,9 +22,14 @@ const PROGRAM = "skep";
 /** Hidden command for the scripts of `skep completion`. */
 const COMPLETE_COMMAND = "__complete";
 
+const FOR_ONE_HOST = / swarm (init|join|leave|restore|unlock)$/;
+
 const GLOBAL_FLAGS = {
+  context: text(
+    'Cluster to use, as in "skep context ls" (default $SKEP_CONTEXT, or the current one)',
+  ),
   host: text(
-    "Address of skepd: unix:///path, tcp://host:port or ssh://user@host (default $SKEP_HOST, $DOCKER_HOST, or unix:///run/skep/skep.sock)",
+    "Address of skepd: unix:///path, tcp://host:port or ssh://user@host (default $SKEP_HOST, $DOCKER_HOST, the context, or unix:///run/skep/skep.sock)",
     { short: "H" },
   ),
   version: toggle("Print version information and quit", { short: "v" }),
@@ -85,7 +91,7 @@ async function dispatch(words: readonly string[], surroundings: ProgramContext):
     return;
   }
   if (name === COMPLETE_COMMAND) {
-    await printCompletion(rest, line.flags.host, surroundings);
+    await printCompletion(rest, line.flags, surroundings);
     return;
   }
   const entry = COMMAND_TREE.find((candidate) => candidate.name === name);
@@ -93,7 +99,7 @@ async function dispatch(words: readonly string[], surroundings: ProgramContext):
     throw new UsageError(`unknown command: ${PROGRAM} ${name} (see '${PROGRAM} --help')`);
   }
   const execute = async (command: Command, commandWords: readonly string[], path: string) =>
-    runCommand(command, { words: commandWords, path, host: line.flags.host }, surroundings);
+    runCommand(command, { words: commandWords, path, choice: line.flags }, surroundings);
   if (entry.kind === "command") {
     await execute(await entry.load(), rest, `${PROGRAM} ${name}`);
   } else {
@@ -129,13 +135,26 @@ async function runCommand(
   line: {
     readonly words: readonly string[];
     readonly path: string;
-    readonly host: string | undefined;
+    readonly choice: DaemonChoice;
   },
   surroundings: ProgramContext,
 ): Promise<void> {
-  const client = clientFor(line.host, surroundings, "wait-for-socket");
+  // What comes through SSH is meant for this host, whichever cluster its user has chosen.
+  const choice = line.path.endsWith(" dial-stdio")
+    ? { host: chooseAddress(line.choice.host, surroundings.env) }
+    : line.choice;
+  const endpoint = chooseEndpoint(choice, surroundings.env);
+  if (
+    endpoint.target.kind === "stream" &&
+    FOR_ONE_HOST.test(line.path) &&
+    !line.words.includes("--help")
+  )
+    throw new UsageError(
+      `'${line.path}' changes one host, but a context leads to any manager: name the host with --host ssh://USER@HOST, or this machine with --context default`,
+    );
+  const client = clientFor(endpoint, surroundings, "wait-for-socket");
   const readText = (path: string): string => decodeText(surroundings.readFile(path), path);
-  const context: CommandContext = { ...surroundings, client, readText };
+  const context: CommandContext = { ...surroundings, client, choice, readText };
   try {
     const outcome = await command.execute(context, line.words, line.path);
     if (outcome === "help") {
@@ -148,7 +167,7 @@ async function runCommand(
 
 async function printCompletion(
   words: readonly string[],
-  host: string | undefined,
+  choice: DaemonChoice,
   surroundings: ProgramContext,
 ): Promise<void> {
   const [{ complete }, { namesFromDaemon }] = await Promise.all([
@@ -156,7 +175,9 @@ async function printCompletion(
     import("./completion/names.js"),
   ]);
   const { env, clock, stdout } = surroundings;
-  const client = clientFor(hostIn(words) ?? host, surroundings, "fail-at-once");
+  const host = flagIn(words, ["-H", "--host"]) ?? choice.host;
+  const context = flagIn(words, ["--context"]) ?? choice.context;
+  const client = clientFor(chooseEndpoint({ host, context }, env), surroundings, "fail-at-once");
   try {
     const { candidates, directive } = await complete(words, {
       env,
@@ -170,18 +191,17 @@ async function printCompletion(
   }
 }
 
-/** The `--host` flag of the line being completed. */
-function hostIn(words: readonly string[]): string | undefined {
-  const at = words.findIndex((word) => word === "-H" || word === "--host");
+/** The value of a flag in the line being completed. */
+function flagIn(words: readonly string[], names: readonly string[]): string | undefined {
+  const at = words.findIndex((word) => names.includes(word));
   return at < 0 ? undefined : words[at + 1];
 }
 
 function clientFor(
-  host: string | undefined,
+  endpoint: Endpoint,
   { env, interrupted, clock, readFile, stderr }: ProgramContext,
   whenAbsent: "wait-for-socket" | "fail-at-once",
 ): Client {
-  const endpoint = parseAddress(chooseAddress(host, env), env);
   const onDelay = (reason: string): void => {
     stderr.write(`Waiting for skepd at ${endpoint.address}: ${reason}\n`);
   };

@@ -25,6 +25,8 @@ const BUILD_INPUTS = [
   "scripts/bundle.mjs",
   "scripts/load-program.cjs",
   "scripts/store-bytecode.mjs",
+  "deploy/config/skepd.yaml",
+  ...readdirSync(join(ROOT, "deploy", "debian")).map((name) => join("deploy", "debian", name)),
   ...PROTO_FILES,
 ];
 

@@ -8,6 +8,7 @@
 import {
   chmodSync,
   copyFileSync,
+  cpSync,
   existsSync,
   readdirSync,
   readFileSync,
@@ -131,6 +132,9 @@ if (existsSync(join(ROOT, "dashboard")))
 writeFileSync(join(OUTPUT, "LICENSES.txt"), licensesOf(modules));
 writeFileSync(join(OUTPUT, "package.json"), '{ "type": "commonjs" }\n');
 copyFileSync(join(ROOT, "scripts", LOADER), join(OUTPUT, LOADER));
+// `skep cluster` makes the package for hosts from these and the bundle itself.
+cpSync(join(ROOT, "deploy", "debian"), join(OUTPUT, "system"), { recursive: true });
+copyFileSync(join(ROOT, "deploy", "config", "skepd.yaml"), join(OUTPUT, "system", "skepd.yaml"));
 for (const file of output) if (file.type === "chunk" && file.isEntry) writeProgram(file.fileName);
 if (PROGRAMS.includes(join("node", "main.ts"))) {
   await storeBytecode(OUTPUT).catch((/** @type {unknown} */ error) => {

@@ -20,6 +20,7 @@ export const PARALLEL_SUBJECTS = [
   "aws",
   "disks",
   "engines",
+  "lts",
   "mutants",
   "seeds",
   "stacks",
@@ -35,6 +36,9 @@ export const HOST_SET_NAMES = [
   "ufw",
   "drop",
 ];
+
+/** The line of Node.js that packages carry, and the newest one with long-term support. */
+const LTS_MAJORS = ["24", "26"];
 
 /** Two engines in each laboratory: this machine's and the newest. */
 const MIXED = { SKEP_TEST_HOSTS: "mixed" };
@@ -72,6 +76,7 @@ export function releaseRuns() {
   return [
     ...testsBelow("test/release").map((path) => ofFile(path.split("/")[2] ?? "", path)),
     ...limits.map((path) => ofFile("limits", path)),
+    ...LTS_MAJORS.flatMap(ltsRuns),
     ...HOST_SET_NAMES.map((set) => ({
       subject: "engines",
       ...vitest(`hosts ${set}`, [...matrix, `--project=${set}`]),
@@ -79,6 +84,20 @@ export function releaseRuns() {
     ...seeds.map((path) => ofFile("seeds", path)),
     { subject: "mutants", name: "mutants", command: ["npm", "run", "mutate", "--", "--write"] },
   ];
+}
+
+/**
+ * The tests of `npm test` and those of clusters of processes, on another Node.js.
+ * @param {string} major
+ * @returns {ReleaseRun[]}
+ */
+function ltsRuns(major) {
+  const clusters = vitest("process-clusters", ["--project=e2e", "test/e2e/process-clusters/"]);
+  return [...mainRuns(), clusters].map(({ command: [, ...args], name }) => ({
+    subject: "lts",
+    name: `${name} on Node.js ${major}`,
+    command: [process.execPath, join(ROOT, "test", "setup", "lts-node.mjs"), major, ...args],
+  }));
 }
 
 /**

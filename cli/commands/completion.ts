@@ -1,8 +1,8 @@
 /** `skep completion`: prints the completion script for a shell. */
 import { defineCommand, ONE_ARGUMENT } from "../command.js";
+import { COMPLETION_SCRIPTS, SHELLS } from "../completion-scripts.js";
 import { UsageError } from "../errors.js";
 import { words } from "../flags/completion-sources.js";
-import { COMPLETION_SCRIPTS, SHELLS } from "./completion/scripts.js";
 
 export const completionCommand = defineCommand({
   name: "completion",

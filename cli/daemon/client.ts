@@ -217,9 +217,9 @@ export class Client {
     return await new Promise((resolve, reject) => {
       const outgoing = request(
         {
-          ...(target.kind === "unix"
-            ? { socketPath: target.socketPath, host: "skepd" }
-            : { host: target.host, port: target.port ?? null }),
+          host: "skepd",
+          ...(target.kind === "unix" && { socketPath: target.socketPath }),
+          ...("host" in target && { host: target.host, port: target.port ?? null }),
           agent: this.#agent,
           method,
           path: `${this.#versionPrefix}${path}${queryString(options.query ?? {})}`,

@@ -5,7 +5,7 @@ import type { Duplex } from "node:stream";
 import { connect as connectWithTls } from "node:tls";
 
 import type { Endpoint, Environment, Target } from "./endpoint.js";
-import { SshSocket } from "./ssh-socket.js";
+import { sshArguments, SshSocket, startSsh } from "./ssh-socket.js";
 
 /** PEM */
 interface Certificates {
@@ -57,7 +57,9 @@ export class Connector {
         return connectWithTls(options).setNoDelay(true);
       }
       case "ssh":
-        return new SshSocket(target, this.#options?.env ?? {});
+        return new SshSocket(() => startSsh(sshArguments(target), this.#options?.env ?? {}));
+      case "stream":
+        return target.open();
     }
   }
 }

@@ -1,9 +1,12 @@
 /** The address of the daemon: `--host`, `SKEP_HOST`, `DOCKER_HOST`, or the default socket. */
+import type { Duplex } from "node:stream";
+
 import { UsageError } from "../errors.js";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-const DEFAULT_ADDRESS = "unix:///run/skep/skep.sock";
+export const DEFAULT_SOCKET = "/run/skep/skep.sock";
+export const DEFAULT_ADDRESS = `unix://${DEFAULT_SOCKET}`;
 
 /** Docker's default ports for a `tcp://` address, without and with TLS. */
 const DEFAULT_TCP_PORT = 2375;
@@ -18,6 +21,7 @@ export interface Endpoint {
 export type Target =
   | { readonly kind: "unix"; readonly socketPath: string }
   | { readonly kind: "tcp" | "tls"; readonly host: string; readonly port: number }
+  | { readonly kind: "stream"; readonly open: () => Duplex }
   | SshTarget;
 
 export interface SshTarget {
@@ -29,9 +33,13 @@ export interface SshTarget {
   readonly socketPath?: string;
 }
 
+/** @returns undefined if neither the flag nor a variable names one */
+export function givenAddress(flag: string | undefined, env: Environment): string | undefined {
+  return [flag, env["SKEP_HOST"], env["DOCKER_HOST"]].find(Boolean);
+}
+
 export function chooseAddress(flag: string | undefined, env: Environment): string {
-  const candidates = [flag, env["SKEP_HOST"], env["DOCKER_HOST"]];
-  return candidates.find((address) => address !== undefined && address !== "") ?? DEFAULT_ADDRESS;
+  return givenAddress(flag, env) ?? DEFAULT_ADDRESS;
 }
 
 /**
@@ -66,7 +74,7 @@ export function parseAddress(address: string, env: Environment = {}): Endpoint {
 const PLAIN_PATH = /^(\/[\w./@-]*)?$/;
 
 /** @throws UsageError */
-function parseSshAddress(address: string): SshTarget {
+export function parseSshAddress(address: string): SshTarget {
   if (!URL.canParse(address)) throw new UsageError(`invalid host address "${address}"`);
   const { hostname, password, pathname, port, search, username } = new URL(address);
   if (hostname === "" || password !== "" || search !== "" || !PLAIN_PATH.test(pathname))

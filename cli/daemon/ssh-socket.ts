@@ -4,51 +4,87 @@
  */
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { Duplex, type Readable, type Writable } from "node:stream";
-import { text } from "node:stream/consumers";
 
+import { onAbort } from "../../shared/async/signals.js";
 import { SshError } from "../errors.js";
 import type { Environment, SshTarget } from "./endpoint.js";
 
 /** `docker` has the same timeout. */
 const CONNECT_TIMEOUT_S = 30;
+/** A host that stops answering ends its sessions after 45 s, and none runs the user's own command. */
+export const SESSION_OPTIONS = ["-o", "ServerAliveInterval=15", "-o", "RemoteCommand=none"];
+
+/** Of a failure's message, the end says most. */
+const MESSAGE_LENGTH_MAX = 2_000;
+
+export interface SshProcess {
+  readonly child: ChildProcessByStdio<Writable, Readable, Readable>;
+  /** Resolves once it has ended, with its message if it has failed. */
+  readonly failure: Promise<string | undefined>;
+}
+
+export function startSsh(args: readonly string[], env: Environment): SshProcess {
+  const child = spawn("ssh", args, { stdio: ["pipe", "pipe", "pipe"], env: { ...env } });
+  child.stdin.on("error", () => undefined); // the end of the output follows, or the exit status
+  let message = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => {
+    message = (message + text).slice(-MESSAGE_LENGTH_MAX);
+  });
+  const failure = new Promise<string | undefined>((resolve) => {
+    child.on("error", (cause) => resolve(`cannot run ssh: ${cause.message}`));
+    child.on("close", (status) => resolve(status === 0 ? undefined : message.trim()));
+  });
+  return { child, failure };
+}
 
 export class SshSocket extends Duplex {
-  readonly #child: ChildProcessByStdio<Writable, Readable, Readable>;
+  readonly #closed = new AbortController();
+  readonly #starting: Promise<SshProcess>;
+  #child: SshProcess["child"] | undefined;
 
-  constructor(target: SshTarget, env: Environment) {
+  /** @param start may take time, in which writes wait. Its signal aborts when the socket closes. */
+  constructor(start: (closed: AbortSignal) => SshProcess | Promise<SshProcess>) {
     super();
-    this.#child = spawn("ssh", sshArguments(target), {
-      stdio: ["pipe", "pipe", "pipe"],
-      env: { ...env },
+    this.#starting = Promise.resolve(start(this.#closed.signal));
+    this.#starting.then(
+      (started) => this.#attach(started),
+      (error: unknown) => this.destroy(error as Error),
+    );
+  }
+
+  #attach({ child, failure }: SshProcess): void {
+    this.#child = child;
+    onAbort(this.#closed.signal, () => child.kill());
+    child.stdout.on("data", (chunk: Buffer) => {
+      if (!this.push(chunk)) child.stdout.pause();
     });
-    const { stdin, stdout, stderr } = this.#child;
-    const reason = text(stderr);
-    this.#child.on("error", (cause) => this.destroy(cause));
-    stdin.on("error", () => undefined); // the end of the output follows, or the exit status
-    stdout.on("data", (chunk: Buffer) => {
-      if (!this.push(chunk)) stdout.pause();
-    });
-    this.#child.on("close", (status) => {
-      if (status === 0) this.push(null);
-      else void reason.then((message) => this.destroy(new SshError(message.trim())));
-    });
+    child.stdout.resume();
+    void failure.then((message) =>
+      message === undefined ? this.push(null) : this.destroy(new SshError(message)),
+    );
   }
 
   override _read(): void {
-    this.#child.stdout.resume();
+    this.#child?.stdout.resume();
   }
 
   override _write(chunk: Buffer, _encoding: string, done: () => void): void {
     // If `ssh` has ended, its exit status and message say more than the failed write.
-    this.#child.stdin.write(chunk, () => done());
+    this.#starting.then(
+      ({ child }) => child.stdin.write(chunk, () => done()),
+      () => done(),
+    );
   }
 
   override _final(done: () => void): void {
-    this.#child.stdin.end(() => done());
+    this.#starting.then(
+      ({ child }) => child.stdin.end(() => done()),
+      () => done(),
+    );
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
-    this.#child.kill();
+    this.#closed.abort();
     done(error);
   }
 
@@ -62,22 +98,26 @@ export class SshSocket extends Duplex {
   }
 
   ref(): this {
-    this.#child.ref();
+    this.#child?.ref();
     return this;
   }
 
   unref(): this {
-    this.#child.unref();
+    this.#child?.unref();
     return this;
   }
 }
 
-export function sshArguments({ host, port, socketPath, user }: SshTarget): readonly string[] {
+/** The arguments of `ssh` before the command for the other host. */
+export function loginArguments({ host, port, user }: SshTarget): readonly string[] {
   return [
     ...(user === undefined ? [] : ["-l", user]),
     ...(port === undefined ? [] : ["-p", String(port)]),
-    ...["-o", `ConnectTimeout=${CONNECT_TIMEOUT_S}`, "-T", "--", host, "skep"],
-    ...(socketPath === undefined ? [] : ["--host", `unix://${socketPath}`]),
-    ...["system", "dial-stdio"],
+    ...["-o", `ConnectTimeout=${CONNECT_TIMEOUT_S}`, "-T", "--", host],
   ];
+}
+
+export function sshArguments(target: SshTarget): readonly string[] {
+  const socket = target.socketPath === undefined ? [] : ["--host", `unix://${target.socketPath}`];
+  return [...loginArguments(target), "skep", ...socket, "system", "dial-stdio"];
 }

@@ -1,6 +1,6 @@
 /**
- * `npm run package [-- --only npm|deb] [--dir DIR] [--uncompressed]`: writes the npm package and the
- * Debian package of this commit to `dist/packages/`, and prints their paths.
+ * `npm run package`: writes the npm package and the Debian package of this commit to `dist/packages/`,
+ * and prints their paths.
  */
 import { execFileSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
@@ -8,7 +8,10 @@ import { join, resolve } from "node:path";
 
 import { Command, Option } from "commander";
 
-import { buildDebianPackage } from "./debian-package.js";
+import { type Architecture, ARCHITECTURES } from "../../cli/cluster/core/host-facts.js";
+import { NODE_CHECKSUM_HELP, NODE_SOURCE_HELP } from "../../cli/cluster/package/node-runtime.js";
+import { ClusterError } from "../../shared/errors/cluster-error.js";
+import { buildDebianPackage, OWN_ARCHITECTURE } from "./debian-package.js";
 import { PackageError, ROOT } from "./package-error.js";
 
 const KINDS = ["npm", "deb"] as const;
@@ -17,6 +20,9 @@ interface Flags {
   readonly only?: (typeof KINDS)[number];
   readonly dir: string;
   readonly uncompressed?: true;
+  readonly arch: Architecture;
+  readonly node?: string;
+  readonly nodeSha256?: string;
 }
 
 const program = new Command("package")
@@ -24,17 +30,28 @@ const program = new Command("package")
   .addOption(new Option("--only <kind>", "only this package").choices(KINDS))
   .option("--dir <folder>", "folder of the packages", join(ROOT, "dist", "packages"))
   .option("--uncompressed", "build the Debian package faster, three times as large")
+  .addOption(
+    new Option("--arch <name>", "of the hosts").choices(ARCHITECTURES).default(OWN_ARCHITECTURE),
+  )
+  .option("--node <source>", NODE_SOURCE_HELP)
+  .option("--node-sha256 <sum>", NODE_CHECKSUM_HELP)
   .parse();
 
 try {
-  const { dir, only, uncompressed } = program.opts<Flags>();
+  const { arch, dir, node, nodeSha256, only, uncompressed } = program.opts<Flags>();
   const folder = resolve(dir);
   mkdirSync(folder, { recursive: true });
   if (only !== "deb") console.log(buildNpmPackage(folder));
-  if (only !== "npm")
-    console.log(buildDebianPackage(folder, { compression: uncompressed ? "none" : "xz" }));
+  if (only !== "npm") {
+    const path = await buildDebianPackage(folder, {
+      architecture: arch,
+      compression: uncompressed ? "none" : "gzip",
+      node: { source: node, sha256: nodeSha256, env: process.env },
+    });
+    console.log(path);
+  }
 } catch (error) {
-  if (!(error instanceof PackageError)) throw error;
+  if (!(error instanceof PackageError || error instanceof ClusterError)) throw error;
   console.error(error.message);
   process.exitCode = 1;
 }

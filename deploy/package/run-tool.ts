@@ -9,18 +9,14 @@ import { PackageError } from "./package-error.js";
  */
 export function runTool(
   [program, ...args]: readonly [string, ...string[]],
-  options: { readonly cwd?: string; readonly env?: NodeJS.ProcessEnv } = {},
+  variables: NodeJS.ProcessEnv = {},
 ): string {
-  const env = { ...process.env, LC_ALL: "C", ...options.env };
+  const env = { ...process.env, LC_ALL: "C", ...variables };
   const { error, status, stderr, stdout } = spawnSync(program, args, {
-    ...options,
     env,
     encoding: "utf8",
   });
-  if (error !== undefined)
-    throw new PackageError(
-      `cannot run ${program}: ${error.message}. A .deb is built on Debian, with dpkg-dev and git`,
-    );
+  if (error !== undefined) throw new PackageError(`cannot run ${program}: ${error.message}`);
   if (status !== 0) throw new PackageError(`${program} failed: ${stderr.trim() || stdout.trim()}`);
   return stdout;
 }

@@ -18,9 +18,10 @@ import { cachedFolder, provideCached } from "./cache.mjs";
  *   readonly packages: readonly string[],
  *   readonly dependencies?: "included",
  *   readonly paths?: readonly string[],
+ *   readonly form?: "packed",
  * }} DebianPackages `name`: folder name in the cache. `suite`: a Debian release, such as `trixie`;
  *   by default packages come from the machine's own. `paths`: what to unpack of each package,
- *   relative to `/`; by default everything.
+ *   relative to `/`; by default everything. `form`: the folder has the packages themselves.
  * @typedef {{
  *   readonly log?: (line: string) => void,
  *   readonly signal?: AbortSignal,
@@ -66,7 +67,7 @@ export async function provideDebianPackages(request, { log = () => {}, signal } 
     if (!hasApt()) throw new Error(`${name} is not cached, and there is no apt to download it`);
     log(`downloading ${name} (Debian packages of ${suite})`);
     await fetchInto(scratch, request, signal);
-    return join(scratch, "root");
+    return request.form === "packed" ? join(scratch, "cache", "archives") : join(scratch, "root");
   });
 }
 

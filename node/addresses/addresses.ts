@@ -6,6 +6,7 @@ import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
 
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
+import { isEngineInterface } from "../../shared/model/interface-names.js";
 import { CLUSTER_PORT, formatHostPort, type HostPort } from "../../shared/rpc/host-port.js";
 
 /** The docker CLI always sends this value, also when the user gave no `--listen-addr`. */
@@ -155,11 +156,6 @@ export function chooseAdvertiseHost(addresses: readonly InterfaceAddress[]): str
     `could not choose an IP address to advertise since this system has multiple addresses on ${where} ` +
       `(${only.address} on ${only.interfaceName} and ${second.address} on ${second.interfaceName})`,
   );
-}
-
-/** Interfaces that come and go with containers. */
-export function isEngineInterface(interfaceName: string): boolean {
-  return /^(docker\d|docker_gwbridge|br-[0-9a-f]{12}|veth|sk\d|vx\d)/.test(interfaceName);
 }
 
 /** The current addresses of this host's interfaces. */

@@ -1,7 +1,8 @@
 /** The names in the certificate of the API over TCP: clients refuse a manager under any other. */
 import { isIP } from "node:net";
 
-import { type InterfaceAddress, isEngineInterface } from "./addresses.js";
+import { isEngineInterface } from "../../shared/model/interface-names.js";
+import type { InterfaceAddress } from "./addresses.js";
 
 const HOST_NAME = /^[a-z0-9_](?:[a-z0-9_.-]{0,251}[a-z0-9_])?$/i;
 

@@ -68,7 +68,7 @@ exec unshare --mount --pid --net --uts --ipc --cgroup --fork --kill-child sh -ec
 `;
 
 /** Its data is on a tmpfs, because overlays cannot be nested, and it reaches no registry. */
-const START_DOCKER = `
+const PREPARE_DOCKER = `
 set -e
 for folder in /var/lib/docker /var/lib/containerd; do
   mkdir -p $folder
@@ -79,7 +79,6 @@ echo '{ "exec-opts": ["native.cgroupdriver=cgroupfs"] }' >/etc/docker/daemon.jso
 printf '[Service]\\nEnvironment=HTTPS_PROXY=http://127.0.0.1:9\\n' \\
   >/run/systemd/system/docker.service.d/test.conf
 systemctl daemon-reload
-systemctl start docker
 `;
 
 /** Argument: the first process of the system to connect. */
@@ -176,10 +175,21 @@ export class PrivateSystem implements AsyncDisposable {
     await this.program("sh").output(["-c", CONFIGURE, "sh", address]);
   }
 
+  /** The path on this machine. */
+  get dockerSocket(): string {
+    return `/proc/${this.#init}/root/run/docker.sock`;
+  }
+
+  /** Afterwards `systemctl start docker` works. */
+  async prepareDocker(): Promise<void> {
+    await this.program("sh").output(["-c", PREPARE_DOCKER]);
+  }
+
   /** Starts Docker with the image of the tests. Before, the system has no engine. */
   async startDocker(): Promise<void> {
-    await this.program("sh").output(["-c", START_DOCKER]);
-    await ensureImage(`/proc/${this.#init}/root/run/docker.sock`);
+    await this.prepareDocker();
+    await this.program("systemctl").output(["start", "docker"]);
+    await ensureImage(this.dockerSocket);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

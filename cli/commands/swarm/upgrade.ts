@@ -2,6 +2,7 @@
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { RaftReport } from "../../../shared/docker-api/raft-report.js";
 import { SKEP_VERSION } from "../../../shared/skep-version.js";
+import { type HostState, upgradeState } from "../../cluster/upgrade-state.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { printLine } from "../../context.js";
 import { PartialFailureError } from "../../errors.js";
@@ -10,7 +11,6 @@ import { toggle } from "../../flags/numbers.js";
 import { capitalized } from "../../output/human.js";
 import { LIST_FORMAT_FLAG, printList } from "../../output/list-format.js";
 import type { ListView } from "../../output/table.js";
-import { type HostState, upgradeState } from "./upgrade-state.js";
 
 const VIEW: ListView<HostState> = {
   fields: {

@@ -1,12 +1,11 @@
 /** The command line of Docker 29 and Compose 5, on an old engine and on the containerd image store. */
-import { execFileSync, spawnSync } from "node:child_process";
 import { join } from "node:path";
 
 import { beforeAll, describe, expect, test } from "vitest";
 
-import { provideCached } from "../../../deploy/provision/cache.mjs";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
 import { type CommandLine, commandLine } from "../../setup/command-line.js";
+import { condaObstacle, DOCKER_29, provideConda } from "../../setup/conda.mjs";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
 
 const COMPOSE_FILE = `
@@ -21,26 +20,7 @@ networks:
   own: { driver: overlay, attachable: true }
 `;
 
-const obstacle =
-  spawnSync("micromamba", ["--version"]).status === 0 ? undefined : "micromamba is not installed";
-
-function providePrograms(): Promise<string> {
-  return provideCached("docker-cli-29", (scratch) => {
-    const prefix = join(scratch, "packages");
-    const folders = ["--root-prefix", join(scratch, "mamba"), "--prefix", prefix];
-    const packages = [
-      "--override-channels",
-      "--channel",
-      "conda-forge",
-      "docker-cli=29",
-      "docker-compose=5",
-    ];
-    execFileSync("micromamba", ["create", "--quiet", "--yes", ...folders, ...packages]);
-    return Promise.resolve(prefix);
-  });
-}
-
-describeIf("Docker 29", obstacle, () => {
+describeIf("Docker 29", condaObstacle(DOCKER_29), () => {
   describe.each([
     { engine: "installed", imageStore: "classic" },
     { engine: "newest", imageStore: "containerd" },
@@ -51,7 +31,7 @@ describeIf("Docker 29", obstacle, () => {
       let compose: CommandLine;
 
       beforeAll(async () => {
-        const programs = join(await providePrograms(), "bin");
+        const programs = join(await provideConda(DOCKER_29), "bin");
         const env = {
           ...process.env,
           DOCKER_HOST: `unix://${cluster.lab.host("host1").skepSocket}`,

@@ -8,7 +8,7 @@ import { text } from "node:stream/consumers";
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
-import { COMPLETION_SCRIPTS, type Shell } from "./scripts.js";
+import { COMPLETION_SCRIPTS, type Shell } from "./completion-scripts.js";
 
 /** A fake `skep` with canned completions. */
 const FAKE_SKEP = `#!/bin/bash

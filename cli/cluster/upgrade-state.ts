@@ -1,8 +1,8 @@
 /** What an upgrade of the cluster still has to do, and what stands in its way. */
-import type { Node, ReleaseDescription } from "../../../shared/docker-api/node-spec.js";
-import type { RaftMemberReport, RaftReport } from "../../../shared/docker-api/raft-report.js";
-import { releaseOf } from "../../../shared/model/node.js";
-import { compareNaturally } from "../../output/human.js";
+import type { Node, ReleaseDescription } from "../../shared/docker-api/node-spec.js";
+import type { RaftMemberReport, RaftReport } from "../../shared/docker-api/raft-report.js";
+import { releaseOf } from "../../shared/model/node.js";
+import { compareNaturally } from "../output/human.js";
 
 export interface HostState {
   readonly hostname: string;

@@ -1,0 +1,117 @@
+/** `cluster check`: the checks of `cluster up` for a running cluster, with its certificates and managers. */
+import { X509Certificate } from "node:crypto";
+
+import type { ShownClientCertificate } from "../../shared/docker-api/client-certificate.js";
+import type { RaftReport } from "../../shared/docker-api/raft-report.js";
+import { PartialFailureError } from "../errors.js";
+import {
+  type Certificate,
+  certificateProblems,
+  marginOf,
+  nodeProblem,
+} from "./core/cluster-health.js";
+import { groupProblems, systemProblems } from "./core/host-facts.js";
+import { nodeOf } from "./core/plan-set-up.js";
+import { type Fleet, get, type Host, messageOf } from "./fleet.js";
+import type { Installer } from "./installer.js";
+import {
+  canBeProbed,
+  findCluster,
+  type FoundCluster,
+  nameOf,
+  testPorts,
+} from "./running-cluster.js";
+
+/** Prints a line for each subject. @throws PartialFailureError with all problems */
+export async function checkCluster(
+  fleet: Fleet,
+  installer: Installer,
+  clusterId: string | undefined,
+): Promise<void> {
+  // Without a quorum, the ports are tested all the same: they may be the cause.
+  const found = await findCluster(fleet, clusterId).catch(messageOf);
+  const cluster = typeof found === "string" ? undefined : found.cluster;
+  const members = fleet.hosts.filter((host) =>
+    cluster === undefined ? host.nodeId : nodeOf(host, cluster),
+  );
+  const probed = members.filter(
+    (host) => typeof host.facts.skep === "object" && canBeProbed(host, cluster),
+  );
+  const subjects = {
+    hosts: [
+      ...fleet.unreachable.values(),
+      ...fleet.hosts.flatMap((host) => hostProblems(host, members)),
+      ...groupProblems(fleet.hosts.map(({ facts }) => facts)),
+    ],
+    ports: (await testPorts(probed, cluster, { installer })).problems,
+    ...(typeof found === "string"
+      ? { managers: [found] }
+      : {
+          nodes: found.cluster.nodes.flatMap((node) => nodeProblem(node) ?? []),
+          certificates: certificateProblems(
+            await certificatesOf(fleet, found),
+            fleet.context.clock.wallMs(),
+          ),
+        }),
+  };
+  for (const [subject, { length }] of Object.entries(subjects))
+    fleet.print(
+      `${subject}: ${length === 0 ? "ok" : `${length} problem${length === 1 ? "" : "s"}`}`,
+    );
+  if (typeof found !== "string") fleet.print(await describeMargin(fleet, found));
+  const untested =
+    cluster?.nodes.filter(({ ID }) => !probed.some(({ nodeId }) => nodeId === ID)) ?? [];
+  if (untested.length > 0) fleet.print(`ports not tested: ${untested.map(nameOf).join(", ")}`);
+  const problems = Object.values(subjects).flat();
+  if (problems.length > 0) throw new PartialFailureError(problems);
+}
+
+async function describeMargin(fleet: Fleet, { managers }: FoundCluster): Promise<string> {
+  const raft = await fleet.onManager(managers, (client) =>
+    get<RaftReport>(client, "/skep/v1/swarm/raft"),
+  );
+  const { margin, voters } = marginOf(raft);
+  const advice = voters < 3 ? "; with three managers, one may" : "";
+  return `managers: ${margin < 1 ? "none" : margin} of ${voters} may fail now${advice}`;
+}
+
+function hostProblems(host: Host, members: readonly Host[]): string[] {
+  const { facts, trouble } = host;
+  if (trouble !== undefined) return [`${facts.label} has a skepd that needs attention: ${trouble}`];
+  if (members.includes(host)) return systemProblems(facts);
+  return [
+    `${facts.label} is not in this cluster: add it with skep cluster add, or forget it with skep cluster remove`,
+  ];
+}
+
+async function certificatesOf(
+  fleet: Fleet,
+  { cluster, managers }: FoundCluster,
+): Promise<Certificate[]> {
+  const clients = await fleet.onManager(managers, (client) =>
+    get<ShownClientCertificate[]>(client, "/skep/v1/client-certs"),
+  );
+  const valid = clients.filter(({ RevokedAt }) => RevokedAt === undefined);
+  const isReplaced = ({ ExpiresAt, Name }: ShownClientCertificate): boolean =>
+    valid.some(
+      (other) => other.Name === Name && Date.parse(other.ExpiresAt) > Date.parse(ExpiresAt),
+    );
+  return [
+    ...read("root", "the cluster's root", cluster.swarm.TLSInfo?.TrustRoot ?? ""),
+    ...fleet.hosts.flatMap(({ facts }) => read("node", facts.label, facts.certificate)),
+    ...valid
+      .filter((client) => !isReplaced(client))
+      .map(({ CreatedAt, ExpiresAt, Name }): Certificate => ({
+        kind: "client",
+        name: `the client ${Name}`,
+        fromMs: Date.parse(CreatedAt),
+        untilMs: Date.parse(ExpiresAt),
+      })),
+  ];
+}
+
+function read(kind: Certificate["kind"], name: string, pem: string): Certificate[] {
+  if (pem === "") return [];
+  const { validFrom, validTo } = new X509Certificate(pem);
+  return [{ kind, name, fromMs: Date.parse(validFrom), untilMs: Date.parse(validTo) }];
+}

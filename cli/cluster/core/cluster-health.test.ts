@@ -1,0 +1,68 @@
+import { expect, test } from "vitest";
+
+import { DAY_MS } from "../../../shared/core/time.js";
+import type { RaftReport } from "../../../shared/docker-api/raft-report.js";
+import type { Service } from "../../../shared/docker-api/service-spec.js";
+import { certificateProblems, marginOf, serviceProblem, volumesOnlyOn } from "./cluster-health.js";
+
+test.each([
+  ["node", 18, []],
+  ["node", 10, ["the certificate of x expires on 1970-01-11: it should have been renewed"]],
+  ["client", 15, []],
+  ["client", -1, ["has expired on 1969-12-31: issue a new one"]],
+  ["root", 80, ["skep swarm ca --rotate"]],
+] as const)("a %s certificate of 90 days with %d days left: %j", (kind, days, problems) => {
+  const certificate = { kind, name: "x", fromMs: (days - 90) * DAY_MS, untilMs: days * DAY_MS };
+  expect(certificateProblems([certificate], 0)).toEqual(
+    problems.map((text) => expect.stringContaining(text) as unknown),
+  );
+});
+
+test.each([
+  ["+", 0],
+  ["++", 0],
+  ["+++", 1],
+  ["++-", 0],
+  ["++l", 0],
+  ["++++-", 1],
+])("of the managers %s, %d may fail", (states, margin) => {
+  const members = states.split("").map((state) => ({
+    role: state === "l" ? "learner" : "follower",
+    reachability: state === "-" ? "unreachable" : "reachable",
+  }));
+  expect(marginOf({ members } as unknown as RaftReport).margin).toBe(margin);
+});
+
+test("a volume is lost unless one on a host that stays has replaced it", () => {
+  const volume = (Name: string, NodeID: string, Slot = "", Bound: string[] = []) => ({
+    Name,
+    NodeID,
+    Hostname: NodeID,
+    Slot,
+    Tasks: [],
+    Bound,
+  });
+  const all = [
+    ...[volume("only", "a"), volume("elsewhere", "c")],
+    ...[volume("global", "a"), volume("global", "c")],
+    ...[volume("stale", "a", "db.1"), volume("stale", "c", "db.1", ["db.1"])],
+    ...[
+      volume("restored", "a"),
+      { ...volume("restored", "c"), RestoredAt: "2026-01-01T00:00:00Z" },
+    ],
+    ...[volume("on-both", "a"), volume("on-both", "b")],
+    ...[volume("per-slot", "a", "db.1"), volume("per-slot", "c", "db.2")],
+    ...[volume("newest", "a", "db.1", ["db.1"]), volume("newest", "c", "db.1")],
+  ];
+  const lost = volumesOnlyOn(["a", "b"], all).map(({ Name }) => Name);
+  expect(lost).toEqual(["only", "global", "on-both", "on-both", "per-slot", "newest"]);
+});
+
+test("a service is unhealthy while it lacks tasks, but a job is not", () => {
+  const short = {
+    Spec: { Name: "web" },
+    ServiceStatus: { RunningTasks: 2, DesiredTasks: 3 },
+  } as Service;
+  expect(serviceProblem([{ ...short, JobStatus: {} } as Service])).toBeUndefined();
+  expect(serviceProblem([short])).toBe("the service web runs 2 of 3 tasks");
+});

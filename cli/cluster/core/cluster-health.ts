@@ -1,0 +1,85 @@
+/** What `cluster check` and `cluster remove` conclude from the state of a running cluster. */
+import { DAY_MS } from "../../../shared/core/time.js";
+import type { Node } from "../../../shared/docker-api/node-spec.js";
+import type { RaftReport } from "../../../shared/docker-api/raft-report.js";
+import type { Service } from "../../../shared/docker-api/service-spec.js";
+import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
+
+/** A node renews its certificate by the time a fifth of its life is left. */
+const NODE_SHARE_LEFT_MIN = 0.15;
+/** A user has to replace these certificates, and needs time for that. */
+const NOTICE_MS = { root: 90 * DAY_MS, client: 14 * DAY_MS };
+const REMEDIES = {
+  node: "it should have been renewed, and journalctl -u skepd on that host says why it was not",
+  root: "replace it with skep swarm ca --rotate",
+  client: "issue a new one with skep client-cert, and revoke this one",
+};
+
+export interface Certificate {
+  readonly kind: keyof typeof REMEDIES;
+  readonly name: string;
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+export function certificateProblems(all: readonly Certificate[], nowMs: number): string[] {
+  return all.flatMap(({ fromMs, kind, name, untilMs }) => {
+    const share = (untilMs - fromMs) * NODE_SHARE_LEFT_MIN;
+    if (untilMs - nowMs >= (kind === "node" ? share : NOTICE_MS[kind])) return [];
+    const end = `${untilMs < nowMs ? "has expired" : "expires"} on ${new Date(untilMs).toISOString().slice(0, 10)}`;
+    return `the certificate of ${name} ${end}: ${REMEDIES[kind]}`;
+  });
+}
+
+/** How many more managers may fail before the cluster accepts no changes. */
+export function marginOf({ members }: RaftReport): { voters: number; margin: number } {
+  const voters = members.filter(({ role }) => role !== "learner");
+  const reachable = voters.filter(({ reachability }) => reachability === "reachable");
+  return { voters: voters.length, margin: reachable.length - Math.floor(voters.length / 2) - 1 };
+}
+
+/** Why a node does not do its part; undefined if it does. */
+export function nodeProblem({
+  Description,
+  ID,
+  ManagerStatus,
+  Spec,
+  Status,
+}: Node): string | undefined {
+  const name = Description.Hostname ?? ID;
+  if (Status.State !== "ready")
+    return `${name} is ${Status.State ?? "unknown"}${Status.Message ? `: ${Status.Message}` : ""}`;
+  if (Spec.Role === "manager" && ManagerStatus?.Reachability !== "reachable")
+    return `the manager ${name} is ${ManagerStatus?.Locked === true ? "locked" : "not reachable for the other managers"}`;
+  return Description.Disk?.Full ? `${name}: ${Description.Disk.Full}` : undefined;
+}
+
+/**
+ * The volumes whose content the cluster would lose with these nodes. One of the same name on another node
+ * has other content, so it counts only if it is known to have replaced this one.
+ */
+export function volumesOnlyOn(
+  nodeIds: readonly string[],
+  all: readonly ClusterVolume[],
+): ClusterVolume[] {
+  const staying = all.filter(({ NodeID }) => !nodeIds.includes(NodeID));
+  const isReplaced = ({ Bound = [], Name, RestoredAt = "", Slot, Tasks }: ClusterVolume): boolean =>
+    Bound.length + Tasks.length === 0 &&
+    staying.some(
+      (copy) =>
+        copy.Name === Name &&
+        (copy.Bound?.includes(Slot) === true ||
+          Date.parse(copy.RestoredAt ?? "") > (Date.parse(RestoredAt) || 0)),
+    );
+  return all.filter((volume) => nodeIds.includes(volume.NodeID) && !isReplaced(volume));
+}
+
+/** The first service that runs fewer tasks than it should. Jobs end by themselves, and do not count. */
+export function serviceProblem(services: readonly Service[]): string | undefined {
+  for (const { JobStatus, ServiceStatus: status, Spec } of services) {
+    const { DesiredTasks: desired = 0, RunningTasks: running = 0 } = status ?? {};
+    if (JobStatus === undefined && running < desired)
+      return `the service ${Spec.Name ?? ""} runs ${running} of ${desired} tasks`;
+  }
+  return undefined;
+}

@@ -1,0 +1,198 @@
+/**
+ * The hosts that one `skep cluster` command works on: logged in and inspected, with the cluster that
+ * they are in, and a line of progress for each.
+ */
+import { SECOND_MS } from "../../shared/core/time.js";
+import type { Node } from "../../shared/docker-api/node-spec.js";
+import type { Swarm } from "../../shared/docker-api/swarm-spec.js";
+import type { SystemInfo } from "../../shared/docker-api/system.js";
+import {
+  ClusterError,
+  FailedPreconditionError,
+  UnavailableError,
+} from "../../shared/errors/cluster-error.js";
+import type { CommandContext } from "../context.js";
+import type { Client } from "../daemon/client.js";
+import { PartialFailureError } from "../errors.js";
+import { createDisplay, type ProgressDisplay } from "../output/progress/display.js";
+import { type HostFacts, parseFacts } from "./core/host-facts.js";
+import type { SeenCluster, SeenHost } from "./core/plan-set-up.js";
+import { INSPECT } from "./host-scripts.js";
+import { type AskPassword, SshHost } from "./ssh-host.js";
+
+const POLL_MS = 250;
+/** A manager without a leader answers after 5 s, and one that waits for its leader after 20 s. */
+const REQUEST_LIMIT_MS = 30 * SECOND_MS;
+/** A join that an interrupted command has begun ends within this time. */
+const PENDING_LIMIT_MS = 30 * SECOND_MS;
+
+export interface Host extends SeenHost {
+  readonly ssh: SshHost;
+  /** The cluster that it manages. */
+  readonly managerOf?: string | undefined;
+  /** Its address in its cluster, as far as it knows that. */
+  readonly nodeAddress?: string | undefined;
+}
+
+export interface ClusterState extends SeenCluster {
+  readonly swarm: Swarm;
+}
+
+export class Fleet implements Disposable {
+  hosts: readonly Host[] = [];
+  /** Why a host could not be reached, by its address. */
+  readonly unreachable = new Map<string, string>();
+  readonly context: CommandContext;
+  readonly #opened: SshHost[] = [];
+  readonly #rows = new Map<string, string>();
+  readonly #display: ProgressDisplay;
+
+  constructor(context: CommandContext) {
+    this.context = context;
+    this.#display = createDisplay(context.stdout);
+  }
+
+  /** Changes nothing on the hosts. @throws FailedPreconditionError a user cannot become root */
+  async open(addresses: readonly string[], askPassword: AskPassword): Promise<void> {
+    const { env, interrupted } = this.context;
+    const reached: SshHost[] = [];
+    for (const address of new Set(addresses)) {
+      const ssh = new SshHost(address, env, interrupted);
+      this.#opened.push(ssh);
+      try {
+        await ssh.logIn();
+      } catch (error) {
+        if (!(error instanceof UnavailableError)) throw error;
+        this.unreachable.set(address, error.message);
+        continue;
+      }
+      await ssh.becomeRoot(askPassword);
+      reached.push(ssh);
+    }
+    for (const { label } of reached) this.show(label, "checking");
+    this.hosts = await Promise.all(reached.map((ssh) => this.#inspect(ssh)));
+  }
+
+  async #inspect(ssh: SshHost): Promise<Host> {
+    const { clock } = this.context;
+    const fromMs = clock.wallMs();
+    const output = await ssh.run(INSPECT);
+    const facts = parseFacts(ssh.label, output, { fromMs, untilMs: clock.wallMs() });
+    return { ssh, facts, ...(await this.#membership(ssh, facts)) };
+  }
+
+  /** Reads the cluster from the first of these managers that answers. @throws ClusterError */
+  readCluster(managers: readonly Host[]): Promise<ClusterState> {
+    return this.onManager(managers, async (client) => {
+      const [swarm, nodes] = [
+        await get<Swarm>(client, "/swarm"),
+        await get<Node[]>(client, "/nodes"),
+      ];
+      return { id: swarm.ID, labels: swarm.Spec.Labels ?? {}, nodes, swarm };
+    });
+  }
+
+  /** @throws the first manager's ClusterError if all fail */
+  async onManager<T>(managers: readonly Host[], ask: (client: Client) => Promise<T>): Promise<T> {
+    const failures: ClusterError[] = [];
+    for (const { ssh } of managers) {
+      try {
+        return await ask(ssh.client);
+      } catch (error) {
+        if (!(error instanceof ClusterError)) throw error;
+        failures.push(error);
+      }
+    }
+    throw failures[0] ?? new FailedPreconditionError("no manager of the cluster can be reached");
+  }
+
+  /**
+   * @param obstacle says what is still missing; its ClusterError counts as such a reason
+   * @throws FailedPreconditionError with the last reason, once the time is over
+   */
+  async waitUntil(
+    { label, limitMs }: { readonly label: string; readonly limitMs: number },
+    obstacle: () => Promise<string | undefined>,
+  ): Promise<void> {
+    const { clock, interrupted } = this.context;
+    const endMs = clock.nowMs() + limitMs;
+    for (;;) {
+      const reason = await obstacle().catch(messageOf);
+      if (reason === undefined) return;
+      if (clock.nowMs() >= endMs)
+        throw new FailedPreconditionError(
+          `${label}: gave up after ${limitMs / SECOND_MS} s: ${reason}`,
+        );
+      await clock.sleep(POLL_MS, interrupted);
+    }
+  }
+
+  /** Works on all at once. One that fails does not cut the others short. @throws PartialFailureError */
+  async forEach<T>(all: readonly T[], work: (one: T) => Promise<void>): Promise<void> {
+    const results = await Promise.all(all.map((one) => work(one).then(() => undefined, messageOf)));
+    const failures = results.filter((result) => typeof result === "string");
+    if (failures.length > 0) throw new PartialFailureError([...new Set(failures)]);
+  }
+
+  show(label: string, text: string): void {
+    this.#rows.set(label, text);
+    this.#display.show([...this.#rows].map(([id, shown]) => ({ id, text: shown })));
+  }
+
+  /** Prints below the lines of progress, which then begin again. */
+  print(...lines: readonly string[]): void {
+    this.#display.leave();
+    this.#rows.clear();
+    this.context.stdout.write(lines.map((line) => `${line}\n`).join(""));
+  }
+
+  [Symbol.dispose](): void {
+    for (const ssh of this.#opened) ssh.close();
+  }
+
+  async #membership(ssh: SshHost, { skep }: HostFacts): Promise<Omit<Host, "facts" | "ssh">> {
+    if (skep === "missing" || skep === "foreign") return { nodeId: undefined };
+    let swarm: SystemInfo["Swarm"];
+    const limit = { label: ssh.label, limitMs: PENDING_LIMIT_MS };
+    const read = async (): Promise<string | undefined> => {
+      swarm = (await get<SystemInfo>(ssh.client, "/info")).Swarm;
+      return swarm?.LocalNodeState === "pending" ? "it is joining or leaving a cluster" : undefined;
+    };
+    const failure = await read()
+      .then((reason) => (reason === undefined ? undefined : this.waitUntil(limit, read)))
+      .catch(messageOf);
+    if (typeof failure === "string")
+      return { nodeId: undefined, trouble: skep === "partial" ? undefined : failure };
+    const { Cluster, Error: error = "", LocalNodeState: state, NodeID: nodeId = "" } = swarm ?? {};
+    if (state === "locked") return { nodeId, trouble: "it is locked, and needs skep swarm unlock" };
+    if (state === "error") return { nodeId, trouble: error };
+    return {
+      nodeId: state === "active" ? nodeId : "",
+      managerOf: Cluster?.ID,
+      nodeAddress: swarm?.NodeAddr || undefined,
+      trouble: state === "active" && error !== "" ? error : undefined,
+    };
+  }
+}
+
+/** A request that does not wait for ever. @throws ClusterError */
+export async function get<T>(client: Client, path: string): Promise<T> {
+  const signal = AbortSignal.timeout(REQUEST_LIMIT_MS);
+  try {
+    return await client.call<T>("GET", path, { signal });
+  } catch (error) {
+    if (error !== signal.reason) throw error;
+    throw new UnavailableError(`${client.address} does not answer`, { cause: error });
+  }
+}
+
+/** For `catch`: an expected failure becomes its message. */
+export function messageOf(error: unknown): string {
+  if (error instanceof ClusterError) return error.message;
+  throw error;
+}
+
+/** @throws PartialFailureError unless there are none */
+export function refuseFor(problems: readonly string[]): void {
+  if (problems.length > 0) throw new PartialFailureError([...problems, "Nothing was changed."]);
+}

@@ -1,0 +1,167 @@
+/** The scripts for `sh` that run on hosts, as root. Each of them can be repeated. */
+import { COMPLETIONS, PROGRAMS } from "./package/host-package.js";
+
+/** An installation goes on when its connection breaks, and the next command waits for its end. */
+const LOCK = `exec 9>/run/skep-setup.lock
+if command -v flock >/dev/null; then flock 9; fi`;
+
+/** Without a package manager, this file is written last and says that the installation is complete. */
+const VERSION_FILE = "/usr/lib/skep/version";
+
+const FUNCTIONS = `
+has() { command -v "$1" >/dev/null; }
+has_apt() { has apt-get && has dpkg-query; }
+# Prints "installed" and the version, another state, or nothing.
+status_of() {
+  if has_apt; then dpkg-query -W -f '\${db:Status-Status} \${Version}' "$1" 2>/dev/null || :; fi
+}
+is_partial() {
+  case $(status_of "$1") in half* | unpacked* | triggers*) ;; *) return 1 ;; esac
+}`;
+
+/** Prints what `parseFacts` reads. */
+export const INSPECT = `${FUNCTIONS}
+is() { name=$1; shift; if "$@" >/dev/null 2>&1; then echo "$name=yes"; fi; }
+echo "time=$(date +%s)"
+if [ -e /run/skep-setup.lock ] && has flock && ! flock -w 900 /run/skep-setup.lock true; then
+  echo "the installation of an earlier command has not ended: look for apt-get or dpkg there" >&2
+  exit 1
+fi
+echo "hostname=$(uname -n)"
+echo "machine=$(uname -m)"
+echo "system=$(. /etc/os-release 2>/dev/null && echo "\${PRETTY_NAME-}" || uname -s)"
+echo "glibc=$(getconf GNU_LIBC_VERSION 2>/dev/null || :)"
+is apt has_apt
+is systemd test -d /run/systemd/system
+is writable test -w /usr/lib
+is state test -e /var/lib/skep/member.json
+is aws test -e /etc/skep/aws.yaml
+printf missing=
+for program in conntrack flock groupadd gzip ip iptables nft tar; do
+  has $program || printf '%s ' $program
+done
+echo
+echo "free=$(df -Pk /usr /var/lib | sed 1d | tr -s ' ' | cut -d' ' -f4 | sort -n | head -n 1)"
+user=\${SUDO_USER:-root}
+echo "user=$user"
+case " $user $(id -Gn "$user") " in " root "* | *" skep "*) echo group=yes ;; esac
+if is_partial docker.io || ! { has dockerd || [ -S /var/run/docker.sock ]; }; then
+  echo docker=missing
+elif api=$(timeout 20 docker version --format '{{.Server.APIVersion}}' 2>/dev/null); then
+  echo "docker=$api"
+  echo "swarm=$(timeout 20 docker info --format '{{.Swarm.LocalNodeState}}' 2>/dev/null || :)"
+else
+  echo docker=stopped
+  if [ -e /var/lib/docker/swarm/state.json ]; then echo swarm=active; fi
+fi
+case $(status_of skep) in
+  installed*) echo "skep=$(status_of skep | cut -d' ' -f2)" ;;
+  *) if [ -e ${VERSION_FILE} ]; then echo "skep=$(cat ${VERSION_FILE})"
+    elif is_partial skep || [ -e /usr/lib/skep ]; then echo skep=partial
+    elif has skepd || [ -e /etc/systemd/system/skepd.service ]; then echo skep=foreign
+    else echo skep=missing; fi ;;
+esac
+echo "certificate=$(sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' \\
+  /var/lib/skep/certificates/node.pem 2>/dev/null | tr '\\n' ,)"
+`;
+
+/** Prints a new folder, and removes it when its input ends, which it also does with the connection. */
+export const HOLD_FOLDER = `folder=$(mktemp -d /var/lib/skep-setup.XXXXXX)
+trap '' HUP PIPE
+chmod 755 "$folder"
+echo "$folder" || :
+cat >/dev/null || :
+flock /run/skep-setup.lock rm -rf "$folder"`;
+
+/** Stores its input as the package, and unpacks the runtime, which tests the ports. */
+export function receivePackage(folder: string, format: "deb" | "files"): string {
+  const tar = format === "deb" ? "dpkg-deb --fsys-tarfile package.deb" : "gzip -dc package.files";
+  return `cd ${folder}
+cat >package.${format}
+${tar} | tar -xO ./usr/lib/skep/node >node
+chmod +x node
+./node --version`;
+}
+
+/** The output goes to a file: a write to a broken connection would end dpkg in the middle. */
+function uninterrupted(script: string): string {
+  return `${FUNCTIONS}
+trap '' HUP PIPE
+${LOCK}
+export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
+apt_get() {
+  apt-get --yes -o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confold "$@"
+}
+# That timeout does not cover the lists and the downloads, which cloud-init may still have locked.
+apt_patiently() {
+  for _ in $(seq 150); do
+    output=$(apt_get "$@" 2>&1) && return
+    case $output in *"Could not get lock"*) sleep 2 ;; *) break ;; esac
+  done
+  echo "$output"
+  return 1
+}
+apt_install() {
+  dpkg --force-confold --configure --pending || :
+  apt_patiently install "$@" || { apt_patiently update || :; apt_patiently install "$@"; }
+}
+log=$(mktemp)
+set +e
+(set -e
+${script}
+) >"$log" 2>&1 </dev/null
+status=$?
+if [ $status != 0 ]; then tail -n 12 "$log" >&2; fi
+rm "$log"
+exit $status`;
+}
+
+const START = `systemctl enable docker.service || :
+systemctl start docker.service`;
+
+export const START_DOCKER = uninterrupted(START);
+
+/** The lists of a new machine are often too old. Debian 13 only recommends Docker's command line. */
+export const INSTALL_DOCKER = uninterrupted(`apt_patiently update || :
+apt_install --install-recommends docker.io
+${START}`);
+
+/** Installs or upgrades Skep from what `receivePackage` has stored, and restarts `skepd`. */
+export function installSkep(folder: string, format: "deb" | "files", version: string): string {
+  if (format === "deb")
+    return uninterrupted(
+      `apt_install --reinstall --allow-downgrades --no-install-recommends ${folder}/package.deb
+systemctl enable --now skepd.socket skepd.service`,
+    );
+  return uninterrupted(`rm -rf ${VERSION_FILE} /usr/lib/skep/dist
+tar -xzf ${folder}/package.files -C /
+mkdir -p /etc/skep
+[ -e /etc/skep/skepd.yaml ] || cp /usr/lib/skep/dist/bundle/system/skepd.yaml /etc/skep/
+getent group skep || groupadd --system skep
+if has restorecon; then restorecon -R /usr/lib/skep /usr/lib/systemd/system/skepd.* /etc/skep; fi
+systemctl daemon-reload
+systemctl enable skepd.socket skepd.service
+systemctl start skepd.socket
+systemctl restart skepd.service
+echo '${version}' >${VERSION_FILE}`);
+}
+
+export const GRANT_ACCESS = `usermod --append --groups skep "$SUDO_USER"`;
+
+const INSTALLED = [
+  ...Object.keys(PROGRAMS).map((name) => `usr/bin/${name}`),
+  ...Object.values(COMPLETIONS),
+  ...["usr/lib/systemd/system/skepd.*", "usr/share/doc/skep", "etc/skep", "var/lib/skep"],
+  ...["run/skep", "usr/lib/skep"],
+];
+
+/** The host has left its cluster before. Docker stays, with its images and volumes. */
+export const UNINSTALL = uninterrupted(`case $(status_of skep) in
+  "" | not-installed*)
+    systemctl disable --now skepd.socket skepd.service || :
+    groupdel skep || :
+    cd /
+    rm -rf ${INSTALLED.join(" ")}
+    systemctl daemon-reload ;;
+  *) apt_get purge skep ;;
+esac`);

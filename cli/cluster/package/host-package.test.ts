@@ -1,0 +1,73 @@
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import { expect, onTestFinished, test } from "vitest";
+
+import { describeIf } from "../../../test/setup/requirements.js";
+import { buildPackage, contentVersion, type PackageOptions } from "./host-package.js";
+
+const SYSTEM = new URL("../../../deploy/debian/", import.meta.url);
+const BUNDLE = new Map([
+  ["cli/main.js", Buffer.from("#!/usr/bin/env node\ncode")],
+  ["node/main.js", Buffer.from("#!/usr/bin/env node\nmore code")],
+  ...readdirSync(SYSTEM).map(
+    (name) => [`system/${name}`, readFileSync(new URL(name, SYSTEM))] as const,
+  ),
+]);
+const OPTIONS: PackageOptions = {
+  bundle: BUNDLE,
+  runtime: { program: Buffer.from("odd"), license: Buffer.from("licence") },
+  format: "deb",
+  architecture: "arm64",
+  version: "0.3.0~abc",
+  compression: "gzip",
+  time: 1_700_000_000,
+};
+
+test("the version changes with the code and with the runtime", () => {
+  const changed = new Map([...BUNDLE, ["cli/main.js", Buffer.from("#!/usr/bin/env node\nother")]]);
+  const versions = [
+    contentVersion(BUNDLE, "v24"),
+    contentVersion(changed, "v24"),
+    contentVersion(BUNDLE, "v26"),
+  ];
+  expect(new Set(versions).size).toBe(3);
+});
+
+test("a host's own copy of the programs has the version that it was installed as", () => {
+  const installed = new Map([
+    ...BUNDLE,
+    ["cli/main.js", Buffer.from("#!/usr/lib/skep/node\ncode")],
+  ]);
+  expect(contentVersion(installed, "v24")).toBe(contentVersion(BUNDLE, "v24"));
+});
+
+test("the files for other systems replace no folder and no settings", async () => {
+  const input = await buildPackage({ ...OPTIONS, format: "files" });
+  const paths = execFileSync("tar", ["-tzf", "-"], { input, encoding: "utf8" }).trim().split("\n");
+  expect(paths).toContain("./usr/lib/systemd/system/skepd.service");
+  expect(paths.filter((path) => path.endsWith("/") || !path.startsWith("./usr/"))).toEqual([]);
+});
+
+describeIf("dpkg", existsSync("/usr/bin/dpkg-deb") ? undefined : "dpkg is not installed", () => {
+  test("reads the Debian package, which is the same each time", async () => {
+    const folder = mkdtempSync(join(tmpdir(), "skep-package-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const content = await buildPackage(OPTIONS);
+    expect(await buildPackage(OPTIONS)).toEqual(content);
+    writeFileSync(join(folder, "skep.deb"), content);
+    const dpkg = (...args: string[]) =>
+      execFileSync("dpkg-deb", args, { cwd: folder, encoding: "utf8" });
+    expect(dpkg("--field", "skep.deb")).toMatch(
+      /^Version: 0.3.0~abc\nArchitecture: arm64\n[^]*Installed-Size: \d+\n/m,
+    );
+    expect(dpkg("--contents", "skep.deb")).toMatch(/^-rwxr-xr-x .* \.\/usr\/lib\/skep\/node$/m);
+    dpkg("--extract", "skep.deb", "root");
+    expect(readdirSync(join(folder, "root/usr/bin"))).toEqual(["skep", "skepd"]);
+    expect(readFileSync(join(folder, "root/usr/bin/skep"), "utf8")).toBe(
+      "#!/usr/lib/skep/node\ncode",
+    );
+  });
+});

@@ -1,0 +1,92 @@
+/** What the commands for a cluster that exists have in common: finding it, and testing its ports. */
+import { isIPv4 } from "node:net";
+
+import type { Node } from "../../shared/docker-api/node-spec.js";
+import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import { DEFAULT_DATA_PATH } from "../../shared/model/cluster.js";
+import { CLUSTER_PORT } from "../../shared/rpc/host-port.js";
+import type { Context, KnownHost } from "../daemon/contexts.js";
+import { nodeOf } from "./core/plan-set-up.js";
+import type { ClusterState, Fleet, Host } from "./fleet.js";
+import type { Installer } from "./installer.js";
+import { checkPorts, type PortResult } from "./port-check.js";
+
+export interface FoundCluster {
+  readonly managers: readonly Host[];
+  readonly cluster: ClusterState;
+}
+
+/**
+ * @param clusterId default: the cluster of the first manager among the hosts
+ * @throws ClusterError none of its managers answers
+ */
+export async function findCluster(fleet: Fleet, clusterId?: string): Promise<FoundCluster> {
+  const id = clusterId ?? fleet.hosts.find(({ managerOf }) => managerOf)?.managerOf;
+  const managers = fleet.hosts.filter(({ managerOf }) => id !== undefined && managerOf === id);
+  if (managers.length > 0) return { managers, cluster: await fleet.readCluster(managers) };
+  const troubles = fleet.hosts.flatMap(({ ssh, trouble }) =>
+    trouble === undefined ? [] : `${ssh.label}: ${trouble}`,
+  );
+  const reasons = [...fleet.unreachable.values(), ...troubles].map((reason) => `\n  ${reason}`);
+  throw new FailedPreconditionError(
+    `none of these hosts is a working manager of the cluster${reasons.join("")}`,
+  );
+}
+
+export function nameOf({ Description, ID }: Node): string {
+  return Description.Hostname ?? ID;
+}
+
+/** The probe knows only IPv4, and one address for each host. */
+export function canBeProbed(host: Host, cluster: ClusterState | undefined): boolean {
+  const node = nodeOf(host, cluster);
+  if (!host.nodeId) return true;
+  return (
+    isIPv4(node?.Status.Addr ?? host.nodeAddress ?? "") && !node?.Description.Network?.DataPathAddr
+  );
+}
+
+export function testPorts(
+  hosts: readonly Host[],
+  cluster: ClusterState | undefined,
+  {
+    advertise,
+    installer,
+  }: { readonly installer: Installer; readonly advertise?: string | undefined },
+): Promise<PortResult> {
+  const targets = hosts.map((host) => ({
+    ssh: host.ssh,
+    runtime: installer.runtimeOn(host),
+    memberAddress: host.nodeId
+      ? (nodeOf(host, cluster)?.Status.Addr ?? host.nodeAddress)
+      : undefined,
+  }));
+  const listener = cluster?.nodes.find(({ ManagerStatus }) => ManagerStatus?.Addr)?.ManagerStatus;
+  return checkPorts(targets, {
+    advertise,
+    probe: installer.probe,
+    controlPort: Number(/\d+$/.exec(listener?.Addr ?? "")?.[0] ?? CLUSTER_PORT),
+    dataPort: cluster?.swarm.DataPathPort || DEFAULT_DATA_PATH.port,
+  });
+}
+
+/** The context of a cluster, with those of these hosts that are its nodes. Later entries count. */
+export function contextOf(
+  name: string,
+  cluster: ClusterState,
+  hosts: readonly KnownHost[],
+): Context {
+  const nodes = cluster.nodes.toSorted(
+    (a, b) =>
+      Number(a.Spec.Role !== "manager") - Number(b.Spec.Role !== "manager") ||
+      nameOf(a).localeCompare(nameOf(b)),
+  );
+  return {
+    name,
+    clusterId: cluster.id,
+    hosts: nodes.flatMap((node) => {
+      const known = hosts.findLast(({ nodeId }) => nodeId === node.ID);
+      return known === undefined ? [] : { ...known, name: nameOf(node) };
+    }),
+  };
+}

@@ -1,0 +1,226 @@
+/**
+ * `cluster up` and `cluster add`: check all hosts, show the plan, install, and form the cluster. Until
+ * the plan is accepted, hosts get only a temporary folder.
+ */
+import { Limiter } from "../../shared/async/limiter.js";
+import { MINUTE_MS } from "../../shared/core/time.js";
+import type { SwarmInitRequest, SwarmJoinRequest } from "../../shared/docker-api/swarm-spec.js";
+import type { SystemInfo } from "../../shared/docker-api/system.js";
+import { CLUSTER_PORT } from "../../shared/rpc/host-port.js";
+import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
+import { type Context, readContexts, storeContext, useContext } from "../daemon/contexts.js";
+import { nodeProblem } from "./core/cluster-health.js";
+import { groupProblems, systemProblems } from "./core/host-facts.js";
+import {
+  formatProblems,
+  HOSTS_LABEL,
+  membershipProblems,
+  planSetUp,
+  type SetUpStep,
+} from "./core/plan-set-up.js";
+import { type Fleet, get, type Host, refuseFor } from "./fleet.js";
+import { GRANT_ACCESS, INSTALL_DOCKER, START_DOCKER } from "./host-scripts.js";
+import type { Installer } from "./installer.js";
+import {
+  canBeProbed,
+  contextOf,
+  findCluster,
+  type FoundCluster,
+  testPorts,
+} from "./running-cluster.js";
+
+const READY_LIMIT_MS = 2 * MINUTE_MS;
+/** Each join has a session on a manager, and sshd allows ten for a login. */
+const JOINS_AT_ONCE = 4;
+
+/** Each step as the plan shows it, and as the progress does. */
+const WORDS: Readonly<Record<SetUpStep, readonly [string, string]>> = {
+  "install-docker": ["install Docker", "installing Docker"],
+  "start-docker": ["start Docker", "starting Docker"],
+  "install-skep": ["install Skep", "installing Skep"],
+  "grant-access": ["add the user to the group skep", "adding the user to the group skep"],
+  create: ["create the cluster CLUSTER as a manager", "creating the cluster"],
+  "join-as-manager": ["join CLUSTER as a manager", "joining as a manager"],
+  "join-as-worker": ["join CLUSTER as a worker", "joining as a worker"],
+};
+
+export interface SetUpOptions {
+  readonly installer: Installer;
+  /** The context of the cluster, if the user has chosen one. */
+  readonly known: Context | undefined;
+  readonly name: string | undefined;
+  readonly managers: number | undefined;
+  readonly advertise: string | undefined;
+  /** Shows the plan. @returns whether to carry it out */
+  readonly accept: (plan: readonly string[]) => Promise<boolean>;
+}
+
+interface PlannedHost {
+  readonly host: Host;
+  readonly address: string;
+  readonly steps: readonly SetUpStep[];
+}
+
+/** @returns the context that is now the current one; undefined if the plan was not accepted */
+export async function setUp(fleet: Fleet, options: SetUpOptions): Promise<Context | undefined> {
+  const { hosts } = fleet;
+  const { installer, known } = options;
+  const { env } = fleet.context;
+  const exists = known !== undefined || hosts.some(({ managerOf }) => managerOf !== undefined);
+  const found = exists ? await findCluster(fleet, known?.clusterId) : undefined;
+  const { contexts } = readContexts(env);
+  const earlier = contexts.find(({ clusterId }) => clusterId === found?.cluster.id);
+  const name = options.name ?? earlier?.name ?? hosts[0]?.facts.hostname ?? "";
+  // One host of a known cluster among new ones is more likely a mistake than a wish to extend it.
+  const extended =
+    known ?? (earlier?.name === name && namesAll(hosts, earlier) ? earlier : undefined);
+  const taken = contexts.find((one) => one.name === name && one !== earlier);
+  refuseFor([
+    ...hosts.flatMap(({ facts }) => systemProblems(facts)),
+    ...groupProblems(hosts.map(({ facts }) => facts)),
+    ...membershipProblems(hosts, found?.cluster, extended ? [extended.clusterId] : []),
+    ...(hosts.some(({ nodeId }) => !nodeId) ? formatProblems(found?.cluster, STATE_FORMAT) : []),
+    // A context is replaced if its machines were set up again, and never for other machines.
+    ...(taken === undefined || namesAll(hosts, taken)
+      ? []
+      : [
+          `the context ${name} is that of another cluster: choose another name with --name, or forget it with skep context rm ${name}`,
+        ]),
+  ]);
+  const plan = await planFor(fleet, found, options);
+  const pending = plan.filter(({ steps }) => steps.length > 0);
+  if (!(await options.accept(pending.map((one) => describe(one, name))))) return undefined;
+
+  await fleet.forEach(pending, (planned) => prepare(fleet, planned, installer));
+  const { managers, nodeIds } = await form(fleet, plan, found);
+  const joined = hosts.map(({ facts, nodeId = "", ssh }) => ({
+    name: facts.hostname,
+    nodeId: nodeIds.get(ssh.address) ?? nodeId,
+    address: ssh.address,
+  }));
+  const cluster = await fleet.readCluster(managers);
+  const context = contextOf(name, cluster, [...(earlier?.hosts ?? []), ...joined]);
+  await storeContext(env, name, context);
+  if (earlier !== undefined && earlier.name !== name)
+    await storeContext(env, earlier.name, undefined);
+  if (known !== undefined) return context;
+  await useContext(env, name);
+  // An earlier command may have given up on one of them.
+  for (const { nodeId, name: label } of joined)
+    await untilReady(fleet, managers, { label, nodeId });
+  return context;
+}
+
+/** Sends the package to the hosts that need it, and tests the ports if a host is new. */
+async function planFor(
+  fleet: Fleet,
+  found: FoundCluster | undefined,
+  options: SetUpOptions,
+): Promise<PlannedHost[]> {
+  const { hosts } = fleet;
+  const steps = planSetUp(hosts, found?.cluster, options.managers);
+  const receivers = hosts.filter((_, at) => steps[at]?.includes("install-skep"));
+  await fleet.forEach(receivers, (host) => options.installer.send(host));
+  const hasNew = hosts.some(({ nodeId }) => !nodeId);
+  const probed = hosts.filter((host) => hasNew && canBeProbed(host, found?.cluster));
+  for (const { ssh } of probed) fleet.show(ssh.label, "testing the ports");
+  const { addresses, problems } = await testPorts(probed, found?.cluster, options);
+  refuseFor(problems);
+  return hosts.map((host, at) => ({
+    host,
+    address: addresses[probed.indexOf(host)] ?? host.nodeAddress ?? "",
+    steps: steps[at] ?? [],
+  }));
+}
+
+function namesAll(hosts: readonly Host[], context: Context): boolean {
+  return context.hosts.every(({ address }) => hosts.some(({ ssh }) => ssh.address === address));
+}
+
+function untilReady(
+  fleet: Fleet,
+  managers: readonly Host[],
+  { label, nodeId }: { readonly label: string; readonly nodeId: string },
+): Promise<void> {
+  return fleet.waitUntil({ label, limitMs: READY_LIMIT_MS }, async () => {
+    const node = (await fleet.readCluster(managers)).nodes.find(({ ID }) => ID === nodeId);
+    return node === undefined ? "the managers do not know it" : nodeProblem(node);
+  });
+}
+
+function describe({ address, host: { facts }, steps }: PlannedHost, cluster: string): string {
+  const what = steps.map((step) => WORDS[step][0].replace("CLUSTER", cluster)).join(", ");
+  return `${facts.label} (${facts.hostname}, ${address}, ${facts.system}, ${facts.architecture ?? ""}): ${what}`;
+}
+
+async function prepare(
+  fleet: Fleet,
+  { host, steps }: PlannedHost,
+  installer: Installer,
+): Promise<void> {
+  const { ssh } = host;
+  const actions: Partial<Record<SetUpStep, () => Promise<unknown>>> = {
+    "install-docker": () => ssh.run(INSTALL_DOCKER),
+    "start-docker": () => ssh.run(START_DOCKER),
+    "install-skep": () => installer.install(host),
+    "grant-access": () => ssh.run(GRANT_ACCESS),
+  };
+  for (const step of steps.filter((one) => one in actions)) {
+    fleet.show(ssh.label, WORDS[step][1]);
+    await actions[step]?.();
+  }
+  fleet.show(ssh.label, "installed");
+}
+
+/** Managers enter one after the other, because each changes the quorum. */
+async function form(
+  fleet: Fleet,
+  plan: readonly PlannedHost[],
+  found: FoundCluster | undefined,
+): Promise<{ managers: readonly Host[]; nodeIds: ReadonlyMap<string, string> }> {
+  const managers = [...(found?.managers ?? [])];
+  const nodeIds = new Map<string, string>();
+  const withStep = (step: SetUpStep): PlannedHost[] =>
+    plan.filter(({ steps }) => steps.includes(step));
+  const enter = async ({ address, host }: PlannedHost, step: SetUpStep): Promise<void> => {
+    const { client, label } = host.ssh;
+    fleet.show(label, WORDS[step][1]);
+    const own = { ListenAddr: `0.0.0.0:${CLUSTER_PORT}`, AdvertiseAddr: address };
+    if (step === "create") {
+      const Labels = { [HOSTS_LABEL]: plan.map((one) => one.host.facts.hostname).join(",") };
+      const body: SwarmInitRequest = { ...own, Spec: { Labels } };
+      await client.call("POST", "/swarm/init", { body });
+      managers.push(host);
+    } else {
+      const body = { ...own, ...(await joinRequest(fleet, managers, step)) };
+      await client.call("POST", "/swarm/join", { body });
+    }
+    const nodeId = (await get<SystemInfo>(client, "/info")).Swarm?.NodeID ?? "";
+    nodeIds.set(host.ssh.address, nodeId);
+    await untilReady(fleet, managers, { label, nodeId });
+    fleet.show(label, step === "join-as-worker" ? "ready as a worker" : "ready as a manager");
+  };
+  for (const step of ["create", "join-as-manager"] as const)
+    for (const planned of withStep(step)) await enter(planned, step);
+  const joins = new Limiter(JOINS_AT_ONCE);
+  await fleet.forEach(withStep("join-as-worker"), (planned) =>
+    joins.run(() => enter(planned, "join-as-worker"), fleet.context.interrupted),
+  );
+  return { managers, nodeIds };
+}
+
+/** The token goes from one daemon's API to the other's, and nowhere else. */
+async function joinRequest(
+  fleet: Fleet,
+  managers: readonly Host[],
+  step: SetUpStep,
+): Promise<SwarmJoinRequest> {
+  const { nodes, swarm } = await fleet.readCluster(managers);
+  const { Manager, Worker } = swarm.JoinTokens;
+  return {
+    JoinToken: step === "join-as-manager" ? Manager : Worker,
+    RemoteAddrs: nodes.flatMap(({ ManagerStatus: manager }) =>
+      manager?.Reachability === "reachable" ? (manager.Addr ?? []) : [],
+    ),
+  };
+}

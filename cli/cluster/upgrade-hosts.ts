@@ -1,0 +1,151 @@
+/** `cluster upgrade`: installs this program's release host by host, and stops at the first failure. */
+import type { Node } from "../../shared/docker-api/node-spec.js";
+import type { RaftReport } from "../../shared/docker-api/raft-report.js";
+import type { Service } from "../../shared/docker-api/service-spec.js";
+import type { UnlockKeyResponse } from "../../shared/docker-api/swarm-spec.js";
+import type { SystemInfo } from "../../shared/docker-api/system.js";
+import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
+import { SKEP_VERSION } from "../../shared/skep-version.js";
+import type { Client } from "../daemon/client.js";
+import { PartialFailureError } from "../errors.js";
+import { compareNaturally } from "../output/human.js";
+import { nodeProblem, serviceProblem } from "./core/cluster-health.js";
+import { systemProblems } from "./core/host-facts.js";
+import { formatProblems, nodeOf } from "./core/plan-set-up.js";
+import { type Fleet, get, type Host, messageOf, refuseFor } from "./fleet.js";
+import type { Installer } from "./installer.js";
+import { findCluster, type FoundCluster, nameOf } from "./running-cluster.js";
+import { upgradeState } from "./upgrade-state.js";
+
+export interface UpgradeOptions {
+  readonly installer: Installer;
+  readonly clusterId: string | undefined;
+  /** The time that the cluster gets to be healthy, before and after each host. */
+  readonly limitMs: number;
+  /** The upgrade goes on although services lack tasks. */
+  readonly force: boolean;
+  /** Shows the plan. @returns whether to carry it out */
+  readonly accept: (plan: readonly string[]) => Promise<boolean>;
+}
+
+/** @returns the names of the nodes that are not among the hosts */
+export async function upgradeHosts(fleet: Fleet, options: UpgradeOptions): Promise<string[]> {
+  const { installer } = options;
+  const found = await findCluster(fleet, options.clusterId);
+  const { cluster } = found;
+  const outdated = fleet.hosts
+    .filter((host) => versionOn(host) !== installer.version || host.trouble !== undefined)
+    .toSorted((a, b) => turnOf(a, found) - turnOf(b, found));
+  refuseFor([
+    ...fleet.unreachable.values(),
+    ...formatProblems(cluster, STATE_FORMAT),
+    ...outdated.flatMap((host) => problemsOf(host, found)),
+  ]);
+  const plan = outdated.map(
+    (host) => `${host.ssh.label}: upgrade from ${versionOn(host)} to ${installer.version}`,
+  );
+  if (await options.accept(plan)) {
+    await fleet.forEach(outdated, async (host) => {
+      await installer.send(host);
+      fleet.show(host.ssh.label, "waiting for its turn");
+    });
+    for (const [index, host] of outdated.entries()) {
+      const failure = await upgrade(fleet, host, found, options).catch(messageOf);
+      if (typeof failure !== "string") continue;
+      const later = outdated.slice(index + 1).map(({ ssh }) => ssh.label);
+      const rest = later.length === 0 ? "" : `, and has not changed ${later.join(", ")}`;
+      throw new PartialFailureError([
+        failure,
+        `The upgrade has stopped at ${host.ssh.label}${rest}. Run it again to continue.`,
+      ]);
+    }
+  }
+  return cluster.nodes
+    .filter(({ ID }) => !fleet.hosts.some(({ nodeId }) => nodeId === ID))
+    .map(nameOf);
+}
+
+function versionOn({ facts: { skep } }: Host): string {
+  return typeof skep === "object" ? skep.version : `a ${skep} installation`;
+}
+
+/** A host that an earlier upgrade has left broken is first. The leader is the last manager. */
+function turnOf(host: Host, { cluster }: FoundCluster): number {
+  if (isBroken(host)) return 0;
+  const manager = nodeOf(host, cluster)?.ManagerStatus;
+  if (manager === undefined) return 3;
+  return manager.Leader === true ? 2 : 1;
+}
+
+function isBroken({ facts, trouble }: Host): boolean {
+  return facts.skep === "partial" || trouble !== undefined;
+}
+
+function problemsOf(host: Host, { cluster }: FoundCluster): string[] {
+  const { facts } = host;
+  const release = /^[\d.]+/.exec(versionOn(host))?.[0] ?? "";
+  const isKnown = host.nodeId
+    ? nodeOf(host, cluster) !== undefined
+    : isBroken(host) && cluster.nodes.some((node) => nameOf(node) === facts.hostname);
+  const problems = [
+    !isKnown && "is not in this cluster: leave it out, or forget it with skep cluster remove",
+    facts.isManagedByAws && "belongs to a stack on EC2: update the stack instead (docs/aws.md)",
+    compareNaturally(release, SKEP_VERSION) > 0 &&
+      `has the release ${release}, which is later than this skep's: upgrade this skep first`,
+  ];
+  return [
+    ...systemProblems(facts),
+    ...problems
+      .filter((problem) => problem !== false)
+      .map((problem) => `${facts.label} ${problem}`),
+  ];
+}
+
+async function upgrade(
+  fleet: Fleet,
+  host: Host,
+  found: FoundCluster,
+  options: UpgradeOptions,
+): Promise<void> {
+  const { client, label } = host.ssh;
+  const limit = { label, limitMs: options.limitMs };
+  const managers = [...found.managers.filter((one) => one !== host), ...found.managers];
+  const obstacle = (): Promise<string | undefined> =>
+    fleet.onManager(managers, (api) => healthProblem(api, fleet.hosts, options));
+  // This also holds up a repeated command, if the host at which it has stopped has done damage.
+  fleet.show(label, "checking the cluster");
+  if (!isBroken(host)) await fleet.waitUntil(limit, obstacle);
+  const isLocking = found.cluster.swarm.Spec.EncryptionConfig?.AutoLockManagers === true;
+  const body =
+    isLocking &&
+    (await fleet.onManager(managers, (api) => get<UnlockKeyResponse>(api, "/swarm/unlockkey")));
+  fleet.show(label, "installing Skep");
+  await options.installer.install(host);
+  fleet.show(label, "waiting for the cluster to be healthy");
+  await fleet.waitUntil(limit, async () => {
+    const { Swarm: swarm } = await get<SystemInfo>(client, "/info");
+    if (swarm?.LocalNodeState === "locked") await client.call("POST", "/swarm/unlock", { body });
+    await client.callRaw("GET", "/readyz");
+    return await obstacle();
+  });
+  fleet.show(label, "upgraded");
+}
+
+/** Why no further host may be restarted now. */
+async function healthProblem(
+  api: Client,
+  hosts: readonly Host[],
+  { force }: UpgradeOptions,
+): Promise<string | undefined> {
+  const nodes = await get<Node[]>(api, "/nodes");
+  const raft = await get<RaftReport>(api, "/skep/v1/swarm/raft");
+  const own = nodes.filter(({ ID }) => hosts.some(({ nodeId }) => nodeId === ID));
+  const lacking = force
+    ? undefined
+    : serviceProblem(await get<Service[]>(api, "/services?status=true"));
+  return (
+    upgradeState(nodes, raft, { Version: SKEP_VERSION }).obstacles[0] ??
+    own.map(nodeProblem).find(Boolean) ??
+    (lacking && `${lacking} (--force goes on despite that)`)
+  );
+}

@@ -1,0 +1,297 @@
+/** `skep cluster`: sets up, extends, shrinks, upgrades and checks a cluster over SSH. */
+import { MINUTE_NS, NS_PER_MS } from "../../shared/core/time.js";
+import { checkCluster } from "../cluster/check-cluster.js";
+import { Fleet, messageOf, refuseFor } from "../cluster/fleet.js";
+import { Installer } from "../cluster/installer.js";
+import { NODE_CHECKSUM_HELP, NODE_SOURCE_HELP } from "../cluster/package/node-runtime.js";
+import { removeHosts } from "../cluster/remove-hosts.js";
+import { setUp } from "../cluster/set-up.js";
+import type { AskPassword } from "../cluster/ssh-host.js";
+import { upgradeHosts } from "../cluster/upgrade-hosts.js";
+import { ANY_ARGUMENTS, AT_LEAST_ONE_ARGUMENT, type Command, defineCommand } from "../command.js";
+import { type CommandContext, printLine } from "../context.js";
+import { API_VERSION, Client } from "../daemon/client.js";
+import {
+  chooseEndpoint,
+  chosenContext,
+  type Context,
+  DEFAULT_CONTEXT,
+  overridingAddress,
+} from "../daemon/contexts.js";
+import { DEFAULT_SOCKET, parseSshAddress } from "../daemon/endpoint.js";
+import { BadValueError, UsageError } from "../errors.js";
+import { positiveDuration } from "../flags/amounts.js";
+import { namesOf } from "../flags/completion-sources.js";
+import { type FlagSet, type FlagValues, single, text } from "../flags/flag.js";
+import { parseUint, toggle } from "../flags/numbers.js";
+import { warnIfOverridden } from "./context.js";
+
+/** After the password of the host before, the user may type one for this host so many times. */
+const PASSWORD_PROMPTS = 2;
+
+const SUDO_FLAGS = {
+  "sudo-password-file": text(
+    "Read the password for sudo from this file (- for the standard input), instead of asking for it",
+  ),
+} satisfies FlagSet;
+
+const PLAN_FLAGS = {
+  ...SUDO_FLAGS,
+  plan: toggle("Check the hosts and show the plan, but change nothing"),
+  yes: toggle("Carry out the plan without asking, as always without a terminal", { short: "y" }),
+} satisfies FlagSet;
+
+const PACKAGE_FLAGS = {
+  ...PLAN_FLAGS,
+  node: text(NODE_SOURCE_HELP),
+  "node-sha256": text(NODE_CHECKSUM_HELP),
+} satisfies FlagSet;
+
+const SET_UP_FLAGS = {
+  ...PACKAGE_FLAGS,
+  "advertise-addr": text(
+    "Interface or subnet with the address that each new host advertises (default: one that all hosts reach, private ones first)",
+  ),
+  managers: single(
+    "uint",
+    "Make new hosts managers until the cluster has this many (default 3)",
+    parseManagers,
+  ),
+} satisfies FlagSet;
+
+const upCommand = defineCommand({
+  name: "up",
+  summary: "Check hosts, install Docker and Skep on them, and make a cluster of them",
+  synopsis: "[OPTIONS] [USER@]HOST[:PORT]...",
+  arguments: AT_LEAST_ONE_ARGUMENT,
+  flags: {
+    ...SET_UP_FLAGS,
+    name: single("string", "Name of the context (default: the first host's name)", parseName),
+  },
+  async run(context, { args, flags }) {
+    const stored = await setUpHosts(context, args, flags, undefined);
+    if (stored === undefined) return;
+    const { hosts, name } = stored;
+    await tryContext(context, stored);
+    const host = `host=${hosts[0]?.address ?? ""}${DEFAULT_SOCKET}`;
+    printLine(
+      context.stdout,
+      `The cluster is ready, and skep now talks to it as the context ${name}. For docker:`,
+    );
+    printLine(context.stdout, `  docker context create ${name} --docker ${host}`);
+    warnIfOverridden(context);
+  },
+});
+
+const addCommand = defineCommand({
+  name: "add",
+  summary: "Check hosts, install Docker and Skep on them, and add them to the cluster",
+  synopsis: "[OPTIONS] [USER@]HOST[:PORT]...",
+  arguments: AT_LEAST_ONE_ARGUMENT,
+  flags: SET_UP_FLAGS,
+  async run(context, { args, flags }) {
+    await setUpHosts(context, args, flags, currentContext(context));
+  },
+});
+
+const removeCommand = defineCommand({
+  name: "remove",
+  aliases: ["rm"],
+  summary: "Drain and demote hosts, remove them from the cluster, and uninstall Skep",
+  synopsis: "[OPTIONS] HOST [HOST...]",
+  arguments: AT_LEAST_ONE_ARGUMENT,
+  completion: namesOf("node"),
+  flags: {
+    ...PLAN_FLAGS,
+    deadline: positiveDuration(
+      "Stop tasks after this time, even if their replacements do not run (default 10m)",
+    ),
+    "discard-volumes": toggle("Go on although volumes exist only on these hosts"),
+    force: toggle("Remove hosts that cannot be reached, or the whole cluster", { short: "f" }),
+  },
+  async run(context, { args, flags }) {
+    const known = currentContext(context);
+    using fleet = new Fleet(context);
+    await fleet.open(addressesOf(known), passwords(context, flags));
+    await removeHosts(fleet, {
+      known,
+      references: args,
+      force: flags.force === true,
+      discardVolumes: flags["discard-volumes"] === true,
+      deadlineMs: (flags.deadline ?? 10 * MINUTE_NS) / NS_PER_MS,
+      accept: (plan) => accept(fleet, plan, flags),
+    });
+  },
+});
+
+const upgradeCommand = defineCommand({
+  name: "upgrade",
+  summary: "Install the release of this skep on the hosts, one after the other",
+  synopsis: "[OPTIONS] [[USER@]HOST[:PORT]...]",
+  arguments: ANY_ARGUMENTS,
+  flags: {
+    ...PACKAGE_FLAGS,
+    force: toggle("Go on although services run fewer tasks than they should", { short: "f" }),
+    timeout: positiveDuration(
+      "Stop if the cluster is not healthy this long after a host's upgrade (default 5m)",
+    ),
+  },
+  async run(context, { args, flags }) {
+    const known = args.length === 0 ? currentContext(context) : undefined;
+    using fleet = new Fleet(context);
+    await fleet.open(known ? addressesOf(known) : args.map(sshAddress), passwords(context, flags));
+    await using installer = installerFor(fleet, flags);
+    const others = await upgradeHosts(fleet, {
+      installer,
+      clusterId: known?.clusterId,
+      force: flags.force === true,
+      limitMs: (flags.timeout ?? 5 * MINUTE_NS) / NS_PER_MS,
+      accept: (plan) => accept(fleet, plan, flags),
+    });
+    if (others.length > 0)
+      printLine(
+        context.stderr,
+        `WARNING: this command has no SSH address of ${others.join(", ")}, and does not upgrade them`,
+      );
+  },
+});
+
+const checkCommand = defineCommand({
+  name: "check",
+  summary: "Check the hosts, the ports between them, the certificates, and the managers",
+  synopsis: "[OPTIONS] [[USER@]HOST[:PORT]...]",
+  arguments: ANY_ARGUMENTS,
+  flags: SUDO_FLAGS,
+  async run(context, { args, flags }) {
+    const known = args.length === 0 ? currentContext(context) : undefined;
+    using fleet = new Fleet(context);
+    await fleet.open(known ? addressesOf(known) : args.map(sshAddress), passwords(context, flags));
+    await checkCluster(fleet, installerFor(fleet, {}), known?.clusterId);
+  },
+});
+
+async function setUpHosts(
+  context: CommandContext,
+  args: readonly string[],
+  flags: FlagValues<typeof SET_UP_FLAGS> & { readonly name?: string },
+  known: Context | undefined,
+): Promise<Context | undefined> {
+  const named = args.map(sshAddress);
+  using fleet = new Fleet(context);
+  await fleet.open([...(known ? addressesOf(known) : []), ...named], passwords(context, flags));
+  refuseFor(named.flatMap((address) => fleet.unreachable.get(address) ?? []));
+  // A host is often added because another one is lost.
+  for (const reason of fleet.unreachable.values())
+    printLine(context.stderr, `WARNING: ${reason}; its ports are not tested`);
+  fleet.hosts = fleet.hosts.filter(
+    ({ nodeId, ssh }) =>
+      named.includes(ssh.address) || known?.hosts.some((host) => host.nodeId === nodeId),
+  );
+  await using installer = installerFor(fleet, flags);
+  return await setUp(fleet, {
+    installer,
+    known,
+    name: flags.name,
+    managers: flags.managers,
+    advertise: flags["advertise-addr"],
+    accept: (plan) => accept(fleet, plan, flags),
+  });
+}
+
+/** The user's own logins differ from those of this command: they do not use `sudo`. */
+async function tryContext(
+  { env, interrupted, stderr }: CommandContext,
+  stored: Context,
+): Promise<void> {
+  const endpoint = chooseEndpoint({ context: stored.name }, env);
+  const client = new Client({ endpoint, apiVersion: API_VERSION, signal: interrupted });
+  const failure = await client.callRaw("GET", "/_ping").then(() => undefined, messageOf);
+  client.close();
+  if (failure === undefined) return;
+  printLine(
+    stderr,
+    `WARNING: ${failure}\nA login that ssh keeps open lacks the new group: end it with ssh -O exit HOST`,
+  );
+}
+
+function installerFor(fleet: Fleet, flags: FlagValues<typeof PACKAGE_FLAGS>): Installer {
+  return new Installer(fleet, {
+    source: flags.node,
+    sha256: flags["node-sha256"],
+    env: fleet.context.env,
+  });
+}
+
+/** @throws UsageError the user declines */
+async function accept(
+  fleet: Fleet,
+  plan: readonly string[],
+  flags: FlagValues<typeof PLAN_FLAGS>,
+): Promise<boolean> {
+  const { ask, input } = fleet.context;
+  if (plan.length === 0) fleet.print("There is nothing to change.");
+  else fleet.print("Plan:", ...plan.map((line) => `  ${line}`));
+  if (flags.plan === true) return false;
+  if (plan.length === 0 || flags.yes === true || !input.isTerminal) return true;
+  if (/^y(es)?$/i.test((await ask("Go on? [y/N]", "shown")).trim())) return true;
+  throw new UsageError("Nothing was changed.");
+}
+
+/** Hosts usually share a password, so the last one that the user has typed is tried first. */
+function passwords(context: CommandContext, flags: FlagValues<typeof SUDO_FLAGS>): AskPassword {
+  const file = flags["sudo-password-file"];
+  let password = file === undefined ? undefined : (context.readText(file).split(/\r?\n/)[0] ?? "");
+  return async (label, attempt) => {
+    if (attempt === 1 && password !== undefined) return password;
+    if (file !== undefined || !context.input.isTerminal || attempt > 1 + PASSWORD_PROMPTS)
+      return undefined;
+    password = await context.ask(`Password for sudo on ${label}`, "hidden");
+    return password;
+  };
+}
+
+/** @throws UsageError */
+function currentContext({ choice, env }: CommandContext): Context {
+  const address = overridingAddress(choice, env);
+  if (address !== undefined)
+    throw new UsageError(
+      `other commands go to ${address}, but this one needs a context: choose it with skep --context NAME`,
+    );
+  const context = chosenContext(choice, env);
+  if (context !== undefined) return context;
+  throw new UsageError(
+    "no cluster is chosen: see 'skep context ls'. For a cluster that was set up elsewhere, run skep cluster up with its hosts, which only adds a context",
+  );
+}
+
+function addressesOf({ hosts }: Context): string[] {
+  return hosts.map(({ address }) => address);
+}
+
+/** @throws UsageError */
+function sshAddress(argument: string): string {
+  const address = argument.startsWith("ssh://") ? argument : `ssh://${argument}`;
+  if (parseSshAddress(address).socketPath === undefined) return address.replace(/\/$/, "");
+  throw new UsageError(`invalid host "${argument}": a host is [USER@]HOST[:PORT]`);
+}
+
+function parseManagers(input: string): number {
+  if (parseUint(input) === 0) throw new BadValueError("a cluster needs a manager");
+  return parseUint(input);
+}
+
+/** Docker accepts the same names for its contexts. */
+function parseName(name: string): string {
+  if (name !== DEFAULT_CONTEXT && /^[a-z0-9][\w.+-]+$/i.test(name)) return name;
+  throw new BadValueError(
+    `must be two or more letters, digits or _.+-, and not "${DEFAULT_CONTEXT}"`,
+  );
+}
+
+export const CLUSTER_COMMANDS: readonly Command[] = [
+  addCommand,
+  checkCommand,
+  removeCommand,
+  upCommand,
+  upgradeCommand,
+];

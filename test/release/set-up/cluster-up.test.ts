@@ -1,0 +1,312 @@
+// `skep cluster` on fresh hosts with systemd, sshd and sudo. Each test goes on from the one before.
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+
+import { ensureImage, IMAGE } from "../../../deploy/provision/image.mjs";
+import { eventuallyPasses } from "../../e2e/eventually.js";
+import { PrivateSystem } from "../../e2e/private-system.js";
+import { SSH_PASSWORD, SshHosts } from "../../e2e/ssh-hosts.js";
+import type { CommandResult } from "../../setup/command-line.js";
+import { condaObstacle, DOCKER_29, provideConda } from "../../setup/conda.mjs";
+import { describeIf } from "../../setup/requirements.js";
+import { expectLatency } from "../../setup/tier.js";
+
+const NAMES = ["host1", "host2", "host3"];
+const LOGINS = NAMES.map((name) => `admin@${name}`);
+const UP_MS_MAX = 60_000;
+const LONG = { timeout: 15 * 60_000 };
+const THREE_MANAGERS = /^(host[123] Ready (Leader|Reachable)\n?){3}$/;
+/** What logins and the daemons write for themselves. */
+const UNRELATED = /^\/var\/(log|lib\/(sudo|systemd|skep\/))|\.sudo_as_admin_successful$/;
+const BLOCK = `nft 'table inet own { chain in { type filter hook input priority 0; ip saddr 192.0.2.1 udp dport 4789 drop; }; }'`;
+const UNBLOCK = "nft delete table inet own";
+
+let hosts: SshHosts;
+
+function expectSuccess({ code, stdout, stderr }: CommandResult): string {
+  expect(code, stdout + stderr).toBe(0);
+  return stdout;
+}
+
+function nodes(): Promise<string> {
+  return hosts.skep.output([
+    "node",
+    "ls",
+    "--format",
+    "{{.Hostname}} {{.Status}} {{.ManagerStatus}}",
+  ]);
+}
+
+/** The files, daemons and tables of the hosts. */
+function traces(names = NAMES): Promise<unknown[]> {
+  const running = "systemctl show -P MainPID skepd docker; nft list tables; id admin";
+  return Promise.all(
+    names.map(async (name) => [
+      hosts
+        .host(name)
+        .changes()
+        .filter((path) => !UNRELATED.test(path)),
+      await hosts.on(name, running),
+    ]),
+  );
+}
+
+async function expectRefusal(run: () => Promise<CommandResult>, message: RegExp): Promise<void> {
+  const before = await traces();
+  expect(await run()).toMatchObject({ code: 1, stderr: expect.stringMatching(message) });
+  expect(await traces()).toEqual(before);
+}
+
+const obstacle = PrivateSystem.obstacle ?? PrivateSystem.dockerObstacle ?? condaObstacle(DOCKER_29);
+
+describeIf("skep cluster", obstacle, () => {
+  describe("on three fresh hosts", () => {
+    beforeAll(async () => {
+      hosts = await SshHosts.start(3);
+    }, LONG.timeout);
+    afterAll(() => hosts[Symbol.asyncDispose]());
+
+    test("up names a blocked port or a wrong password, and changes nothing", LONG, async () => {
+      await hosts.on("host3", BLOCK);
+      await expectRefusal(
+        () => hosts.cluster("up", ...LOGINS),
+        /^admin@host1 cannot reach admin@host3 at 192.0.2.3 on 4789\/udp: allow this port from 192.0.2.1 .*\nNothing was changed.\n$/,
+      );
+      await hosts.on("host3", UNBLOCK);
+      await expectRefusal(
+        () => hosts.skep.run(["cluster", "up", "--sudo-password-file", "-", ...LOGINS], "wrong\n"),
+        /^admin@host1 has refused the password for sudo\n$/,
+      );
+      await expectRefusal(
+        () => hosts.skep.run(["cluster", "up", ...LOGINS]),
+        /needs a password for sudo/,
+      );
+      await expectRefusal(
+        () => hosts.cluster("up", "admin@host1", "nobody@host2"),
+        /cannot log in to nobody@host2: .*Permission denied/,
+      );
+      await expectRefusal(
+        () => hosts.cluster("up", "admin@host1", "admin@192.0.2.1"),
+        /same host name, host1/,
+      );
+    });
+
+    test("up asks at a terminal, and gives three ready managers", LONG, async () => {
+      const up = hosts.skep.startInTerminal([
+        "cluster",
+        "up",
+        "--node",
+        "own",
+        "--name",
+        "shop",
+        ...LOGINS,
+      ]);
+      await up.waitForOutput(/Password for sudo on admin@host1: /);
+      up.send(`${SSH_PASSWORD}\n`);
+      const startedMs = performance.now();
+      await up.waitForOutput(/start Docker, install Skep, .*join shop as a manager\r\n.*Go on\?/s);
+      up.send("y\n");
+      const output = expectSuccess(await up.finished);
+      const tookMs = performance.now() - startedMs;
+      console.log(`three managers were ready after ${(tookMs / 1000).toFixed(1)} s`);
+      expect(await nodes()).toMatch(THREE_MANAGERS);
+      expect(output).not.toContain("sesame");
+
+      const docker = `${await provideConda(DOCKER_29)}/bin/docker`;
+      const [, words = ""] = /docker (context create .*)\r/.exec(output) ?? [];
+      await hosts.program(docker).output(words.split(" "));
+      const listed = await hosts.program(docker).output(["--context", "shop", "node", "ls", "-q"]);
+      expect(listed.split("\n")).toHaveLength(3);
+      expectLatency(tookMs, UP_MS_MAX);
+    });
+
+    test("tokens and the password are in no command line and no log", async () => {
+      const logs = await Promise.all([
+        hosts.program("cat").output(["/run/ssh.log", "/run/home/.config/skep/contexts.json"]),
+        ...NAMES.map((name) => hosts.on(name, "cat /run/sudo.log; journalctl --no-pager")),
+      ]);
+      for (const log of logs) expect(log).toContain("until [");
+      expect(logs.join()).not.toMatch(/SWMTKN|sesame/);
+    });
+
+    test("up changes nothing the second time", LONG, async () => {
+      const before = await traces();
+      expect(expectSuccess(await hosts.cluster("up", ...LOGINS))).toContain("nothing to change");
+      expect(await traces()).toEqual(before);
+      expect(await hosts.skep.output(["context", "ls", "--format", "{{.Name}} {{.Current}}"])).toBe(
+        "default false\nshop true",
+      );
+    });
+
+    test("check tests the ports that the cluster has in use", LONG, async () => {
+      for (const name of NAMES) await ensureImage(hosts.host(name).dockerSocket);
+      const web = [
+        "--name",
+        "web",
+        "--mode",
+        "global",
+        "--publish",
+        "8080:80",
+        "--stop-signal",
+        "KILL",
+      ];
+      await hosts.skep.output([
+        "service",
+        "create",
+        "--no-resolve-image",
+        ...web,
+        IMAGE,
+        "httpd",
+        "-f",
+      ]);
+      expect(await hosts.on("host3", "ss --udp --listening --numeric")).toContain(":4789");
+      expect(expectSuccess(await hosts.cluster("check"))).toContain(
+        "hosts: ok\nports: ok\nnodes: ok\ncertificates: ok\nmanagers: 1 of 3 may fail now\n",
+      );
+      await hosts.on("host3", BLOCK);
+      await hosts.skep.output([
+        "client-cert",
+        "create",
+        "--role",
+        "viewer",
+        "--expiry",
+        "24h",
+        "--output",
+        "/run/bob",
+        "bob",
+      ]);
+      await expectRefusal(
+        () => hosts.cluster("check"),
+        /^admin@host1 cannot reach admin@host3 at 192.0.2.3 on 4789\/udp: .*\nthe certificate of the client bob expires on .*\n$/,
+      );
+      await hosts.on("host3", UNBLOCK);
+    });
+
+    test("commands go through another manager while the first host is away", LONG, async () => {
+      await hosts.on("host1", "ip link set eth0 down");
+      await eventuallyPasses(async () => expect(await nodes()).toContain("host1 Down Unreachable"));
+      expect(await hosts.cluster("check")).toMatchObject({
+        code: 1,
+        stdout: expect.stringContaining("managers: none of 3 may fail now"),
+        stderr: expect.stringContaining("cannot log in to admin@host1"),
+      });
+      await hosts.on("host1", "ip link set eth0 up; ip route add default via 192.0.2.254");
+      await eventuallyPasses(async () => expect(await nodes()).toMatch(THREE_MANAGERS));
+    });
+
+    test("add installs Docker from the distribution, and Skep without apt", LONG, async () => {
+      for (const number of [4, 5]) await hosts.addHost(number);
+      await hosts.removeDocker("host4");
+      await hosts.on("host5", "rm /usr/bin/apt-get");
+      const output = expectSuccess(await hosts.cluster("add", "admin@host4", "admin@host5"));
+      expect(output).toMatch(
+        /admin@host4 .*: install Docker, install Skep, .*join shop as a worker/,
+      );
+      expect(await nodes()).toMatch(/\nhost4 Ready ?\nhost5 Ready$/);
+      const engines = await hosts.skep.output(["node", "ls", "--format", "{{.EngineVersion}}"]);
+      expect(engines).not.toContain("process");
+      expect(await hosts.on("host5", "dpkg --get-selections skep 2>/dev/null")).toBe("");
+    });
+
+    test(
+      "remove stops at a volume that exists only there, and leaves nothing of Skep",
+      LONG,
+      async () => {
+        await hosts.on("host2", "docker volume create orders");
+        await eventuallyPasses(async () => {
+          expect(await hosts.skep.output(["volume", "ls"])).toContain("orders");
+        });
+        await expectRefusal(
+          () => hosts.cluster("remove", "host2"),
+          /the volume orders exists only on host2: move it/,
+        );
+        await hosts.skep.output(["volume", "move", "--to", "host3", "orders"]);
+        await eventuallyPasses(async () => {
+          expect(await hosts.skep.output(["volume", "ls"])).not.toContain("host2");
+        });
+        expectSuccess(await hosts.cluster("remove", "host2", "admin@host5"));
+        expect(await nodes()).toMatch(/^host1 Ready \w+\nhost3 Ready \w+\nhost4 Ready$/);
+        for (const name of ["host2", "host5"]) {
+          expect(
+            hosts
+              .host(name)
+              .changes()
+              .filter((path) => /skep/.test(path) && !path.startsWith("/var/lib/systemd")),
+          ).toEqual([]);
+          expect(
+            await hosts.on(
+              name,
+              "docker ps --all --quiet; pgrep -f '^/usr/lib/skep/node' || :; nft list tables | grep skep || :",
+            ),
+          ).toBe("");
+        }
+      },
+    );
+
+    test("a host of another cluster is never taken out of it", LONG, async () => {
+      expectSuccess(await hosts.cluster("up", "--name", "other", "admin@host2"));
+      await hosts.skep.output(["context", "use", "shop"]);
+      const other = /^admin@host2 is in another cluster, /;
+      await expectRefusal(() => hosts.cluster("add", "admin@host2"), other);
+      await expectRefusal(() => hosts.cluster("up", ...LOGINS), other);
+      await expectRefusal(
+        () => hosts.cluster("up", "--name", "new", "admin@host5", "admin@host2"),
+        other,
+      );
+      await hosts.skep.output(["context", "rm", "other"]);
+      await expectRefusal(() => hosts.cluster("up", "admin@host2", "admin@host5"), other);
+    });
+  });
+
+  describe("up that is killed at each step", () => {
+    beforeAll(async () => {
+      hosts = await SshHosts.start(3);
+    }, LONG.timeout);
+    afterAll(() => hosts[Symbol.asyncDispose]());
+
+    /** Each is a line of progress, and a script that ends once the host is in the middle of that step. */
+    const STEPS: readonly (readonly [RegExp, string?])[] = [
+      [/host1: receiving the package/, "ls /var/lib/skep-setup.*/package.deb"],
+      [/testing the ports/, "ss --udp --listening --numeric | grep :4789"],
+      [/host1: installing Docker/, "pgrep -x dpkg"],
+      [/host1: installing Skep/, "pgrep -x dpkg"],
+      [/host1: creating the cluster/, "ls /var/lib/skep/certificates"],
+      [/host2: joining/],
+      // A join that has begun goes on without the command.
+      [/host3: joining|nothing to change/],
+    ];
+
+    test("has the same result when it is repeated", LONG, async () => {
+      await hosts.removeDocker("host1");
+      const interrupted = hosts.skep.start(SshHosts.line("up", ...LOGINS));
+      await interrupted.waitForOutput(/testing the ports/);
+      await hosts.program("pkill").run(["-INT", "--full", "bundle/cli/main.js"]);
+      expect(await interrupted.finished).toMatchObject({ code: 130, stderr: "" });
+      for (const [line, midst = ":"] of STEPS) {
+        const up = hosts.skep.start(SshHosts.line("up", ...LOGINS));
+        await up.waitForOutput(line);
+        await hosts.on(
+          "host1",
+          `timeout 120 sh -c 'until ${midst}; do sleep 0.02; done' >/dev/null 2>&1`,
+        );
+        await hosts.program("pkill").run(["-KILL", "--full", "bundle/cli/main.js"]);
+        await up.finished;
+      }
+      expectSuccess(await hosts.cluster("up", ...LOGINS));
+      expect(await nodes()).toMatch(THREE_MANAGERS);
+      expect(expectSuccess(await hosts.cluster("check"))).toContain("1 of 3 may fail");
+      for (const name of NAMES)
+        expect(await hosts.on(name, "dpkg --audit; ls /var/lib | grep skep")).toBe("skep");
+    });
+
+    test("and is removed as a whole only with --force", LONG, async () => {
+      await expectRefusal(
+        () => hosts.cluster("remove", ...NAMES),
+        /these are all hosts of the cluster/,
+      );
+      expectSuccess(await hosts.cluster("remove", "--force", ...NAMES));
+      expect(await hosts.skep.output(["context", "ls", "--format", "{{.Name}}"])).toBe("default");
+      for (const name of NAMES)
+        expect(await hosts.on(name, "ls /var/lib /usr/bin")).not.toContain("skep");
+    });
+  });
+});

@@ -1,0 +1,19 @@
+/** `lts-node.mjs MAJOR ARGUMENT…` runs that line of Node.js, for the subject `lts` of the release tier. */
+import { spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
+
+import { condaObstacle, nodeOfLine, provideConda } from "./conda.mjs";
+
+const [major = "", ...args] = process.argv.slice(2);
+const { CI: isCi, PATH: path, SKEP_TEST_SUMMARY: summary } = process.env;
+const reason = condaObstacle(nodeOfLine(major));
+if (reason === undefined) {
+  const folder = join(await provideConda(nodeOfLine(major)), "bin");
+  const env = { ...process.env, PATH: [folder, path].join(delimiter) };
+  process.exitCode = spawnSync(join(folder, "node"), args, { env, stdio: "inherit" }).status ?? 1;
+} else if (isCi === "true" || summary === undefined) throw new Error(reason);
+else {
+  const skipped = [{ name: `Node.js ${major}`, reason }];
+  writeFileSync(summary, JSON.stringify({ passed: 0, failures: [], skipped, files: [] }));
+}
