@@ -46,6 +46,8 @@ describe("chooseAdvertiseHost", () => {
   test.each([
     ["the only external address", [lo, eth0, eth0v6], "192.0.2.2"],
     ["an engine's bridge does not count", [lo, eth0, docker0], "192.0.2.2"],
+    ["nor does that of an overlay", [eth0, { ...eth1, interfaceName: "skep4097" }], "192.0.2.2"],
+    ["nor does its VXLAN device", [eth0, { ...eth1, interfaceName: "skvx4097" }], "192.0.2.2"],
     ["loopback, without an external interface", [lo, docker0], "127.0.0.1"],
   ])("%s", (_, addresses, expected) => {
     expect(chooseAdvertiseHost(addresses)).toBe(expected);

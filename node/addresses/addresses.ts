@@ -7,6 +7,7 @@ import { networkInterfaces } from "node:os";
 
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import { CLUSTER_PORT, formatHostPort, type HostPort } from "../../shared/rpc/host-port.js";
+import { LINK_NAME } from "../../worker/network/kernel/core/link-names.js";
 
 /** The docker CLI always sends this value, also when the user gave no `--listen-addr`. */
 export const DEFAULT_LISTEN_ADDRESS = `0.0.0.0:${CLUSTER_PORT}`;
@@ -136,8 +137,8 @@ export function splitPort(what: string, text: string): { host: string; port: num
 }
 
 /**
- * The address to advertise: that of the only external interface. Loopback and Docker's own bridges
- * do not count; without any other interface it is 127.0.0.1.
+ * The address to advertise: that of the only external interface. Loopback and the devices of Docker
+ * and Skep do not count; without any other interface it is 127.0.0.1.
  * @throws InvalidArgumentError where several addresses qualify. The docker CLI recognises this
  *   message and appends a hint.
  */
@@ -159,7 +160,8 @@ export function chooseAdvertiseHost(addresses: readonly InterfaceAddress[]): str
 
 /** Interfaces that come and go with containers. */
 export function isEngineInterface(interfaceName: string): boolean {
-  return /^(docker\d|docker_gwbridge|br-[0-9a-f]{12}|veth|sk\d|vx\d)/.test(interfaceName);
+  const ofDocker = /^(docker\d|docker_gwbridge|br-[0-9a-f]{12}|veth)/;
+  return ofDocker.test(interfaceName) || LINK_NAME.test(interfaceName);
 }
 
 /** The current addresses of this host's interfaces. */
