@@ -182,6 +182,11 @@ export class ClusterNode {
     await this.#role.close();
   }
 
+  /** Must follow `close`, so that no session makes the node ready again, and another manager leads. */
+  async reportShutdown(): Promise<void> {
+    if (!this.isLocked) await this.#client.reportDeparture("shuts down");
+  }
+
   /**
    * Stops and removes this host's tasks, then deletes the cluster state.
    * @param options.manner `removed`: the cluster has already removed the node. `forced`: continue
@@ -202,7 +207,7 @@ export class ClusterNode {
       throw new EngineUnavailableError("the tasks in this host's former engine cannot be stopped");
     await this.#worker?.leave(manner, signal);
     const mustReport = this.manager === undefined && !this.isLocked && manner !== "removed";
-    if (mustReport) await this.#client.reportLeave();
+    if (mustReport) await this.#client.reportDeparture("leaves");
     await this.close();
     await removeClusterState(this.#options.dataDir);
   }

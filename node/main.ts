@@ -13,6 +13,7 @@ import { parseGenericResources } from "./config/generic-resources.js";
 import { explainFullDisk } from "./data-folder/full-disk.js";
 import { Skepd, type SkepdOptions } from "./skepd.js";
 import { takeActivatedSocket } from "./systemd/activated-socket.js";
+import { isHostShuttingDown } from "./systemd/host-shutdown.js";
 import { ServiceNotifier } from "./systemd/service-notifier.js";
 
 void readFlags(process.argv.slice(2)).then(run, (error: unknown) => {
@@ -82,7 +83,9 @@ function endOnSignal(skepd: Skepd, fail: (error: unknown) => void): AbortSignal 
     process.on(signal, () => {
       if (closing.signal.aborted) process.exit(1); // a second signal exits immediately
       closing.abort();
-      skepd.close().then(() => process.exit(0), fail);
+      isHostShuttingDown(process.env)
+        .then((isShutdown) => skepd.close(isShutdown ? "host" : "daemon"))
+        .then(() => process.exit(0), fail);
     });
   }
   return closing.signal;

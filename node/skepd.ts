@@ -149,14 +149,17 @@ export class Skepd {
     }
   }
 
-  /** Stops the daemon. Tasks keep running. */
-  async close(): Promise<void> {
+  /**
+   * Stops the daemon. Tasks keep running.
+   * @param ending `host`: the host shuts down, which is reported to the managers
+   */
+  async close(ending: "daemon" | "host" = "daemon"): Promise<void> {
     await this.#metrics?.close();
     this.#monitoring.close();
     await this.#joining?.close();
     await this.#remoteApi?.close();
     await this.#api.close();
-    await this.#membership.close();
+    await this.#membership.close(ending);
     this.#selection.release();
     this.#lock.release();
   }

@@ -5,7 +5,7 @@ import type { TaskId } from "../shared/model/ids.js";
 import type { ObservedState } from "../shared/model/task-state.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import type { AgentMessage, ManagerMessage } from "../shared/rpc/dispatcher-messages.js";
-import { LEAVE, SESSION } from "../shared/rpc/dispatcher-rpc.js";
+import { LEAVE, SESSION, SHUT_DOWN } from "../shared/rpc/dispatcher-rpc.js";
 import { type ClientStream, RpcClient } from "../shared/rpc/rpc-client.js";
 import type { IdentitySource } from "../shared/rpc/tls-identity.js";
 
@@ -78,6 +78,10 @@ export class TestAgent {
   /** Leaves the cluster, as a host does after it has removed its tasks. */
   async leaveCluster(): Promise<void> {
     await this.#client.call(LEAVE, {});
+  }
+
+  async reportShutdown(): Promise<void> {
+    await this.#client.call(SHUT_DOWN, {});
   }
 
   /** Closes the connection, as a daemon does when it stops. */

@@ -169,12 +169,20 @@ export class DispatcherTerm {
    * timeout.
    */
   async nodeLeft(nodeId: NodeId): Promise<void> {
-    this.#liveness.nodeLeft(nodeId);
+    this.#liveness.departed(nodeId, "left");
     this.#connections
       .get(nodeId)
       ?.end(new FailedPreconditionError(`node ${nodeId} left the cluster`));
     await this.#nodeWriter.leave(nodeId);
     this.#options.logger.info({ nodeId }, "a node left the cluster");
+  }
+
+  /** The node is down without a timeout. Its tasks end with the host, and are replaced. */
+  async hostShutsDown(nodeId: NodeId): Promise<void> {
+    this.#liveness.departed(nodeId, "shuts-down");
+    this.#connections.get(nodeId)?.end(new UnavailableError(`node ${nodeId} shuts down`));
+    this.#nodeWriter.enqueue([nodeId]);
+    await this.#nodeWriter.write();
   }
 
   /** @throws UnavailableError the node has no session; FailedPreconditionError */

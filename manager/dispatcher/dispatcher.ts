@@ -8,7 +8,7 @@
  */
 import { NoLeaderError } from "../../shared/errors/cluster-error.js";
 import { authenticatedNode } from "../../shared/rpc/caller.js";
-import { LEAVE, SESSION } from "../../shared/rpc/dispatcher-rpc.js";
+import { LEAVE, SESSION, SHUT_DOWN } from "../../shared/rpc/dispatcher-rpc.js";
 import type { RpcServer } from "../../shared/rpc/rpc-server.js";
 import type { ConnectAgentRequest, StreamPurpose } from "../../shared/rpc/stream-target.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
@@ -33,6 +33,10 @@ export class Dispatcher implements LeaderLoop {
     });
     server.unary(LEAVE, async (_request, caller) => {
       await this.#currentTerm().nodeLeft(authenticatedNode(caller).nodeId);
+      return {};
+    });
+    server.unary(SHUT_DOWN, async (_request, caller) => {
+      await this.#currentTerm().hostShutsDown(authenticatedNode(caller).nodeId);
       return {};
     });
   }

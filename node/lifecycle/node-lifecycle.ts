@@ -229,9 +229,10 @@ export class NodeLifecycle implements SwarmLifecycle {
     });
   }
 
-  async close(): Promise<void> {
+  async close(ending: "daemon" | "host" = "daemon"): Promise<void> {
     await this.#stopRemoval();
     await this.#node?.close();
+    if (ending === "host") await this.#node?.reportShutdown();
   }
 
   /**

@@ -30,7 +30,8 @@ const REQUESTED = ["Logs/Publish", "Tunnels/Open", "Volumes/Transfer"];
 const FOR_NODES = [
   ...OPEN,
   ...["Attachments/Attach", "Attachments/Detach", "Attachments/Observe"],
-  ...["CertificateAuthority/Issue", "Dispatcher/Leave", "Dispatcher/Session", "Images/FindNamed"],
+  ...["CertificateAuthority/Issue", "Images/FindNamed"],
+  ...["Dispatcher/Leave", "Dispatcher/Session", "Dispatcher/ShutDown"],
 ];
 const FOR_MANAGERS = [
   ...FOR_NODES,

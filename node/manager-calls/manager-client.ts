@@ -4,7 +4,7 @@ import type { GrowingTimeout } from "../../shared/async/growing-timeout.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { ISSUE, type IssueRequest, type IssueResponse } from "../../shared/rpc/ca-rpc.js";
-import { LEAVE } from "../../shared/rpc/dispatcher-rpc.js";
+import { LEAVE, SHUT_DOWN } from "../../shared/rpc/dispatcher-rpc.js";
 import { RpcClient } from "../../shared/rpc/rpc-client.js";
 import type { NodeIdentity } from "../identity/identity.js";
 import { firstReachable } from "./first-reachable.js";
@@ -68,13 +68,14 @@ export class ManagerClient {
    * Reports the departure, so that the node is marked down at once. If that fails, the heartbeat
    * timeout has the same effect.
    */
-  async reportLeave(): Promise<void> {
+  async reportDeparture(departure: "leaves" | "shuts down"): Promise<void> {
+    const method = departure === "leaves" ? LEAVE : SHUT_DOWN;
     try {
-      await this.call((client) => client.call(LEAVE, {}, { timeoutMs: LEAVE_TIMEOUT_MS }));
+      await this.call((client) => client.call(method, {}, { timeoutMs: LEAVE_TIMEOUT_MS }));
     } catch (error) {
       this.#options.logger.warn(
         { error },
-        "failed to report to the managers that this node leaves",
+        `failed to report to the managers that this node ${departure}`,
       );
     }
   }

@@ -37,6 +37,12 @@ export const LEAVE: UnaryMethod<Empty, Empty> = {
   callers: ANY_NODE,
 };
 
+/** Called by a node whose host shuts down, after it has ended its session. */
+export const SHUT_DOWN: UnaryMethod<Empty, Empty> = {
+  ...methodAt("/skep.dispatcher.v1.Dispatcher/ShutDown"),
+  callers: ANY_NODE,
+};
+
 function agentMessageToWire(message: AgentMessage): Encodable<"skep.dispatcher.v1.AgentMessage"> {
   switch (message.kind) {
     case "hello": {

@@ -103,8 +103,11 @@ export class NodeProber {
   }
 
   #isIsolated(suspects: readonly NodeId[], fresh: readonly NodeId[]): boolean {
-    const isOther = (id: NodeId): boolean => id !== this.#options.nodeId;
-    const silent = suspects.filter((id) => isOther(id) && this.#ports.has(id));
+    const { liveness, nodeId } = this.#options;
+    const isOther = (id: NodeId): boolean => id !== nodeId;
+    const silent = suspects.filter(
+      (id) => isOther(id) && this.#ports.has(id) && !liveness.isRestarting(id),
+    );
     return silent.length >= SILENT_IF_ISOLATED && !fresh.some(isOther);
   }
 

@@ -13,6 +13,8 @@ export class ActualReach {
   readonly #facts: ActualState;
   /** When two other nodes last failed to reach it. */
   readonly #unreachedMs = new Map<ActualNodeState, number>();
+  /** When any other node last failed to reach it, or lost packets of its probes. */
+  readonly #missedMs = new Map<ActualNodeState, number>();
   /** The last `awakeMs` at which some node reached its daemon. */
   readonly #reachedAwakeMs = new Map<ActualNodeState, number>();
   /** Since when a witness without faults has reached the node's daemon, by both names. */
@@ -38,6 +40,7 @@ export class ActualReach {
       const isOpen = cluster.network.isOpen(name, other.worker.name);
       const isReached = isOpen && process?.state === "awake";
       if (!isOpen) unreached++;
+      if (!isOpen || other.worker.probeLoss === "packets") this.#missedMs.set(node, cluster.nowMs);
       if (isReached) this.#reachedAwakeMs.set(node, awakeMs);
       const pair = `${other.worker.name}>${name}`;
       if (!isReached || !this.#isSoundWitness(other)) this.#witnessedSinceMs.delete(pair);
@@ -49,6 +52,10 @@ export class ActualReach {
 
   wasUnreachable(node: ActualNodeState, withinMs: number): boolean {
     return this.#facts.cluster.nowMs - (this.#unreachedMs.get(node) ?? -Infinity) < withinMs;
+  }
+
+  wasMissed(node: ActualNodeState, withinMs: number): boolean {
+    return this.#facts.cluster.nowMs - (this.#missedMs.get(node) ?? -Infinity) < withinMs;
   }
 
   reachedAwakeMs(node: ActualNodeState): number {

@@ -43,6 +43,7 @@ const LOSS_MEMORY_MS = 280_000;
 const LONGEST_WAIT_MS = 60_000;
 const SILENT = "heartbeat failure";
 const GONE = "the agent has no session";
+const HOST_GONE = "the host no longer answers";
 const NO_ENGINE = "the engine has not answered";
 /** A stream that ends within this time after the last message was closed by the host. */
 const CLOSED_WITHIN_MS = 1_000;
@@ -82,8 +83,9 @@ export class NodeChecks {
     if (after.state === "down") {
       if (after.message === SILENT) this.#wentDown(node, SILENCE_LIMIT_MS, after.message);
       if (after.message === GONE) this.#wentDown(node, CLOSED_LIMIT_MS, after.message);
+      if (after.message === HOST_GONE) this.#hostWentAway(node);
       const lostEngine = after.message.startsWith(NO_ENGINE) && before.state !== "down";
-      if ([SILENT, GONE].includes(after.message) || lostEngine) {
+      if ([SILENT, GONE, HOST_GONE].includes(after.message) || lostEngine) {
         this.#lossesMs.set(nodeId, [...(this.#lossesMs.get(nodeId) ?? []), nowMs]);
       }
     }
@@ -128,6 +130,13 @@ export class NodeChecks {
     if (isolatedMs > 0 && isolatedMs < patienceMs && heardMs > isolatedSinceMs - CLOSED_WITHIN_MS) {
       this.#note(`${name} is down ${isolatedMs} ms into an isolation`);
     }
+  }
+
+  /** A daemon that only restarts must have the whole session limit. */
+  #hostWentAway(node: ActualNodeState): void {
+    const windowMs = SILENCE_LIMIT_MS + GUARD_MAX_MS + this.#facts.heldUpMs(CLOSED_LIMIT_MS);
+    if (!this.#reach.wasMissed(node, windowMs))
+      this.#note(`${node.worker.name} is down, although its host answers every probe`);
   }
 
   #cameBack({ worker: { name, nodeId }, helloMs, engineSinceMs }: ActualNodeState): void {

@@ -147,3 +147,69 @@ test("the tasks of a lost node have new nodes as soon as it is down, however slo
     "w2",
   ]);
 });
+
+/** Ends the daemon of the last host, whose kernel goes on answering. */
+async function stopDaemon(cluster: SimCluster, forMs: number) {
+  const worker = cluster.workers.at(-1)!;
+  worker.kill();
+  expect(await downAfterMs(cluster, worker.name, forMs)).toBe(Infinity);
+  return worker;
+}
+
+test.each([
+  [3, 300, 1_650],
+  [2, 1_900, 3_150],
+])(
+  "one of %i hosts that disappears after its daemon is down as soon as after a crash",
+  async (hosts, leastMs, mostMs) => {
+    for (const afterMs of [50, 1_200, 5_000, 5_300, 5_600, 5_900]) {
+      const cluster = await start(hosts);
+      const { name } = await stopDaemon(cluster, afterMs);
+      cutHost(cluster, name);
+      expectBetween(await downAfterMs(cluster, name), leastMs, mostMs);
+    }
+  },
+);
+
+test("a raised silence limit also applies to a host that disappears after its daemon", async () => {
+  const cluster = await start();
+  const { spec, version } = cluster.view.cluster()!;
+  const raised = { ...spec, Dispatcher: { SilenceLimit: 10e9 } };
+  await cluster.change({ kind: "update-cluster", expectedVersion: version, spec: raised });
+  await stopDaemon(cluster, 2_000);
+  cutHost(cluster, "w3");
+  expectBetween(await downAfterMs(cluster, "w3"), 8_900, 10_150);
+});
+
+test.each([
+  ["all witnesses reach its host", []],
+  ["a witness has lost its way to the host", ["w2"]],
+])("a restart of the daemon moves no task while %s", async (_while, cutOff) => {
+  const cluster = await start();
+  await createWeb(cluster, 6, []);
+  const placement = () => cluster.view.tasks().map(({ id, desired }) => [id, desired]);
+  const before = placement();
+  for (const witness of cutOff) cluster.network.link(witness, "w3").state = "cut";
+  (await stopDaemon(cluster, 28_000)).start();
+  await cluster.clock.advance(2_000);
+  expect(stateOf(cluster, "w3")).toBe("ready");
+  expect(placement()).toEqual(before);
+});
+
+test("a stopped daemon behind a firewall that drops probes has the whole session limit", async () => {
+  const cluster = await start(2);
+  cluster.workers[0]!.probeLoss = "results";
+  cluster.elect(0);
+  await cluster.clock.advance(5_000);
+  cluster.workers[0]!.probeLoss = "none";
+  await stopDaemon(cluster, 50);
+  cutHost(cluster, "w2");
+  expectBetween(await downAfterMs(cluster, "w2"), 29_000, 31_000);
+});
+
+test("a daemon that restarts does not delay the loss of another host", async () => {
+  const cluster = await start();
+  await stopDaemon(cluster, 2_000);
+  cutHost(cluster, "w2");
+  expectBetween(await downAfterMs(cluster, "w2"), 2_500, 3_150);
+});

@@ -17,6 +17,7 @@ import type { NodeState } from "../../../../shared/model/node.js";
 import { type ContactSummary, MassFailureGuard } from "./mass-failure-guard.js";
 import {
   type Contact,
+  type Departure,
   type LivenessStatus,
   NodeLiveness,
   silenceLimitMs,
@@ -127,6 +128,11 @@ export class Liveness {
     return [...this.#nodes].filter(([, { evidence }]) => evidence).map(([nodeId]) => nodeId);
   }
 
+  /** The node's daemon has ended its session, and nothing suggests that the host is gone. */
+  isRestarting(nodeId: NodeId): boolean {
+    return this.#nodes.get(nodeId)?.isRestarting === true;
+  }
+
   contactOf(nodeId: NodeId, nowMs: number): Contact {
     return this.#nodes.get(nodeId)?.contact(this.#clock.at(nowMs)) ?? "not-expected";
   }
@@ -147,9 +153,9 @@ export class Liveness {
       evidence?.leaderIsolated(this.#clock.at(nowMs));
   }
 
-  /** The node left the cluster. */
-  nodeLeft(nodeId: NodeId): void {
-    this.#nodes.get(nodeId)?.nodeLeft();
+  /** The node is down from now on, by its own report. */
+  departed(nodeId: NodeId, departure: Departure): void {
+    this.#nodes.get(nodeId)?.departed(departure);
   }
 
   /**

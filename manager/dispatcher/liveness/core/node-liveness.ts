@@ -40,7 +40,14 @@ const DISCONNECTED: LivenessStatus = {
   message: "the agent ended its session",
 };
 const NO_SESSION: LivenessStatus = { state: "down", message: "the agent has no session" };
-const LEFT: LivenessStatus = { state: "down", message: "the node left the cluster" };
+const HOST_GONE: LivenessStatus = { state: "down", message: "the host no longer answers" };
+const DEPARTURES = {
+  left: { state: "down", message: "the node left the cluster" },
+  "shuts-down": { state: "down", message: "the host shuts down" },
+} satisfies Record<string, LivenessStatus>;
+
+/** Why a node reports that it will be gone. */
+export type Departure = keyof typeof DEPARTURES;
 
 interface Hold {
   readonly untilMs: number;
@@ -115,6 +122,11 @@ export class NodeLiveness {
   /** Was ready in an earlier term, and has not connected in this one. */
   get isAwaited(): boolean {
     return this.#phase.kind === "awaited";
+  }
+
+  /** Its daemon has ended the session, and nothing suggests that the host is gone. */
+  get isRestarting(): boolean {
+    return this.#phase.kind === "closed" && this.#evidence?.isUnanswered !== true;
   }
 
   /** Set while the node is suspected: witnesses are asked about it. */
@@ -213,10 +225,9 @@ export class NodeLiveness {
       this.#phase = { kind: "closed", sinceMs: this.#phase.lastMessageMs };
   }
 
-  /** The node left the cluster. */
-  nodeLeft(): void {
+  departed(departure: Departure): void {
     this.#phase = { kind: "down" };
-    this.#status = LEFT;
+    this.#status = DEPARTURES[departure];
   }
 
   contact(atMs: number): Contact {
@@ -259,6 +270,8 @@ export class NodeLiveness {
       case "closed":
         if (atMs - phase.sinceMs >= this.#limits().closedMs)
           return this.#timeOut(NO_SESSION, phase.sinceMs, atMs);
+        if (down === "allow" && this.#evidence?.isHostGone(atMs, this.#limits()) === true)
+          return this.#timeOut(HOST_GONE, phase.sinceMs, atMs);
         if (atMs - phase.sinceMs < DISCONNECTED_AFTER_MS) return undefined;
         return this.#status?.state === "disconnected" ? undefined : DISCONNECTED;
       case "absent":
@@ -270,10 +283,11 @@ export class NodeLiveness {
     }
   }
 
-  /** Witnesses only extend the session limit, so they are not asked long before its end. */
   #isOverdue(atMs: number): boolean {
     const phase = this.#phase;
-    if (phase.kind === "closed" || phase.kind === "absent")
+    if (phase.kind === "closed") return atMs - phase.sinceMs >= SUSPECTED_AFTER_MS;
+    // Witnesses only extend the limit of an absent node, so they are not asked long before its end.
+    if (phase.kind === "absent")
       return atMs - phase.sinceMs >= this.#limits().closedMs - SILENCE_LIMIT_MS;
     if (phase.kind === "down") return false;
     return atMs - phase.lastMessageMs >= SUSPECTED_AFTER_MS && this.contact(atMs) !== "fresh";

@@ -6,9 +6,15 @@
  * a worker only if it has reached that worker before. Every node must be able to reach the managers.
  */
 import type { NodeId } from "../../../../shared/model/ids.js";
-import type { LivenessLimits } from "../../../../shared/model/liveness-limits.js";
+import { type LivenessLimits, SILENCE_LIMIT_MS } from "../../../../shared/model/liveness-limits.js";
 import type { NodeRole } from "../../../../shared/model/node.js";
-import type { Probe, ProbeResult, Reach } from "../../../../shared/model/probe.js";
+import {
+  type Probe,
+  PROBE_ATTEMPTS,
+  PROBE_INTERVAL_MS,
+  type ProbeResult,
+  type Reach,
+} from "../../../../shared/model/probe.js";
 
 /** Managers come first: five include a member of every majority of up to nine. */
 const WITNESSES_MAX = 5;
@@ -25,8 +31,11 @@ const RETRY_MS = 60_000;
 /** The same for one that did: firewalls change. */
 const REFRESH_MS = 300_000;
 
-/** `host-only`: the host answers, but its daemon hangs or has stopped, or UDP is blocked. */
-export type Verdict = "reachable" | "host-only" | "unreachable";
+/**
+ * `host-only`: the host answers, but its daemon hangs or has stopped, or UDP is blocked.
+ * `unanswered`: no witness has reached the host, but too few have reported that for `unreachable`.
+ */
+export type Verdict = "reachable" | "host-only" | "unanswered" | "unreachable";
 
 export interface ProbedNode {
   readonly nodeId: NodeId;
@@ -180,11 +189,12 @@ function verdictOf({ answers, node }: Round, baseline: Baseline): Verdict | unde
   const all = [...answers.values()];
   if (all.some((reach) => reach?.daemonAnswers)) return "reachable";
   if (all.some((reach) => reach?.hostAnswers)) return "host-only";
-  if (all.includes(undefined)) return undefined;
-  const counted = [...answers.keys()].filter(
-    (witness) => node.role === "manager" || baseline.get(witness)?.isReached === true,
+  const counted = [...answers].filter(
+    ([witness, reach]) =>
+      reach !== undefined && (node.role === "manager" || baseline.get(witness)?.isReached === true),
   );
-  return counted.length >= WITNESSES_MIN ? "unreachable" : undefined;
+  if (counted.length === 0) return undefined;
+  return counted.length >= WITNESSES_MIN && !all.includes(undefined) ? "unreachable" : "unanswered";
 }
 
 /** Three rounds of probes, and enough for an agent to reconnect. */
@@ -194,18 +204,36 @@ const VALID_MS = 3_000;
  * reachable one is given up in the end.
  */
 const REACHABLE_LIMITS = 10;
+/** A host may have been gone for this long when the first probe of it fails. */
+const UNNOTICED_MS = ROUND_MS + PROBE_ATTEMPTS * PROBE_INTERVAL_MS;
 
 /** What is known about a node since its last message: whether the fault is the node's or the path's. */
 export class SilenceEvidence {
   #verdict: Verdict | undefined;
   #reachedMs = Number.NEGATIVE_INFINITY;
   #leaderIsolatedMs = Number.NEGATIVE_INFINITY;
+  /** When the first probe failed, if none has succeeded since. */
+  #unansweredMs: number | undefined;
 
   get isUnreachable(): boolean {
     return this.#verdict === "unreachable";
   }
 
+  get isUnanswered(): boolean {
+    return this.#unansweredMs !== undefined;
+  }
+
+  /** Whether a host without a session has missed probes for as long as another may miss heartbeats. */
+  isHostGone(atMs: number, { silenceMs }: LivenessLimits): boolean {
+    if (this.isUnreachable && silenceMs <= SILENCE_LIMIT_MS) return true;
+    // The other witnesses get at least one more round.
+    return atMs - (this.#unansweredMs ?? atMs) >= Math.max(ROUND_MS, silenceMs - UNNOTICED_MS);
+  }
+
   probed(verdict: Verdict, atMs: number): void {
+    const hostAnswers = verdict === "reachable" || verdict === "host-only";
+    this.#unansweredMs = hostAnswers ? undefined : (this.#unansweredMs ?? atMs);
+    if (verdict === "unanswered") return;
     this.#verdict = verdict;
     if (verdict === "reachable") this.#reachedMs = atMs;
     if (verdict === "unreachable") this.#reachedMs = Number.NEGATIVE_INFINITY;
@@ -213,7 +241,8 @@ export class SilenceEvidence {
 
   /** All other nodes are silent. That says nothing about a host that the leader's host reaches. */
   leaderIsolated(atMs: number): void {
-    this.#leaderIsolatedMs = this.#verdict === "host-only" ? Number.NEGATIVE_INFINITY : atMs;
+    const hostAnswers = this.#verdict === "host-only" && !this.isUnanswered;
+    this.#leaderIsolatedMs = hostAnswers ? Number.NEGATIVE_INFINITY : atMs;
   }
 
   /** Why the node stays up although it is silent; undefined if there is no reason. */
