@@ -2,22 +2,18 @@
  * `skep volume move VOLUME --to NODE`: copies a volume to another node, where its tasks start from
  * then on. The original is removed once the copy was read back and compared.
  */
-import { createHash } from "node:crypto";
-import { Readable } from "node:stream";
-
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
-import { TarReader } from "../../../shared/tar/tar-reader.js";
-import { VOLUME_ARCHIVE_TYPE } from "../../../shared/tar/volume-archive.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
-import type { Client, Query } from "../../daemon/client.js";
+import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError, UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { type FlagSet, text } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { humanSize } from "../../output/human.js";
+import { copyVolume, removeOriginal } from "./copy-volume.js";
 import { untilUnused, whileStopped } from "./stop-services.js";
 import { NODE_FLAG, volumePath } from "./volume-path.js";
 
@@ -102,25 +98,9 @@ async function findMove(
 
 /** @returns the size of its files */
 async function moveVolume(client: Client, { volume, target }: Move): Promise<number> {
-  const path = volumePath(volume.Name);
-  const read = async (query: Query): Promise<AsyncIterable<Buffer>> =>
-    (await client.download(`${path}/content`, query)).content;
-  const original = { node: volume.NodeID, unused: true };
-  const copy = { node: target.id };
-  const content = Readable.from(await read(original), { objectMode: false });
-  const archive = { type: VOLUME_ARCHIVE_TYPE, content };
-  await client.upload(`${path}/content`, archive, {
-    ...copy,
-    slot: volume.Slot,
-    restoredAt: volume.RestoredAt,
-  });
+  await copyVolume(client, volume, target.id);
   try {
-    // The original is read again, because it may have changed since.
-    const digests = await Promise.all([original, copy].map((query) => read(query).then(digestOf)));
-    if (digests[0]?.hash !== digests[1]?.hash)
-      throw new FailedPreconditionError(`the copy of volume ${volume.Name} differs: try again`);
-    await client.call("DELETE", path, { query: { node: volume.NodeID } });
-    return digests[0]?.contentBytes ?? 0;
+    return await removeOriginal(client, volume, target.id);
   } catch (error) {
     const isRefused = error instanceof FailedPreconditionError || isRefusal(error);
     // Without an answer, the original may be gone: the copy must stay.
@@ -130,43 +110,12 @@ async function moveVolume(client: Client, { volume, target }: Move): Promise<num
         { cause: error },
       );
     }
-    await client.call("DELETE", path, { query: copy });
+    await client.call("DELETE", volumePath(volume.Name), { query: { node: target.id } });
     throw error;
   }
 }
 
+/** An original that is not found was removed by another move, which has relied on this copy. */
 function isRefusal(error: unknown): boolean {
-  return error instanceof DaemonResponseError && error.httpStatus < 500;
-}
-
-interface ArchiveDigest {
-  readonly hash: string;
-  /** The size of all files. */
-  readonly contentBytes: number;
-}
-
-/**
- * A digest of a volume's archive, to compare the volumes of two nodes. It covers names, content,
- * types, owners, permissions, links and extended attributes, but not how they are encoded, which
- * differs between releases of the engine.
- * @throws InvalidArgumentError, and what `archive` throws
- */
-export async function digestOf(archive: AsyncIterable<Uint8Array>): Promise<ArchiveDigest> {
-  const hash = createHash("sha256");
-  let contentBytes = 0;
-  const reader = new TarReader({
-    entry: ({ name, type, mode, uid, gid, size, link, attributes }) => {
-      const extended = Object.entries(attributes).filter(([key]) =>
-        key.startsWith("SCHILY.xattr."),
-      );
-      hash.update(JSON.stringify([name, type, mode, uid, gid, size, link, extended.sort()]));
-    },
-    content: (bytes) => {
-      hash.update(bytes);
-      contentBytes += bytes.length;
-    },
-  });
-  for await (const chunk of archive) reader.write(chunk);
-  reader.end();
-  return { hash: hash.digest("hex"), contentBytes };
+  return error instanceof DaemonResponseError && error.httpStatus < 500 && error.httpStatus !== 404;
 }
