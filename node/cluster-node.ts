@@ -184,7 +184,7 @@ export class ClusterNode {
 
   /** Must follow `close`, so that no session makes the node ready again, and another manager leads. */
   async reportShutdown(): Promise<void> {
-    if (!this.isLocked) await this.#client.reportDeparture("shuts down");
+    if (!this.isLocked) await this.#client.reportShutdown();
   }
 
   /**
@@ -207,7 +207,7 @@ export class ClusterNode {
       throw new EngineUnavailableError("the tasks in this host's former engine cannot be stopped");
     await this.#worker?.leave(manner, signal);
     const mustReport = this.manager === undefined && !this.isLocked && manner !== "removed";
-    if (mustReport) await this.#client.reportDeparture("leaves");
+    if (mustReport) await this.#client.reportLeave();
     await this.close();
     await removeClusterState(this.#options.dataDir);
   }

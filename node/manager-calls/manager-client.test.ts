@@ -6,7 +6,7 @@ import { NoLeaderError } from "../../shared/errors/cluster-error.js";
 import { silentLogger as logger } from "../../shared/ports/logger.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
-import { LEAVE } from "../../shared/rpc/dispatcher-rpc.js";
+import { LEAVE, SHUT_DOWN } from "../../shared/rpc/dispatcher-rpc.js";
 import { RpcServer } from "../../shared/rpc/rpc-server.js";
 import { testCluster } from "../../test/identities.js";
 import type { NodeIdentity } from "../identity/identity.js";
@@ -46,6 +46,31 @@ test("a node's second call reaches a manager that always needs 7 s", async () =>
   const call = (): Promise<unknown> => client.call((manager) => manager.call(LEAVE, {}));
   await expect(call()).rejects.toThrow("no answer within 5000 ms");
   await expect(call()).resolves.toEqual({});
+});
+
+test.each([
+  ["is repeated until a manager leads", 1, 2],
+  ["is given up after 2 s", 100, 3],
+])("the report of a shutdown %s", async (_what, refusals, expectedCalls) => {
+  const { identity } = await (await testCluster()).certify("manager");
+  const server = new RpcServer({ identity, clock: systemClock, logger });
+  onTestFinished(() => server.close());
+  let [calls, nowMs] = [0, 0];
+  server.unary(SHUT_DOWN, () =>
+    ++calls > refusals ? Promise.resolve({}) : Promise.reject(new NoLeaderError("no leader")),
+  );
+  const port = await server.listen({ host: "127.0.0.1", port: 0 });
+  // No call times out on this clock, and each pause takes a second.
+  const clock = Object.assign(new ManualClock(), {
+    nowMs: () => nowMs,
+    sleep: () => Promise.resolve(void (nowMs += 1_000)),
+  });
+  await new ManagerClient({
+    ...{ identity: identity as NodeIdentity, clock, logger, callTimeout: managerCallTimeout() },
+    addresses: () => [`127.0.0.1:${port}`],
+    localManager: () => undefined,
+  }).reportShutdown();
+  expect(calls).toBe(expectedCalls);
 });
 
 test("a follower's first call reaches a leader that always needs 7 s", async () => {

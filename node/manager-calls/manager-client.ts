@@ -23,6 +23,8 @@ export interface ManagerClientOptions {
 
 /** Each manager gets this time: an unresponsive one must not delay leaving. */
 const LEAVE_TIMEOUT_MS = 2_000;
+/** A leader that shuts down has only just handed over, and the next one takes no calls at first. */
+const SHUTDOWN_REPORT = { forMs: 2_000, everyMs: 200 };
 
 export class ManagerClient {
   readonly #options: ManagerClientOptions;
@@ -68,15 +70,32 @@ export class ManagerClient {
    * Reports the departure, so that the node is marked down at once. If that fails, the heartbeat
    * timeout has the same effect.
    */
-  async reportDeparture(departure: "leaves" | "shuts down"): Promise<void> {
-    const method = departure === "leaves" ? LEAVE : SHUT_DOWN;
+  async reportLeave(): Promise<void> {
     try {
-      await this.call((client) => client.call(method, {}, { timeoutMs: LEAVE_TIMEOUT_MS }));
+      await this.call((client) => client.call(LEAVE, {}, { timeoutMs: LEAVE_TIMEOUT_MS }));
     } catch (error) {
       this.#options.logger.warn(
         { error },
-        `failed to report to the managers that this node ${departure}`,
+        "failed to report to the managers that this node leaves",
       );
+    }
+  }
+
+  /** The node is then down at once. If the report fails, probes find that the host is gone. */
+  async reportShutdown(): Promise<void> {
+    const { clock, logger } = this.#options;
+    const endMs = clock.nowMs() + SHUTDOWN_REPORT.forMs;
+    for (;;) {
+      try {
+        await this.call((client) => client.call(SHUT_DOWN, {}, { timeoutMs: LEAVE_TIMEOUT_MS }));
+        return;
+      } catch (error) {
+        if (clock.nowMs() >= endMs) {
+          logger.warn({ error }, "failed to report to the managers that this host shuts down");
+          return;
+        }
+      }
+      await clock.sleep(SHUTDOWN_REPORT.everyMs, new AbortController().signal);
     }
   }
 }
