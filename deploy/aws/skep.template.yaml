@@ -33,7 +33,7 @@ Parameters:
     Description: Instance type of the three managers
   WorkerType:
     Type: String
-    Default: t3.medium
+    Default: t3.small
     Description: Instance type of the workers
   Workers:
     Type: Number
@@ -43,8 +43,15 @@ Parameters:
   MaxWorkers:
     Type: Number
     Default: 6
-    Description: Limit for scaling; greater than Workers, as updates start new hosts first
+    Description: Limit for scaling; if it is above Workers, updates start new hosts first
     MinValue: 2
+  Zones:
+    Type: String
+    Default: "3"
+    AllowedValues:
+      - "2"
+      - "3"
+    Description: Number of availability zones; 2 in a region that has no more, such as us-west-1
   ListenerPort:
     Type: Number
     Default: 80
@@ -63,10 +70,12 @@ Parameters:
     Description: "ARN of an ACM certificate, for TLS; empty: plain TCP"
   EncryptedNetworks:
     Type: String
-    Default: no
+    Default: "no"
     AllowedValues:
-      - yes
-      - no
+      - "yes"
+      - "no"
+      - "true"
+      - "false"
     Description: Whether hosts may exchange IPsec packets, for networks with --opt encrypted
   RestoreBucket:
     Type: String
@@ -179,7 +188,18 @@ Resources:
       AvailabilityZone:
         Fn::Select:
           - 2
-          - Fn::GetAZs: ""
+          - Fn::If:
+              - HasTwoZones
+              - - Fn::Select:
+                    - 0
+                    - Fn::GetAZs: ""
+                - Fn::Select:
+                    - 1
+                    - Fn::GetAZs: ""
+                - Fn::Select:
+                    - 0
+                    - Fn::GetAZs: ""
+              - Fn::GetAZs: ""
       CidrBlock: 10.0.128.0/18
       MapPublicIpOnLaunch: true
       Tags:
@@ -425,7 +445,7 @@ Resources:
                         - Backups9A29A52D
                         - Arn
                     - /*
-        Version: 2012-10-17
+        Version: "2012-10-17"
   LoadBalancer:
     Type: AWS::ElasticLoadBalancingV2::LoadBalancer
     Properties:
@@ -438,23 +458,38 @@ Resources:
             - Clients67031123
             - GroupId
       Subnets:
-        - Ref: VpcPublicSubnet1Subnet5C2D37C4
-        - Ref: VpcPublicSubnet2Subnet691E08A3
-        - Ref: VpcPublicSubnet3SubnetBE12F0B6
+        Fn::If:
+          - HasTwoZones
+          - - Ref: VpcPublicSubnet1Subnet5C2D37C4
+            - Ref: VpcPublicSubnet2Subnet691E08A3
+          - - Ref: VpcPublicSubnet1Subnet5C2D37C4
+            - Ref: VpcPublicSubnet2Subnet691E08A3
+            - Ref: VpcPublicSubnet3SubnetBE12F0B6
       Type: network
     DependsOn:
-      - VpcIGWD7BA715C
+      - VpcPublicSubnet1DefaultRoute3DA9E72A
+      - VpcPublicSubnet1RouteTableAssociation97140677
+      - VpcPublicSubnet2DefaultRoute97F91067
+      - VpcPublicSubnet2RouteTableAssociationDD5762D8
+      - VpcPublicSubnet3DefaultRoute4697774F
+      - VpcPublicSubnet3RouteTableAssociation1F1EDF02
   PublishedHosts:
     Type: AWS::ElasticLoadBalancingV2::TargetGroup
     Properties:
+      HealthCheckIntervalSeconds: 5
       HealthCheckProtocol: TCP
+      HealthCheckTimeoutSeconds: 4
+      HealthyThresholdCount: 2
       Port:
         Ref: PublishedPort
       Protocol: TCP
       TargetGroupAttributes:
         - Key: deregistration_delay.timeout_seconds
           Value: "30"
+        - Key: preserve_client_ip.enabled
+          Value: "false"
       TargetType: instance
+      UnhealthyThresholdCount: 2
       VpcId:
         Ref: Vpc8378EB38
   Listener:
@@ -479,6 +514,11 @@ Resources:
           - CertificateGiven
           - TLS
           - TCP
+      SslPolicy:
+        Fn::If:
+          - CertificateGiven
+          - ELBSecurityPolicy-TLS13-1-2-Res-2021-06
+          - Ref: AWS::NoValue
   ManagerRole08FB5B64:
     Type: AWS::IAM::Role
     Properties:
@@ -488,7 +528,7 @@ Resources:
             Effect: Allow
             Principal:
               Service: ec2.amazonaws.com
-        Version: 2012-10-17
+        Version: "2012-10-17"
       Policies:
         - PolicyDocument:
             Statement:
@@ -542,20 +582,34 @@ Resources:
                   - ecr:GetAuthorizationToken
                 Effect: Allow
                 Resource: "*"
-              - Action: autoscaling:CompleteLifecycleAction
+              - Action:
+                  - autoscaling:CompleteLifecycleAction
+                  - autoscaling:RecordLifecycleActionHeartbeat
+                  - autoscaling:SetInstanceHealth
                 Effect: Allow
                 Resource:
-                  Fn::Join:
-                    - ""
-                    - - "arn:"
-                      - Ref: AWS::Partition
-                      - ":autoscaling:"
-                      - Ref: AWS::Region
-                      - ":"
-                      - Ref: AWS::AccountId
-                      - :autoScalingGroup:*:autoScalingGroupName/
-                      - Ref: AWS::StackName
-                      - -*
+                  - Fn::Join:
+                      - ""
+                      - - "arn:"
+                        - Ref: AWS::Partition
+                        - ":autoscaling:"
+                        - Ref: AWS::Region
+                        - ":"
+                        - Ref: AWS::AccountId
+                        - :autoScalingGroup:*:autoScalingGroupName/
+                        - Ref: AWS::StackName
+                        - -managers
+                  - Fn::Join:
+                      - ""
+                      - - "arn:"
+                        - Ref: AWS::Partition
+                        - ":autoscaling:"
+                        - Ref: AWS::Region
+                        - ":"
+                        - Ref: AWS::AccountId
+                        - :autoScalingGroup:*:autoScalingGroupName/
+                        - Ref: AWS::StackName
+                        - -workers
               - Action:
                   - ecr:BatchCheckLayerAvailability
                   - ecr:BatchGetImage
@@ -582,6 +636,13 @@ Resources:
                         - Ref: PackageBucket
                         - /
                         - Ref: PackageKey
+                  - Fn::Join:
+                      - ""
+                      - - "arn:"
+                        - Ref: AWS::Partition
+                        - ":s3:::"
+                        - Ref: PackageBucket
+                        - /*.deb
                   - Fn::If:
                       - RestoreBucketGiven
                       - Fn::Join:
@@ -610,7 +671,7 @@ Resources:
                   Fn::GetAtt:
                     - Backups9A29A52D
                     - Arn
-            Version: 2012-10-17
+            Version: "2012-10-17"
           PolicyName: Skep
   ManagerGroupProfile41868028:
     Type: AWS::IAM::InstanceProfile
@@ -686,8 +747,6 @@ Resources:
                       restore-bucket: "${RestoreBucket}"
                       auto-scaling-groups: [${AutoScalingGroups}]
                       ecr-registries: [${EcrRegistries}]
-                      stack: "${Stack}"
-                      stack-resource: "${StackResource}"
 
                   - path: /etc/skep/skepd.yaml
                     content: |
@@ -698,7 +757,7 @@ Resources:
                   - path: /etc/systemd/system/skep-aws.service
                     content: |
                       [Unit]
-                      Description=Skep on EC2: drains hosts before their termination, renews ECR logins, backs up
+                      Description=Skep on EC2: drains and replaces hosts, renews ECR logins, backs up
                       After=skepd.service
                       # An upgrade of the package restarts both.
                       PartOf=skepd.service
@@ -729,6 +788,9 @@ Resources:
                         dpkg --install agent.deb
                       fi
 
+                      # cloud-init goes on after a package has failed to install.
+                      systemctl start docker
+
                       aws s3 cp --region "$(cloud-init query region)" "$package" skep.deb
                       echo "$checksum  skep.deb" | sha256sum --check
                       # Managers find the node of an instance by this name.
@@ -737,8 +799,53 @@ Resources:
                       if [ "$role" = manager ]; then systemctl enable --now skep-aws; fi
                       skep-aws ready --role "$role"
 
+                  # This uses the command line of AWS, because skep-aws may be missing, or of an earlier release.
+                  - path: /usr/local/sbin/report-launch
+                    permissions: "0755"
+                    content: |
+                      #!/bin/sh
+                      # report-launch GROUP STACK RESOURCE COMMAND...
+                      # Runs the command, and reports its result to the launch hook of the group and to the stack.
+                      set -u
+                      group=$1 stack=$2 resource=$3
+                      shift 3
+                      region=$(cloud-init query region) instance=$(cloud-init query instance_id)
+
+                      complete_launch() {
+                        [ -z "$group" ] || aws autoscaling complete-lifecycle-action --region "$region" \
+                          --auto-scaling-group-name "$group" --lifecycle-hook-name launch \
+                          --instance-id "$instance" --lifecycle-action-result "$1"
+                      }
+
+                      signal_stack() {
+                        [ -n "$stack" ] || return 0
+                        error=$(aws cloudformation signal-resource --region "$region" --stack-name "$stack" \
+                          --logical-resource-id "$resource" --unique-id "$instance" --status "$1" 2>&1) && return
+                        # The group has started this host by itself, and the stack waits for nothing.
+                        case $error in *"cannot be signaled"*) return 0 ;; esac
+                        echo "$error" >&2
+                        return 1
+                      }
+
+                      if "$@" && complete_launch CONTINUE; then
+                        signal_stack SUCCESS
+                      else
+                        # The signal is first, because the other call ends this instance.
+                        signal_stack FAILURE
+                        complete_launch ABANDON
+                        exit 1
+                      fi
+
                 runcmd:
-                  - [/usr/local/sbin/install-skep, "${Role}", "${Package}", "${PackageSha256}", "${SessionAgent}"]
+                  - - /usr/local/sbin/report-launch
+                    - "${LaunchGroup}"
+                    - "${Stack}"
+                    - "${StackResource}"
+                    - /usr/local/sbin/install-skep
+                    - "${Role}"
+                    - "${Package}"
+                    - "${PackageSha256}"
+                    - "${SessionAgent}"
               - Generation:
                   Ref: Generation
                 Package:
@@ -765,14 +872,14 @@ Resources:
                     - - Ref: AWS::AccountId
                       - .dkr.ecr.
                       - Ref: AWS::Region
-                      - .
+                      - "."
                       - Ref: AWS::URLSuffix
                 SessionAgent:
                   Fn::Join:
                     - ""
                     - - https://s3.
                       - Ref: AWS::Region
-                      - .
+                      - "."
                       - Ref: AWS::URLSuffix
                       - /amazon-ssm-
                       - Ref: AWS::Region
@@ -796,10 +903,15 @@ Resources:
                       - /backup-key
                 BackupBucket:
                   Ref: Backups9A29A52D
-                Role: manager
                 Stack:
                   Ref: AWS::StackName
                 StackResource: Managers
+                Role: manager
+                LaunchGroup:
+                  Fn::Join:
+                    - ""
+                    - - Ref: AWS::StackName
+                      - -managers
   Managers:
     Type: AWS::AutoScaling::AutoScalingGroup
     Properties:
@@ -808,6 +920,9 @@ Resources:
           - ""
           - - Ref: AWS::StackName
             - -managers
+      InstanceLifecyclePolicy:
+        RetentionTriggers:
+          TerminateHookAbandon: retain
       LaunchTemplate:
         LaunchTemplateId:
           Ref: ManagerGroupTemplateAC468ABB
@@ -816,6 +931,10 @@ Resources:
             - ManagerGroupTemplateAC468ABB
             - LatestVersionNumber
       LifecycleHookSpecificationList:
+        - DefaultResult: ABANDON
+          HeartbeatTimeout: 1200
+          LifecycleHookName: launch
+          LifecycleTransition: autoscaling:EC2_INSTANCE_LAUNCHING
         - DefaultResult: CONTINUE
           HeartbeatTimeout: 900
           LifecycleHookName: drain
@@ -825,9 +944,13 @@ Resources:
       TargetGroupARNs:
         - Ref: PublishedHosts
       VPCZoneIdentifier:
-        - Ref: VpcPublicSubnet1Subnet5C2D37C4
-        - Ref: VpcPublicSubnet2Subnet691E08A3
-        - Ref: VpcPublicSubnet3SubnetBE12F0B6
+        Fn::If:
+          - HasTwoZones
+          - - Ref: VpcPublicSubnet1Subnet5C2D37C4
+            - Ref: VpcPublicSubnet2Subnet691E08A3
+          - - Ref: VpcPublicSubnet1Subnet5C2D37C4
+            - Ref: VpcPublicSubnet2Subnet691E08A3
+            - Ref: VpcPublicSubnet3SubnetBE12F0B6
     DependsOn:
       - VpcPublicSubnet1DefaultRoute3DA9E72A
       - VpcPublicSubnet1RouteTableAssociation97140677
@@ -859,7 +982,7 @@ Resources:
             Effect: Allow
             Principal:
               Service: ec2.amazonaws.com
-        Version: 2012-10-17
+        Version: "2012-10-17"
       Policies:
         - PolicyDocument:
             Statement:
@@ -878,14 +1001,35 @@ Resources:
               - Action: s3:GetObject
                 Effect: Allow
                 Resource:
+                  - Fn::Join:
+                      - ""
+                      - - "arn:"
+                        - Ref: AWS::Partition
+                        - ":s3:::"
+                        - Ref: PackageBucket
+                        - /
+                        - Ref: PackageKey
+                  - Fn::Join:
+                      - ""
+                      - - "arn:"
+                        - Ref: AWS::Partition
+                        - ":s3:::"
+                        - Ref: PackageBucket
+                        - /*.deb
+              - Action: autoscaling:CompleteLifecycleAction
+                Effect: Allow
+                Resource:
                   Fn::Join:
                     - ""
                     - - "arn:"
                       - Ref: AWS::Partition
-                      - ":s3:::"
-                      - Ref: PackageBucket
-                      - /
-                      - Ref: PackageKey
+                      - ":autoscaling:"
+                      - Ref: AWS::Region
+                      - ":"
+                      - Ref: AWS::AccountId
+                      - :autoScalingGroup:*:autoScalingGroupName/
+                      - Ref: AWS::StackName
+                      - -workers
               - Action: ssm:GetParameter
                 Effect: Allow
                 Resource:
@@ -906,7 +1050,7 @@ Resources:
                               - /
                               - Ref: AWS::StackId
                       - /worker
-            Version: 2012-10-17
+            Version: "2012-10-17"
           PolicyName: Skep
   WorkerGroupProfile94A92E7D:
     Type: AWS::IAM::InstanceProfile
@@ -979,8 +1123,6 @@ Resources:
                       restore-bucket: "${RestoreBucket}"
                       auto-scaling-groups: [${AutoScalingGroups}]
                       ecr-registries: [${EcrRegistries}]
-                      stack: "${Stack}"
-                      stack-resource: "${StackResource}"
 
                   - path: /etc/skep/skepd.yaml
                     content: |
@@ -991,7 +1133,7 @@ Resources:
                   - path: /etc/systemd/system/skep-aws.service
                     content: |
                       [Unit]
-                      Description=Skep on EC2: drains hosts before their termination, renews ECR logins, backs up
+                      Description=Skep on EC2: drains and replaces hosts, renews ECR logins, backs up
                       After=skepd.service
                       # An upgrade of the package restarts both.
                       PartOf=skepd.service
@@ -1022,6 +1164,9 @@ Resources:
                         dpkg --install agent.deb
                       fi
 
+                      # cloud-init goes on after a package has failed to install.
+                      systemctl start docker
+
                       aws s3 cp --region "$(cloud-init query region)" "$package" skep.deb
                       echo "$checksum  skep.deb" | sha256sum --check
                       # Managers find the node of an instance by this name.
@@ -1030,8 +1175,53 @@ Resources:
                       if [ "$role" = manager ]; then systemctl enable --now skep-aws; fi
                       skep-aws ready --role "$role"
 
+                  # This uses the command line of AWS, because skep-aws may be missing, or of an earlier release.
+                  - path: /usr/local/sbin/report-launch
+                    permissions: "0755"
+                    content: |
+                      #!/bin/sh
+                      # report-launch GROUP STACK RESOURCE COMMAND...
+                      # Runs the command, and reports its result to the launch hook of the group and to the stack.
+                      set -u
+                      group=$1 stack=$2 resource=$3
+                      shift 3
+                      region=$(cloud-init query region) instance=$(cloud-init query instance_id)
+
+                      complete_launch() {
+                        [ -z "$group" ] || aws autoscaling complete-lifecycle-action --region "$region" \
+                          --auto-scaling-group-name "$group" --lifecycle-hook-name launch \
+                          --instance-id "$instance" --lifecycle-action-result "$1"
+                      }
+
+                      signal_stack() {
+                        [ -n "$stack" ] || return 0
+                        error=$(aws cloudformation signal-resource --region "$region" --stack-name "$stack" \
+                          --logical-resource-id "$resource" --unique-id "$instance" --status "$1" 2>&1) && return
+                        # The group has started this host by itself, and the stack waits for nothing.
+                        case $error in *"cannot be signaled"*) return 0 ;; esac
+                        echo "$error" >&2
+                        return 1
+                      }
+
+                      if "$@" && complete_launch CONTINUE; then
+                        signal_stack SUCCESS
+                      else
+                        # The signal is first, because the other call ends this instance.
+                        signal_stack FAILURE
+                        complete_launch ABANDON
+                        exit 1
+                      fi
+
                 runcmd:
-                  - [/usr/local/sbin/install-skep, "${Role}", "${Package}", "${PackageSha256}", "${SessionAgent}"]
+                  - - /usr/local/sbin/report-launch
+                    - "${LaunchGroup}"
+                    - "${Stack}"
+                    - "${StackResource}"
+                    - /usr/local/sbin/install-skep
+                    - "${Role}"
+                    - "${Package}"
+                    - "${PackageSha256}"
+                    - "${SessionAgent}"
               - Generation:
                   Ref: Generation
                 Package:
@@ -1058,14 +1248,14 @@ Resources:
                     - - Ref: AWS::AccountId
                       - .dkr.ecr.
                       - Ref: AWS::Region
-                      - .
+                      - "."
                       - Ref: AWS::URLSuffix
                 SessionAgent:
                   Fn::Join:
                     - ""
                     - - https://s3.
                       - Ref: AWS::Region
-                      - .
+                      - "."
                       - Ref: AWS::URLSuffix
                       - /amazon-ssm-
                       - Ref: AWS::Region
@@ -1089,10 +1279,15 @@ Resources:
                       - /backup-key
                 BackupBucket:
                   Ref: Backups9A29A52D
-                Role: worker
                 Stack:
                   Ref: AWS::StackName
                 StackResource: WorkerGroup
+                Role: worker
+                LaunchGroup:
+                  Fn::Join:
+                    - ""
+                    - - Ref: AWS::StackName
+                      - -workers
   WorkerGroup:
     Type: AWS::AutoScaling::AutoScalingGroup
     Properties:
@@ -1101,6 +1296,9 @@ Resources:
           - ""
           - - Ref: AWS::StackName
             - -workers
+      InstanceLifecyclePolicy:
+        RetentionTriggers:
+          TerminateHookAbandon: retain
       LaunchTemplate:
         LaunchTemplateId:
           Ref: WorkerGroupTemplate19E3EA61
@@ -1109,6 +1307,10 @@ Resources:
             - WorkerGroupTemplate19E3EA61
             - LatestVersionNumber
       LifecycleHookSpecificationList:
+        - DefaultResult: ABANDON
+          HeartbeatTimeout: 1200
+          LifecycleHookName: launch
+          LifecycleTransition: autoscaling:EC2_INSTANCE_LAUNCHING
         - DefaultResult: CONTINUE
           HeartbeatTimeout: 900
           LifecycleHookName: drain
@@ -1120,9 +1322,13 @@ Resources:
       TargetGroupARNs:
         - Ref: PublishedHosts
       VPCZoneIdentifier:
-        - Ref: VpcPublicSubnet1Subnet5C2D37C4
-        - Ref: VpcPublicSubnet2Subnet691E08A3
-        - Ref: VpcPublicSubnet3SubnetBE12F0B6
+        Fn::If:
+          - HasTwoZones
+          - - Ref: VpcPublicSubnet1Subnet5C2D37C4
+            - Ref: VpcPublicSubnet2Subnet691E08A3
+          - - Ref: VpcPublicSubnet1Subnet5C2D37C4
+            - Ref: VpcPublicSubnet2Subnet691E08A3
+            - Ref: VpcPublicSubnet3SubnetBE12F0B6
     DependsOn:
       - Managers
       - VpcPublicSubnet1DefaultRoute3DA9E72A
@@ -1140,7 +1346,10 @@ Resources:
       AutoScalingRollingUpdate:
         MaxBatchSize: 1
         MinInstancesInService:
-          Ref: Workers
+          Fn::If:
+            - WorkerGroupIsFull
+            - 0
+            - Ref: Workers
         PauseTime: PT20M
         WaitOnResourceSignals: true
         SuspendProcesses:
@@ -1149,10 +1358,18 @@ Resources:
           - AZRebalance
           - AlarmNotification
 Conditions:
-  AllowsEncryptedNetworks:
+  HasTwoZones:
     Fn::Equals:
-      - Ref: EncryptedNetworks
-      - yes
+      - Ref: Zones
+      - "2"
+  AllowsEncryptedNetworks:
+    Fn::Or:
+      - Fn::Equals:
+          - Ref: EncryptedNetworks
+          - "yes"
+      - Fn::Equals:
+          - Ref: EncryptedNetworks
+          - "true"
   CertificateGiven:
     Fn::Not:
       - Fn::Equals:
@@ -1163,6 +1380,10 @@ Conditions:
       - Fn::Equals:
           - Ref: RestoreBucket
           - ""
+  WorkerGroupIsFull:
+    Fn::Equals:
+      - Ref: Workers
+      - Ref: MaxWorkers
 Outputs:
   BackupBucket:
     Value:

@@ -13,8 +13,6 @@ write_files:
       restore-bucket: "${RestoreBucket}"
       auto-scaling-groups: [${AutoScalingGroups}]
       ecr-registries: [${EcrRegistries}]
-      stack: "${Stack}"
-      stack-resource: "${StackResource}"
 
   - path: /etc/skep/skepd.yaml
     content: |
@@ -25,7 +23,7 @@ write_files:
   - path: /etc/systemd/system/skep-aws.service
     content: |
       [Unit]
-      Description=Skep on EC2: drains hosts before their termination, renews ECR logins, backs up
+      Description=Skep on EC2: drains and replaces hosts, renews ECR logins, backs up
       After=skepd.service
       # An upgrade of the package restarts both.
       PartOf=skepd.service
@@ -56,6 +54,9 @@ write_files:
         dpkg --install agent.deb
       fi
 
+      # cloud-init goes on after a package has failed to install.
+      systemctl start docker
+
       aws s3 cp --region "$(cloud-init query region)" "$package" skep.deb
       echo "$checksum  skep.deb" | sha256sum --check
       # Managers find the node of an instance by this name.
@@ -64,5 +65,50 @@ write_files:
       if [ "$role" = manager ]; then systemctl enable --now skep-aws; fi
       skep-aws ready --role "$role"
 
+  # This uses the command line of AWS, because skep-aws may be missing, or of an earlier release.
+  - path: /usr/local/sbin/report-launch
+    permissions: "0755"
+    content: |
+      #!/bin/sh
+      # report-launch GROUP STACK RESOURCE COMMAND...
+      # Runs the command, and reports its result to the launch hook of the group and to the stack.
+      set -u
+      group=$1 stack=$2 resource=$3
+      shift 3
+      region=$(cloud-init query region) instance=$(cloud-init query instance_id)
+
+      complete_launch() {
+        [ -z "$group" ] || aws autoscaling complete-lifecycle-action --region "$region" \
+          --auto-scaling-group-name "$group" --lifecycle-hook-name launch \
+          --instance-id "$instance" --lifecycle-action-result "$1"
+      }
+
+      signal_stack() {
+        [ -n "$stack" ] || return 0
+        error=$(aws cloudformation signal-resource --region "$region" --stack-name "$stack" \
+          --logical-resource-id "$resource" --unique-id "$instance" --status "$1" 2>&1) && return
+        # The group has started this host by itself, and the stack waits for nothing.
+        case $error in *"cannot be signaled"*) return 0 ;; esac
+        echo "$error" >&2
+        return 1
+      }
+
+      if "$@" && complete_launch CONTINUE; then
+        signal_stack SUCCESS
+      else
+        # The signal is first, because the other call ends this instance.
+        signal_stack FAILURE
+        complete_launch ABANDON
+        exit 1
+      fi
+
 runcmd:
-  - [/usr/local/sbin/install-skep, "${Role}", "${Package}", "${PackageSha256}", "${SessionAgent}"]
+  - - /usr/local/sbin/report-launch
+    - "${LaunchGroup}"
+    - "${Stack}"
+    - "${StackResource}"
+    - /usr/local/sbin/install-skep
+    - "${Role}"
+    - "${Package}"
+    - "${PackageSha256}"
+    - "${SessionAgent}"

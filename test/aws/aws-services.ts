@@ -6,10 +6,10 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 
-const REGION = "eu-test-1";
+export const REGION = "eu-test-1";
 const ROLE = "host-role";
 const SESSION_TOKEN = "session-token";
-const CREDENTIALS = {
+export const CREDENTIALS = {
   AccessKeyId: "AKIDTEST",
   SecretAccessKey: "secret",
   Token: SESSION_TOKEN,
@@ -18,6 +18,12 @@ const CREDENTIALS = {
 const METADATA_TOKEN = "metadata-token";
 const XML = { "content-type": "text/xml" };
 const JSON_TYPE = { "content-type": "application/x-amz-json-1.1" };
+
+/** The hooks of the template, with the state after each result. Any other result ends the instance. */
+const HOOKS: Readonly<Record<string, { waits: string; results: Record<string, string> }>> = {
+  launch: { waits: "Pending:Wait", results: { CONTINUE: "InService" } },
+  drain: { waits: "Terminating:Wait", results: { ABANDON: "Terminating:Retained" } },
+};
 
 interface Reply {
   readonly status?: number;
@@ -38,6 +44,12 @@ export class AwsServices implements AsyncDisposable {
   readonly objects = new Map<string, StoredObject>();
   /** `STACK RESOURCE INSTANCE STATUS` */
   readonly signals: string[] = [];
+  /** `INSTANCE RESULT`, or `INSTANCE HEARTBEAT` */
+  readonly hookCalls: string[] = [];
+  readonly unhealthy = new Set<string>();
+  stackStatus = "CREATE_IN_PROGRESS";
+  /** The region that the metadata service names. Another one is for tests that use only that service. */
+  region = REGION;
   ecrTokens = 0;
   readonly #server = createServer((request, response) => {
     this.#serve(request, response).catch((error: unknown) => {
@@ -76,7 +88,7 @@ export class AwsServices implements AsyncDisposable {
   #replyTo(request: IncomingMessage, body: Buffer): Reply {
     const { pathname } = new URL(request.url ?? "", this.url);
     const [, instanceId = "", path] = /^\/(i-\w+)\/latest\/(.*)$/.exec(pathname) ?? [];
-    if (path !== undefined) return metadataReply(request, instanceId, path);
+    if (path !== undefined) return metadataReply(request, instanceId, this.region, path);
     if (!isSigned(request)) return { status: 403, body: "not signed by the instance's role" };
     const target = request.headers["x-amz-target"];
     if (typeof target === "string")
@@ -113,11 +125,14 @@ export class AwsServices implements AsyncDisposable {
       case "DescribeAutoScalingGroups":
         return xml(operation, this.#describeGroups(request));
       case "CompleteLifecycleAction":
-        // Only the hook of the template may be completed.
-        if (request.get("LifecycleHookName") !== "drain") return { status: 400, body: "no hook" };
-        this.groups.get(request.get("AutoScalingGroupName") ?? "")?.delete(instance);
+      case "RecordLifecycleActionHeartbeat":
+        return this.#callHook(operation, request);
+      case "SetInstanceHealth":
+        if (request.get("HealthStatus") === "Unhealthy") this.unhealthy.add(instance);
         return xml(operation, "");
       case "SignalResource": {
+        if (!this.stackStatus.endsWith("_IN_PROGRESS"))
+          return invalid(`Stack is in ${this.stackStatus} state and cannot be signaled`);
         const fields = ["StackName", "LogicalResourceId", "UniqueId", "Status"];
         this.signals.push(fields.map((field) => request.get(field)).join(" "));
         return xml(operation, "");
@@ -127,19 +142,39 @@ export class AwsServices implements AsyncDisposable {
     }
   }
 
+  #callHook(operation: string, request: URLSearchParams): Reply {
+    const instance = request.get("InstanceId") ?? "";
+    const group = this.groups.get(request.get("AutoScalingGroupName") ?? "");
+    const hook = HOOKS[request.get("LifecycleHookName") ?? ""];
+    if (hook === undefined || group?.get(instance) !== hook.waits)
+      return invalid(`No active Lifecycle Action found with instance ID ${instance}`);
+    const result = request.get("LifecycleActionResult") ?? "HEARTBEAT";
+    const next = { HEARTBEAT: hook.waits, ...hook.results }[result];
+    if (next === undefined) group.delete(instance);
+    else group.set(instance, next);
+    this.hookCalls.push(`${instance} ${result}`);
+    return xml(operation, "");
+  }
+
   #describeGroups(request: URLSearchParams): string {
     const named = [...request].filter(([key]) => key.startsWith("AutoScalingGroupNames.member."));
     const groups = named.flatMap(([, name]) => {
       const instances = this.groups.get(name);
       if (instances === undefined) return [];
-      const members = [...instances].map(
-        ([id, state]) =>
-          `<member><InstanceId>${id}</InstanceId><LifecycleState>${state}</LifecycleState></member>`,
-      );
-      const content = `<Instances>${members.join("")}</Instances>`;
-      return `<member><AutoScalingGroupName>${name}</AutoScalingGroupName>${content}</member>`;
+      const members = [...instances].map(([InstanceId, LifecycleState]) => {
+        const HealthStatus = this.unhealthy.has(InstanceId) ? "Unhealthy" : "Healthy";
+        return elements({ member: elements({ InstanceId, LifecycleState, HealthStatus }) });
+      });
+      const RetentionTriggers = elements({ TerminateHookAbandon: "retain" });
+      const group = {
+        AutoScalingGroupName: name,
+        DesiredCapacity: String(instances.size),
+        InstanceLifecyclePolicy: elements({ RetentionTriggers }),
+        Instances: members.join(""),
+      };
+      return elements({ member: elements(group) });
     });
-    return `<AutoScalingGroups>${groups.join("")}</AutoScalingGroups>`;
+    return elements({ AutoScalingGroups: groups.join("") });
   }
 
   #accessObject(method: string, path: string, content: Buffer): Reply {
@@ -163,14 +198,19 @@ interface JsonRequest {
   readonly Overwrite?: boolean;
 }
 
-function metadataReply(request: IncomingMessage, instanceId: string, path: string): Reply {
+function metadataReply(
+  request: IncomingMessage,
+  instanceId: string,
+  region: string,
+  path: string,
+): Reply {
   if (path === "api/token")
     return request.method === "PUT" ? { body: METADATA_TOKEN } : { status: 405 };
   // Version 1 of the service, without a token, is switched off.
   if (request.headers["x-aws-ec2-metadata-token"] !== METADATA_TOKEN) return { status: 401 };
   const values = new Map([
     ["instance-id", instanceId],
-    ["placement/region", REGION],
+    ["placement/region", region],
     ["iam/security-credentials/", ROLE],
     [`iam/security-credentials/${ROLE}`, JSON.stringify(CREDENTIALS)],
   ]);
@@ -193,6 +233,17 @@ function json(content: object): Reply {
 
 function jsonError(type: string): Reply {
   return { status: 400, headers: JSON_TYPE, body: JSON.stringify({ __type: type }) };
+}
+
+function elements(children: Readonly<Record<string, string>>): string {
+  return Object.entries(children)
+    .map(([name, content]) => `<${name}>${content}</${name}>`)
+    .join("");
+}
+
+function invalid(Message: string): Reply {
+  const error = elements({ Error: elements({ Type: "Sender", Code: "ValidationError", Message }) });
+  return { status: 400, headers: XML, body: elements({ ErrorResponse: error }) };
 }
 
 function xml(operation: string, result: string): Reply {

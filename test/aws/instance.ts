@@ -11,7 +11,7 @@ import { parse, stringify } from "yaml";
 
 import { join as joinSockets } from "../../shared/http-proxy.js";
 import type { PrivateSystem } from "../e2e/private-system.js";
-import type { AwsServices } from "./aws-services.js";
+import { type AwsServices, CREDENTIALS, REGION } from "./aws-services.js";
 import { provideCloudInit, type UserData } from "./cloud-init.js";
 
 const AWS_ADDRESS = "127.0.0.1:8169";
@@ -25,6 +25,17 @@ const CLOUD_CONFIG = {
   system_info: { distro: "debian" },
 };
 
+/** The command line of AWS, as far as the user-data calls it: `--stack-name` is sent as `StackName`. */
+const AWS_COMMAND = `#!/bin/sh
+if [ "$1" = s3 ]; then exec cp "/mnt/\${5##*/}" "$6"; fi
+camel() { echo "$1" | sed -E 's/(^-*|-)(.)/\\U\\2/g'; }
+service=$1 form="Action=$(camel "$2")"
+while shift 2 && [ $# -gt 0 ]; do form="$form&$(camel "$1")=$2"; done
+exec curl --silent --fail-with-body --data "$form" --aws-sigv4 "aws:amz:${REGION}:$service" \\
+  --user ${CREDENTIALS.AccessKeyId}:${CREDENTIALS.SecretAccessKey} \\
+  --header "x-amz-security-token: ${CREDENTIALS.Token}" http://${AWS_ADDRESS}/
+`;
+
 /** Arguments: the instance's id, the command of cloud-init. */
 const PREPARE = `set -e
 seed=/var/lib/cloud/seed/nocloud-net
@@ -33,7 +44,7 @@ cp /mnt/cloud.cfg /etc/cloud/
 cp /mnt/user-data $seed/
 echo "instance-id: $1" >$seed/meta-data
 printf '#!/bin/sh\\nexec %s "$@"\\n' "$2" >/usr/bin/cloud-init
-printf '#!/bin/sh\\nexec cp "/mnt/\${5##*/}" "$6"\\n' >/usr/bin/aws
+cp /mnt/aws /usr/bin/aws
 chmod +x /usr/bin/cloud-init /usr/bin/aws
 rm -rf /var/lib/apt/lists/*
 systemd-run --unit aws --socket-property ListenStream=${AWS_ADDRESS} \\
@@ -57,6 +68,7 @@ export async function prepareInstance(
 ): Promise<Server> {
   const { cloudInit } = await provideCloudInit();
   copyFileSync(packagePath, join(system.share, "skep.deb"));
+  writeFileSync(join(system.share, "aws"), AWS_COMMAND);
   writeFileSync(join(system.share, "cloud.cfg"), stringify(CLOUD_CONFIG));
   writeFileSync(join(system.share, "user-data"), withEndpoints(userData, id));
   await system.startDocker();

@@ -50,8 +50,6 @@ test("skep-aws and skepd accept their settings", async () => {
     backupBucket: "backups",
     autoScalingGroups: ["shop-managers", "shop-workers"],
     ecrRegistries: ["1.dkr.ecr.eu-test-1.amazonaws.com"],
-    stack: "Stack",
-    stackResource: "StackResource",
     metadataEndpoint: "http://169.254.169.254",
   });
   expect(await readFlags(["--config", write("skepd.yaml")])).toMatchObject({
@@ -78,7 +76,7 @@ test("a package with another checksum is not installed", async () => {
       `#!/bin/sh\necho "${name} $*" >>"${log}"\nif [ ${name} = aws ]; then : >skep.deb; fi\n`,
     );
   const env = { ...process.env, PATH: `${folder}:${process.env["PATH"] ?? ""}` };
-  const [, role = "", source = ""] = runcmd[0] ?? [];
+  const [role = "", source = ""] = runcmd[0]?.slice(-4) ?? [];
   const install = commandLine([write("install-skep")], env);
   const { code, stderr } = await install.run([role, source, "0".repeat(64), ""]);
   expect(code).not.toBe(0);
@@ -108,8 +106,9 @@ describeIf("Debian's checkers", obstacle, () => {
     expect(await check(invalid)).toMatchObject({ code: 1 });
   });
 
-  test("shellcheck accepts the script", async () => {
+  test("shellcheck accepts the scripts", async () => {
     const shellcheck = commandLine(programs.shellcheck, process.env);
-    expect(await shellcheck.run([write("install-skep")])).toMatchObject({ code: 0, stdout: "" });
+    const scripts = [write("install-skep"), write("report-launch")];
+    expect(await shellcheck.run(scripts)).toMatchObject({ code: 0, stdout: "" });
   });
 });

@@ -3,16 +3,18 @@ import { readFileSync } from "node:fs";
 
 import { Aws, Duration, Fn } from "aws-cdk-lib";
 import { CfnAutoScalingGroup } from "aws-cdk-lib/aws-autoscaling";
-import { CfnLaunchTemplate, type SecurityGroup, type SelectedSubnets } from "aws-cdk-lib/aws-ec2";
+import { CfnLaunchTemplate, type SecurityGroup } from "aws-cdk-lib/aws-ec2";
 import { CfnInstanceProfile, type Role } from "aws-cdk-lib/aws-iam";
 import { Construct } from "constructs";
 
-import { DRAIN_HOOK, HOOK_TIMEOUT_MINUTES } from "../shared-settings.js";
+import { DRAIN_HOOK, HOOK_TIMEOUT_MINUTES, START_LIMIT_MINUTES } from "../core/shared-settings.js";
+import type { Subnets } from "./network.js";
 import type { Parameters } from "./parameters.js";
 
 const USER_DATA = new URL("../user-data.yaml", import.meta.url);
-/** From the launch until the host is in the cluster. */
-const START_LIMIT = Duration.minutes(20);
+const START_LIMIT = Duration.minutes(START_LIMIT_MINUTES);
+/** The user-data completes the hook of this name. */
+const LAUNCH_HOOK = "launch";
 /** Otherwise EC2 Auto Scaling could replace hosts on its own during an update. */
 const SUSPENDED = ["HealthCheck", "ReplaceUnhealthy", "AZRebalance", "AlarmNotification"];
 
@@ -21,9 +23,10 @@ export interface HostGroupProps {
   readonly role: "manager" | "worker";
   readonly instanceType: string;
   readonly size: number;
-  /** Greater than `size`, because an update starts the new host first. */
   readonly maxSize: number;
-  readonly subnets: SelectedSubnets;
+  /** The hosts that stay in service during an update. CloudFormation requires less than `maxSize`. */
+  readonly minInService: number;
+  readonly subnets: Subnets;
   readonly securityGroups: readonly SecurityGroup[];
   readonly instanceRole: Role;
   readonly targetGroup: string;
@@ -36,7 +39,7 @@ export class HostGroup extends Construct {
 
   constructor(scope: Construct, id: string, props: HostGroupProps) {
     super(scope, id);
-    const { maxSize, role, size, subnets, targetGroup } = props;
+    const { maxSize, minInService, role, size, subnets, targetGroup } = props;
     const template = this.#createLaunchTemplate(props);
     this.group = new CfnAutoScalingGroup(this, "Group", {
       // The launch template needs the name, and cannot refer to a group that needs the template.
@@ -47,19 +50,28 @@ export class HostGroup extends Construct {
       },
       minSize: String(size),
       maxSize: String(maxSize),
-      vpcZoneIdentifier: subnets.subnetIds,
+      vpcZoneIdentifier: subnets.ids,
       targetGroupArns: [targetGroup],
+      // The leader abandons the termination of an instance whose volumes it cannot move.
+      instanceLifecyclePolicy: { retentionTriggers: { terminateHookAbandon: "retain" } },
       lifecycleHookSpecificationList: [
+        {
+          lifecycleHookName: LAUNCH_HOOK,
+          lifecycleTransition: "autoscaling:EC2_INSTANCE_LAUNCHING",
+          heartbeatTimeout: START_LIMIT.toSeconds(),
+          defaultResult: "ABANDON",
+        },
         {
           lifecycleHookName: DRAIN_HOOK,
           lifecycleTransition: "autoscaling:EC2_INSTANCE_TERMINATING",
           heartbeatTimeout: Duration.minutes(HOOK_TIMEOUT_MINUTES).toSeconds(),
+          // Without a leader nothing completes this hook, and the stack must still be deletable.
           defaultResult: "CONTINUE",
         },
       ],
     });
     // A host installs packages as soon as it starts.
-    this.group.node.addDependency(subnets.internetConnectivityEstablished);
+    this.group.node.addDependency(subnets.routes);
     this.group.overrideLogicalId(groupId(role));
     this.group.cfnOptions.creationPolicy = {
       resourceSignal: { count: size, timeout: START_LIMIT.toIsoString() },
@@ -67,7 +79,7 @@ export class HostGroup extends Construct {
     this.group.cfnOptions.updatePolicy = {
       autoScalingRollingUpdate: {
         maxBatchSize: 1,
-        minInstancesInService: size,
+        minInstancesInService: minInService,
         pauseTime: START_LIMIT.toIsoString(),
         waitOnResourceSignals: true,
         suspendProcesses: SUSPENDED,
@@ -110,7 +122,8 @@ export class HostGroup extends Construct {
 }
 
 function valuesFor({ role, values }: HostGroupProps): Record<string, string> {
-  return { ...values, Role: role, Stack: Aws.STACK_NAME, StackResource: groupId(role) };
+  const stack = { Stack: Aws.STACK_NAME, StackResource: groupId(role) };
+  return { ...values, ...stack, Role: role, LaunchGroup: groupName(role) };
 }
 
 function groupId(role: HostGroupProps["role"]): string {

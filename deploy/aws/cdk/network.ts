@@ -1,4 +1,4 @@
-/** The network of the hosts: three availability zones, and only the ports that Skep needs. */
+/** The network of the hosts: two or three availability zones, and only the ports that Skep needs. */
 import { CfnCondition, Fn, Token } from "aws-cdk-lib";
 import {
   CfnSecurityGroupIngress,
@@ -8,11 +8,10 @@ import {
   Protocol,
   SecurityGroup,
   type SubnetConfiguration,
-  type SubnetSelection,
   SubnetType,
   Vpc,
 } from "aws-cdk-lib/aws-ec2";
-import type { Construct } from "constructs";
+import type { Construct, IDependable } from "constructs";
 
 import type { Parameters } from "./parameters.js";
 
@@ -20,12 +19,23 @@ import type { Parameters } from "./parameters.js";
 const CONTROL_PORT = 2377;
 const OVERLAY_PORT = 4789;
 
+/** The name of a condition. */
+const HAS_TWO_ZONES = "HasTwoZones";
+
 /** `private`: hosts have no public address, and reach others through a NAT gateway in each zone. */
 export type SubnetChoice = "public" | "private";
 
+/** One subnet for each zone in use. */
+export interface Subnets {
+  readonly ids: string[];
+  /** Their routes to the internet, which in turn depend on the attachment of the gateway. */
+  readonly routes: IDependable;
+}
+
 export interface Network {
   readonly vpc: IVpc;
-  readonly hostSubnets: SubnetSelection;
+  readonly hostSubnets: Subnets;
+  readonly publicSubnets: Subnets;
   /** The security group of all hosts. */
   readonly hosts: SecurityGroup;
   /** Managers have this security group in addition. */
@@ -49,7 +59,7 @@ export function createNetwork(
     natGateways: subnets === "private" ? 3 : 0,
     subnetConfiguration: subnets === "private" ? [PUBLIC, PRIVATE] : [PUBLIC],
   });
-  const { subnetType } = subnets === "private" ? PRIVATE : PUBLIC;
+  const subnetsOf = subnetsInUse(scope, parameters, vpc);
   const hosts = new SecurityGroup(scope, "Hosts", { vpc, description: "Hosts of the cluster" });
   const managers = new SecurityGroup(scope, "ManagerHosts", {
     vpc,
@@ -72,7 +82,24 @@ export function createNetwork(
   loadBalancer.addIngressRule(Peer.anyIpv4(), listener, "Clients");
   loadBalancer.addEgressRule(hosts, published, "Published port");
   allowEncryptedNetworks(scope, parameters, hosts);
-  return { vpc, hostSubnets: { subnetType }, hosts, managers, loadBalancer };
+  const hostSubnets = subnetsOf(subnets === "private" ? PRIVATE : PUBLIC);
+  return { vpc, hostSubnets, publicSubnets: subnetsOf(PUBLIC), hosts, managers, loadBalancer };
+}
+
+/** A condition cannot count the zones of a region, so the user states their number. */
+function subnetsInUse(
+  scope: Construct,
+  { Zones }: Parameters,
+  vpc: IVpc,
+): (configuration: SubnetConfiguration) => Subnets {
+  new CfnCondition(scope, HAS_TWO_ZONES, {
+    expression: Fn.conditionEquals(Zones.valueAsString, "2"),
+  });
+  return ({ subnetType }) => {
+    const { internetConnectivityEstablished, subnetIds } = vpc.selectSubnets({ subnetType });
+    const ids = Fn.conditionIf(HAS_TWO_ZONES, subnetIds.slice(0, 2), subnetIds);
+    return { ids: Token.asList(ids), routes: internetConnectivityEstablished };
+  };
 }
 
 function allowEncryptedNetworks(
@@ -87,12 +114,16 @@ function allowEncryptedNetworks(
     description: "Encrypted networks",
   });
   rule.cfnOptions.condition = new CfnCondition(scope, "AllowsEncryptedNetworks", {
-    expression: Fn.conditionEquals(EncryptedNetworks.valueAsString, "yes"),
+    expression: Fn.conditionOr(
+      ...["yes", "true"].map((word) => Fn.conditionEquals(EncryptedNetworks.valueAsString, word)),
+    ),
   });
 }
 
-/** Without an account, the CDK knows only two zones. */
-export function firstZones(count: number): string[] {
+/** Without a third zone, the third subnet is in the first one again, and stays unused. */
+export function threeZones(): string[] {
   const zones = Token.asList(Fn.getAzs());
-  return Array.from({ length: count }, (_, index) => Fn.select(index, zones));
+  const [first, second] = [Fn.select(0, zones), Fn.select(1, zones)];
+  const three = Fn.conditionIf(HAS_TWO_ZONES, [first, second, first], zones);
+  return [first, second, Fn.select(2, Token.asList(three))];
 }

@@ -16,20 +16,26 @@ const DEFINITIONS = {
   RootDevice: { description: "Root device of that image", default: "/dev/xvda" },
   VolumeSize: { description: "Disk of a host, in GiB", type: "Number", default: 30, minValue: 10 },
   ManagerType: { description: "Instance type of the three managers", default: "t3.small" },
-  WorkerType: { description: "Instance type of the workers", default: "t3.medium" },
+  WorkerType: { description: "Instance type of the workers", default: "t3.small" },
   Workers: { description: "Number of workers", type: "Number", default: 3, minValue: 1 },
   MaxWorkers: {
-    description: "Limit for scaling; greater than Workers, as updates start new hosts first",
+    description: "Limit for scaling; if it is above Workers, updates start new hosts first",
     type: "Number",
     default: 6,
     minValue: 2,
+  },
+  Zones: {
+    description: "Number of availability zones; 2 in a region that has no more, such as us-west-1",
+    allowedValues: ["2", "3"],
+    default: "3",
   },
   ListenerPort: { description: "Port of the load balancer", default: 80, ...PORT },
   PublishedPort: { description: "Port that your service publishes", default: 8080, ...PORT },
   Certificate: { description: "ARN of an ACM certificate, for TLS; empty: plain TCP", default: "" },
   EncryptedNetworks: {
     description: "Whether hosts may exchange IPsec packets, for networks with --opt encrypted",
-    allowedValues: ["yes", "no"],
+    // Stacks of release 0.2.0 have stored the last two.
+    allowedValues: ["yes", "no", "true", "false"],
     default: "no",
   },
   RestoreBucket: {

@@ -4,7 +4,8 @@ import { PolicyDocument, PolicyStatement, Role, ServicePrincipal } from "aws-cdk
 import type { IBucket } from "aws-cdk-lib/aws-s3";
 import type { Construct } from "constructs";
 
-import { BACKUP_NAME } from "../shared-settings.js";
+import { BACKUP_NAME } from "../core/shared-settings.js";
+import { groupName } from "./host-group.js";
 import { isGiven, type Parameters } from "./parameters.js";
 
 /** Paths in Parameter Store. */
@@ -30,7 +31,8 @@ export interface RoleOptions {
 
 export function createWorkerRole(scope: Construct, { parameters, paths }: RoleOptions): Role {
   return createRole(scope, "WorkerRole", [
-    allow(["s3:GetObject"], [packageArn(parameters)]),
+    allow(["s3:GetObject"], packageArns(parameters)),
+    allow(["autoscaling:CompleteLifecycleAction"], [groupArn(groupName("worker"))]),
     // Workers cannot read the token for managers, which gives control of the cluster.
     allow(["ssm:GetParameter"], [parameterArn(`${paths.join}/worker`)]),
   ]);
@@ -46,7 +48,7 @@ export function createManagerRole(
     objectArn(RestoreBucket.valueAsString, BACKUP_NAME),
     Aws.NO_VALUE,
   ).toString();
-  const groups = `autoScalingGroup:*:autoScalingGroupName/${Aws.STACK_NAME}-*`;
+  const care = ["CompleteLifecycleAction", "RecordLifecycleActionHeartbeat", "SetInstanceHealth"];
   const pull = ["BatchCheckLayerAvailability", "BatchGetImage", "GetDownloadUrlForLayer"];
   return createRole(scope, "ManagerRole", [
     allow(
@@ -54,12 +56,15 @@ export function createManagerRole(
       [parameterArn(`${paths.join}/*`), parameterArn(paths.backupKey)],
     ),
     allow(["autoscaling:DescribeAutoScalingGroups", "ecr:GetAuthorizationToken"], ["*"]),
-    allow(["autoscaling:CompleteLifecycleAction"], [ownArn("autoscaling", groups)]),
+    allow(
+      care.map((action) => `autoscaling:${action}`),
+      [groupArn(groupName("manager")), groupArn(groupName("worker"))],
+    ),
     allow(
       pull.map((action) => `ecr:${action}`),
       [ownArn("ecr", "repository/*")],
     ),
-    allow(["s3:GetObject"], [packageArn(parameters), earlierBackup]),
+    allow(["s3:GetObject"], [...packageArns(parameters), earlierBackup]),
     allow(
       ["s3:GetObject", "s3:GetObjectVersion", "s3:PutObject"],
       [backups.arnForObjects(BACKUP_NAME)],
@@ -90,8 +95,18 @@ function allow(actions: string[], resources: string[]): PolicyStatement {
   return new PolicyStatement({ actions, resources });
 }
 
-function packageArn({ PackageBucket, PackageKey }: Parameters): string {
-  return objectArn(PackageBucket.valueAsString, PackageKey.valueAsString);
+/**
+ * An update changes the roles first. Until it reaches a group, and when it is rolled back, new hosts
+ * still install the former package.
+ */
+function packageArns({ PackageBucket, PackageKey }: Parameters): string[] {
+  return [PackageKey.valueAsString, "*.deb"].map((key) =>
+    objectArn(PackageBucket.valueAsString, key),
+  );
+}
+
+function groupArn(name: string): string {
+  return ownArn("autoscaling", `autoScalingGroup:*:autoScalingGroupName/${name}`);
 }
 
 function objectArn(bucket: string, key: string): string {

@@ -1,11 +1,14 @@
-/** A Skep cluster on EC2: three managers and any number of workers, over three availability zones. */
+/** A Skep cluster on EC2: three managers and any number of workers, over two or three availability zones. */
 import {
   Aws,
   BootstraplessSynthesizer,
+  CfnCondition,
   CfnOutput,
   Duration,
+  Fn,
   RemovalPolicy,
   Stack,
+  Token,
   Validations,
 } from "aws-cdk-lib";
 import { BlockPublicAccess, Bucket, BucketEncryption } from "aws-cdk-lib/aws-s3";
@@ -13,7 +16,7 @@ import type { Construct } from "constructs";
 
 import { groupName, HostGroup } from "./host-group.js";
 import { createLoadBalancer } from "./load-balancer.js";
-import { createNetwork, firstZones, type SubnetChoice } from "./network.js";
+import { createNetwork, type SubnetChoice, threeZones } from "./network.js";
 import { defineParameters, type Parameters } from "./parameters.js";
 import { createManagerRole, createWorkerRole, parameterPaths } from "./roles.js";
 
@@ -41,7 +44,7 @@ export class SkepStack extends Stack {
     const roles = { paths, backups, parameters };
     const common = {
       parameters,
-      subnets: network.vpc.selectSubnets(network.hostSubnets),
+      subnets: network.hostSubnets,
       targetGroup: createLoadBalancer(this, network, parameters),
       values: {
         ...userDataValues(parameters),
@@ -56,6 +59,7 @@ export class SkepStack extends Stack {
       instanceType: parameters.ManagerType.valueAsString,
       size: MANAGERS,
       maxSize: MANAGERS + 1,
+      minInService: MANAGERS,
       securityGroups: [network.hosts, network.managers],
       instanceRole: createManagerRole(this, roles),
     });
@@ -65,6 +69,7 @@ export class SkepStack extends Stack {
       instanceType: parameters.WorkerType.valueAsString,
       size: parameters.Workers.valueAsNumber,
       maxSize: parameters.MaxWorkers.valueAsNumber,
+      minInService: workersInService(this, parameters),
       securityGroups: [network.hosts],
       instanceRole: createWorkerRole(this, roles),
     });
@@ -74,8 +79,23 @@ export class SkepStack extends Stack {
 
   /** Without an account, the CDK knows only two zones. */
   override get availabilityZones(): string[] {
-    return firstZones(3);
+    return threeZones();
   }
+}
+
+/**
+ * A full group cannot start the new host first. Templates cannot subtract, but with batches of one host
+ * a minimum of 0 also takes only one out of service.
+ */
+function workersInService(scope: Construct, { MaxWorkers, Workers }: Parameters): number {
+  const isFull = new CfnCondition(scope, "WorkerGroupIsFull", {
+    expression: Fn.conditionEquals(Workers.valueAsString, MaxWorkers.valueAsString),
+  });
+  Validations.of(scope).acknowledge({
+    id: "CloudFormation-Validate::W8003",
+    reason: "the check compares the defaults of Workers and MaxWorkers",
+  });
+  return Token.asNumber(Fn.conditionIf(isFull.logicalId, 0, Workers.valueAsNumber));
 }
 
 function createBackupBucket(scope: Construct): Bucket {

@@ -7,7 +7,14 @@ export interface AwsAccess {
   readonly region: string;
   readonly credentials: () => Promise<InstanceCredentials>;
   readonly endpoint?: string;
+  readonly requestHandler: typeof TIMEOUTS;
 }
+
+/**
+ * The SDK has no timeouts of its own, so one lost connection would stop a duty for ever. These limit
+ * silence and not the whole request, because a backup may be large. The SDK makes three attempts.
+ */
+const TIMEOUTS = { connectionTimeout: 5_000, socketTimeout: 10_000 };
 
 export async function awsAccess(
   { awsEndpoint }: Pick<Settings, "awsEndpoint">,
@@ -21,6 +28,7 @@ export async function awsAccess(
   return {
     region: await metadata.region(),
     credentials: () => metadata.credentials(),
+    requestHandler: TIMEOUTS,
     ...(awsEndpoint === undefined ? {} : { endpoint: awsEndpoint }),
   };
 }

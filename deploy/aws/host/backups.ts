@@ -28,7 +28,7 @@ import {
 } from "../../../shared/encryption/encryption-key.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import type { Random } from "../../../shared/ports/random.js";
-import { BACKUP_NAME } from "../shared-settings.js";
+import { BACKUP_NAME } from "../core/shared-settings.js";
 import type { AwsAccess } from "./aws-access.js";
 import type { Cluster } from "./cluster.js";
 import type { ParameterStore } from "./parameter-store.js";

@@ -7,11 +7,17 @@ import { MINUTE_NS } from "../../../shared/core/time.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { RaftReport } from "../../../shared/docker-api/raft-report.js";
 import type { RegistryLogin } from "../../../shared/docker-api/registry.js";
+import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { SystemInfo } from "../../../shared/docker-api/system.js";
 import type { Task } from "../../../shared/docker-api/task.js";
-import { isTerminal, type ObservedState } from "../../../shared/model/task-state.js";
-import { DRAIN_DEADLINE_MINUTES } from "../shared-settings.js";
-import type { ClusterNode } from "./core/leaving-hosts.js";
+import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
+import { isTerminal, observedRank, type ObservedState } from "../../../shared/model/task-state.js";
+import { DRAIN_DEADLINE_MINUTES } from "../core/shared-settings.js";
+import { isDisposable } from "./core/handover.js";
+import type { ClusterNode } from "./core/situation.js";
+
+/** The label of a leaving node with the name of the host that gets its other labels and its volumes. */
+const SUCCESSOR_LABEL = "skep.aws.successor";
 
 /** Methods throw DaemonUnreachableError and DaemonResponseError. */
 export class Cluster {
@@ -44,24 +50,66 @@ export class Cluster {
     }
   }
 
-  /** Lists the nodes, without the numbers of their tasks. */
+  /** Lists the nodes, without their volumes and the numbers of their tasks. */
   async nodes(): Promise<readonly ClusterNode[]> {
     const nodes = await this.client.call<readonly Node[]>("GET", "/nodes");
-    return nodes.map((node) => ({
-      id: node.ID,
-      hostname: node.Description.Hostname ?? "",
-      role: roleOf(node),
-      isDrained: node.Spec.Availability === "drain",
-      isDown: node.Status.State === "down",
-      tasks: 0,
-    }));
+    return nodes.map((node) => {
+      const { [SUCCESSOR_LABEL]: successor, ...labels } = node.Spec.Labels ?? {};
+      return {
+        id: node.ID,
+        hostname: node.Description.Hostname ?? "",
+        role: roleOf(node),
+        isDrained: node.Spec.Availability === "drain",
+        isDown: node.Status.State === "down",
+        takesTasks: node.Spec.Availability === "active" && node.Status.State === "ready",
+        labels,
+        successor,
+        volumes: [],
+        tasks: 0,
+      };
+    });
   }
 
   async withTasks(node: ClusterNode): Promise<ClusterNode> {
     const query = { filters: JSON.stringify({ node: [node.id] }) };
     const tasks = await this.client.call<readonly Task[]>("GET", "/tasks", { query });
-    const running = tasks.filter(({ Status }) => !isTerminal(Status.State as ObservedState));
-    return { ...node, tasks: running.length };
+    const states = tasks.map(({ Status }) => Status.State as ObservedState);
+    // A task that waits for this node, because its volumes are or were there, does not run on it.
+    const placed = states.filter((state) => observedRank(state) >= observedRank("assigned"));
+    return { ...node, tasks: placed.filter((state) => !isTerminal(state)).length };
+  }
+
+  async withVolumes(nodes: readonly ClusterNode[]): Promise<readonly ClusterNode[]> {
+    const services = await this.client.call<readonly Service[]>("GET", "/services");
+    const specs = services.map(({ Spec }) => Spec);
+    const all = await this.volumes();
+    return nodes.map((node) => ({
+      ...node,
+      volumes: all
+        .filter(({ NodeID }) => NodeID === node.id)
+        .map((volume) => ({
+          name: volume.Name,
+          isUsed: volume.Tasks.length > 0,
+          isDisposable: isDisposable(volume, specs),
+        })),
+    }));
+  }
+
+  async volumes(): Promise<readonly ClusterVolume[]> {
+    return await this.client.call<readonly ClusterVolume[]>("GET", "/skep/v1/volumes");
+  }
+
+  async appoint({ id }: ClusterNode, { hostname }: ClusterNode): Promise<void> {
+    await updateNode(this.client, id, ({ Spec }) => {
+      return { ...Spec, Labels: { ...Spec.Labels, [SUCCESSOR_LABEL]: hostname } };
+    });
+  }
+
+  /** The successor keeps the values that it has. */
+  async label({ labels }: ClusterNode, successor: ClusterNode): Promise<void> {
+    await updateNode(this.client, successor.id, ({ Spec }) => {
+      return { ...Spec, Labels: { ...labels, ...Spec.Labels } };
+    });
   }
 
   async drain({ id }: ClusterNode): Promise<void> {

@@ -1,26 +1,17 @@
 /** The Auto Scaling groups with the hosts of the cluster. */
 import {
   AutoScalingClient,
+  type AutoScalingGroup,
   CompleteLifecycleActionCommand,
   DescribeAutoScalingGroupsCommand,
+  type Instance as GroupMember,
+  RecordLifecycleActionHeartbeatCommand,
+  SetInstanceHealthCommand,
 } from "@aws-sdk/client-auto-scaling";
 
-import { DRAIN_HOOK } from "../shared-settings.js";
+import { DRAIN_HOOK } from "../core/shared-settings.js";
 import type { AwsAccess } from "./aws-access.js";
-import type { Instance } from "./core/leaving-hosts.js";
-
-/** The state in which the lifecycle hook holds an instance. */
-const WAITS_FOR_DRAIN = "Terminating:Wait";
-
-export interface Fleet {
-  readonly instances: readonly GroupInstance[];
-  /** False while a group does not exist, as during the creation of the stack. */
-  readonly isComplete: boolean;
-}
-
-export interface GroupInstance extends Instance {
-  readonly group: string;
-}
+import type { Fleet, Instance } from "./core/situation.js";
 
 export class InstanceGroups {
   readonly #client: AutoScalingClient;
@@ -38,18 +29,54 @@ export class InstanceGroups {
       AutoScalingGroupNames: [...this.#names],
     });
     const { AutoScalingGroups: groups = [] } = await this.#client.send(request);
-    const instances = groups.flatMap(({ AutoScalingGroupName: group = "", Instances = [] }) =>
-      Instances.map(({ InstanceId: id = "", LifecycleState: state }) => {
-        return { id, group, isLeaving: state === WAITS_FOR_DRAIN };
-      }),
-    );
-    return { instances, isComplete: groups.length === this.#names.length };
+    return {
+      instances: groups.flatMap(instancesOf),
+      isComplete: groups.length === this.#names.length,
+    };
   }
 
   /** Ends the wait of the lifecycle hook. */
-  async terminate({ group, id }: GroupInstance): Promise<void> {
-    const action = { LifecycleHookName: DRAIN_HOOK, LifecycleActionResult: "CONTINUE" };
-    const request = { AutoScalingGroupName: group, InstanceId: id, ...action };
+  async terminate(instance: Instance): Promise<void> {
+    const request = { ...drainOf(instance), LifecycleActionResult: "CONTINUE" };
     await this.#client.send(new CompleteLifecycleActionCommand(request));
   }
+
+  /** Only a group that retains instances keeps this one. Any other group terminates it. */
+  async retain(instance: Instance): Promise<void> {
+    const request = { ...drainOf(instance), LifecycleActionResult: "ABANDON" };
+    await this.#client.send(new CompleteLifecycleActionCommand(request));
+  }
+
+  /** Restarts the timeout of the lifecycle hook. */
+  async hold(instance: Instance): Promise<void> {
+    await this.#client.send(new RecordLifecycleActionHeartbeatCommand(drainOf(instance)));
+  }
+
+  /** Marks the instance as unhealthy, so that its group terminates it and starts another one. */
+  async replace({ id }: Instance): Promise<void> {
+    const request = { InstanceId: id, HealthStatus: "Unhealthy" };
+    await this.#client.send(new SetInstanceHealthCommand(request));
+  }
+}
+
+function drainOf({ group, id }: Instance) {
+  return { AutoScalingGroupName: group.name, InstanceId: id, LifecycleHookName: DRAIN_HOOK };
+}
+
+function instancesOf(described: AutoScalingGroup): readonly Instance[] {
+  const { AutoScalingGroupName: name = "", DesiredCapacity: size = 0, Instances = [] } = described;
+  const onAbandon = described.InstanceLifecyclePolicy?.RetentionTriggers?.TerminateHookAbandon;
+  const group = { name, size, retains: onAbandon === "retain" };
+  return Instances.map((member) => ({
+    id: member.InstanceId ?? "",
+    group,
+    state: stateOf(member),
+    isCurrent: member.LaunchTemplate?.Version === described.LaunchTemplate?.Version,
+  }));
+}
+
+function stateOf({ HealthStatus, LifecycleState: state }: GroupMember): Instance["state"] {
+  if (state === "Terminating:Wait") return "leaving";
+  if (state === "Terminating:Retained") return "retained";
+  return state === "InService" && HealthStatus !== "Unhealthy" ? "in-service" : "other";
 }

@@ -9,7 +9,7 @@
  * A founder that was terminated before it published the cluster is followed by the next one. Its
  * parameter stays, so that two hosts cannot take over at the same time.
  */
-import type { Fleet } from "./instance-groups.js";
+import type { Fleet } from "./core/situation.js";
 import type { Parameter, ParameterStore } from "./parameter-store.js";
 
 /** Until a new instance is certainly listed in its group. */

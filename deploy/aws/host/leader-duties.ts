@@ -1,7 +1,7 @@
 /**
  * What the leader does with AWS (`skep-aws run`, on every manager): drains hosts before their instance
- * is terminated, renews logins to ECR, and makes backups. Each duty compares the present state with the
- * wanted one, so that nothing is lost when the leader changes.
+ * is terminated, replaces failed ones, renews logins to ECR, and makes backups. Each duty compares the
+ * present state with the wanted one, so that nothing is lost when the leader changes.
  */
 import { ECRClient, GetAuthorizationTokenCommand } from "@aws-sdk/client-ecr";
 
@@ -12,8 +12,8 @@ import type { Logger } from "../../../shared/ports/logger.js";
 import type { AwsAccess } from "./aws-access.js";
 import type { Backups } from "./backups.js";
 import type { Cluster } from "./cluster.js";
-import { leavingNodes, planSteps, type Step } from "./core/leaving-hosts.js";
-import type { Fleet, InstanceGroups } from "./instance-groups.js";
+import { FleetDuty } from "./fleet-duty.js";
+import type { InstanceGroups } from "./instance-groups.js";
 import type { Settings } from "./settings.js";
 
 /** Short compared to the start of an instance. */
@@ -41,10 +41,12 @@ export interface LeaderDutiesOptions {
 export class LeaderDuties {
   readonly #options: LeaderDutiesOptions;
   readonly #ecr: ECRClient;
+  readonly #fleet: FleetDuty;
 
   constructor(options: LeaderDutiesOptions) {
     this.#options = options;
     this.#ecr = new ECRClient(options.access);
+    this.#fleet = new FleetDuty(options);
   }
 
   /** Each duty on its own, since a backup may take longer than a host has to leave. */
@@ -73,6 +75,7 @@ export class LeaderDuties {
   ): Promise<{ readonly delayMs: number; readonly reason: string }> {
     try {
       const leads = await this.#options.cluster.leads();
+      if (!leads) this.#fleet.forget();
       return { delayMs: leads ? await act() : FLEET_PERIOD_MS, reason: "" };
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
@@ -81,30 +84,7 @@ export class LeaderDuties {
   }
 
   async #attendFleet(): Promise<number> {
-    const { cluster, groups, instanceId: self, logger } = this.#options;
-    const [fleet, listed] = [await groups.list(), await cluster.nodes()];
-    const leaving = new Set(leavingNodes({ ...fleet, nodes: listed, self }).map(({ id }) => id));
-    if (leaving.size === 0 && !fleet.instances.some(({ isLeaving }) => isLeaving))
-      return FLEET_PERIOD_MS;
-    const nodes = await Promise.all(
-      listed.map(async (node) => (leaving.has(node.id) ? await cluster.withTasks(node) : node)),
-    );
-    for (const step of planSteps({ ...fleet, nodes, self })) {
-      await this.#execute(step, fleet);
-      const instance = step.kind === "terminate" ? step.instanceId : step.node.hostname;
-      logger.info({ instance, step: step.kind }, "an instance is terminated");
-    }
-    return LEAVING_PERIOD_MS;
-  }
-
-  async #execute(step: Step, { instances }: Fleet): Promise<void> {
-    const { cluster, groups } = this.#options;
-    if (step.kind !== "terminate") {
-      await cluster[step.kind](step.node);
-      return;
-    }
-    const instance = instances.find(({ id }) => id === step.instanceId);
-    if (instance !== undefined) await groups.terminate(instance);
+    return (await this.#fleet.attend()) === "busy" ? LEAVING_PERIOD_MS : FLEET_PERIOD_MS;
   }
 
   async #renewLogins(): Promise<number> {

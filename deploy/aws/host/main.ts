@@ -42,7 +42,7 @@ const program = new Command("skep-aws")
   .option("--config <path>", "settings", DEFAULT_SETTINGS_PATH);
 program
   .command("run")
-  .description("on managers: drain hosts before their termination, renew ECR logins, back up")
+  .description("on managers: drain and replace hosts, renew ECR logins, back up")
   .action(run);
 program
   .command("ready")

@@ -27,7 +27,7 @@ export async function waitUntilReady(
   }
 }
 
-/** Does nothing for a host that belongs to no stack. */
+/** Does nothing unless the settings name a stack, as in the user-data of release 0.2.0. */
 export async function signalStack(
   { stack, stackResource }: Settings,
   access: AwsAccess,
@@ -36,5 +36,11 @@ export async function signalStack(
   if (stack === undefined || stackResource === undefined) return;
   const request = { StackName: stack, LogicalResourceId: stackResource, UniqueId: instanceId };
   const client = new CloudFormationClient(access);
-  await client.send(new SignalResourceCommand({ ...request, Status: "SUCCESS" }));
+  try {
+    await client.send(new SignalResourceCommand({ ...request, Status: "SUCCESS" }));
+  } catch (error) {
+    // The group has started this host by itself, and the stack waits for nothing. The error has no
+    // code of its own.
+    if (!(error instanceof Error && error.message.includes("cannot be signaled"))) throw error;
+  }
 }

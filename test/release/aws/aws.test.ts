@@ -161,6 +161,24 @@ test("a lost cluster is restored, and a new one starts from a backup", MANY_PROG
   expect(await fourth.skepd.skep.output(networks)).toBe("kept");
 });
 
+test("a host that its group has started is ready although the stack is complete", async () => {
+  aws.stackStatus = "CREATE_COMPLETE";
+  const { skepAws } = await launch("i-0000000a", "manager");
+  expect(await skepAws.run(["ready", "--role", "manager"])).toMatchObject({ code: 0, stderr: "" });
+});
+
+test("a call ends if AWS does not answer", async () => {
+  const config = join(folder, "aws.yaml");
+  const settings = { "join-parameters": "/skep/shop", "metadata-endpoint": aws.metadataUrl("i-1") };
+  const silent = { ...settings, "aws-endpoint": `http://${await silentAddress()}` };
+  await writeFile(config, JSON.stringify(silent));
+  const skepAws = commandLine([process.execPath, SKEP_AWS, "--config", config], process.env);
+  expect(await skepAws.run(["join", "read", "worker"])).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/^skep-aws: .*timed out.*\n$/),
+  });
+});
+
 test("errors name the cause", async () => {
   const config = join(folder, "aws.yaml");
   const skepAws = commandLine([process.execPath, SKEP_AWS, "--config", config], process.env);

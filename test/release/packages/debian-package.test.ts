@@ -173,6 +173,7 @@ describeIf("the Debian package", PrivateSystem.obstacle, () => {
       const tookMs = performance.now() - beganMs;
       console.log(`five hosts were ready after ${(tookMs / 1000).toFixed(1)} s`);
       expect(aws.signals.filter((signal) => signal.endsWith("SUCCESS"))).toHaveLength(ROLES.length);
+      expect([...aws.groups.get("shop")!.values()]).toEqual(ROLES.map(() => "InService"));
     });
   });
 });
@@ -186,11 +187,12 @@ async function launch(
   const id = `i-${index}`;
   aws.groups.set(
     "shop",
-    (aws.groups.get("shop") ?? new Map<string, string>()).set(id, "InService"),
+    (aws.groups.get("shop") ?? new Map<string, string>()).set(id, "Pending:Wait"),
   );
   const userData = fillUserData({
     ...{ Role: ROLES[index]!, JoinParameters: "/skep/shop/1", AutoScalingGroups: "shop" },
     ...{ BackupBucket: "", RestoreBucket: "", EcrRegistries: "", SessionAgent: "" },
+    LaunchGroup: "shop",
     Package: "s3://packages/skep.deb",
     PackageSha256: createHash("sha256").update(readFileSync(packagePath)).digest("hex"),
   });

@@ -3,77 +3,75 @@
  * state, so that a new leader continues where the former one stopped:
  *
  * ```
- *   drain → (tasks have ended) → demote a manager → remove the node → terminate the instance
+ *   hand over → drain → (tasks have ended) → demote a manager → remove the node → terminate the instance
  * ```
  */
+import { HOUR_MS } from "../../../../shared/core/time.js";
+import { type HandoverStep, nextHandover } from "./handover.js";
+import {
+  type ClusterNode,
+  type Instance,
+  leavingNodes,
+  type Situation,
+  volumesToKeep,
+} from "./situation.js";
 
-export interface Instance {
-  /** The instance's id is also the name of the host in the cluster. */
-  readonly id: string;
-  /** Waits for permission to terminate. */
-  readonly isLeaving: boolean;
-}
-
-export interface ClusterNode {
-  readonly id: string;
-  readonly hostname: string;
-  /** `demoting`: still a member of the Raft group. */
-  readonly role: "manager" | "demoting" | "worker";
-  readonly isDrained: boolean;
-  readonly isDown: boolean;
-  /** Tasks that have not ended. */
-  readonly tasks: number;
-}
+/** An instance that still has volumes after this time is kept, so that its group can go on. */
+const RETAIN_AFTER_MS = HOUR_MS;
 
 export type Step =
-  | { readonly kind: "drain" | "demote" | "remove"; readonly node: ClusterNode }
-  | { readonly kind: "terminate"; readonly instanceId: string };
+  | HandoverStep
+  | { readonly kind: "demote" | "remove"; readonly node: ClusterNode }
+  | { readonly kind: "terminate"; readonly instance: Instance }
+  /** `hold` asks the group for more time, and `retain` makes it keep the instance. */
+  | { readonly kind: "hold" | "retain"; readonly instance: Instance; readonly reason: string };
 
-export interface Situation {
-  readonly instances: readonly Instance[];
-  /** Whether `instances` has those of all groups. */
-  readonly isComplete: boolean;
-  readonly nodes: readonly ClusterNode[];
-  /** The instance that executes the steps. */
-  readonly self: string;
-}
-
-/** Other hosts may be in the cluster, too. */
-const INSTANCE_ID = /^i-[0-9a-f]{8,17}$/;
-
-export function leavingNodes({ instances, isComplete, nodes }: Situation): readonly ClusterNode[] {
-  const byId = new Map(instances.map((instance) => [instance.id, instance]));
-  return nodes.filter(({ hostname, isDown }) => {
-    const instance = byId.get(hostname);
-    if (instance !== undefined) return instance.isLeaving;
-    // Terminated without the lifecycle hook, as after a hardware failure.
-    return isComplete && isDown && INSTANCE_ID.test(hostname);
-  });
-}
+/** Each demotion changes the quorum, and each appointment changes the choice of the next successor. */
+const ONE_AT_A_TIME: readonly Step["kind"][] = ["demote", "appoint"];
 
 export function planSteps(situation: Situation): readonly Step[] {
-  const { instances, nodes, self } = situation;
-  const leaving = leavingNodes(situation);
-  const waiting = instances.filter(({ isLeaving }) => isLeaving).map(({ id }) => id);
-  // No host is left for the tasks, as when the stack is deleted. This instance is last, since the
-  // others depend on it.
-  if (leaving.length === nodes.length)
+  const { instances, self } = situation;
+  const waiting = instances.filter(({ state }) => state === "leaving");
+  // This instance is last, since the others depend on it.
+  if (isClusterEnding(situation))
     return waiting
-      .toSorted((a, b) => Number(a === self) - Number(b === self))
-      .map((instanceId) => ({ kind: "terminate", instanceId }));
-  const remaining = new Set(leaving.map(({ hostname }) => hostname));
-  const gone = waiting.filter((id) => !remaining.has(id));
-  const steps = leaving.flatMap((node) => nextStep(node) ?? []);
-  // One at a time, since each demotion changes the quorum.
-  const [demotion] = steps.filter(({ kind }) => kind === "demote");
+      .toSorted((a, b) => Number(a.id === self) - Number(b.id === self))
+      .map((instance) => ({ kind: "terminate", instance }));
+  const steps = leavingNodes(situation).flatMap((node) => nextStep(node, situation) ?? []);
+  const isFirst = (step: Step): boolean => step === steps.find(({ kind }) => kind === step.kind);
   return [
-    ...gone.map((instanceId) => ({ kind: "terminate", instanceId }) as const),
-    ...steps.filter((step) => step.kind !== "demote" || step === demotion),
+    ...waiting.flatMap((instance) => hookStep(instance, situation) ?? []),
+    ...steps.filter((step) => !ONE_AT_A_TIME.includes(step.kind) || isFirst(step)),
   ];
 }
 
-function nextStep(node: ClusterNode): Step | undefined {
+/** No host is left for the tasks, and none will come for volumes, as when the stack is deleted. */
+function isClusterEnding(situation: Situation): boolean {
+  const { instances, nodes } = situation;
+  if (leavingNodes(situation).length < nodes.length) return false;
+  return (
+    instances.every(({ group }) => group.size === 0) ||
+    nodes.every((node) => volumesToKeep(node, situation).length === 0)
+  );
+}
+
+function hookStep(instance: Instance, situation: Situation): Step | undefined {
+  const node = situation.nodes.find(({ hostname }) => hostname === instance.id);
+  if (node === undefined) return { kind: "terminate", instance };
+  const handover = nextHandover(node, situation);
+  if (handover === undefined) return undefined;
+  const reason =
+    handover.kind === "wait" ? handover.reason : "it hands over its labels and volumes";
+  const isOverdue = (situation.waitedMs.get(instance.id) ?? 0) >= RETAIN_AFTER_MS;
+  return { kind: isOverdue && instance.group.retains ? "retain" : "hold", instance, reason };
+}
+
+function nextStep(node: ClusterNode, situation: Situation): Step | undefined {
   const { isDown, isDrained, role, tasks } = node;
+  // The vote of a lost manager counts against the quorum, however long its volumes wait.
+  if (isDown && role === "manager") return { kind: "demote", node };
+  const handover = nextHandover(node, situation);
+  if (handover !== undefined) return handover.kind === "wait" ? undefined : handover;
   if (!isDown && !isDrained) return { kind: "drain", node };
   if (!isDown && tasks > 0) return undefined;
   switch (role) {

@@ -6,8 +6,14 @@ export const DRAIN_HOOK = "drain";
 /** Tasks that still run after this time are stopped, even if they have no replacement. */
 export const DRAIN_DEADLINE_MINUTES = 10;
 
-/** Then an instance is terminated in any case. It includes the time until a manager notices. */
+/**
+ * Then an instance is terminated, unless the leader has asked for more time. It includes the time until
+ * a manager notices.
+ */
 export const HOOK_TIMEOUT_MINUTES = 15;
+
+/** The longest time from the launch of an instance until its host is in the cluster. */
+export const START_LIMIT_MINUTES = 20;
 
 /** All backups have this name; their bucket keeps former versions. */
 export const BACKUP_NAME = "skep.backup";

@@ -1,0 +1,137 @@
+/**
+ * How a host that leaves passes its labels and volumes on:
+ *
+ * ```
+ *   appoint a successor → label it → drain → (the volumes' tasks have ended) → move the volumes
+ * ```
+ *
+ * One host gets everything, because a task may need several volumes and labels at once. Its name is
+ * stored with the leaving node, so that a new leader continues with the same host.
+ */
+import { MINUTE_MS } from "../../../../shared/core/time.js";
+import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
+import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
+import { localVolumes, volumesStay } from "../../../../shared/model/local-volumes.js";
+import {
+  type ClusterNode,
+  instanceOf,
+  lacksInstances,
+  leavingNodes,
+  type Situation,
+  volumesToKeep,
+} from "./situation.js";
+
+/** After this time without a replacement, a host that has volumes or labels of its own will do. */
+const REPLACEMENT_WAIT_MS = 10 * MINUTE_MS;
+
+export type HandoverStep =
+  | { readonly kind: "drain"; readonly node: ClusterNode }
+  | {
+      readonly kind: "appoint" | "label" | "move";
+      readonly node: ClusterNode;
+      readonly successor: ClusterNode;
+    };
+
+export type Handover = HandoverStep | { readonly kind: "wait"; readonly reason: string };
+
+/** @returns undefined if the node has nothing left to pass on */
+export function nextHandover(node: ClusterNode, situation: Situation): Handover | undefined {
+  const sender = predecessorsOf(node, situation).find(
+    (one) => !one.isDown && volumesToKeep(one, situation).length > 0,
+  );
+  // Otherwise the volumes of one task could end up on two hosts.
+  if (sender !== undefined && !node.isDown)
+    return wait(`it receives volumes of ${sender.hostname}`);
+  const volumes = volumesToKeep(node, situation);
+  if (volumes.length === 0 && Object.keys(node.labels).length === 0) return undefined;
+  const successor = situation.nodes.find((one) => isSuccessor(one, node));
+  if (successor === undefined) return appointSuccessor(node, situation);
+  if (Object.keys(node.labels).some((key) => !Object.hasOwn(successor.labels, key)))
+    return { kind: "label", node, successor };
+  if (volumes.length === 0) return undefined;
+  if (node.isDown) return wait("its node is down, and has volumes");
+  if (successor.isDown) return wait(`its successor ${successor.hostname} is down`);
+  if (!node.isDrained) return { kind: "drain", node };
+  const used = volumes.find(({ isUsed }) => isUsed);
+  return used ? wait(`a task still uses volume ${used.name}`) : { kind: "move", node, successor };
+}
+
+/** Whether all services that mount the volume start their tasks without it on another node. */
+export function isDisposable(
+  { Name, Slot }: Pick<ClusterVolume, "Name" | "Slot">,
+  services: readonly ServiceSpec[],
+): boolean {
+  const users = services.filter(
+    ({ Name: service, TaskTemplate = {} }) =>
+      localVolumes(TaskTemplate).includes(Name) || Slot.replace(/\.\d+$/, "") === service,
+  );
+  const staysBehind = ({ Labels, Mode = {} }: ServiceSpec): boolean =>
+    (Mode.Global ?? Mode.GlobalJob) !== undefined || volumesStay(Labels) === false;
+  return users.length > 0 && users.every(staysBehind);
+}
+
+function appointSuccessor(node: ClusterNode, situation: Situation): Handover | undefined {
+  const { instances, waitedMs } = situation;
+  const group = instanceOf(node, situation)?.group;
+  const [best] = candidatesFor(node, situation);
+  const groups = group === undefined ? instances.map((one) => one.group) : [group];
+  const isReplacementDue =
+    groups.some((one) => lacksInstances(one, situation)) &&
+    (waitedMs.get(node.hostname) ?? 0) < REPLACEMENT_WAIT_MS;
+  if (isReplacementDue && !(best?.isCurrent === true && best.load === 0))
+    return wait("its replacement is not ready yet");
+  if (best !== undefined) return { kind: "appoint", node, successor: best.successor };
+  // Labels alone are no reason to keep an instance.
+  if (volumesToKeep(node, situation).length === 0) return undefined;
+  return wait("each other host of its group has one of its volumes, or contradicts its labels");
+}
+
+interface Candidate {
+  readonly successor: ClusterNode;
+  readonly isCurrent: boolean;
+  /** The number of labels and volumes that it has, or is about to get. */
+  readonly load: number;
+}
+
+/** The best one is first. */
+function candidatesFor(node: ClusterNode, situation: Situation): readonly Candidate[] {
+  const group = instanceOf(node, situation)?.group;
+  // Constraints may name the role, so other groups count only if the node's own is emptied or unknown.
+  const isAnyGroup = group === undefined || group.size === 0;
+  const names = new Set(volumesToKeep(node, situation).map(({ name }) => name));
+  const candidates = situation.nodes.flatMap((successor) => {
+    const instance = instanceOf(successor, situation);
+    if (instance?.state !== "in-service" || !successor.takesTasks) return [];
+    if (!isAnyGroup && instance.group.name !== group.name) return [];
+    const owners = [successor, ...predecessorsOf(successor, situation)];
+    const labels = owners.flatMap((one) => Object.entries(one.labels));
+    const volumes = owners.flatMap((one) => one.volumes);
+    if (labels.some(([key, value]) => (node.labels[key] ?? value) !== value)) return [];
+    if (volumes.some(({ name }) => names.has(name))) return [];
+    const load = labels.length + volumes.filter((volume) => !volume.isDisposable).length;
+    return [{ successor, isCurrent: instance.isCurrent, load }];
+  });
+  const isWorker = ({ role }: ClusterNode): boolean => role === "worker";
+  const hasOtherRole = (one: Candidate): number =>
+    Number(isWorker(one.successor) !== isWorker(node));
+  return candidates.toSorted(
+    (a, b) =>
+      hasOtherRole(a) - hasOtherRole(b) ||
+      Number(b.isCurrent) - Number(a.isCurrent) ||
+      a.load - b.load ||
+      (a.successor.hostname < b.successor.hostname ? -1 : 1),
+  );
+}
+
+function predecessorsOf(node: ClusterNode, situation: Situation): readonly ClusterNode[] {
+  return leavingNodes(situation).filter((one) => isSuccessor(node, one));
+}
+
+/** Users may write the name too. A node that succeeded itself would remove its only copies. */
+function isSuccessor({ hostname }: ClusterNode, predecessor: ClusterNode): boolean {
+  return hostname === predecessor.successor && hostname !== predecessor.hostname;
+}
+
+function wait(reason: string): Handover {
+  return { kind: "wait", reason };
+}

@@ -1,0 +1,126 @@
+/**
+ * The leader prepares hosts for their termination, and has failed ones replaced. `core/` decides;
+ * this file reads the state and executes the steps.
+ */
+import { copyVolume, removeOriginal } from "../../../cli/commands/volume/copy-volume.js";
+import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
+import type { Clock } from "../../../shared/ports/clock.js";
+import type { Logger } from "../../../shared/ports/logger.js";
+import type { Cluster } from "./cluster.js";
+import { instanceToReplace } from "./core/failed-hosts.js";
+import { planSteps, type Step } from "./core/leaving-hosts.js";
+import { type ClusterNode, type Instance, troubledHosts, TroubleTimer } from "./core/situation.js";
+import type { InstanceGroups } from "./instance-groups.js";
+
+/** A hook needs few heartbeats, and a group may take a moment to list an instance as unhealthy. */
+const REPEAT_MS = MINUTE_MS;
+const RETRY_MS = 10 * SECOND_MS;
+/** Each attempt may read whole volumes. */
+const RETRY_MOVE_MS = MINUTE_MS;
+
+export interface FleetDutyOptions {
+  readonly cluster: Cluster;
+  readonly groups: InstanceGroups;
+  readonly instanceId: string;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+type Action = Step | { readonly kind: "replace"; readonly instance: Instance };
+
+export class FleetDuty {
+  readonly #options: FleetDutyOptions;
+  #timer = new TroubleTimer();
+  /** The time before which a step is not repeated, by its kind and host. */
+  readonly #notBeforeMs = new Map<string, number>();
+
+  constructor(options: FleetDutyOptions) {
+    this.#options = options;
+  }
+
+  /** Executes one round. @returns `busy` if the next steps should follow soon */
+  async attend(): Promise<"busy" | "idle"> {
+    const { clock, cluster, groups, instanceId: self } = this.#options;
+    const [fleet, listed] = [await groups.list(), await cluster.nodes()];
+    const troubled = troubledHosts({ ...fleet, nodes: listed });
+    const waitedMs = this.#timer.observe(troubled, clock.nowMs());
+    if (troubled.size === 0) return "idle";
+    // Tasks are read before volumes: a volume is reported before the task that has created it ends.
+    const withTasks = await Promise.all(
+      listed.map(async (node) =>
+        troubled.get(node.hostname) === "leaving" ? await cluster.withTasks(node) : node,
+      ),
+    );
+    const situation = { ...fleet, nodes: await cluster.withVolumes(withTasks), self, waitedMs };
+    const actions: Action[] = [...planSteps(situation)];
+    const failed = instanceToReplace(situation);
+    if (failed !== undefined) actions.push({ kind: "replace", instance: failed });
+    for (const [key, atMs] of this.#notBeforeMs)
+      if (atMs <= clock.nowMs()) this.#notBeforeMs.delete(key);
+    for (const action of actions) {
+      const attempt = this.#attempt(action);
+      // A move may outlast the timeout of the hook, which only further rounds extend.
+      if (action.kind !== "move") await attempt;
+    }
+    const isLeaving = fleet.instances.some(({ state }) => state === "leaving");
+    return isLeaving || actions.length > 0 ? "busy" : "idle";
+  }
+
+  /** Call it while another manager leads, because hosts may recover and fail again meanwhile. */
+  forget(): void {
+    this.#timer = new TroubleTimer();
+  }
+
+  /** Never rejects: a step that fails for one host must not keep the other hosts waiting. */
+  async #attempt(action: Action): Promise<void> {
+    const { clock, logger } = this.#options;
+    const instance = "node" in action ? action.node.hostname : action.instance.id;
+    const key = `${action.kind} ${instance}`;
+    if (this.#notBeforeMs.has(key)) return;
+    const fields = {
+      instance,
+      step: action.kind,
+      ...("successor" in action && { successor: action.successor.hostname }),
+      ...("reason" in action && { reason: action.reason }),
+    };
+    this.#notBeforeMs.set(key, Number.POSITIVE_INFINITY);
+    let pauseMs = action.kind === "hold" || action.kind === "replace" ? REPEAT_MS : 0;
+    try {
+      await this.#execute(action);
+      if (action.kind === "retain") logger.warn(fields, "an instance is kept with its volumes");
+      else if (action.kind === "replace") logger.warn(fields, "a host has failed, and is replaced");
+      else logger.info(fields, "an instance is terminated");
+    } catch (error) {
+      logger.warn({ ...fields, error }, "a step has failed; retrying");
+      pauseMs = action.kind === "move" ? RETRY_MOVE_MS : RETRY_MS;
+    }
+    this.#notBeforeMs.set(key, clock.nowMs() + pauseMs);
+  }
+
+  #execute(action: Action): Promise<void> {
+    const { cluster, groups } = this.#options;
+    if ("instance" in action) return groups[action.kind](action.instance);
+    if (!("successor" in action)) return cluster[action.kind](action.node);
+    const { kind, node, successor } = action;
+    return kind === "move" ? this.#moveVolumes(node, successor) : cluster[kind](node, successor);
+  }
+
+  /**
+   * Continues an interrupted move. Unlike `skep volume move` it never removes a copy, because a former
+   * leader may be removing the original at the same time.
+   */
+  async #moveVolumes(node: ClusterNode, successor: ClusterNode): Promise<void> {
+    const { cluster, logger } = this.#options;
+    const all = await cluster.volumes();
+    for (const { name } of node.volumes.filter(({ isDisposable }) => !isDisposable)) {
+      const [original, copy] = [node, successor].map(({ id }) =>
+        all.find(({ Name, NodeID }) => Name === name && NodeID === id),
+      );
+      if (original === undefined) continue;
+      if (copy === undefined) await copyVolume(cluster.client, original, successor.id);
+      const bytes = await removeOriginal(cluster.client, original, successor.id);
+      const route = { instance: node.hostname, successor: successor.hostname };
+      logger.info({ ...route, volume: name, bytes }, "moved a volume");
+    }
+  }
+}
