@@ -1,0 +1,40 @@
+/** Programs of others that judge our work for AWS: cfn-lint, moto, and the command line of AWS. */
+import { execFileSync, spawnSync } from "node:child_process";
+import { join } from "node:path";
+
+import { provideCached } from "../../deploy/provision/cache.mjs";
+import { CREDENTIALS } from "./aws-services.js";
+
+export const toolsObstacle =
+  spawnSync("micromamba", ["--version"]).status === 0 ? undefined : "micromamba is not installed";
+
+/** @returns the path of the Python that runs them */
+export async function provideTools(): Promise<string> {
+  const folder = await provideCached("aws-tools", (scratch) => {
+    const prefix = join(scratch, "packages");
+    const folders = ["--root-prefix", join(scratch, "mamba"), "--prefix", prefix];
+    const channel = ["--override-channels", "--channel", "conda-forge"];
+    const packages = ["cfn-lint=1", "moto=5", "awscli"];
+    execFileSync("micromamba", ["create", "--quiet", "--yes", ...folders, ...channel, ...packages]);
+    return Promise.resolve(prefix);
+  });
+  // The scripts in `bin` name the folder in which they were installed, which has been renamed.
+  return join(folder, "bin", "python");
+}
+
+/** The whole environment of these programs. It has nothing of the user's, and leads only to loopback. */
+export function offlineEnvironment(endpoint = "http://127.0.0.1:9"): NodeJS.ProcessEnv {
+  return {
+    PATH: "/usr/bin:/bin",
+    AWS_ENDPOINT_URL: endpoint,
+    AWS_ACCESS_KEY_ID: CREDENTIALS.AccessKeyId,
+    AWS_SECRET_ACCESS_KEY: CREDENTIALS.SecretAccessKey,
+    AWS_SESSION_TOKEN: CREDENTIALS.Token,
+    AWS_CONFIG_FILE: "/dev/null",
+    AWS_SHARED_CREDENTIALS_FILE: "/dev/null",
+    AWS_EC2_METADATA_DISABLED: "true",
+    HTTP_PROXY: "http://127.0.0.1:9",
+    HTTPS_PROXY: "http://127.0.0.1:9",
+    NO_PROXY: "127.0.0.1",
+  };
+}
