@@ -46,7 +46,9 @@ program
   .action(run);
 program
   .command("ready")
-  .description("wait until this host is in the cluster, then report it to CloudFormation")
+  .description(
+    "wait until this host is in the cluster, then report it to the stack of the settings",
+  )
   .addOption(new Option("--role <role>").choices(NODE_ROLES).default("worker"))
   .action(reportReady);
 program.command("backup").description("back up the cluster to S3 now").action(backUp);
@@ -87,9 +89,15 @@ async function run(): Promise<void> {
 
 async function reportReady({ role }: { readonly role: "worker" | "manager" }): Promise<void> {
   const { signalStack, waitUntilReady } = await import("./stack-signal.js");
-  const { access, cluster, instanceId, settings } = await openHost();
+  const settings = await readSettings(configPath());
+  const cluster = new Cluster(process.env, stopping.signal);
   await waitUntilReady({ cluster, role, clock: systemClock }, stopping.signal);
-  await signalStack(settings, access, instanceId);
+  // Only the user-data of release 0.2.0 names a stack. For others a failed call to AWS must not count
+  // as a failed installation.
+  const { stack, stackResource } = settings;
+  if (stack === undefined || stackResource === undefined) return;
+  const { access, instanceId } = await openHost();
+  await signalStack({ stack, stackResource }, access, instanceId);
 }
 
 async function backUp(): Promise<void> {
@@ -137,8 +145,12 @@ async function join(request: "read" | "write" | "claim", argument: string): Prom
   else console.log(founder);
 }
 
+function configPath(): string {
+  return program.opts<{ readonly config: string }>().config;
+}
+
 async function openHost(): Promise<Host> {
-  const settings = await readSettings(program.opts<{ readonly config: string }>().config);
+  const settings = await readSettings(configPath());
   const metadata = new InstanceMetadata(settings.metadataEndpoint);
   const access = await awsAccess(settings, metadata);
   return {

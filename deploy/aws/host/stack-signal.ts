@@ -27,13 +27,11 @@ export async function waitUntilReady(
   }
 }
 
-/** Does nothing unless the settings name a stack, as in the user-data of release 0.2.0. */
 export async function signalStack(
-  { stack, stackResource }: Settings,
+  { stack, stackResource }: Required<Pick<Settings, "stack" | "stackResource">>,
   access: AwsAccess,
   instanceId: string,
 ): Promise<void> {
-  if (stack === undefined || stackResource === undefined) return;
   const request = { StackName: stack, LogicalResourceId: stackResource, UniqueId: instanceId };
   const client = new CloudFormationClient(access);
   try {

@@ -167,6 +167,15 @@ test("a host that its group has started is ready although the stack is complete"
   expect(await skepAws.run(["ready", "--role", "manager"])).toMatchObject({ code: 0, stderr: "" });
 });
 
+test("without a stack in its settings, a host is ready although AWS does not answer", async () => {
+  const { id, skepAws } = await launch("i-0000000a", "manager");
+  await skepAws.output(["ready", "--role", "manager"]);
+  const silent = { "metadata-endpoint": `http://${await silentAddress()}` };
+  const settings = JSON.stringify({ "join-parameters": "/skep/shop/1", ...silent });
+  await writeFile(join(folder, `${id}.yaml`), settings);
+  expect(await skepAws.run(["ready", "--role", "manager"])).toMatchObject({ code: 0 });
+});
+
 test("a call ends if AWS does not answer", async () => {
   const config = join(folder, "aws.yaml");
   const settings = { "join-parameters": "/skep/shop", "metadata-endpoint": aws.metadataUrl("i-1") };
