@@ -182,6 +182,11 @@ export class ClusterNode {
     await this.#role.close();
   }
 
+  /** Must follow `close`, so that no session makes the node ready again, and another manager leads. */
+  async reportShutdown(): Promise<void> {
+    if (!this.isLocked) await this.#client.reportShutdown();
+  }
+
   /**
    * Stops and removes this host's tasks, then deletes the cluster state.
    * @param options.manner `removed`: the cluster has already removed the node. `forced`: continue

@@ -137,8 +137,8 @@ export function splitPort(what: string, text: string): { host: string; port: num
 }
 
 /**
- * The address to advertise: that of the only external interface. Loopback and Docker's own bridges
- * do not count; without any other interface it is 127.0.0.1.
+ * The address to advertise: that of the only external interface. Loopback and the devices of Docker
+ * and Skep do not count; without any other interface it is 127.0.0.1.
  * @throws InvalidArgumentError where several addresses qualify. The docker CLI recognises this
  *   message and appends a hint.
  */

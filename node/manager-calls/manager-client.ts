@@ -4,7 +4,7 @@ import type { GrowingTimeout } from "../../shared/async/growing-timeout.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { ISSUE, type IssueRequest, type IssueResponse } from "../../shared/rpc/ca-rpc.js";
-import { LEAVE } from "../../shared/rpc/dispatcher-rpc.js";
+import { LEAVE, SHUT_DOWN } from "../../shared/rpc/dispatcher-rpc.js";
 import { RpcClient } from "../../shared/rpc/rpc-client.js";
 import type { NodeIdentity } from "../identity/identity.js";
 import { firstReachable } from "./first-reachable.js";
@@ -23,6 +23,8 @@ export interface ManagerClientOptions {
 
 /** Each manager gets this time: an unresponsive one must not delay leaving. */
 const LEAVE_TIMEOUT_MS = 2_000;
+/** A leader that shuts down has only just handed over, and the next one takes no calls at first. */
+const SHUTDOWN_REPORT = { forMs: 2_000, everyMs: 200 };
 
 export class ManagerClient {
   readonly #options: ManagerClientOptions;
@@ -76,6 +78,24 @@ export class ManagerClient {
         { error },
         "failed to report to the managers that this node leaves",
       );
+    }
+  }
+
+  /** The node is then down at once. If the report fails, probes find that the host is gone. */
+  async reportShutdown(): Promise<void> {
+    const { clock, logger } = this.#options;
+    const endMs = clock.nowMs() + SHUTDOWN_REPORT.forMs;
+    for (;;) {
+      try {
+        await this.call((client) => client.call(SHUT_DOWN, {}, { timeoutMs: LEAVE_TIMEOUT_MS }));
+        return;
+      } catch (error) {
+        if (clock.nowMs() >= endMs) {
+          logger.warn({ error }, "failed to report to the managers that this host shuts down");
+          return;
+        }
+      }
+      await clock.sleep(SHUTDOWN_REPORT.everyMs, new AbortController().signal);
     }
   }
 }

@@ -27,14 +27,18 @@ export async function waitUntilReady(
   }
 }
 
-/** Does nothing for a host that belongs to no stack. */
 export async function signalStack(
-  { stack, stackResource }: Settings,
+  { stack, stackResource }: Required<Pick<Settings, "stack" | "stackResource">>,
   access: AwsAccess,
   instanceId: string,
 ): Promise<void> {
-  if (stack === undefined || stackResource === undefined) return;
   const request = { StackName: stack, LogicalResourceId: stackResource, UniqueId: instanceId };
   const client = new CloudFormationClient(access);
-  await client.send(new SignalResourceCommand({ ...request, Status: "SUCCESS" }));
+  try {
+    await client.send(new SignalResourceCommand({ ...request, Status: "SUCCESS" }));
+  } catch (error) {
+    // The group has started this host by itself, and the stack waits for nothing. The error has no
+    // code of its own.
+    if (!(error instanceof Error && error.message.includes("cannot be signaled"))) throw error;
+  }
 }

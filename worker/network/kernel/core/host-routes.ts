@@ -2,7 +2,7 @@
  * Subnets that the host reaches through its own routes, from the output of `ip -json route`. An
  * overlay network on one of them would make it unreachable.
  */
-import { LINK_NAME } from "./link-names.js";
+import { LINK_NAME } from "../../../../shared/model/interface-names.js";
 import type { IpRoute } from "./parse-overlay.js";
 
 /**

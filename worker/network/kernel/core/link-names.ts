@@ -28,7 +28,5 @@ export function vxlanName({ vni }: Pick<OverlayNetwork, "vni">): string {
   return `skvx${vni}`;
 }
 
-/** Pattern of our device names; other devices are ignored. */
-export const LINK_NAME = /^(skep|skvx)\d+$/;
 /** Pattern of a bridge's altnames. */
 export const BRIDGE_ALT_NAME = /^skep\d+x\d+$/;

@@ -2,7 +2,8 @@
  * Parses the output of `ip -json` and `bridge -json` into an overlay state. Only devices with our
  * name pattern and kind are included.
  */
-import { BRIDGE_ALT_NAME, LINK_NAME } from "./link-names.js";
+import { LINK_NAME } from "../../../../shared/model/interface-names.js";
+import { BRIDGE_ALT_NAME } from "./link-names.js";
 
 export interface OverlayState {
   readonly bridges: ReadonlyMap<string, BridgeLink>;
