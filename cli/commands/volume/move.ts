@@ -135,8 +135,9 @@ async function moveVolume(client: Client, { volume, target }: Move): Promise<num
   }
 }
 
+/** "Not found" is none: another move may just have removed the original. */
 function isRefusal(error: unknown): boolean {
-  return error instanceof DaemonResponseError && error.httpStatus < 500;
+  return error instanceof DaemonResponseError && error.httpStatus < 500 && error.httpStatus !== 404;
 }
 
 interface ArchiveDigest {

@@ -19,6 +19,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import {
   AlreadyExistsError,
   FailedPreconditionError,
+  NotFoundError,
   UnavailableError,
 } from "../../../shared/errors/cluster-error.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
@@ -179,9 +180,12 @@ describe("a move", () => {
     expect([...stored.keys()]).toEqual([`${ONE}/data`]);
   });
 
-  test("keeps both if the original may be gone", async () => {
+  test.each([
+    new UnavailableError("the agent has disconnected"),
+    new NotFoundError("volume", "data"),
+  ])("keeps the copy if the original may be gone: $message", async (error) => {
     await setVolume(ONE, "data", archiveOf("hello"));
-    faults.removal = new UnavailableError("the agent has disconnected");
+    faults.removal = error;
     expect((await skep(...MOVE)).stderr).toContain("host2 has a copy now");
     expect([...stored.keys()].sort()).toEqual([`${ONE}/data`, `${TWO}/data`]);
   });
