@@ -34,7 +34,7 @@ tar -cC "$2" etc/pam.d usr | tar -xp --keep-directory-symlink --skip-old-files -
 id sshd || useradd --system --home-dir /run/sshd sshd
 useradd --create-home admin
 echo "admin:$3" | chpasswd
-install -D -o admin /mnt/key.pub /home/admin/.ssh/authorized_keys
+install -D -o admin /mnt/key.pub ~admin/.ssh/authorized_keys
 printf 'Defaults logfile=/run/sudo.log\\nadmin ALL=(ALL) ALL\\n' >/etc/sudoers
 mkdir -p /run/sshd /etc/ssh
 ssh-keygen -q -t ed25519 -N '' -f /run/sshd/key

@@ -295,7 +295,9 @@ describeIf("skep cluster", obstacle, () => {
       expect(await nodes()).toMatch(THREE_MANAGERS);
       expect(expectSuccess(await hosts.cluster("check"))).toContain("1 of 3 may fail");
       for (const name of NAMES)
-        expect(await hosts.on(name, "dpkg --audit; ls /var/lib | grep -x -e skep -e skep-setup.*")).toBe("skep");
+        expect(
+          await hosts.on(name, "dpkg --audit; ls /var/lib | grep -x -e skep -e skep-setup.*"),
+        ).toBe("skep");
     });
 
     test("and is removed as a whole only with --force", LONG, async () => {
@@ -306,7 +308,9 @@ describeIf("skep cluster", obstacle, () => {
       expectSuccess(await hosts.cluster("remove", "--force", ...NAMES));
       expect(await hosts.skep.output(["context", "ls", "--format", "{{.Name}}"])).toBe("default");
       for (const name of NAMES)
-        expect(await hosts.on(name, "ls /var/lib /usr/bin --ignore skep-test-engine")).not.toContain("skep");
+        expect(
+          await hosts.on(name, "ls /var/lib /usr/bin --ignore skep-test-engine"),
+        ).not.toContain("skep");
     });
   });
 });
