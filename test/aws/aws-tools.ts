@@ -1,25 +1,17 @@
 /** Programs of others that judge our work for AWS: cfn-lint, moto, and the command line of AWS. */
-import { execFileSync, spawnSync } from "node:child_process";
 import { join } from "node:path";
 
-import { provideCached } from "../../deploy/provision/cache.mjs";
+import { condaObstacle, provideConda } from "../setup/conda.mjs";
 import { CREDENTIALS } from "./aws-services.js";
 
-export const toolsObstacle =
-  spawnSync("micromamba", ["--version"]).status === 0 ? undefined : "micromamba is not installed";
+const TOOLS = { name: "aws-tools", packages: ["cfn-lint=1", "moto=5", "awscli"] };
+
+export const toolsObstacle = condaObstacle(TOOLS);
 
 /** @returns the path of the Python that runs them */
 export async function provideTools(): Promise<string> {
-  const folder = await provideCached("aws-tools", (scratch) => {
-    const prefix = join(scratch, "packages");
-    const folders = ["--root-prefix", join(scratch, "mamba"), "--prefix", prefix];
-    const channel = ["--override-channels", "--channel", "conda-forge"];
-    const packages = ["cfn-lint=1", "moto=5", "awscli"];
-    execFileSync("micromamba", ["create", "--quiet", "--yes", ...folders, ...channel, ...packages]);
-    return Promise.resolve(prefix);
-  });
   // The scripts in `bin` name the folder in which they were installed, which has been renamed.
-  return join(folder, "bin", "python");
+  return join(await provideConda(TOOLS), "bin", "python");
 }
 
 /** The whole environment of these programs. It has nothing of the user's, and leads only to loopback. */
