@@ -90,8 +90,8 @@ describeIf("a cluster of release 0.2.0 with the shop", obstacle, () => {
     expect(await hosts.on("host1", "skep swarm upgrade --format '{{.Upgrade}}'")).toBe(
       "Upgraded\nUpgraded\nUpgraded",
     );
-    expect((await hosts.cluster("upgrade", ...LOGINS)).stdout).toBe(
-      "There is nothing to change.\n",
+    expect((await hosts.cluster("upgrade", ...LOGINS)).stdout).toMatch(
+      /^(admin@host\d: checking\n){3}There is nothing to change.\n$/,
     );
   });
 
