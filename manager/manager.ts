@@ -34,8 +34,10 @@ import { CallForwarder } from "./forward/call-forwarder.js";
 import { CallerAccess } from "./forward/caller-access.js";
 import { type HttpAnswer, type HttpRequest, REQUEST } from "./forward/forward-rpc.js";
 import { LeaderClient, type LeaderLocation } from "./forward/leader-client.js";
-import { LeaderLoops } from "./loops/leader-loops.js";
+import { checkCopiesRemain } from "./images/core/image-use.js";
+import { ImageStore } from "./images/image-store.js";
 import { loopsOfLeader } from "./loops-of-leader.js";
+import { LeaderLoops } from "./loops/leader-loops.js";
 import { EventLog } from "./monitoring/events/event-log.js";
 import type { LeaderFigures } from "./monitoring/metrics/core/cluster-metrics.js";
 import { AttachmentService } from "./networks/attachments/attachment-service.js";
@@ -56,6 +58,8 @@ import { Issuer } from "./trust/ca/issuer.js";
 export interface ManagerOptions extends Omit<ConsensusOptions, "onLeader" | "onLeadership"> {
   /** Answers public API requests that other managers forward. */
   readonly answerRequest: (request: HttpRequest) => Promise<HttpAnswer>;
+  /** From `--image-store-limit`. */
+  readonly imageLimitBytes?: number | undefined;
 }
 
 /** Before a caller is refused: an election takes no longer. */
@@ -63,6 +67,7 @@ const CATCH_UP_TIMEOUT_MS = 2_000;
 
 export class Manager implements ApiManager {
   readonly events: EventLog;
+  readonly images: ImageStore;
   readonly issuer: Issuer;
   readonly store: Store;
   readonly logs: NodeAccess["logs"];
@@ -99,6 +104,7 @@ export class Manager implements ApiManager {
     });
     const manager = new Manager(options, consensus);
     opened.manager = manager;
+    await manager.images.load();
     return manager;
   }
 
@@ -157,6 +163,20 @@ export class Manager implements ApiManager {
     const spareKeys = new SpareKeys(options.dataDir, random);
     this.#autolock = new Autolock({ ...locking, files: log.files, spareKeys });
     this.#keyConfirmation = new KeyConfirmation({ ...locking, leader: this.#leaderClient });
+    this.images = this.#createImageStore();
+  }
+
+  #createImageStore(): ImageStore {
+    return new ImageStore({
+      ...this.#options,
+      nodeId: this.#options.identity.node.nodeId,
+      store: this.store,
+      leader: this.#leaderClient,
+      limitBytes: this.#options.imageLimitBytes,
+      managers: () => this.managers,
+      catchUp: () => this.#catchUp(),
+      leads: () => this.#leader === "here",
+    });
   }
 
   /** Registers the calls of other hosts. */
@@ -174,6 +194,7 @@ export class Manager implements ApiManager {
     });
     this.#keyConfirmation.serveOn(forwarded);
     this.issuer.serveOn(forwarded);
+    this.images.serveOn(server, forwarded);
     this.#attachmentService.serveOn(forwarded);
     forwarded.unary(FIND_NAMED_IMAGES, (request) =>
       Promise.resolve(findNamedImages(this.store.committed, request)),
@@ -210,6 +231,7 @@ export class Manager implements ApiManager {
     const isNew = store.committed.sequence === 0;
     this.#started = true;
     this.#consensus.start();
+    this.images.start();
     store.watch(({ events }) => {
       if (events.some(({ type }) => type === "node")) this.#nodesChanged();
     });
@@ -281,6 +303,7 @@ export class Manager implements ApiManager {
 
   checkDemotion(node: Node): void {
     this.#membershipService.checkDemotion(node);
+    checkCopiesRemain(this.store.committed, node);
   }
 
   raftStatus(): RaftReport {
@@ -345,12 +368,14 @@ export class Manager implements ApiManager {
     this.#closing.abort(new Error("the manager is stopping"));
     this.logs.close();
     this.tunnels.close();
+    const imagesClosed = this.images.close();
     await this.#consensus.transferLeadership();
     this.#started = false;
     await this.#loops.close();
     this.#leaderClient.close();
     await this.#autolock.close();
     await this.#consensus.close();
+    await imagesClosed;
   }
 
   get #advertisedAddress(): string {

@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 /** Entry point of `skepd`. */
+import { GIB } from "../shared/core/bytes.js";
 import { AssertionError } from "../shared/errors/assert.js";
 import { reportingBugs } from "../shared/errors/bugs.js";
 import { ClusterError } from "../shared/errors/cluster-error.js";
@@ -49,6 +50,7 @@ async function run(flags: Flags): Promise<void> {
       ...joinSettings(flags),
       genericResources: parseGenericResources(flags.genericResource),
       diskLimits: { cleanAbove: flags.cleanDiskAbove, fullAbove: flags.diskFullAbove },
+      imageLimitBytes: flags.imageStoreLimit * GIB,
       programPath: process.env["PATH"] ?? "",
       metricsAddress: flags.metricsAddr,
       ...(flags.api && { remoteApi: { address: flags.api, names: flags.apiName } }),

@@ -31,6 +31,7 @@ import type { PassThrough } from "./engine/pass-through.js";
 import { toErrorReply } from "./error-reply.js";
 import type { EventsHandler } from "./events/events-handler.js";
 import { limitIdleConnections } from "./idle-connections.js";
+import type { ImageHandler } from "./images/image-handler.js";
 import { type ListenAddress, listenOn } from "./listen.js";
 import { VERSION_INFO } from "./system/host-info.js";
 import { execOfWebSocket, startExec } from "./task-containers/exec-websocket.js";
@@ -50,6 +51,7 @@ export interface ApiFrontendOptions {
   /** Handles engine requests that may refer to cluster networks. */
   readonly attachments?: AttachmentHandler;
   readonly diskUsage?: DiskUsageHandler;
+  readonly images?: ImageHandler;
   /** Handles requests about containers of tasks on any host. */
   readonly taskContainers?: TaskContainerHandler;
   readonly monitoring?: MonitoringHandler;
@@ -168,8 +170,9 @@ export class ApiFrontend {
     response: ServerResponse,
     { path, version }: VersionedPath,
   ): void {
-    const { attachments, diskUsage, own, passThrough, engineHeaders } = this.#options;
-    const handlers = [this.#options.monitoring, attachments, diskUsage, this.#options.events];
+    const { attachments, diskUsage, events, images, own, passThrough, engineHeaders } =
+      this.#options;
+    const handlers = [this.#options.monitoring, attachments, diskUsage, events, images];
     const handler = handlers.find((one) => one?.accepts(request.method, path));
     if (handler !== undefined) {
       this.#limitDiscarding(request, response);

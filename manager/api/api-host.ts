@@ -10,11 +10,12 @@ import type { SwarmInitRequest, SwarmJoinRequest } from "../../shared/docker-api
 import type { ClusterError } from "../../shared/errors/cluster-error.js";
 import type { AttachRequest } from "../../shared/model/attachment.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
-import type { Node } from "../../shared/model/node.js";
 import type { OverlayNetwork } from "../../shared/model/node-networks.js";
+import type { Node } from "../../shared/model/node.js";
 import type { Backup } from "../consensus/force-new-cluster.js";
 import type { ManagerReachability } from "../consensus/membership/manager-list.js";
 import type { HttpAnswer, HttpRequest } from "../forward/forward-rpc.js";
+import type { ImageStore } from "../images/image-store.js";
 import type { AccessLog, EventSource } from "../monitoring/events/event-log.js";
 import type { LogReader } from "../node-access/logs/log-reader.js";
 import type { Tunnels } from "../node-access/tunnels/tunnels.js";
@@ -127,6 +128,7 @@ export interface ApiManager {
   readonly logs: Pick<LogReader, "read">;
   /** Connections to the containers of all nodes. */
   readonly tunnels: Pick<Tunnels, "open">;
+  readonly images: Pick<ImageStore, "nodes" | "registry">;
   readonly usage: Pick<UsageReader, "read">;
   /** Reads and writes volumes on all nodes. */
   readonly volumes: Pick<VolumeAccess, "read" | "write" | "remove">;

@@ -48,6 +48,8 @@ import {
   isForwarded,
   mustForward,
 } from "./forwarding.js";
+import { ImageHandler } from "./images/image-handler.js";
+import { serveImages } from "./images/image-routes.js";
 import type { ListenAddress } from "./listen.js";
 import { serveLogs } from "./logs/log-routes.js";
 import { serveNetworks } from "./networks/network-routes.js";
@@ -130,6 +132,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
         distributionHeaders(request, path, host);
       const server = new ApiFrontend({
         diskUsage,
+        images: new ImageHandler(context),
         own,
         passThrough,
         attachments,
@@ -250,6 +253,7 @@ function createRoutes(
   serveNodes(app, context);
   serveServices(app, context);
   serveRegistries(app, context);
+  serveImages(app, context);
   serveExplain(app, context);
   serveStackPlan(app, context);
   serveRaft(app, context);

@@ -15,6 +15,7 @@ import { DockerEngine } from "../../worker/engine/docker/docker-engine.js";
 import { VolumeList } from "../../worker/engine/docker/volume-list.js";
 import type { Engine, EngineIdentity, LogSource, UsageSource } from "../../worker/engine/engine.js";
 import { ProcessEngine } from "../../worker/engine/process/process-engine.js";
+import type { ClusterImages } from "../../worker/images/cluster-images.js";
 import type { NetworkCapability } from "../../worker/network/core/network-capability.js";
 import type { NetworkPlane } from "../../worker/network/network-plane.js";
 import type { EngineKind } from "../data-folder/node-settings.js";
@@ -46,6 +47,7 @@ export function createEngine(
     readonly dataDir: string;
     readonly network: NetworkCapability;
     readonly plane?: NetworkPlane;
+    readonly clusterImages?: ClusterImages;
     readonly onVolumesChanged: () => void;
     readonly clock: Clock;
     readonly logger: Logger;
@@ -79,6 +81,7 @@ export function createEngine(
     network,
     apiSocket,
     pulledImages,
+    clusterImages: host.clusterImages,
     volumes,
     clock,
     logger,

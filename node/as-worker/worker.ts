@@ -8,16 +8,16 @@ import type { GenericResource } from "../../shared/docker-api/resources.js";
 import { EngineClient } from "../../shared/engine/engine-client.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
 import type { EngineHealth } from "../../shared/model/engine-health.js";
-import type { NodeRole } from "../../shared/model/node.js";
 import type { OverlayNetwork } from "../../shared/model/node-networks.js";
+import type { NodeRole } from "../../shared/model/node.js";
 import type { TrustedRoots } from "../../shared/model/trusted-roots.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { SKEP_VERSION } from "../../shared/skep-version.js";
-import { Agent } from "../../worker/agent/agent.js";
 import type { AgentStorage } from "../../worker/agent/agent-storage.js";
+import { Agent } from "../../worker/agent/agent.js";
 import type { AttachmentReconciler } from "../../worker/agent/attachment-reconciler.js";
 import { dispatcherConnector, reachHost } from "../../worker/agent/dispatcher-client.js";
 import type { SessionState } from "../../worker/agent/manager-sessions.js";
@@ -28,6 +28,8 @@ import { reportUsage } from "../../worker/container-api/usage-report.js";
 import type { DiskLimits } from "../../worker/disk/core/disk-space.js";
 import type { DiskMonitor } from "../../worker/disk/disk-monitor.js";
 import type { UsageSource } from "../../worker/engine/engine.js";
+import { ClusterImages } from "../../worker/images/cluster-images.js";
+import { ImageRequests } from "../../worker/images/image-requests.js";
 import { LogPublisher } from "../../worker/logs/log-publisher.js";
 import { ServiceUsage } from "../../worker/metrics/core/service-usage.js";
 import type { WorkerFigures } from "../../worker/metrics/core/worker-metrics.js";
@@ -121,7 +123,14 @@ export class Worker {
     const network = createNetwork({ ...options, capability, nodeId });
     this.#network = network;
     this.#listening = network && new ListeningPorts(clock, () => this.#agent.hostChanged());
+    const clusterImages = new ClusterImages({
+      identity,
+      managers: () => this.managers,
+      ownRegistry: (digest) => client.ownRegistry(digest),
+      random: options.random.fork("images"),
+    });
     const host = createEngine(kind, {
+      clusterImages,
       identity: { clusterId, nodeId, hostname },
       engineSocket,
       socketPath,
@@ -152,8 +161,11 @@ export class Worker {
     });
     const trust = { kind: "member", identity } as const;
     this.#logs = new LogPublisher({ source: engine, trust, clock, logger });
-    const containerApi = new ContainerApi(host.containerRequests, () =>
-      reportUsage(engine, clock, AbortSignal.timeout(USAGE_TIMEOUT_MS)),
+    const containerApi = new ContainerApi(
+      host.containerRequests,
+      () => reportUsage(engine, clock, AbortSignal.timeout(USAGE_TIMEOUT_MS)),
+      host.pulledImages &&
+        new ImageRequests(new EngineClient(() => engineSocket, clock), clusterImages),
     );
     this.#tunnels = new TunnelConnector({
       identity,

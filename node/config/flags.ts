@@ -4,6 +4,7 @@ import { hostname } from "node:os";
 import { Command, InvalidArgumentError as InvalidOptionError, Option } from "commander";
 
 import { NODE_ROLES, type NodeRole } from "../../shared/model/node.js";
+import { IMAGE_STORE_GIB } from "../../shared/model/stored-image.js";
 import { LOG_LEVELS, type LogLevel } from "../../shared/ports/pino-logger.js";
 import type { HostPort } from "../../shared/rpc/host-port.js";
 import { SKEP_VERSION } from "../../shared/skep-version.js";
@@ -40,6 +41,7 @@ export interface Flags {
   readonly genericResource: readonly string[];
   readonly cleanDiskAbove: number;
   readonly diskFullAbove: number;
+  readonly imageStoreLimit: number;
   readonly logLevel: LogLevel;
   readonly metricsAddr?: HostPort;
   readonly api?: HostPort;
@@ -111,6 +113,12 @@ export function flagParser(): Command {
       "take no new tasks while the disk is this full; 100: never",
       readPercentage,
       DEFAULT_DISK_LIMITS.fullAbove,
+    )
+    .option(
+      "--image-store-limit <GiB>",
+      "a manager refuses pushes that would make the cluster's images larger",
+      readGibibytes,
+      IMAGE_STORE_GIB,
     )
     .addOption(
       new Option("--log-level <level>", "minimum level of log messages")
@@ -184,6 +192,11 @@ function readPercentage(text: string): number {
   const value = Number(text.replace(/%$/, ""));
   if (/^\d+%?$/.test(text) && value >= 1 && value <= 100) return value;
   throw new InvalidOptionError("It must be a whole number from 1 to 100.");
+}
+
+function readGibibytes(text: string): number {
+  if (/^\d+(\.\d+)?$/.test(text)) return Number(text);
+  throw new InvalidOptionError("It must be a number of GiB, such as 50 or 0.5.");
 }
 
 function readJoinSource(text: string): string {

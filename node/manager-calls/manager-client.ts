@@ -1,4 +1,6 @@
 /** Calls any of the cluster's managers with the identity of this node. */
+import type { RequestListener } from "node:http";
+
 import type { Manager } from "../../manager/manager.js";
 import type { GrowingTimeout } from "../../shared/async/growing-timeout.js";
 import type { Clock } from "../../shared/ports/clock.js";
@@ -64,6 +66,14 @@ export class ManagerClient {
       localManager()?.renewCertificate(request, identity.node) ??
       this.call((client) => client.call(ISSUE, request))
     );
+  }
+
+  /** The registry of this host's manager, if that has the image. */
+  ownRegistry(digest: string): RequestListener | undefined {
+    const { identity, localManager } = this.#options;
+    const images = localManager()?.images;
+    if (images?.holds(digest) !== true) return undefined;
+    return (request, response) => images.nodes.handle(request, response, identity.node.nodeId);
   }
 
   /**

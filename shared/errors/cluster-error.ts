@@ -59,6 +59,7 @@ export type ObjectKind =
   | "config"
   | "revision"
   | "volume"
+  | "image"
   | "registry credential"
   | "client certificate";
 

@@ -78,7 +78,7 @@ export class RpcServer {
   readonly #server: Server;
   readonly #credentials: NodeServerCredentials;
   readonly #bulk: BulkServer;
-  #onBulk: BulkHandler = (socket) => socket.destroy();
+  readonly #onBulk = new Map<string | undefined, BulkHandler>();
   readonly #methods = new Map<string, RpcMethod>();
   readonly #clusterId: ClusterId;
   readonly #clock: Clock;
@@ -147,9 +147,9 @@ export class RpcServer {
     );
   }
 
-  /** Sets the handler of bulk connections (`bulk-connection.ts`). */
-  bulk(handler: BulkHandler): void {
-    this.#onBulk = handler;
+  /** Sets the handler of bulk connections (`bulk-connection.ts`) for one stream id, or for all others. */
+  bulk(handler: BulkHandler, streamId?: string): void {
+    this.#onBulk.set(streamId, handler);
   }
 
   /**
@@ -239,10 +239,10 @@ export class RpcServer {
     try {
       const { nodeId } = this.#authenticate(socket.getPeerCertificate());
       this.#connections.identify(socket, nodeId);
-      this.#onBulk(socket, {
-        nodeId,
-        streamId: (socket as { servername?: string }).servername ?? "",
-      });
+      const streamId = (socket as { servername?: string }).servername ?? "";
+      const handler = this.#onBulk.get(streamId) ?? this.#onBulk.get(undefined);
+      if (handler === undefined) socket.destroy();
+      else handler(socket, { nodeId, streamId });
     } catch (error) {
       this.#logRejection("bulk connection", socket.remoteAddress, error);
       socket.destroy();

@@ -99,6 +99,13 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
     Cluster: 14,
     UpdateCluster: 11,
   },
+  {
+    Blob: 2,
+    Change: 37,
+    Image: 8,
+    RemoveImage: 1,
+    SnapshotItem: 13,
+  },
 ];
 
 /** The newest format that this release reads and writes. */

@@ -256,6 +256,9 @@ export class ApiFixture {
       forward: () => Promise.reject(new NoLeaderError("The swarm does not have a leader.")),
       isOnlyManager: true,
       checkDemotion: () => undefined,
+      get images(): never {
+        throw new UnavailableError("this fixture has no files of images");
+      },
       issuer: new Issuer({
         store: this.store,
         identity: { current: { certificatePem: "", keyPem: "", rootPem: "" } },

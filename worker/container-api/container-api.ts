@@ -1,13 +1,15 @@
 /**
  * The HTTP server behind the tunnels of the managers: the part of Docker's API that concerns one
- * container, for tasks of this node only.
+ * container, for tasks of this node only, and the requests about images.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 
 import { type NodeReport, USAGE_PATH } from "../../shared/docker-api/cluster-usage.js";
 import { splitVersion, type VersionedPath } from "../../shared/docker-api/core/versioned-path.js";
+import { NODE_IMAGES_PATH } from "../../shared/docker-api/stored-images.js";
 import { type HijackedConnection, sendError, sendJson } from "../../shared/http-proxy.js";
+import type { ImageRequests } from "../images/image-requests.js";
 
 /** Answers the requests about tasks of one kind of engine. */
 export interface ContainerRequests {
@@ -22,7 +24,11 @@ export class ContainerApi {
   readonly #server: Server;
 
   /** @param reportUsage answers `GET /skep/v1/usage` */
-  constructor(requests: ContainerRequests, reportUsage: () => Promise<NodeReport>) {
+  constructor(
+    requests: ContainerRequests,
+    reportUsage: () => Promise<NodeReport>,
+    images?: Pick<ImageRequests, "handle">,
+  ) {
     // Bodies may take hours. The manager has already received the headers completely.
     this.#server = createServer({ maxHeaderSize: HEADER_LIMIT_BYTES, requestTimeout: 0 });
     // A client that half-closes after its request still expects the response. (Node's types lack
@@ -31,6 +37,8 @@ export class ContainerApi {
     this.#server.on("request", (request, response) => {
       const target = splitVersion(request.url ?? "/");
       if (target.path === USAGE_PATH) answerUsage(response, reportUsage());
+      else if (images !== undefined && target.path.startsWith(NODE_IMAGES_PATH))
+        images.handle(request, response, target.path);
       else requests.handle(request, response, target);
     });
     this.#server.on("upgrade", (request, socket, head) => {

@@ -17,6 +17,7 @@ const SKEP_SEGMENTS: ReadonlySet<string> = new Set([
   "skep",
   "swarm",
   "tasks",
+  "v2",
   "version",
 ]);
 

@@ -8,6 +8,7 @@ import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
 import { isJob, type Service } from "../../../shared/model/service.js";
+import { withStoredImage } from "../../images/core/image-use.js";
 import {
   type NextCredential,
   planServiceCredential,
@@ -97,7 +98,7 @@ export function createChange(
   authorship: Omit<PlannedUpdate, "expectedVersion">,
 ): Change {
   checkEngines(view, spec.template);
-  return planServiceCreate(view, id, onNetworks(view, spec), authorship);
+  return planServiceCreate(view, id, resolved(view, spec), authorship);
 }
 
 /** @throws as `createChange` */
@@ -108,7 +109,7 @@ export function updateChange(
   planned: PlannedUpdate,
 ): Change {
   checkEngines(view, spec.template, view.revision(service.id, service.revision)?.template);
-  const { frame, template } = onNetworks(view, spec);
+  const { frame, template } = resolved(view, spec);
   const change = planServiceUpdate(view, service, { frame, template }, planned);
   if (!isJob(frame) || change.newRevision === undefined) return change;
   // A rotation leaves a job alone, until it runs again.
@@ -126,8 +127,8 @@ export function acceptSpec(sent: ServiceSpec, context: Pick<ApiContext, "random"
   return splitSpec(spec);
 }
 
-function onNetworks(view: StoreView, { frame, template }: AcceptedSpec): AcceptedSpec {
-  return { frame, template: withNetworkIds(view, template) };
+function resolved(view: StoreView, { frame, template }: AcceptedSpec): AcceptedSpec {
+  return { frame, template: withStoredImage(view, withNetworkIds(view, template)) };
 }
 
 /** Clients before API 1.25 send a service's networks outside its task template. */

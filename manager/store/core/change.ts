@@ -21,13 +21,13 @@ import type {
   ServiceId,
   TaskId,
 } from "../../../shared/model/ids.js";
+import type { NetworkKey } from "../../../shared/model/network-key.js";
 import type {
   Network,
   NetworkAddresses,
   NetworkSubnet,
   ServiceEndpoint,
 } from "../../../shared/model/network.js";
-import type { NetworkKey } from "../../../shared/model/network-key.js";
 import type { ManagerMember, Node, NodeStatus } from "../../../shared/model/node.js";
 import type { RegistryCredential } from "../../../shared/model/registry-credential.js";
 import type { Revision } from "../../../shared/model/revision.js";
@@ -38,8 +38,9 @@ import type {
   Service,
   UpdateProgress,
 } from "../../../shared/model/service.js";
-import type { GenericShare, Task, TaskStatus } from "../../../shared/model/task.js";
+import type { StoredImage } from "../../../shared/model/stored-image.js";
 import type { DesiredState } from "../../../shared/model/task-state.js";
+import type { GenericShare, Task, TaskStatus } from "../../../shared/model/task.js";
 
 export interface Command {
   /** The lowest format of the state that can express the changes. */
@@ -216,7 +217,10 @@ export type Change =
       readonly kind: "put-registry-credential";
       readonly registryCredential: RegistryCredential;
     }
-  | { readonly kind: "remove-registry-credential"; readonly credentialId: string };
+  | { readonly kind: "remove-registry-credential"; readonly credentialId: string }
+  /** Replaces the image with this id, if there is one. */
+  | { readonly kind: "put-image"; readonly image: StoredImage }
+  | { readonly kind: "remove-image"; readonly imageId: string };
 
 /** One kind of change: `ChangeOf<"assign-task">`. */
 export type ChangeOf<Kind extends Change["kind"]> = Extract<Change, { readonly kind: Kind }>;
@@ -231,7 +235,8 @@ export type ObjectType =
   | "attachment"
   | "secret"
   | "config"
-  | "registryCredential";
+  | "registryCredential"
+  | "image";
 
 /** One object before and after a command, as delivered to watchers. */
 export type StoreEvent =
@@ -244,7 +249,8 @@ export type StoreEvent =
   | Changed<"attachment", Attachment>
   | Changed<"secret", Secret>
   | Changed<"config", Config>
-  | Changed<"registryCredential", RegistryCredential>;
+  | Changed<"registryCredential", RegistryCredential>
+  | Changed<"image", StoredImage>;
 
 /** The type of the objects that a `StoreEvent` of this type is about. */
 export type ObjectOf<Type extends ObjectType> = NonNullable<

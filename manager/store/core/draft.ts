@@ -18,6 +18,7 @@ import type { RegistryCredential } from "../../../shared/model/registry-credenti
 import type { Revision } from "../../../shared/model/revision.js";
 import type { Config, Secret } from "../../../shared/model/secret.js";
 import type { Service } from "../../../shared/model/service.js";
+import type { StoredImage } from "../../../shared/model/stored-image.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { StoreEvent } from "./change.js";
 import type { State } from "./state.js";
@@ -108,6 +109,11 @@ export class Draft {
   ): void {
     this.state.setRegistryCredential(id, before, after);
     this.#record("registryCredential", before, after);
+  }
+
+  setImage(id: string, before: StoredImage | undefined, after: StoredImage | undefined): void {
+    this.state.setImage(id, before, after);
+    this.#record("image", before, after);
   }
 
   #record<T extends Dated>(

@@ -35,6 +35,7 @@ export class Head extends State {
       configs: new LayerTable(parts.configs, writer),
       configNames: new LayerKeyValues(parts.configNames, writer),
       registryCredentials: new LayerTable(parts.registryCredentials, writer),
+      images: new LayerTable(parts.images, writer),
     };
     super(layers);
     this.#tables = tables;

@@ -70,6 +70,12 @@ const ACCESS: { readonly [Type in ObjectType]: Access<ObjectOf<Type>> } = {
       state.setRegistryCredential(idOf(before, after), before, after);
     },
   },
+  image: {
+    find: (state, { id }) => state.image(id),
+    put: (state, before, after) => {
+      state.setImage(idOf(before, after), before, after);
+    },
+  },
 };
 
 export const OBJECT_TYPES = Object.keys(ACCESS) as readonly ObjectType[];

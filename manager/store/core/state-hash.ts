@@ -28,6 +28,7 @@ const HASHED_TYPES = [
   "secret",
   "config",
   "registryCredential",
+  "image",
   "request",
 ] as const;
 type HashedType = (typeof HASHED_TYPES)[number];
@@ -53,6 +54,7 @@ export class StateHash {
     secret: new Map(),
     config: new Map(),
     registryCredential: new Map(),
+    image: new Map(),
     request: new Map(),
   };
 

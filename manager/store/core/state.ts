@@ -18,8 +18,9 @@ import type { RegistryCredential } from "../../../shared/model/registry-credenti
 import type { Revision } from "../../../shared/model/revision.js";
 import type { Config, Secret } from "../../../shared/model/secret.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
-import type { Task } from "../../../shared/model/task.js";
+import type { StoredImage } from "../../../shared/model/stored-image.js";
 import type { ObservedState } from "../../../shared/model/task-state.js";
+import type { Task } from "../../../shared/model/task.js";
 import type { StoreEvent } from "./change.js";
 import { NO_SLOT } from "./slot-index.js";
 import type { KeyValues, Rows } from "./table.js";
@@ -45,6 +46,7 @@ export interface StateParts {
   readonly configs: Rows<ConfigId, Config>;
   readonly configNames: KeyValues<string, ConfigId>;
   readonly registryCredentials: Rows<string, RegistryCredential>;
+  readonly images: Rows<string, StoredImage>;
 }
 
 export abstract class State implements StoreView {
@@ -124,6 +126,14 @@ export abstract class State implements StoreView {
 
   registryCredentials(): readonly RegistryCredential[] {
     return this.#parts.registryCredentials.all();
+  }
+
+  image(digest: string): StoredImage | undefined {
+    return this.#parts.images.get(digest);
+  }
+
+  images(): readonly StoredImage[] {
+    return this.#parts.images.all();
   }
 
   service(id: ServiceId): Service | undefined {
@@ -250,6 +260,10 @@ export abstract class State implements StoreView {
     after: RegistryCredential | undefined,
   ): void {
     this.#parts.registryCredentials.put(id, before, after);
+  }
+
+  setImage(id: string, before: StoredImage | undefined, after: StoredImage | undefined): void {
+    this.#parts.images.put(id, before, after);
   }
 }
 

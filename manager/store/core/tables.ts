@@ -15,6 +15,7 @@ import type { RegistryCredential } from "../../../shared/model/registry-credenti
 import type { Revision } from "../../../shared/model/revision.js";
 import type { Config, Secret } from "../../../shared/model/secret.js";
 import type { Service } from "../../../shared/model/service.js";
+import type { StoredImage } from "../../../shared/model/stored-image.js";
 import type { StoreEvent } from "./change.js";
 import { undo } from "./object-access.js";
 import { State, type StateParts } from "./state.js";
@@ -36,6 +37,7 @@ export interface TableParts extends StateParts {
   readonly configs: Table<ConfigId, Config>;
   readonly configNames: KeyValueTable<string, ConfigId>;
   readonly registryCredentials: Table<string, RegistryCredential>;
+  readonly images: Table<string, StoredImage>;
 }
 
 export class Tables extends State {
@@ -60,6 +62,7 @@ export class Tables extends State {
       configs: new Table(),
       configNames: new KeyValueTable(),
       registryCredentials: new Table(),
+      images: new Table(),
     };
     super(parts);
     this.parts = parts;

@@ -18,8 +18,9 @@ import type { RegistryCredential } from "../../../shared/model/registry-credenti
 import type { Revision } from "../../../shared/model/revision.js";
 import type { Config, Secret } from "../../../shared/model/secret.js";
 import type { Service } from "../../../shared/model/service.js";
-import type { Task } from "../../../shared/model/task.js";
+import type { StoredImage } from "../../../shared/model/stored-image.js";
 import type { ObservedState } from "../../../shared/model/task-state.js";
+import type { Task } from "../../../shared/model/task.js";
 
 export interface StoreView {
   /**
@@ -50,6 +51,9 @@ export interface StoreView {
 
   registryCredential(id: string): RegistryCredential | undefined;
   registryCredentials(): readonly RegistryCredential[];
+
+  image(digest: string): StoredImage | undefined;
+  images(): readonly StoredImage[];
 
   service(id: ServiceId): Service | undefined;
   serviceByName(name: string): Service | undefined;

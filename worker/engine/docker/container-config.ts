@@ -9,6 +9,7 @@ import type { EndpointPortConfig } from "../../../shared/docker-api/endpoint.js"
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { EveryField } from "../../../shared/docker-api/schema.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import { containerImageName } from "../../../shared/model/image-name.js";
 import { localVolumes, VOLUME_SLOT_LABEL } from "../../../shared/model/local-volumes.js";
 import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
 import { portKey } from "../../../shared/model/port-key.js";
@@ -63,7 +64,7 @@ export function containerConfig(input: ContainerConfigInput): ContainerConfig {
   const container = spec.ContainerSpec ?? {};
   const command = nonEmpty(container.Command);
   const byField = {
-    Image: { Image: container.Image },
+    Image: { Image: container.Image && containerImageName(container.Image) },
     // A command replaces the image's entrypoint and arguments; arguments alone replace only the
     // arguments. An empty word removes the entrypoint alone.
     Command: { Entrypoint: command?.filter((word) => word !== "" || command.length > 1) },

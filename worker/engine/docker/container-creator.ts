@@ -8,6 +8,7 @@ import { engineImageName } from "../../../shared/model/image-name.js";
 import { imageRequestOf } from "../../../shared/model/image-request.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { PulledImages } from "../../disk/pulled-images.js";
+import type { ClusterImages } from "../../images/cluster-images.js";
 import type { TaskObservation } from "../core/observation.js";
 import type { EngineIdentity, TaskRun } from "../engine.js";
 import type { ContainerConfig } from "./container-config.js";
@@ -34,6 +35,7 @@ export class ContainerCreator {
     readonly containers: TaskContainers;
     readonly identity: EngineIdentity;
     readonly pulledImages?: PulledImages | undefined;
+    readonly clusterImages?: ClusterImages | undefined;
     readonly logger: Logger;
   }) {
     this.#client = options.client;
@@ -41,8 +43,11 @@ export class ContainerCreator {
     this.#identity = options.identity;
     this.#pulledImages = options.pulledImages;
     this.logs = new LogLimits(options.client);
-    this.images = new ImagePuller(options.client, options.logger, (image, signal) =>
-      this.#recordPull(image, signal),
+    this.images = new ImagePuller(
+      options.client,
+      options.logger,
+      (image, signal) => this.#recordPull(image, signal),
+      options.clusterImages,
     );
   }
 

@@ -26,6 +26,7 @@ import type { Logger } from "../../../shared/ports/logger.js";
 import { fillPlaceholders, placeholderValues } from "../../../shared/template/core/placeholders.js";
 import type { ApiSocket } from "../../api-socket/api-socket.js";
 import type { PulledImages } from "../../disk/pulled-images.js";
+import type { ClusterImages } from "../../images/cluster-images.js";
 import { describeNetwork, type NetworkCapability } from "../../network/core/network-capability.js";
 import type { NetworkPlane } from "../../network/network-plane.js";
 import { ABSENT, type TaskObservation } from "../core/observation.js";
@@ -85,6 +86,7 @@ export interface DockerEngineOptions {
   readonly apiSocket?: ApiSocket;
   /** Records what is pulled. Absent: images are never removed. */
   readonly pulledImages?: PulledImages;
+  readonly clusterImages?: ClusterImages | undefined;
   /** Kept up to date. Absent: the managers do not know where volumes are. */
   readonly volumes?: VolumeList;
   readonly clock: Clock;
@@ -127,16 +129,10 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     this.#files = new FileMounts(options.identity, logger);
     this.#apiSocket = options.apiSocket;
     this.#volumes = options.volumes;
-    const { identity, plane, pulledImages } = options;
+    const { identity, plane } = options;
     const client = this.#client;
     const containers = this.#containers;
-    this.#creator = new ContainerCreator({
-      client,
-      containers,
-      identity,
-      pulledImages,
-      logger,
-    });
+    this.#creator = new ContainerCreator({ ...options, client, containers });
     const networks = plane && new OverlayNetworks({ client, identity, plane, logger });
     this.#networks = networks;
     this.attached = networks && new AttachedContainers({ client, identity, networks });

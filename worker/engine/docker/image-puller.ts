@@ -11,11 +11,18 @@ import {
 } from "../../../shared/engine/engine-client.js";
 import { jsonLines } from "../../../shared/engine/engine-messages.js";
 import { ImageUnavailableError } from "../../../shared/errors/engine-errors.js";
+import {
+  type EngineProgress,
+  pullStored,
+  throwFailure,
+} from "../../../shared/images/engine-transfer.js";
 import { engineImageName } from "../../../shared/model/image-name.js";
 import type { ImageRequest } from "../../../shared/model/image-request.js";
 import { registryOfImage } from "../../../shared/model/registry-host.js";
+import { parseStoreReference, STORE_HOST } from "../../../shared/model/stored-image.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import { encodeRegistryAuth } from "../../../shared/registry-auth-header.js";
+import type { ClusterImages } from "../../images/cluster-images.js";
 import type { Images } from "../engine.js";
 
 /** Timeout for the registry's first response. */
@@ -35,6 +42,7 @@ export class ImagePuller implements Images {
   readonly #client: EngineClient;
   readonly #logger: Logger;
   readonly #onPulled: (image: string, signal: AbortSignal) => Promise<void>;
+  readonly #cluster: Pick<ClusterImages, "source"> | undefined;
   readonly #pulled = new Set<string>();
   readonly #pulls = new Map<string, Pull>();
 
@@ -42,7 +50,9 @@ export class ImagePuller implements Images {
     client: EngineClient,
     logger: Logger,
     onPulled: (image: string, signal: AbortSignal) => Promise<void> = () => Promise.resolve(),
+    cluster?: Pick<ClusterImages, "source">,
   ) {
+    this.#cluster = cluster;
     this.#client = client;
     this.#logger = logger;
     this.#onPulled = onPulled;
@@ -128,8 +138,11 @@ export class ImagePuller implements Images {
   async #pull(request: ImageRequest, signal: AbortSignal): Promise<void> {
     const { image, auths = [] } = request;
     this.#logger.info({ image }, "pulling image");
+    const { digest, repository = "" } = parseStoreReference(image) ?? {};
+    const serve = digest && this.#cluster?.source(digest);
     try {
-      await this.#pullWithAny(auths, image, signal);
+      if (serve) await pullStored({ engine: this.#client, serve, signal }, { digest, repository });
+      else await this.#pullWithAny(auths, image, signal);
     } catch (cause) {
       signal.throwIfAborted();
       const refused = cause instanceof EngineResponseError || cause instanceof EngineTimeoutError;
@@ -165,7 +178,7 @@ export class ImagePuller implements Images {
     const login = auth === undefined ? {} : { key: encodeRegistryAuth(auth) };
     const docker = this.#client.docker(signal, REGISTRY_TIMEOUT_MS);
     const progress = await docker.createImage(login, pullQuery(image));
-    for await (const line of jsonLines(progress)) throwFailure(line as PullProgress);
+    for await (const line of jsonLines(progress)) throwFailure(line as EngineProgress);
   }
 
   #remember(key: string): void {
@@ -199,6 +212,7 @@ function isLoginRefusal(cause: unknown): cause is EngineResponseError {
 
 function describeFailure(image: string, cause: Error): string {
   const registry = registryOfImage(image);
+  if (registry === STORE_HOST) return cause.message;
   const hint = `; if it needs a login: skep registry login ${registry}`;
   return `registry ${registry}: ${cause.message}${isLoginRefusal(cause) ? hint : ""}`;
 }
@@ -214,16 +228,4 @@ function pullQuery(image: string): { fromImage: string; tag: string } {
   const tagged = colon > named.lastIndexOf("/");
   const fromImage = tagged ? named.slice(0, colon) : named;
   return { fromImage, tag: digest ?? (tagged ? named.slice(colon + 1) : "latest") };
-}
-
-interface PullProgress {
-  /** Deprecated since API 1.48. */
-  readonly error?: string;
-  readonly errorDetail?: { readonly message?: string };
-}
-
-/** The engine reports a failed pull in the last line of a response with status 200. */
-function throwFailure({ error, errorDetail }: PullProgress): void {
-  if (error === undefined && errorDetail === undefined) return;
-  throw new EngineResponseError(errorDetail?.message || error || "the pull failed", 500);
 }

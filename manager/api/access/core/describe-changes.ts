@@ -86,6 +86,10 @@ function objectChanges(view: StoreView, event: StoreEvent): readonly ObjectChang
       const logins = { before: fieldsOf(event.before?.auth), after: fieldsOf(event.after?.auth) };
       return [{ ...named(id), ...logins, objectType: "registry" }];
     }
+    case "image": {
+      const [before, after] = [event.before, event.after].map((one) => one && { Names: one.names });
+      return [{ ...named(event.before?.names[0] ?? ""), before, after }];
+    }
     case "cluster":
       return clusterChanges(event.before, event.after);
   }

@@ -70,6 +70,9 @@ const ROUTE_ROLES: Readonly<Record<string, RouteRole>> = {
   "POST /skep/v1/registries/login": "operator",
   "DELETE /skep/v1/registries/:id": "operator",
   "POST /auth": "operator",
+  "GET /skep/v1/images": "viewer",
+  "DELETE /skep/v1/images": "operator",
+  "GET /skep/v1/image-hosts": "operator",
 
   // Networks of the host's engine are an administrator's: the routes check that.
   "GET /networks": "viewer",
@@ -124,6 +127,8 @@ const AMBIGUOUS = /%(2e|2f|5c)|\/\.{0,2}(\/|$)|[\\#;]/i;
 export function roleOfPath(method: string, path: string): RouteRole {
   const queryAt = path.indexOf("?");
   const bare = queryAt === -1 ? path : path.slice(0, queryAt);
+  // The content of an image may hold secrets. Only the cluster's registry answers these paths.
+  if (bare.startsWith("/v2/")) return "operator";
   if (AMBIGUOUS.test(bare)) return "admin";
   // A `HEAD` request reads what `GET` reads.
   const request = `${method === "HEAD" ? "GET" : method} ${bare}`;

@@ -12,7 +12,8 @@ const FOLLOWING_ACTIONS: ReadonlySet<string> = new Set([
 ]);
 
 /** Changes of hosts and volumes by the API's own routes, which do not write to the state. */
-const HOST_ROUTE = /^\/swarm\/(init|join|unlock)$|^\/skep\/v1\/(swarm\/restore|volumes\/)/;
+const HOST_ROUTE =
+  /^\/swarm\/(init|join|unlock)$|^\/skep\/v1\/(swarm\/restore|volumes\/|nodes\/[^/]+\/build)/;
 
 const FAILED_MIN = 400;
 

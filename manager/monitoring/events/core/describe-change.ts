@@ -24,6 +24,7 @@ const DESCRIBE: { readonly [Type in ObjectType]: Describe<Type> } = {
   secret: (change, context) => specEvents("secret", change, context),
   config: (change, context) => specEvents("config", change, context),
   registryCredential: NONE,
+  image: NONE,
 };
 
 export function describeChange(change: StoreEvent, context: EventContext): readonly ClusterEvent[] {

@@ -106,6 +106,7 @@ export class NodeNetworksIndex {
       case "secret":
       case "config":
       case "registryCredential":
+      case "image":
         return;
     }
   }

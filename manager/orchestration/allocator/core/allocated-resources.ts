@@ -84,6 +84,7 @@ export class AllocatedResources {
       case "secret":
       case "config":
       case "registryCredential":
+      case "image":
         return;
     }
   }

@@ -131,6 +131,7 @@ export class PendingAllocations {
       case "secret":
       case "config":
       case "registryCredential":
+      case "image":
         return;
     }
   }

@@ -72,6 +72,7 @@ export class RecentlyReleased {
       case "secret":
       case "config":
       case "registryCredential":
+      case "image":
         return;
     }
   }

@@ -43,6 +43,7 @@ export function affectedBy(
     case "secret":
     case "config":
     case "registryCredential":
+    case "image":
       return NONE;
   }
 }

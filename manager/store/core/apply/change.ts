@@ -6,6 +6,7 @@ import type { Change, ChangeOf } from "../change.js";
 import type { Draft } from "../draft.js";
 import { allocateAttachment, putAttachment, removeAttachment } from "./attachment.js";
 import { createCluster, updateCluster } from "./cluster.js";
+import { putImage, removeImage } from "./image.js";
 import { createNetwork, removeNetwork, updateNetwork } from "./network.js";
 import {
   allocateNode,
@@ -103,6 +104,12 @@ const APPLY: Apply = {
   },
   "remove-registry-credential": (draft, change) => {
     removeRegistryCredential(draft, change.credentialId);
+  },
+  "put-image": (draft, change) => {
+    putImage(draft, change.image);
+  },
+  "remove-image": (draft, change) => {
+    removeImage(draft, change.imageId);
   },
 };
 

@@ -1,0 +1,54 @@
+/** `/skep/v1/images`: lists and removes the images of the cluster. An extension to Docker's API. */
+import type { FastifyInstance } from "fastify";
+
+import type { ClusterImage, ImageHosts } from "../../../shared/docker-api/stored-images.js";
+import { nodeHostname } from "../../../shared/model/node.js";
+import { imageBytes, STORE_HOST } from "../../../shared/model/stored-image.js";
+import { planRemoval } from "../../images/core/image-changes.js";
+import { holdersOf, usersOfImages } from "../../images/core/image-use.js";
+import type { StoreView } from "../../store/core/view.js";
+import { writerFor } from "../access/client-writer.js";
+import { type ApiContext, readCommitted } from "../api-context.js";
+import { formatTime } from "../core/format-time.js";
+import { idempotent, queryText } from "../request-input.js";
+import { findImageHosts } from "./image-hosts.js";
+
+export function serveImages(app: FastifyInstance, context: ApiContext): void {
+  app.get("/skep/v1/images", async () => await readCommitted(context, showImages));
+
+  app.delete("/skep/v1/images", async (request, reply) => {
+    const reference = queryText(request, "image") ?? "";
+    await writerFor(request, context).update(
+      (tx) => tx.apply(planRemoval(tx.view, reference)),
+      idempotent(request, "remove-image", (): void => undefined),
+    );
+    return await reply.code(204).send();
+  });
+
+  app.get("/skep/v1/image-hosts", async (request): Promise<ImageHosts> => {
+    const nodes = await readCommitted(context, (view) => view.nodes());
+    return await findImageHosts(context.host.manager(), nodes, queryText(request, "image") ?? "");
+  });
+}
+
+/** The newest is first. */
+function showImages(view: StoreView): ClusterImage[] {
+  const users = usersOfImages(view);
+  const managers = view.nodes().filter(({ manager }) => manager !== undefined);
+  return view
+    .images()
+    .toSorted((a, b) => b.createdAtMs - a.createdAtMs)
+    .map((image) => ({
+      ID: image.id,
+      Names: image.names.map((name) => `${STORE_HOST}/${name}`),
+      CreatedAt: formatTime(image.createdAtMs),
+      Size: imageBytes(image),
+      Platforms: [...image.platforms],
+      Holders: holdersOf(view, image)
+        .flatMap((id) => view.node(id) ?? [])
+        .map(nodeHostname)
+        .sort(),
+      Managers: managers.length,
+      Services: (users.get(image.id) ?? []).toSorted(),
+    }));
+}

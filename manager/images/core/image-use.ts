@@ -1,0 +1,130 @@
+/** Finds stored images, and who needs them. */
+import { HOUR_MS } from "../../../shared/core/time.js";
+import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import {
+  AmbiguousError,
+  FailedPreconditionError,
+  InvalidArgumentError,
+  NotFoundError,
+} from "../../../shared/errors/cluster-error.js";
+import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
+import { type Node, nodeHostname, nodeRole } from "../../../shared/model/node.js";
+import { serviceName } from "../../../shared/model/service.js";
+import {
+  parseStoreReference,
+  STORE_HOST,
+  type StoredImage,
+  storeNameOf,
+} from "../../../shared/model/stored-image.js";
+import type { StoreView } from "../../store/core/view.js";
+
+/** What nothing refers to stays for this long, because a push or a deployment may be about to. */
+export const GRACE_MS = HOUR_MS;
+
+export function imageNamed(view: StoreView, name: string): StoredImage | undefined {
+  return view.images().find(({ names }) => names.includes(name));
+}
+
+/**
+ * @param reference a name with or without the host, a digest, or the beginning of one
+ * @throws NotFoundError, AmbiguousError
+ */
+export function findImage(
+  view: StoreView,
+  reference: string,
+): { readonly image: StoredImage; readonly name?: string } {
+  const name = storeNameOf(reference);
+  const named = reference.includes("@") ? undefined : imageNamed(view, name);
+  if (named !== undefined) return { image: named, name };
+  const start = `sha256:${reference.replace(/^(.*@)?(sha256:)?/, "")}`;
+  const [image, ...more] = view.images().filter(({ id }) => id.startsWith(start));
+  if (image === undefined || start === "sha256:") throw new NotFoundError("image", reference);
+  if (more.length > 0) throw new AmbiguousError("image", reference, more.length + 1);
+  return { image };
+}
+
+/**
+ * Names an image of the cluster by its digest, and limits the tasks to its platforms.
+ * @throws InvalidArgumentError the cluster does not have it
+ */
+export function withStoredImage(view: StoreView, template: TaskSpec): TaskSpec {
+  const { ContainerSpec: container, Placement: placement } = template;
+  const reference = parseStoreReference(container?.Image ?? "");
+  if (reference === undefined) return template;
+  const { digest, repository, tag } = reference;
+  const name = `${repository}:${tag}`;
+  const image = digest === undefined ? imageNamed(view, name) : view.image(digest);
+  if (image === undefined)
+    throw new InvalidArgumentError(
+      `the cluster has no image ${container?.Image ?? ""}: push it with skep image push`,
+    );
+  const Image = digest === undefined ? `${STORE_HOST}/${name}@${image.id}` : container?.Image;
+  const Platforms = image.platforms.map((platform) => {
+    const [OS = "", Architecture = ""] = platform.split("/");
+    // Nodes report "armv7l" and the like.
+    return { Architecture: Architecture === "arm" ? "" : Architecture, OS };
+  });
+  return {
+    ...template,
+    ContainerSpec: { ...container, Image: Image ?? "" },
+    ...(Platforms.length > 0 && { Placement: { ...placement, Platforms } }),
+  };
+}
+
+/** The names of the services whose stored revisions have an image, by its digest. */
+export function usersOfImages(view: StoreView): ReadonlyMap<string, readonly string[]> {
+  const users = new Map<string, string[]>();
+  for (const id of view.servicesWithTasks()) {
+    const service = view.service(id);
+    const name = service === undefined ? id : serviceName(service.frame);
+    for (const digest of digestsOf(view, id))
+      users.set(digest, [...(users.get(digest) ?? []), name]);
+  }
+  return users;
+}
+
+/** A worker reads only the images of services of which it has a task. */
+export function mayRead(view: StoreView, nodeId: NodeId, digest: string): boolean {
+  const services = new Set(view.tasksOfNode(nodeId).map(({ serviceId }) => serviceId));
+  return [...services]
+    .flatMap((id) => [...digestsOf(view, id)])
+    .some((id) => view.image(id)?.blobs.some((blob) => blob.digest === digest));
+}
+
+/** Images without a name that no stored revision has. */
+export function expiredImages(view: StoreView, nowMs: number): readonly StoredImage[] {
+  const old = view
+    .images()
+    .filter(({ names, updatedAtMs }) => names.length === 0 && nowMs - updatedAtMs >= GRACE_MS);
+  const users = old.length === 0 ? undefined : usersOfImages(view);
+  return old.filter(({ id }) => users?.has(id) !== true);
+}
+
+/** The holders that are still managers. */
+export function holdersOf(view: StoreView, { holders }: StoredImage): readonly NodeId[] {
+  return holders.filter((id) => view.node(id)?.manager !== undefined);
+}
+
+/**
+ * A demoted manager deletes its files. One that is down can be demoted, or it could never be replaced.
+ * @throws FailedPreconditionError
+ */
+export function checkCopiesRemain(view: StoreView, node: Node): void {
+  if (node.status.state === "down") return;
+  const stays = (id: NodeId): boolean => {
+    const other = view.node(id);
+    return id !== node.id && other?.manager !== undefined && nodeRole(other) === "manager";
+  };
+  const last = view
+    .images()
+    .find(({ holders }) => holders.includes(node.id) && !holders.some(stays));
+  if (last === undefined) return;
+  throw new FailedPreconditionError(
+    `${nodeHostname(node)} has the only copy of the image ${last.names[0] ?? last.id}: try again when skep image ls shows a further copy`,
+  );
+}
+
+function digestsOf(view: StoreView, id: ServiceId): ReadonlySet<string> {
+  const images = view.revisions(id).map(({ template }) => template.ContainerSpec?.Image ?? "");
+  return new Set(images.flatMap((image) => parseStoreReference(image)?.digest ?? []));
+}

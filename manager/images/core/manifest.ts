@@ -1,0 +1,59 @@
+/** Reads the manifests and indexes of the OCI Image Format Specification, and Docker's forms of them. */
+import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import type { Blob } from "../../../shared/model/stored-image.js";
+
+const OCI_INDEX = "application/vnd.oci.image.index.v1+json";
+const OCI_MANIFEST = "application/vnd.oci.image.manifest.v1+json";
+
+export interface Manifest {
+  readonly mediaType: string;
+  /** The manifests of an index. */
+  readonly children: readonly Blob[];
+  /** Absent in an index. */
+  readonly config: Blob | undefined;
+  readonly layers: readonly Blob[];
+}
+
+export function isDigest(text: unknown): text is string {
+  return typeof text === "string" && /^sha256:[0-9a-f]{64}$/.test(text);
+}
+
+/** @throws InvalidArgumentError */
+export function parseManifest(text: string): Manifest {
+  const { config, layers, manifests, mediaType, schemaVersion } = fieldsOf(text);
+  const isIndex = Array.isArray(manifests);
+  if (schemaVersion !== 2 || !(isIndex || Array.isArray(layers)))
+    throw new InvalidArgumentError("this is no manifest or index of version 2");
+  const isNamed = typeof mediaType === "string" && /^application\/[\w.+-]+$/.test(mediaType);
+  return {
+    mediaType: isNamed ? mediaType : isIndex ? OCI_INDEX : OCI_MANIFEST,
+    children: isIndex ? manifests.map(blobOf) : [],
+    config: isIndex ? undefined : blobOf(config),
+    layers: isIndex ? [] : (layers as unknown[]).map(blobOf),
+  };
+}
+
+/** @returns undefined for what is no image to run, such as an attestation */
+export function platformOf(configuration: string): string | undefined {
+  const { architecture, os } = fieldsOf(configuration);
+  const isKnown = (word: unknown): word is string =>
+    typeof word === "string" && /^\w{1,32}$/.test(word) && word !== "unknown";
+  return isKnown(os) && isKnown(architecture) ? `${os}/${architecture}` : undefined;
+}
+
+function blobOf(descriptor: unknown): Blob {
+  const { digest, size } = Object(descriptor) as Record<string, unknown>;
+  if (isDigest(digest) && Number.isSafeInteger(size)) return { digest, size: size as number };
+  throw new InvalidArgumentError(
+    "a manifest must name each blob by its size and its SHA-256 digest",
+  );
+}
+
+/** Text that is no JSON has no fields. */
+function fieldsOf(text: string): Record<string, unknown> {
+  try {
+    return Object(JSON.parse(text)) as Record<string, unknown>;
+  } catch {
+    return {};
+  }
+}

@@ -1,0 +1,57 @@
+/** The requests of the OCI Distribution Specification that the cluster's registry answers. */
+import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import { isDigest } from "./manifest.js";
+
+const PART = "[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*";
+const REPOSITORY = new RegExp(`^${PART}(?:/${PART})*$`);
+const REPOSITORY_LENGTH_MAX = 200;
+const TAG = /^\w[\w.-]{0,127}$/;
+const ROUTE = /^\/v2\/(.+)\/(blobs\/uploads|blobs|manifests|copies)\/([^/]*)$/;
+
+/** `copies` is our own: a manager asks another one to fetch a blob. */
+const ACTIONS = {
+  "GET blobs": "read-blob",
+  "GET manifests": "read-manifest",
+  "PUT manifests": "write-manifest",
+  "POST blobs/uploads": "begin-upload",
+  "PATCH blobs/uploads": "continue-upload",
+  "PUT blobs/uploads": "end-upload",
+  "DELETE blobs/uploads": "cancel-upload",
+  "POST copies": "copy",
+} as const;
+
+export interface RegistryRoute {
+  readonly action: (typeof ACTIONS)[keyof typeof ACTIONS];
+  readonly repository: string;
+  /** A digest, a tag, or the id of an upload. */
+  readonly reference: string;
+}
+
+/** @param path without its query @throws InvalidArgumentError */
+export function parseRegistryRoute(method: string, path: string): RegistryRoute {
+  const [, start = "", kind = "", reference = ""] = ROUTE.exec(path) ?? [];
+  const key = `${method === "HEAD" ? "GET" : method} ${kind}`;
+  if (!Object.hasOwn(ACTIONS, key))
+    throw new InvalidArgumentError(`the registry of the cluster does not answer ${method} ${path}`);
+  const action = ACTIONS[key as keyof typeof ACTIONS];
+  if (kind === "manifests" && !isDigest(reference)) checkImageName(`${start}:${reference}`);
+  else checkImageName(`${start}:latest`);
+  if (kind === "blobs" || kind === "copies") checkedDigest(reference);
+  return { action, repository: start, reference };
+}
+
+/** @param name `repository:tag` @throws InvalidArgumentError */
+export function checkImageName(name: string): void {
+  const [repository = "", tag = "", ...rest] = name.split(":");
+  const isShort = repository.length <= REPOSITORY_LENGTH_MAX;
+  if (isShort && REPOSITORY.test(repository) && TAG.test(tag) && rest.length === 0) return;
+  throw new InvalidArgumentError(
+    `${name} is no valid name of an image: use up to ${REPOSITORY_LENGTH_MAX} lowercase letters, digits and separators, and a tag`,
+  );
+}
+
+/** @throws InvalidArgumentError */
+export function checkedDigest(text: string | null): string {
+  if (isDigest(text)) return text;
+  throw new InvalidArgumentError(`"${text ?? ""}" is no SHA-256 digest`);
+}

@@ -1,0 +1,89 @@
+/** The cluster's images on one manager (`docs/design/images.md`). This file only connects the parts. */
+import { join } from "node:path";
+
+import { GIB } from "../../shared/core/bytes.js";
+import { IMAGES_STREAM } from "../../shared/images/manager-request.js";
+import type { NodeId } from "../../shared/model/ids.js";
+import { nodeHostname } from "../../shared/model/node.js";
+import { IMAGE_STORE_GIB } from "../../shared/model/stored-image.js";
+import type { RpcServer } from "../../shared/rpc/rpc-server.js";
+import { BlobFolder } from "./blob-folder.js";
+import { ImageContent } from "./image-content.js";
+import { ImageKeeper, type ImageKeeperOptions } from "./image-keeper.js";
+import { ImageRecords, type ImageRecordsOptions } from "./image-records.js";
+import { NodeListener } from "./node-listener.js";
+import { Registry } from "./registry.js";
+import { Replicator, type ReplicatorOptions } from "./replicator.js";
+import { Uploads } from "./uploads.js";
+
+export interface ImageStoreOptions
+  extends
+    ImageRecordsOptions,
+    Pick<ReplicatorOptions, "identity" | "managers">,
+    Pick<ImageKeeperOptions, "catchUp" | "clock" | "leads" | "logger"> {
+  /** The folder of the manager. */
+  readonly dataDir: string;
+  readonly limitBytes: number | undefined;
+}
+
+export class ImageStore {
+  readonly registry: Registry;
+  readonly nodes: NodeListener;
+  readonly #options: ImageStoreOptions;
+  readonly #folder: BlobFolder;
+  readonly #records: ImageRecords;
+  readonly #replicator: Replicator;
+  readonly #uploads: Uploads;
+  readonly #keeper: ImageKeeper;
+  readonly #closing = new AbortController();
+  #running: Promise<void> | undefined;
+
+  constructor(options: ImageStoreOptions) {
+    const { clock, dataDir, limitBytes = IMAGE_STORE_GIB * GIB, logger, store } = options;
+    const nameOf = (id: NodeId): string => {
+      const node = store.committed.node(id);
+      return node === undefined ? id : nodeHostname(node);
+    };
+    const folder = new BlobFolder({ path: join(dataDir, "images"), limitBytes, clock });
+    const replicator = new Replicator({ ...options, folder, nameOf });
+    const [records, uploads] = [new ImageRecords(options), new Uploads(folder, clock)];
+    const parts = { ...options, folder, replicator, records, uploads };
+    this.#options = options;
+    this.#folder = folder;
+    this.#records = records;
+    this.#replicator = replicator;
+    this.#uploads = uploads;
+    this.#keeper = new ImageKeeper(parts);
+    const onDamage = (): void => this.#keeper.wake();
+    const content = new ImageContent({ folder, replicator, onDamage, logger });
+    this.registry = new Registry({ ...parts, content });
+    this.nodes = new NodeListener({ ...options, registry: this.registry });
+  }
+
+  /** Call it before `serveOn`. */
+  load(): Promise<void> {
+    return this.#folder.load();
+  }
+
+  serveOn(server: Pick<RpcServer, "bulk">, leader: Pick<RpcServer, "unary">): void {
+    server.bulk((socket, { nodeId }) => this.nodes.accept(socket, nodeId), IMAGES_STREAM);
+    this.#records.serveOn(leader);
+  }
+
+  start(): void {
+    this.#running = this.#keeper.run(this.#closing.signal);
+  }
+
+  /** Whether this manager has all of the image. */
+  holds(digest: string): boolean {
+    const image = this.#options.store.committed.image(digest);
+    return image?.blobs.every((blob) => this.#folder.has(blob)) === true;
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await this.#replicator.close();
+    await this.#running;
+    await this.#uploads.cancelIdle(0);
+  }
+}

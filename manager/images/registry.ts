@@ -1,0 +1,248 @@
+/**
+ * The registry of a manager: the OCI Distribution API, for clients of the public API and for nodes. All
+ * repositories share their blobs.
+ */
+import { createHash } from "node:crypto";
+import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
+import { pipeline } from "node:stream/promises";
+
+import { SECOND_MS } from "../../shared/core/time.js";
+import {
+  ClusterError,
+  NotFoundError,
+  PermissionDeniedError,
+  TooLargeError,
+} from "../../shared/errors/cluster-error.js";
+import { sendRegistryError } from "../../shared/images/registry-errors.js";
+import type { AuditedClient } from "../../shared/model/audit-entry.js";
+import type { NodeId } from "../../shared/model/ids.js";
+import type { Blob } from "../../shared/model/stored-image.js";
+import type { Clock, Timer } from "../../shared/ports/clock.js";
+import type { Logger } from "../../shared/ports/logger.js";
+import type { StoreReader } from "../store/store-access.js";
+import type { BlobFolder } from "./blob-folder.js";
+import { imageNamed } from "./core/image-use.js";
+import { isDigest, parseManifest } from "./core/manifest.js";
+import { checkedDigest, parseRegistryRoute, type RegistryRoute } from "./core/registry-route.js";
+import { DOCUMENT_BYTES_MAX, type ImageContent } from "./image-content.js";
+import type { ImageRecords } from "./image-records.js";
+import type { Replicator } from "./replicator.js";
+import type { Uploads } from "./uploads.js";
+
+/** Well below the limit of silence in `manager-request.ts`. */
+const STILL_WORKING_MS = 5 * SECOND_MS;
+
+/** Who sends a request, and is allowed to. */
+export interface RegistryCaller {
+  /** Absent for a node that only reads or copies. */
+  readonly client?: AuditedClient | undefined;
+  /** Absent for a client of the public API. */
+  readonly nodeId?: NodeId;
+}
+
+/** @throws PermissionDeniedError */
+export type Authorize = (route: RegistryRoute) => RegistryCaller | Promise<RegistryCaller>;
+
+export interface RegistryOptions {
+  readonly store: StoreReader;
+  /** Applies everything that was committed before the call. */
+  readonly catchUp: () => Promise<void>;
+  readonly folder: BlobFolder;
+  readonly content: ImageContent;
+  readonly uploads: Uploads;
+  readonly replicator: Replicator;
+  readonly records: ImageRecords;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+interface Exchange extends RegistryRoute, RegistryCaller {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+  readonly query: URLSearchParams;
+}
+
+export class Registry {
+  readonly #options: RegistryOptions;
+
+  constructor(options: RegistryOptions) {
+    this.#options = options;
+  }
+
+  /** @param url begins with `/v2/` */
+  handle(
+    request: IncomingMessage,
+    response: ServerResponse,
+    {
+      authorize,
+      url = request.url ?? "",
+    }: { readonly authorize: Authorize; readonly url?: string },
+  ): void {
+    const [path = "", search] = url.split("?");
+    const answer = async (): Promise<void> => {
+      response.setHeader("docker-distribution-api-version", "registry/2.0");
+      if (path === "/v2/") return reply(response, 200, {});
+      const route = parseRegistryRoute(request.method ?? "", path);
+      const query = new URLSearchParams(search);
+      await this.#answer({ ...route, ...(await authorize(route)), request, response, query });
+    };
+    answer().catch((error: unknown) => {
+      if (error instanceof ClusterError) return sendRegistryError(request, response, error);
+      // A client may go away at any time.
+      if (request.socket.destroyed || response.destroyed) return;
+      this.#options.logger.error({ error }, "a request about an image failed");
+      sendRegistryError(request, response, { code: "storage-failed", message: String(error) });
+    });
+  }
+
+  async #answer(exchange: Exchange): Promise<void> {
+    const { replicator, uploads } = this.#options;
+    const { action, nodeId, query, reference, request, response } = exchange;
+    switch (action) {
+      case "read-blob":
+        return await this.#readBlob(exchange);
+      case "read-manifest":
+        return await this.#readManifest(exchange);
+      case "write-manifest":
+        return await this.#writeManifest(exchange);
+      case "begin-upload":
+        return await this.#beginUpload(exchange);
+      case "continue-upload":
+        return uploading(exchange, reference, await uploads.append(reference, bodyOf(request)));
+      case "end-upload":
+        return await this.#endUpload(exchange, reference, checkedDigest(query.get("digest")));
+      case "cancel-upload":
+        await uploads.cancel(reference);
+        return reply(response, 204, {});
+      case "copy":
+        if (nodeId === undefined) throw new PermissionDeniedError("only managers copy blobs");
+        await this.#whileWorking(exchange, replicator.fetch(reference, [nodeId]));
+        return reply(response, 204, {});
+    }
+  }
+
+  /** Engines continue an interrupted download with an open range. */
+  async #readBlob({ reference: digest, request, response }: Exchange): Promise<void> {
+    const { content, folder } = this.#options;
+    const size = folder.sizeOf(digest);
+    if (request.method === "HEAD") folder.claim(digest);
+    if (size === undefined) throw new NotFoundError("image", `content ${digest}`);
+    const asked = Number(/^bytes=(\d+)-$/.exec(request.headers.range ?? "")?.[1] ?? 0);
+    const start = asked < size ? asked : 0;
+    response.writeHead(start > 0 ? 206 : 200, {
+      "content-type": "application/octet-stream",
+      "content-length": size - start,
+      "docker-content-digest": digest,
+      ...(start > 0 && { "content-range": `bytes ${start}-${size - 1}/${size}` }),
+    });
+    if (request.method === "HEAD") response.end();
+    else await pipeline(content.read(digest, start), response);
+  }
+
+  async #readManifest({ reference, repository, response }: Exchange): Promise<void> {
+    const { catchUp, content, folder, store } = this.#options;
+    if (!isDigest(reference)) await catchUp();
+    const name = `${repository}:${reference}`;
+    const image = isDigest(reference)
+      ? store.committed.image(reference)
+      : imageNamed(store.committed, name);
+    // An engine pushes the blobs of an image only if it does not find the manifest.
+    const isPartial = image?.blobs.every((blob) => folder.has(blob)) === false;
+    const digest = image?.id ?? reference;
+    if (isPartial || !isDigest(digest)) throw new NotFoundError("image", name);
+    const bytes = await content.readDocument(digest);
+    response.writeHead(200, {
+      "content-type": parseManifest(String(bytes)).mediaType,
+      "content-length": bytes.length,
+      "docker-content-digest": digest,
+    });
+    response.end(bytes);
+  }
+
+  /** A manifest without a tag is only a blob, to which an index can refer. */
+  async #writeManifest(exchange: Exchange): Promise<void> {
+    const { client, reference, repository, request, response } = exchange;
+    const bytes = await documentOf(request);
+    parseManifest(String(bytes));
+    const actual = `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
+    await using writer = await this.#options.folder.begin("push");
+    await writer.append([bytes]);
+    const manifest = await writer.commit(isDigest(reference) ? reference : actual);
+    if (!isDigest(reference) && client !== undefined)
+      await this.#whileWorking(
+        exchange,
+        this.#publish(manifest, `${repository}:${reference}`, client),
+      );
+    const location = `/v2/${repository}/manifests/${actual}`;
+    reply(response, 201, { location, "docker-content-digest": actual });
+  }
+
+  /** The image is listed only once a majority of the managers has all of it. */
+  async #publish(manifest: Blob, name: string, by: AuditedClient): Promise<void> {
+    const { content, records, replicator } = this.#options;
+    const { blobs, platforms } = await content.collect(manifest);
+    const holders = await replicator.spread(blobs);
+    await records.record({ digest: manifest.digest, name, blobs, platforms, holders, by });
+  }
+
+  async #beginUpload(exchange: Exchange): Promise<void> {
+    const { folder, uploads } = this.#options;
+    const [mounted, digest] = [exchange.query.get("mount") ?? "", exchange.query.get("digest")];
+    if (folder.claim(mounted)) return created(exchange, mounted);
+    if (digest !== null) checkedDigest(digest);
+    const id = await uploads.begin();
+    if (digest === null) uploading(exchange, id, 0);
+    else await this.#endUpload(exchange, id, digest);
+  }
+
+  async #endUpload(exchange: Exchange, id: string, digest: string): Promise<void> {
+    const { replicator, uploads } = this.#options;
+    replicator.offer(await uploads.end(id, bodyOf(exchange.request), digest));
+    created(exchange, digest);
+  }
+
+  /** Nodes take silence for a failure. Clients get no status 102, because Go's accept only five. */
+  async #whileWorking({ nodeId, response }: Exchange, work: Promise<void>): Promise<void> {
+    let timer: Timer | undefined;
+    const announceLater = (): void => {
+      timer = this.#options.clock.after(STILL_WORKING_MS, () => {
+        response.writeProcessing();
+        announceLater();
+      });
+    };
+    if (nodeId !== undefined) announceLater();
+    await work.finally(() => timer?.cancel());
+  }
+}
+
+/** A refusal must leave the request open, so that its sender can read the answer. */
+function bodyOf(request: IncomingMessage): AsyncIterable<Buffer> {
+  return request.iterator({ destroyOnReturn: false });
+}
+
+/** @throws TooLargeError */
+async function documentOf(request: IncomingMessage): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of bodyOf(request)) {
+    bytes += chunk.length;
+    if (bytes <= DOCUMENT_BYTES_MAX) chunks.push(chunk);
+  }
+  if (bytes <= DOCUMENT_BYTES_MAX) return Buffer.concat(chunks);
+  throw new TooLargeError("the manifest", { bytes, limitBytes: DOCUMENT_BYTES_MAX });
+}
+
+function uploading({ repository, response }: Exchange, id: string, size: number): void {
+  const location = `/v2/${repository}/blobs/uploads/${id}`;
+  const range = `0-${Math.max(0, size - 1)}`;
+  reply(response, 202, { location, range, "docker-upload-uuid": id });
+}
+
+function created({ repository, response }: Exchange, digest: string): void {
+  const location = `/v2/${repository}/blobs/${digest}`;
+  reply(response, 201, { location, "docker-content-digest": digest });
+}
+
+function reply(response: ServerResponse, status: number, headers: OutgoingHttpHeaders): void {
+  response.writeHead(status, { ...headers, "content-length": 0 }).end();
+}

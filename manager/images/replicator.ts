@@ -1,0 +1,143 @@
+/** Copies blobs between managers. The manager that lacks one fetches it, and verifies it. */
+import { setMaxListeners } from "node:events";
+import type { IncomingMessage } from "node:http";
+
+import { Limiter } from "../../shared/async/limiter.js";
+import { UnavailableError } from "../../shared/errors/cluster-error.js";
+import { askManager } from "../../shared/images/manager-request.js";
+import { refusalOf } from "../../shared/images/registry-errors.js";
+import type { NodeId } from "../../shared/model/ids.js";
+import type { Blob } from "../../shared/model/stored-image.js";
+import type { Logger } from "../../shared/ports/logger.js";
+import type { IdentitySource } from "../../shared/rpc/tls-identity.js";
+import type { ManagerAddress } from "../consensus/membership/manager-list.js";
+import type { BlobFolder } from "./blob-folder.js";
+
+/** Each has buffers of a few MiB. */
+const COPIES_AT_ONCE = 4;
+
+export interface ReplicatorOptions {
+  readonly nodeId: NodeId;
+  readonly identity: IdentitySource;
+  readonly folder: BlobFolder;
+  /** All managers, this one too. */
+  readonly managers: () => readonly ManagerAddress[];
+  readonly nameOf: (nodeId: NodeId) => string;
+  readonly logger: Logger;
+}
+
+export class Replicator {
+  readonly #options: ReplicatorOptions;
+  readonly #fetching = new Map<string, Promise<void>>();
+  readonly #limiter = new Limiter(COPIES_AT_ONCE);
+  readonly #closing = new AbortController();
+
+  constructor(options: ReplicatorOptions) {
+    this.#options = options;
+    setMaxListeners(0, this.#closing.signal); // one for each request
+  }
+
+  /**
+   * Resolves once this manager has the blob on its disk.
+   * @param first the managers that are asked before the others
+   * @throws UnavailableError with the reason of each manager
+   */
+  async fetch(digest: string, first: readonly NodeId[] = []): Promise<void> {
+    if (this.#options.folder.claim(digest)) return;
+    const running =
+      this.#fetching.get(digest) ??
+      this.#limiter
+        .run(() => this.#fetchFromAny(digest, first), this.#closing.signal)
+        .finally(() => this.#fetching.delete(digest));
+    this.#fetching.set(digest, running);
+    await running;
+  }
+
+  /** Lets the others begin to copy a layer while the next ones are pushed. */
+  offer({ digest }: Blob): void {
+    for (const manager of this.#others)
+      this.#askToCopy(manager, digest).catch((error: unknown) => {
+        this.#options.logger.debug({ digest, error }, "a manager has not copied a blob");
+      });
+  }
+
+  /**
+   * Resolves once a majority of the managers has all blobs. The others go on copying.
+   * @returns that majority
+   * @throws UnavailableError
+   */
+  spread(blobs: readonly Blob[]): Promise<readonly NodeId[]> {
+    const { nameOf, nodeId } = this.#options;
+    const others = this.#others;
+    const needed = Math.floor((others.length + 1) / 2) + 1;
+    const [holders, failures] = [[nodeId], [] as string[]];
+    return new Promise((resolve, reject) => {
+      const decide = (): void => {
+        if (holders.length >= needed) resolve([...holders]);
+        else if (others.length + 1 - failures.length < needed) {
+          const reasons = failures.join("; ");
+          reject(new UnavailableError(`${needed} managers must store the image: ${reasons}`));
+        }
+      };
+      const copyAll = async (manager: ManagerAddress): Promise<void> => {
+        for (const { digest } of blobs) await this.#askToCopy(manager, digest);
+      };
+      for (const manager of others)
+        void copyAll(manager)
+          .then(
+            () => holders.push(manager.nodeId),
+            (error: unknown) => failures.push(`${nameOf(manager.nodeId)}: ${messageOf(error)}`),
+          )
+          .then(decide);
+      decide();
+    });
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort(new UnavailableError("the manager is stopping"));
+    await Promise.allSettled(this.#fetching.values());
+  }
+
+  get #others(): readonly ManagerAddress[] {
+    return this.#options.managers().filter(({ nodeId }) => nodeId !== this.#options.nodeId);
+  }
+
+  async #fetchFromAny(digest: string, first: readonly NodeId[]): Promise<void> {
+    const { folder, nameOf } = this.#options;
+    const isLater = ({ nodeId }: ManagerAddress): number => Number(!first.includes(nodeId));
+    const reasons: string[] = [];
+    for (const manager of this.#others.toSorted((a, b) => isLater(a) - isLater(b))) {
+      let answer: IncomingMessage | undefined;
+      try {
+        answer = await this.#ask(manager, "GET", `blobs/${digest}`);
+        await using writer = await folder.begin("copy");
+        await writer.append(answer);
+        await writer.commit(digest);
+        return;
+      } catch (error) {
+        answer?.destroy();
+        reasons.push(`from ${nameOf(manager.nodeId)}: ${messageOf(error)}`);
+      }
+    }
+    throw new UnavailableError(
+      `cannot copy ${digest} ${reasons.join("; ") || "from another manager, because there is none"}`,
+    );
+  }
+
+  async #askToCopy(manager: ManagerAddress, digest: string): Promise<void> {
+    (await this.#ask(manager, "POST", `copies/${digest}`)).resume();
+  }
+
+  async #ask({ address }: ManagerAddress, method: string, path: string): Promise<IncomingMessage> {
+    const target = { address, identity: this.#options.identity.current };
+    const { signal } = this.#closing;
+    const answer = await askManager(target, { method, path: `/v2/skep/${path}`, signal });
+    answer.on("error", () => undefined); // a reader gets it too
+    if ((answer.statusCode ?? 500) >= 300) throw new UnavailableError(await refusalOf(answer));
+    return answer;
+  }
+}
+
+function messageOf(error: unknown): string {
+  return (error as Error).message;
+}

@@ -1,0 +1,110 @@
+/** Makes a local engine pull from the cluster's registry, or push to it. */
+import type { RequestListener } from "node:http";
+
+import { type EngineClient, EngineResponseError } from "../engine/engine-client.js";
+import { jsonLines } from "../engine/engine-messages.js";
+import { engineImageName } from "../model/image-name.js";
+import { STORE_HOST, type StoreReference } from "../model/stored-image.js";
+import { LoopbackRegistry } from "./loopback-registry.js";
+
+/**
+ * With the classic image store, an engine asks whether a small layer exists only if it has pushed that
+ * layer to the same address before. So all pushes try the same port.
+ */
+const PUSH_PORT = 23_770;
+
+/** A line of the answer to a pull, a push or a build. */
+export interface EngineProgress {
+  readonly id?: string;
+  readonly status?: string;
+  readonly stream?: string;
+  readonly progressDetail?: { readonly current?: number; readonly total?: number };
+  /** Deprecated since API 1.48. */
+  readonly error?: string;
+  readonly errorDetail?: { readonly message?: string };
+  readonly aux?: { readonly ID?: string };
+}
+
+export interface Transfer {
+  readonly engine: EngineClient;
+  /** Answers the engine's requests to the registry. */
+  readonly serve: RequestListener;
+  readonly signal: AbortSignal;
+}
+
+/** The engine runs elsewhere, as with Docker Desktop. */
+export class LoopbackUnreachableError extends EngineResponseError {}
+
+/** The engine reports a failure in the last line of a response with status 200. */
+export function throwFailure({ error, errorDetail }: EngineProgress): void {
+  if (error === undefined && errorDetail === undefined) return;
+  throw new EngineResponseError(errorDetail?.message || error || "the engine has failed", 500);
+}
+
+/** Afterwards the engine has the image under its `engineImageName`. @throws the engine's errors */
+export async function pullStored(
+  { engine, serve, signal }: Transfer,
+  { digest, repository }: Pick<StoreReference, "repository"> & { readonly digest: string },
+): Promise<void> {
+  using registry = await LoopbackRegistry.open(serve);
+  const { headers, host } = registry;
+  const query = { fromImage: `${host}/${repository}`, tag: digest };
+  try {
+    const request = { method: "POST", path: "/images/create", query, headers };
+    for await (const line of jsonLines(await engine.bytes(request, signal)))
+      throwFailure(line as EngineProgress);
+  } catch (error) {
+    throw explained(error, registry);
+  }
+  const pulled = `${host}/${repository}@${digest}`;
+  await tag(engine, pulled, engineImageName(`${STORE_HOST}/${repository}@${digest}`));
+  await untag(engine, pulled);
+}
+
+/**
+ * @param name `repository:tag` in the cluster
+ * @throws the engine's errors, LoopbackUnreachableError
+ */
+export async function* pushStored(
+  { engine, serve, signal }: Transfer,
+  { image, name }: { readonly image: string; readonly name: string },
+): AsyncIterable<EngineProgress> {
+  using registry = await LoopbackRegistry.open(serve, PUSH_PORT);
+  const { headers, host } = registry;
+  const [repository = "", tagName = ""] = name.split(":");
+  const { RepoTags: names } = await engine.docker(signal).getImage(image).inspect();
+  await tag(engine, image, `${host}/${name}`);
+  try {
+    const path = `/images/${host}/${repository}/push`;
+    const request = { method: "POST", path, query: { tag: tagName }, headers };
+    for await (const line of jsonLines(await engine.bytes(request, signal))) {
+      throwFailure(line as EngineProgress);
+      yield JSON.parse(JSON.stringify(line).replaceAll(host, STORE_HOST)) as EngineProgress;
+    }
+  } catch (error) {
+    throw explained(error, registry);
+  } finally {
+    // An image goes with its last name.
+    if ((names as readonly string[] | null)?.length) await untag(engine, `${host}/${name}`);
+  }
+}
+
+function explained(error: unknown, { host, isReached }: LoopbackRegistry): unknown {
+  if (!(error instanceof EngineResponseError)) return error;
+  const { httpStatus, message } = error;
+  return isReached
+    ? new EngineResponseError(message.replaceAll(host, STORE_HOST), httpStatus)
+    : new LoopbackUnreachableError(`the engine does not reach ${host}: ${message}`, httpStatus);
+}
+
+/** These two are not interrupted, so that no temporary name stays. */
+async function tag(engine: EngineClient, image: string, name: string): Promise<void> {
+  const colon = name.lastIndexOf(":");
+  const target = { repo: name.slice(0, colon), tag: name.slice(colon + 1) };
+  await engine.docker(new AbortController().signal).getImage(image).tag(target);
+}
+
+async function untag(engine: EngineClient, name: string): Promise<void> {
+  const request = { method: "DELETE", path: `/images/${name}`, query: { noprune: true } };
+  await engine.send(request, new AbortController().signal);
+}

@@ -1,0 +1,43 @@
+/** Requests of a node to the registry of a manager: HTTP on a bulk connection of the cluster. */
+import { type ClientRequest, type IncomingMessage, request, type RequestOptions } from "node:http";
+
+import { UnavailableError } from "../errors/cluster-error.js";
+import { openBulkConnection } from "../rpc/bulk-connection.js";
+import type { TlsIdentity } from "../rpc/tls-identity.js";
+
+/** It takes the place of the id of a stream. */
+export const IMAGES_STREAM = "images";
+
+/** A dead manager must not delay a pull for long, because the others have the image too. */
+const CONNECT_TIMEOUT_MS = 3_000;
+/** A manager that is at work says so more often, with the status 102. */
+const SILENCE_LIMIT_MS = 30_000;
+
+/** The caller ends the request. @throws UnavailableError */
+export function openManagerRequest(
+  { address, identity }: { readonly address: string; readonly identity: TlsIdentity },
+  options: RequestOptions,
+): Promise<ClientRequest> {
+  return new Promise((resolve, reject) => {
+    const socket = openBulkConnection({ address, streamId: IMAGES_STREAM }, identity, (secure) => {
+      socket.setTimeout(0);
+      secure.setTimeout(SILENCE_LIMIT_MS, () => secure.destroy(new Error("it does not answer")));
+      resolve(request({ ...options, createConnection: () => secure }));
+    });
+    socket.setTimeout(CONNECT_TIMEOUT_MS, () => socket.destroy());
+    socket.once("close", () => reject(new UnavailableError(`cannot connect to ${address}`)));
+  });
+}
+
+/** Sends a request without a body. @throws UnavailableError */
+export async function askManager(
+  ...[target, options]: Parameters<typeof openManagerRequest>
+): Promise<IncomingMessage> {
+  const sent = await openManagerRequest(target, options);
+  return await new Promise((resolve, reject) => {
+    sent.on("error", (cause) => {
+      reject(new UnavailableError(`${target.address}: ${cause.message}`, { cause }));
+    });
+    sent.on("response", resolve).end();
+  });
+}

@@ -1,0 +1,38 @@
+/** Errors in the form of the OCI Distribution Specification, which engines show to their users. */
+import type { IncomingMessage, ServerResponse } from "node:http";
+
+import type { ClusterError, ErrorCode } from "../errors/cluster-error.js";
+import { STATUS_OF } from "../errors/status-codes.js";
+import { sendJson } from "../http-proxy.js";
+
+/** Engines repeat a request after any other code, which is right for the other errors. */
+const FINAL: Partial<Record<ErrorCode, readonly [status: number, code: string]>> = {
+  "invalid-argument": [400, "DENIED"],
+  "failed-precondition": [403, "DENIED"],
+  "too-large": [413, "DENIED"],
+  "permission-denied": [403, "DENIED"],
+  "not-a-manager": [403, "DENIED"],
+  unauthenticated: [401, "UNAUTHORIZED"],
+  "not-found": [404, "MANIFEST_UNKNOWN"],
+};
+
+/** The rest of the request is read first: an engine that is still sending would miss the answer. */
+export function sendRegistryError(
+  request: IncomingMessage,
+  response: ServerResponse,
+  { code: kind, message }: Pick<ClusterError, "code" | "message">,
+): void {
+  const [status, code] = FINAL[kind] ?? [STATUS_OF[kind].http, "UNAVAILABLE"];
+  // Clients of Docker's API read the second form.
+  const send = (): void => sendJson(response, status, { errors: [{ code, message }], message });
+  if (response.headersSent) response.destroy();
+  else if (request.complete) send();
+  else request.once("end", send).resume();
+}
+
+/** Reads the answer of a registry that has refused a request. */
+export async function refusalOf(answer: AsyncIterable<Buffer>): Promise<string> {
+  let text = "";
+  for await (const chunk of answer) text += chunk.toString();
+  return (JSON.parse(/^\{.*\}$/.exec(text.trim())?.[0] ?? "{}") as Partial<Error>).message ?? text;
+}

@@ -1,0 +1,66 @@
+/** What managers ask of this node's engine about images: to find one, to build one, and to push one. */
+import { once } from "node:events";
+import type { IncomingMessage, ServerResponse } from "node:http";
+
+import { NODE_IMAGES_PATH } from "../../shared/docker-api/stored-images.js";
+import type { EngineClient } from "../../shared/engine/engine-client.js";
+import { type ErrorReply, HttpProxy, localEngine, sendError } from "../../shared/http-proxy.js";
+import { pushStored } from "../../shared/images/engine-transfer.js";
+import type { ClusterImages } from "./cluster-images.js";
+
+export class ImageRequests {
+  readonly #engine: EngineClient;
+  readonly #images: ClusterImages;
+  readonly #proxy: HttpProxy;
+
+  constructor(engine: EngineClient, images: ClusterImages) {
+    this.#engine = engine;
+    this.#images = images;
+    this.#proxy = new HttpProxy(localEngine(engine), toReply);
+  }
+
+  /** @param path begins with `NODE_IMAGES_PATH` */
+  handle(request: IncomingMessage, response: ServerResponse, path: string): void {
+    const [action, search = ""] = path.slice(NODE_IMAGES_PATH.length).split("?");
+    const query = new URLSearchParams(search);
+    const forward = (to: string): void =>
+      this.#proxy.forward(request, response, { version: undefined, path: to });
+    const image = encodeURIComponent(query.get("image") ?? "");
+    switch (`${request.method ?? ""} ${action ?? ""}`) {
+      case "GET inspect":
+        return forward(`/images/${image}/json`);
+      case "POST build":
+        return forward(`/build?${search}`);
+      case "POST push":
+        return void this.#push(query, response);
+      default:
+        return sendError(response, { status: 404, message: "page not found" });
+    }
+  }
+
+  /** Answers as the engine answers `docker push`. */
+  async #push(query: URLSearchParams, response: ServerResponse): Promise<void> {
+    const [image = "", name = "", to = ""] = ["image", "name", "to"].map(
+      (key) => query.get(key) ?? "",
+    );
+    const left = new AbortController();
+    response.on("close", () => left.abort()).setHeader("content-type", "application/json");
+    const { signal } = left;
+    const transfer = { engine: this.#engine, serve: this.#images.destination(to), signal };
+    try {
+      for await (const line of pushStored(transfer, { image, name }))
+        if (!response.write(`${JSON.stringify(line)}\n`)) await once(response, "drain", { signal });
+      response.end();
+    } catch (error) {
+      const reply = toReply(error);
+      const line = { error: reply.message, errorDetail: { message: reply.message } };
+      if (response.headersSent) response.end(`${JSON.stringify(line)}\n`);
+      else sendError(response, reply);
+    }
+  }
+}
+
+function toReply(error: unknown): ErrorReply {
+  const { httpStatus = 503, message } = error as Error & { readonly httpStatus?: number };
+  return { status: httpStatus, message };
+}
