@@ -64,6 +64,12 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
   },
   {
     kind: "command",
+    name: "deploy",
+    summary: "Deploy the Compose project of this folder",
+    load: async () => (await import("./commands/deploy.js")).deployCommand,
+  },
+  {
+    kind: "command",
     name: "events",
     summary: "Show the events of the swarm and of this host as they occur",
     load: async () => (await import("./commands/events.js")).eventsCommand,

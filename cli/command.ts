@@ -12,6 +12,7 @@ export interface ArgumentCount {
 
 export const NO_ARGUMENTS: ArgumentCount = { min: 0, max: 0 };
 export const ONE_ARGUMENT: ArgumentCount = { min: 1, max: 1 };
+export const AT_MOST_ONE_ARGUMENT: ArgumentCount = { min: 0, max: 1 };
 export const AT_LEAST_ONE_ARGUMENT: ArgumentCount = { min: 1, max: Infinity };
 export const ANY_ARGUMENTS: ArgumentCount = { min: 0, max: Infinity };
 

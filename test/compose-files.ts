@@ -19,6 +19,7 @@ export function load({ files, env = {}, profiles = [] }: Setup): Project {
       files: [...texts.keys()].filter((path) => path.startsWith("/app/compose")),
       stackName: undefined,
       env: { HOME: "/root", ...env },
+      dialect: "stack",
       interpolation: "replace-variables",
       readText: (path) => {
         const text = texts.get(path);

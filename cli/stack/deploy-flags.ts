@@ -1,4 +1,4 @@
-/** The flags of `skep stack deploy`. */
+/** The flags of `skep deploy` and `skep stack deploy`. */
 import { BadValueError } from "../errors.js";
 import { positiveDuration } from "../flags/amounts.js";
 import { words } from "../flags/completion-sources.js";

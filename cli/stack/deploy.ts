@@ -4,6 +4,7 @@ import type { SystemInfo } from "../../shared/docker-api/system.js";
 import { type CommandContext, printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { idsIn } from "../operations/resolve-references.js";
+import type { Dialect } from "./core/shape.js";
 import type { DeployFlags } from "./deploy-flags.js";
 import { createNetworks, deployFiles, missingNetworks, unusedServices } from "./deploy-objects.js";
 import { planStack, stackPlanPage } from "./plan-stack.js";
@@ -19,17 +20,22 @@ import { findStackObjects } from "./stack-objects.js";
 const TIMEOUT_MS = 600_000;
 
 interface Deployment {
-  /** Undefined takes the `name` of the files. */
+  /** Undefined takes the name of the project. */
   readonly stackName: string | undefined;
   readonly flags: DeployFlags;
+  readonly dialect: Dialect;
 }
 
 export async function deploy(
   context: CommandContext,
-  { stackName, flags }: Deployment,
+  { stackName, flags, dialect }: Deployment,
 ): Promise<void> {
-  const project = readProject(context, flags, { stackName, interpolation: "replace-variables" });
-  const name = (stackName ?? project.model.name ?? "").trim();
+  const project = readProject(context, flags, {
+    stackName,
+    dialect,
+    interpolation: "replace-variables",
+  });
+  const name = project.name.trim();
   if (name === "") throw new UsageError("name the stack, or set `name` in the Compose file");
   const stack = stackSpec(name, project, {
     variables: project.variables,

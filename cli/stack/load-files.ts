@@ -2,7 +2,7 @@
  * Reads a stack's Compose files: replaces variables, resolves `extends`, merges the files, and adds
  * those that `include` names.
  */
-import { dirname, isAbsolute, resolve } from "node:path";
+import { basename, dirname, isAbsolute, resolve } from "node:path";
 
 import type { Environment } from "../daemon/endpoint.js";
 import { BadValueError } from "../errors.js";
@@ -11,7 +11,7 @@ import { addIncluded } from "./core/included.js";
 import { interpolateTree, type Variables } from "./core/interpolate.js";
 import { hasFormatV3, mergeFiles } from "./core/merge-files.js";
 import { ComposeFileError, Problems } from "./core/problems.js";
-import type { Reading } from "./core/shape.js";
+import type { Dialect, Reading } from "./core/shape.js";
 import {
   entryOf,
   map,
@@ -32,8 +32,9 @@ const PROJECT_NAME = "COMPOSE_PROJECT_NAME";
 export interface FileSource {
   /** The paths as given by the user; `-` is the standard input. */
   readonly files: readonly string[];
-  /** Undefined takes the `name` of the files. */
+  /** Undefined takes the name of the project. */
   readonly stackName: string | undefined;
+  readonly dialect: Dialect;
   readonly env: Environment;
   readonly interpolation: "replace-variables" | "keep-variables";
   /** @throws BadValueError if the file cannot be read */
@@ -41,6 +42,9 @@ export interface FileSource {
 }
 
 export interface LoadedFiles {
+  /** Empty if the stack has none. */
+  readonly name: string;
+  readonly folder: string;
   /** The merged files, in canonical form. */
   readonly root: MapNode;
   /** Those of the environment, and of the `.env` file for what it does not set. */
@@ -61,10 +65,29 @@ export function loadFiles(source: FileSource, profiles: readonly string[]): Load
   const files = new ProjectFiles((path) => source.readText(path), problems);
   const variables = files.variables(folder, [], environmentOf(source));
   const active = [...profiles, ...(variables.get("COMPOSE_PROFILES") ?? "").split(",")];
-  const { interpolation } = source;
-  const loader = new FileLoader({ files, problems, interpolation, profiles: active });
+  const { dialect, interpolation } = source;
+  const defaultName = dialect === "compose" ? nameOfFolder(folder) : undefined;
+  const loader = new FileLoader({
+    files,
+    problems,
+    dialect,
+    interpolation,
+    defaultName,
+    profiles: active,
+  });
   const root = loader.load({ paths: source.files, folder, variables, includedBy: [] });
-  return { root, variables, profiles: active, problems };
+  const chosen =
+    dialect === "compose" ? variables.get(PROJECT_NAME) || undefined : source.stackName;
+  const name = chosen ?? textOf(entryOf(root, "name")) ?? defaultName ?? "";
+  return { name, folder, root, variables, profiles: active, problems };
+}
+
+/** Compose derives the same name, so both tools agree on the names of volumes. */
+function nameOfFolder(folder: string): string {
+  return basename(folder)
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9_-]/g, "")
+    .replace(/^[_-]+/, "");
 }
 
 function environmentOf({ env, stackName }: FileSource): Variables {
@@ -88,7 +111,10 @@ interface FileSet {
 interface LoaderOptions {
   readonly files: ProjectFiles;
   readonly problems: Problems;
+  readonly dialect: Dialect;
   readonly interpolation: FileSource["interpolation"];
+  /** The project's name until a file sets `name`. */
+  readonly defaultName: string | undefined;
   readonly profiles: readonly string[];
 }
 
@@ -97,8 +123,12 @@ class FileLoader {
   readonly #problems: Problems;
   readonly #keepsVariables: boolean;
   readonly #profiles: readonly string[];
+  readonly #dialect: Dialect;
+  #name: string | undefined;
 
-  constructor({ files, problems, interpolation, profiles }: LoaderOptions) {
+  constructor({ files, problems, dialect, interpolation, defaultName, profiles }: LoaderOptions) {
+    this.#dialect = dialect;
+    this.#name = defaultName;
     this.#files = files;
     this.#problems = problems;
     this.#keepsVariables = interpolation === "keep-variables";
@@ -113,16 +143,18 @@ class FileLoader {
     const [first, ...later] = documents;
     if (first === undefined) throw new ComposeFileError(`${set.paths.join(", ")} is empty`);
     const problems = this.#problems;
+    const isFormatV3 = this.#dialect === "stack" && documents.every(hasFormatV3);
     const sources = {
       files: this.#files,
       profiles: this.#profiles,
       variables: set.variables,
       problems,
-      isFormatV3: documents.every(hasFormatV3),
+      isFormatV3,
     };
     const merged = mergeFiles([first, ...later], {
       composeFile,
       problems,
+      isFormatV3,
       withEnvironments: (file) => (this.#keepsVariables ? file : withEnvironments(file, sources)),
     });
     return this.#withIncluded(merged, set);
@@ -131,7 +163,8 @@ class FileLoader {
   #documents(path: string, set: FileSet): MapNode[] {
     const label = path === STDIN ? "standard input" : path;
     return parseYaml(this.#files.text(path), label).flatMap((document) => {
-      const name = textOf(entryOf(document, "name"));
+      const name = textOf(entryOf(document, "name")) ?? this.#name;
+      if (this.#dialect === "compose" && set.includedBy.length === 0) this.#name = name;
       const variables =
         name === undefined ? set.variables : new Map([[PROJECT_NAME, name], ...set.variables]);
       const read = this.#canonical(document, set.folder, variables);
@@ -154,6 +187,7 @@ class FileLoader {
       path: "",
       key: "",
       problems: this.#problems,
+      dialect: this.#dialect,
       keepsVariables: this.#keepsVariables,
       resolvePath: (path) => {
         const expanded = path.replace(/^~(?=\/|$)/, variables.get("HOME") ?? "~");

@@ -12,14 +12,13 @@ const DEFAULT_FILES = ["compose.yaml", "compose.yml", "docker-compose.yml", "doc
 export function readProject(
   context: CommandContext,
   flags: FileFlags,
-  { stackName, interpolation }: Pick<FileSource, "stackName" | "interpolation">,
+  reading: Pick<FileSource, "stackName" | "dialect" | "interpolation">,
 ): Project {
   const files = flags["compose-file"] ?? [defaultFile(context)];
   const project = loadProject(
     {
+      ...reading,
       files,
-      stackName,
-      interpolation,
       env: context.env,
       readText: (path) => context.readText(path),
     },

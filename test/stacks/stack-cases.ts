@@ -73,6 +73,7 @@ export class StackCase {
       files: files.map((file) => join(this.folder, file)),
       stackName: this.stack,
       env: { ...CASE_ENVIRONMENT, ...env },
+      dialect: "stack" as const,
       interpolation: "replace-variables" as const,
       readText: (path: string) => decodeText(readFile(path), path),
     };

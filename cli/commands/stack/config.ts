@@ -17,7 +17,11 @@ export const configCommand = defineCommand({
     const { printYaml } = await import("../../stack/print-yaml.js");
     const interpolation =
       flags["skip-interpolation"] === true ? "keep-variables" : "replace-variables";
-    const { root } = readProject(context, flags, { stackName: undefined, interpolation });
+    const { root } = readProject(context, flags, {
+      stackName: undefined,
+      interpolation,
+      dialect: "stack",
+    });
     context.stdout.write(printYaml(root));
   },
 });

@@ -24,6 +24,7 @@ export function lostSettings(
       files: [`${stack}.yaml`],
       stackName: stack,
       env: {},
+      dialect: "stack",
       interpolation: "replace-variables",
       readText: (path) => (path.endsWith(".env") ? "" : text),
     },

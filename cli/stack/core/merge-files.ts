@@ -11,6 +11,7 @@ export interface MergeContext {
     merge(base: YamlNode, over: YamlNode, rules: MergeRules): MapNode;
   };
   readonly problems: Problems;
+  readonly isFormatV3: boolean;
   /** Resolves the environment of the services, which format v3 does for each file. */
   withEnvironments(file: MapNode): MapNode;
 }
@@ -24,7 +25,7 @@ export function mergeFiles(
   const merged = (some: readonly MapNode[], rules: MergeRules): MapNode =>
     some.reduce((base, over) => composeFile.merge(base, over, rules), map([], files[0]));
   const today = context.withEnvironments(merged(files, "specification"));
-  if (files.length === 1 || !files.every(hasFormatV3)) return today;
+  if (files.length === 1 || !context.isFormatV3) return today;
   const result = merged(
     files.map((file) => context.withEnvironments(file)),
     "v3",

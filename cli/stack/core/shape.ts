@@ -12,6 +12,12 @@ import { type Plain, scalar, textOf, type YamlNode } from "./yaml-tree.js";
  */
 export type MergeRules = "specification" | "v3";
 
+/**
+ * Which command reads the files: `skep stack deploy` reads them as `docker stack` does, and `skep
+ * deploy` as Compose does.
+ */
+export type Dialect = "stack" | "compose";
+
 export interface Shape<T> {
   /** What a message says was expected, such as `a whole number`. */
   readonly expected: string;
@@ -39,6 +45,7 @@ export interface Reading {
   /** The last part of `path`. */
   readonly key: string;
   readonly problems: Problems;
+  readonly dialect: Dialect;
   /** `$NAME` has not been replaced: such text fits everywhere. */
   readonly keepsVariables: boolean;
   /** Makes a path of the file absolute; `~` is the home directory. */

@@ -1,0 +1,18 @@
+/** `skep deploy`: deploys the Compose project of a folder, with what `skep stack deploy` ignores. */
+import { AT_MOST_ONE_ARGUMENT, defineCommand } from "../command.js";
+import { namesOf } from "../flags/completion-sources.js";
+import { DEPLOY_FLAGS } from "../stack/deploy-flags.js";
+
+export const deployCommand = defineCommand({
+  name: "deploy",
+  summary: "Deploy the Compose project of this folder",
+  synopsis: "[OPTIONS] [STACK]",
+  arguments: AT_MOST_ONE_ARGUMENT,
+  completion: namesOf("stack"),
+  flags: DEPLOY_FLAGS,
+  async run(context, { flags, args: [stackName] }) {
+    // Help and completion start faster without what reads Compose files.
+    const { deploy } = await import("../stack/deploy.js");
+    await deploy(context, { stackName, flags, dialect: "compose" });
+  },
+});
