@@ -100,6 +100,12 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
   },
   {
     kind: "group",
+    name: "image",
+    summary: "Manage the images that the cluster keeps",
+    load: async () => (await import("./commands/image.js")).IMAGE_COMMANDS,
+  },
+  {
+    kind: "group",
     name: "network",
     summary: "Manage networks",
     load: async () => (await import("./commands/network.js")).NETWORK_COMMANDS,

@@ -45,7 +45,10 @@ export interface ClusterNodeOptions
     >,
     Pick<ManagerClientOptions, "callTimeout">,
     ServedAddresses,
-    Pick<ManagerOptions, "answerRequest" | "founding" | "newNode" | "newRoot" | "onFatal"> {
+    Pick<
+      ManagerOptions,
+      "answerRequest" | "founding" | "imageLimitBytes" | "newNode" | "newRoot" | "onFatal"
+    > {
   /** `host:port` of managers from the command line, in addition to the known ones. */
   readonly managers: readonly string[];
   readonly settings: NodeSettings;

@@ -8,6 +8,12 @@ import { BadValueError } from "../errors.js";
 
 const READ_BYTES = 256 * 1024;
 
+interface PackOptions {
+  /** By the name in the archive. `descend` leaves out the entry itself, but not what a folder contains. */
+  readonly select?: (name: string) => "pack" | "skip" | "descend";
+  readonly owner?: Pick<TarEntry, "gid" | "uid">;
+}
+
 /**
  * @param name of the file or folder in the archive
  * @param links `follow`: a link at `path` itself is replaced by what it refers to
@@ -16,8 +22,9 @@ export async function* packFiles(
   path: string,
   name: string,
   links: "follow" | "keep",
+  options: PackOptions = {},
 ): AsyncIterable<Buffer> {
-  yield* packEntry(path, name, links);
+  yield* packEntry(path, name, links, options);
   yield Buffer.alloc(2 * BLOCK_BYTES);
 }
 
@@ -25,14 +32,20 @@ async function* packEntry(
   path: string,
   name: string,
   links: "follow" | "keep",
+  options: PackOptions,
 ): AsyncIterable<Buffer> {
+  const selection = options.select?.(name) ?? "pack";
+  if (selection === "skip") return;
   const found = await (links === "follow" ? stat(path) : lstat(path));
-  const { gid, mode, mtimeMs, size, uid } = found;
+  if (selection === "descend" && !found.isDirectory()) return;
+  const { mode, mtimeMs, size } = found;
+  const { gid, uid } = options.owner ?? found;
   const common = { gid, uid, mode: mode & 0o7777, mtime: mtimeMs / 1000, target: "", size: 0 };
   if (found.isDirectory()) {
-    yield encodeHeader({ ...common, kind: "directory", path: `${name}/` });
+    if (selection === "pack")
+      yield encodeHeader({ ...common, kind: "directory", path: `${name}/` });
     for (const child of await readdir(path))
-      yield* packEntry(join(path, child), `${name}/${child}`, "keep");
+      yield* packEntry(join(path, child), `${name}/${child}`, "keep", options);
   } else if (found.isSymbolicLink()) {
     const target = await readlink(path);
     yield encodeHeader({ ...common, kind: "symbolic-link", path: name, target });

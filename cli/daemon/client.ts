@@ -2,7 +2,15 @@
  * HTTP client for the Docker API of skepd, over a unix socket or TCP. Failures become errors with a
  * hint for the user.
  */
-import { type Agent, type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
+import {
+  type Agent,
+  type ClientRequest,
+  type IncomingHttpHeaders,
+  type IncomingMessage,
+  type OutgoingHttpHeaders,
+  request,
+  type RequestOptions,
+} from "node:http";
 import { hostname, userInfo } from "node:os";
 import type { Duplex, Readable } from "node:stream";
 
@@ -32,7 +40,10 @@ function userName(): string {
  */
 const RESPONSE_BYTES_MAX = 512 * 2 ** 20;
 
-export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
+/** A list gives its parameter once for each item. */
+export type Query = Readonly<
+  Record<string, string | number | boolean | readonly string[] | undefined>
+>;
 
 export interface CallOptions {
   readonly query?: Query;
@@ -55,6 +66,11 @@ export interface ClientOptions {
 }
 
 export type Method = "DELETE" | "GET" | "HEAD" | "POST" | "PUT";
+
+interface StreamedRequest extends Pick<CallOptions, "headers"> {
+  readonly method?: Method;
+  readonly content?: Readable;
+}
 
 export interface Download {
   readonly headers: IncomingHttpHeaders;
@@ -113,9 +129,13 @@ export class Client {
   }
 
   /** @throws as `call`, also while the content is read */
-  async download(path: string, query: Query = {}): Promise<Download> {
+  async download(
+    path: string,
+    query: Query = {},
+    { method = "GET", ...sent }: StreamedRequest = {},
+  ): Promise<Download> {
     const signal = this.#signal;
-    const response = await this.#send("GET", path, { signal, query });
+    const response = await this.#send(method, path, { ...sent, signal, query });
     if (!isSuccess(response.statusCode ?? 0)) await this.#readResponse(response, signal);
     return { headers: response.headers, content: this.#chunksOf(response, signal) };
   }
@@ -191,6 +211,19 @@ export class Client {
     return this.#connector.open("halves");
   }
 
+  /** A request on the connections of this client, whose path and errors are the caller's. */
+  open({ headers, ...options }: RequestOptions): ClientRequest {
+    const { target } = this.#endpoint;
+    return request({
+      host: "skepd",
+      ...(target.kind === "unix" && { socketPath: target.socketPath }),
+      ...("host" in target && { host: target.host, port: target.port ?? null }),
+      agent: this.#agent,
+      ...options,
+      headers: { "user-agent": USER_AGENT, ...(headers as OutgoingHttpHeaders) },
+    });
+  }
+
   close(): void {
     this.#agent.destroy();
   }
@@ -215,25 +248,18 @@ export class Client {
       await (this.#socketWait ??= this.#waitForSocket?.(target.socketPath));
     }
     return await new Promise((resolve, reject) => {
-      const outgoing = request(
-        {
-          host: "skepd",
-          ...(target.kind === "unix" && { socketPath: target.socketPath }),
-          ...("host" in target && { host: target.host, port: target.port ?? null }),
-          agent: this.#agent,
-          method,
-          path: `${this.#versionPrefix}${path}${queryString(options.query ?? {})}`,
-          headers: {
-            "user-agent": USER_AGENT,
-            ...options.headers,
-            ...(body === undefined
-              ? {}
-              : { "content-type": "application/json", "content-length": Buffer.byteLength(body) }),
-          },
-          signal: options.signal,
+      const outgoing = this.open({
+        method,
+        path: `${this.#versionPrefix}${path}${queryString(options.query ?? {})}`,
+        headers: {
+          ...options.headers,
+          ...(body === undefined
+            ? {}
+            : { "content-type": "application/json", "content-length": Buffer.byteLength(body) }),
         },
-        resolve,
-      );
+        signal: options.signal,
+      });
+      outgoing.on("response", resolve);
       outgoing.on("error", (cause) => {
         reject(this.#unreachable(cause, options.signal));
       });
@@ -289,7 +315,7 @@ function withoutNulls(_key: string, value: unknown): unknown {
 function queryString(query: Query): string {
   const parameters = new URLSearchParams();
   for (const [key, value] of Object.entries(query)) {
-    if (value !== undefined) parameters.set(key, String(value));
+    for (const item of [value ?? []].flat()) parameters.append(key, String(item));
   }
   return parameters.size === 0 ? "" : `?${parameters.toString()}`;
 }

@@ -26,12 +26,14 @@ export function withDefaultTag(image: string): string {
  * Pins the image. If the registry lookup fails, the same image keeps its digest: otherwise an outage
  * of the registry would replace the tasks by ones that cannot pull it.
  * @param before the template that `task` replaces
+ * @param elsewhere finds another image for one that has no digest, and may say why
  */
 export async function pinImage(
   context: CommandContext,
   task: TaskSpec,
   registryAuth: string | undefined,
   before?: TaskSpec,
+  elsewhere?: (image: string) => Promise<string | undefined>,
 ): Promise<TaskSpec> {
   const image = task.ContainerSpec?.Image ?? "";
   if (image === "" || image.includes("@")) return task;
@@ -41,6 +43,8 @@ export async function pinImage(
   if (digest !== undefined)
     return pinned(task, `${image}@${digest}`, (found?.Platforms ?? []).map(platformOf));
   const kept = withFormerDigest(task, before);
+  const other = kept === task ? await elsewhere?.(image) : undefined;
+  if (other !== undefined) return pinned(task, other, []);
   context.stderr.write(
     kept === task
       ? `image ${image} could not be accessed on a registry to record its digest. Each node will access ` +

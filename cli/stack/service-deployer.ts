@@ -10,16 +10,21 @@ import { type CommandContext, printLine } from "../context.js";
 import { inspectService, updateRequest } from "../operations/apply-update.js";
 import { registryAuthFor } from "../operations/registry-auth.js";
 import { pinImage, withFormerDigest } from "../operations/resolve-image.js";
+import type { Dialect } from "./core/shape.js";
 import type { ImageResolution } from "./deploy-flags.js";
 import type { DeployedService } from "./roll-out.js";
 import { requestedImage } from "./specs/image-name.js";
 import { IMAGE_LABEL } from "./specs/stack-names.js";
+import { storedCopyOf, unshippedWarning } from "./unshipped-images.js";
 
 export interface DeployerOptions {
   /** The services of the stack. */
   readonly existing: readonly Service[];
   readonly resolveImage: ImageResolution;
   readonly registryAuth: "sent" | "omitted";
+  readonly dialect: Dialect;
+  /** Images that a plan names, but that are not built yet. */
+  readonly unbuilt: readonly string[];
 }
 
 export class ServiceDeployer {
@@ -92,13 +97,29 @@ export class ServiceDeployer {
     const { Labels: labels, TaskTemplate: former } = before?.Spec ?? {};
     const task = { ContainerSpec: { Image: requestedImage(named) } };
     const lookUp = (): Promise<TaskSpec> =>
-      pinImage(this.#context, task, this.#registryAuth(spec), former);
+      pinImage(this.#context, task, this.#registryAuth(spec), former, (image) =>
+        this.#findElsewhere(image),
+      );
+    if (this.#options.unbuilt.includes(named)) return task;
     if (resolveImage === "always") return await lookUp();
     if (labels?.[IMAGE_LABEL] !== named) return resolveImage === "never" ? task : await lookUp();
     // As with Docker, the service keeps its image while the file names the same one.
     const kept = withFormerDigest(task, former);
     const image = former?.ContainerSpec?.Image;
     return kept !== task || image === undefined ? kept : { ContainerSpec: { Image: image } };
+  }
+
+  /** Only `skep deploy` takes the cluster's copy by itself: `stack deploy` runs what the file names. */
+  async #findElsewhere(image: string): Promise<string | undefined> {
+    const { client, stderr } = this.#context;
+    const copy = await storedCopyOf(client, image);
+    if (copy !== undefined && this.#options.dialect === "compose") return copy;
+    const warning =
+      copy === undefined
+        ? await unshippedWarning(client, image)
+        : `image ${image} is in no registry. The cluster has it as ${copy.replace(/@.*/, "")}: name that, or use skep deploy`;
+    if (warning !== undefined) printLine(stderr, warning);
+    return copy === undefined && warning !== undefined ? image : undefined;
   }
 
   #existing({ Name: name }: ServiceSpec): Service | undefined {

@@ -253,6 +253,14 @@ const CHANGES: { readonly [Kind in Change["kind"]]: readonly Extract<Change, { k
   "remove-registry-credential": [
     { kind: "remove-registry-credential", credentialId: credential.id },
   ],
+  "put-image": [[], ["shop/app:1"]].map((names) => ({
+    kind: "put-image",
+    image: {
+      ...{ id: "sha256:a", version: 3, createdAtMs: 1, updatedAtMs: 2, names, holders: [] },
+      ...{ blobs: [{ digest: "sha256:b", size: 2 ** 33 }], platforms: ["linux/arm64"] },
+    },
+  })),
+  "remove-image": [{ kind: "remove-image", imageId: "sha256:a" }],
 };
 
 describe("a decoded command equals the proposed one", () => {

@@ -31,6 +31,7 @@ import {
   withEntries,
   type YamlNode,
 } from "../core/yaml-tree.js";
+import { build } from "./build.js";
 import { dependsOn } from "./depends-on.js";
 import { deploy } from "./deploy.js";
 import { ports } from "./ports.js";
@@ -155,7 +156,7 @@ const baseService = withShortForm(
 export const serviceFields = struct({
   annotations: ignored(HOST_ONLY, anything),
   attach: ignored(HOST_ONLY, anything),
-  build: ignored("a stack uses images that are already built", anything),
+  build,
   blkio_config: ignored(HOST_ONLY, anything),
   cap_add: texts,
   cap_drop: texts,

@@ -1,0 +1,64 @@
+/** Sends an image to the cluster, from the user's own Docker or from the engine of a node. */
+import { EngineClient } from "../../shared/engine/engine-client.js";
+import { jsonLines } from "../../shared/engine/engine-messages.js";
+import {
+  type EngineProgress,
+  LoopbackUnreachableError,
+  pushStored,
+} from "../../shared/images/engine-transfer.js";
+import { relayTo } from "../../shared/images/loopback-registry.js";
+import type { CommandContext } from "../context.js";
+import type { Client } from "../daemon/client.js";
+import { DaemonResponseError, UsageError } from "../errors.js";
+import type { ProgressDisplay } from "../output/progress/display.js";
+import { askProgram } from "./programs.js";
+import { pushArchive } from "./push-archive.js";
+import { followPush } from "./push-progress.js";
+
+export interface PushRequest {
+  /** As its engine knows it. */
+  readonly image: string;
+  /** `repository:tag` in the cluster. */
+  readonly name: string;
+  /** The node that has it; undefined for the user's own Docker. */
+  readonly node: string | undefined;
+  readonly display: ProgressDisplay;
+}
+
+/** Call it before a push or a build, whose errors would not name this cause. @throws ClusterError */
+export async function requireImageStore(client: Client): Promise<void> {
+  await client.call("GET", "/skep/v1/images").catch((cause: unknown) => {
+    if (!(cause instanceof DaemonResponseError && cause.httpStatus === 404)) throw cause;
+    throw new UsageError("this manager cannot keep images: upgrade the cluster first", { cause });
+  });
+}
+
+/** @returns its digest @throws ClusterError */
+export async function pushImage(context: CommandContext, push: PushRequest): Promise<string> {
+  const { display, image, name, node } = push;
+  if (node === undefined) return await pushOwn(context, push);
+  const path = `/skep/v1/nodes/${encodeURIComponent(node)}/push`;
+  const { content } = await context.client.download(path, { image, name }, { method: "POST" });
+  return await followPush(jsonLines(content) as AsyncIterable<EngineProgress>, display);
+}
+
+/** An engine on this machine pushes by itself. One in a virtual machine or elsewhere gives an archive. */
+async function pushOwn(context: CommandContext, push: PushRequest): Promise<string> {
+  const { client, clock, interrupted: signal } = context;
+  const ask = ["docker", "context", "inspect", "--format", "{{.Endpoints.docker.Host}}"] as const;
+  const host = context.env["DOCKER_HOST"] || (await askProgram(context, ask));
+  if (host === undefined)
+    throw new UsageError(
+      "this machine has no Docker: name the node that has the image with --from",
+    );
+  try {
+    if (host.startsWith("unix://")) {
+      const engine = new EngineClient(() => host.slice("unix://".length), clock);
+      const serve = relayTo((options) => client.open(options));
+      return await followPush(pushStored({ engine, serve, signal }, push), push.display);
+    }
+  } catch (error) {
+    if (!(error instanceof LoopbackUnreachableError)) throw error;
+  }
+  return await followPush(pushArchive(context, push), push.display);
+}

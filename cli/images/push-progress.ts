@@ -1,0 +1,34 @@
+/** Shows the progress of a push with a row for each layer, and finds the digest in it. */
+import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import { type EngineProgress, throwFailure } from "../../shared/images/engine-transfer.js";
+import { humanSize } from "../output/human.js";
+import type { ProgressRow } from "../output/progress/core/rows.js";
+import type { ProgressDisplay } from "../output/progress/display.js";
+
+/** Without a terminal these would be lines that say nothing. */
+const PRELUDES = ["Preparing", "Waiting", "Unavailable"];
+/** More rows than a terminal has cannot be redrawn. */
+const ROWS_MAX = 15;
+
+/** @returns the digest of the pushed manifest @throws EngineResponseError */
+export async function followPush(
+  lines: AsyncIterable<EngineProgress>,
+  display: ProgressDisplay,
+): Promise<string> {
+  const rows = new Map<string, ProgressRow>();
+  let digest: string | undefined;
+  for await (const line of lines) {
+    throwFailure(line);
+    const { id, progressDetail: { current = 0, total = 0 } = {}, status = "" } = line;
+    digest = /: digest: (sha256:\w+)/.exec(status)?.[1] ?? digest;
+    if (id === undefined || PRELUDES.includes(status)) continue;
+    const done = { steps: Math.min(current, total), of: total };
+    const text = total > 0 ? `${status} ${humanSize(done.steps)} of ${humanSize(total)}` : status;
+    // The text has one width, so that the bar stands still.
+    rows.set(id, { id, text: text.padEnd(28), plainText: status, done });
+    display.show([...rows.values()].slice(-ROWS_MAX));
+  }
+  display.leave();
+  if (digest !== undefined) return digest;
+  throw new FailedPreconditionError("the push has ended before the image was stored");
+}

@@ -1,0 +1,43 @@
+/** Says where the published ports of a stack answer. */
+import type { Node } from "../../shared/docker-api/node-spec.js";
+import type { Task } from "../../shared/docker-api/task.js";
+import { boundPorts } from "../../shared/model/bound-ports.js";
+import { formatHostPort } from "../../shared/rpc/host-port.js";
+import { type CommandContext, printLine } from "../context.js";
+import { findStackObjects } from "./stack-objects.js";
+
+const ADDRESSES_SHOWN = 3;
+
+export async function printAddresses(
+  { client, stdout }: CommandContext,
+  stack: string,
+): Promise<void> {
+  const services = await findStackObjects(client, "services", stack);
+  const nodes = await client.call<Node[]>("GET", "/nodes");
+  const hostsOf = (some: readonly Node[]): string[] =>
+    some.flatMap(({ Status }) => (Status.State === "ready" ? (Status.Addr ?? []) : [])).sort();
+  for (const { Endpoint, ID, Spec } of services.toSorted((a, b) =>
+    (a.Spec.Name ?? "").localeCompare(b.Spec.Name ?? ""),
+  )) {
+    const filters = JSON.stringify({ service: [ID], "desired-state": ["running"] });
+    for (const port of Endpoint?.Ports ?? []) {
+      const { Protocol = "tcp", PublishedPort = 0, PublishMode } = port;
+      const tasks =
+        PublishMode === "host"
+          ? await client.call<Task[]>("GET", "/tasks", { query: { filters } })
+          : undefined;
+      const serving = nodes.filter(
+        (node) => tasks?.some(({ NodeID }) => NodeID === node.ID) ?? true,
+      );
+      const hosts = boundPorts(Spec)(port) ?? hostsOf(serving);
+      // The engine of each task has chosen its own port.
+      if (PublishedPort === 0 || hosts.length === 0) continue;
+      const shown = hosts
+        .slice(0, ADDRESSES_SHOWN)
+        .map((host) => formatHostPort({ host, port: PublishedPort }));
+      const more =
+        hosts.length > ADDRESSES_SHOWN ? ` and ${hosts.length - ADDRESSES_SHOWN} more` : "";
+      printLine(stdout, `${Spec.Name ?? ID} answers on ${shown.join(", ")}${more} (${Protocol})`);
+    }
+  }
+}

@@ -1,0 +1,38 @@
+/**
+ * Records the Git commit in the revisions that a deployment creates. A commit alone creates none, or
+ * each one would replace all tasks.
+ */
+import type { Service, ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import type { ServiceStep } from "../../../shared/docker-api/stack-plan.js";
+import { COMMIT_LABEL } from "../../../shared/model/commit-label.js";
+import type { CommandContext } from "../../context.js";
+import { askProgram } from "../../images/programs.js";
+
+/** @returns undefined outside a repository */
+export async function commitOf(
+  context: CommandContext,
+  folder: string,
+): Promise<string | undefined> {
+  const [commit, changes] = await Promise.all([
+    askProgram(context, ["git", "-C", folder, "rev-parse", "--verify", "HEAD"]),
+    askProgram(context, ["git", "-C", folder, "--no-optional-locks", "status", "--porcelain", "."]),
+  ]);
+  return commit && (changes === "" ? commit : `${commit}-dirty`);
+}
+
+/** For the plan, which then shows only the other changes. */
+export function withFormerCommit(spec: ServiceSpec, existing: readonly Service[]): ServiceSpec {
+  const former = existing.find(({ Spec }) => Spec.Name === spec.Name)?.Spec;
+  return withCommit(spec, former?.TaskTemplate?.ContainerSpec?.Labels?.[COMMIT_LABEL]);
+}
+
+export function createsRevision({ Changes, Do }: Pick<ServiceStep, "Changes" | "Do">): boolean {
+  return Do === "create" || Changes.some((change) => /^\S+ TaskTemplate\./.test(change));
+}
+
+export function withCommit(spec: ServiceSpec, commit: string | undefined): ServiceSpec {
+  const { TaskTemplate: task = {} } = spec;
+  const { [COMMIT_LABEL]: _former, ...others } = task.ContainerSpec?.Labels ?? {};
+  const Labels = commit === undefined ? others : { ...others, [COMMIT_LABEL]: commit };
+  return { ...spec, TaskTemplate: { ...task, ContainerSpec: { ...task.ContainerSpec, Labels } } };
+}

@@ -1,0 +1,94 @@
+/** Builds the images of a project for the platforms of the cluster, and pushes them. */
+import type { Node } from "../../../shared/docker-api/node-spec.js";
+import type { ClusterImage } from "../../../shared/docker-api/stored-images.js";
+import { canonicalArchitecture } from "../../../shared/model/constraint.js";
+import { STORE_HOST } from "../../../shared/model/stored-image.js";
+import { type CommandContext, printLine } from "../../context.js";
+import { UsageError } from "../../errors.js";
+import { buildLocally, findBuilder } from "../../images/build-locally.js";
+import { buildOnNode } from "../../images/build-on-node.js";
+import type { BuildRequest } from "../../images/build-request.js";
+import { putIndex } from "../../images/manifests.js";
+import { pushImage, requireImageStore } from "../../images/push-image.js";
+import { createDisplay, NO_DISPLAY } from "../../output/progress/display.js";
+import type { PlannedBuild } from "./plan-builds.js";
+
+/** The image that services get, by the name that they have so far. */
+export type BuiltImages = ReadonlyMap<string, string>;
+
+export interface ShipOptions {
+  /** Undefined for the user's own Docker. */
+  readonly node: string | undefined;
+  readonly isQuiet: boolean;
+}
+
+/** @throws ClusterError */
+export async function shipBuilds(
+  context: CommandContext,
+  builds: readonly PlannedBuild[],
+  { isQuiet, node }: ShipOptions,
+): Promise<BuiltImages> {
+  const { client, stdout } = context;
+  await requireImageStore(client);
+  const builder = node === undefined ? await findBuilder(context) : "classic";
+  if (builder === "classic") requireClassic(builds, node);
+  const ofNodes = platformsOf(await client.call<Node[]>("GET", "/nodes"));
+  const ship = async (service: string, name: string, request: BuildRequest): Promise<string> => {
+    const [image, what] = [
+      `${STORE_HOST}/${name}`,
+      `the build of ${service} for ${request.platform}`,
+    ];
+    const build = { ...request, tags: [image, ...request.tags] };
+    printLine(stdout, `Building ${service} for ${request.platform}`);
+    if (node === undefined) await buildLocally(context, build, { builder, isQuiet, what });
+    else await buildOnNode(context, build, { node, isQuiet, what });
+    printLine(stdout, `Pushing ${image}`);
+    const display = isQuiet ? NO_DISPLAY : createDisplay(stdout);
+    return await pushImage(context, { image, name, node, display });
+  };
+  const images = new Map<string, string>();
+  for (const { name, platforms: given, request, service } of builds) {
+    const platforms = given.length > 0 ? given : ofNodes;
+    const digests = new Map<string, string>();
+    for (const platform of platforms) {
+      const own = platforms.length === 1 ? name : `${name}-${platform.replaceAll("/", "-")}`;
+      digests.set(platform, await ship(service, own, { ...request, platform }));
+    }
+    const [only = ""] = digests.values();
+    const digest = digests.size === 1 ? only : await putIndex(client, name, digests);
+    images.set(`${STORE_HOST}/${name}`, `${STORE_HOST}/${name}@${digest}`);
+  }
+  return images;
+}
+
+/** For a plan, which builds nothing: the images of the last push. A new one gets a name that needs no lookup. */
+export async function lastBuilds(
+  { client }: CommandContext,
+  builds: readonly PlannedBuild[],
+): Promise<BuiltImages> {
+  await requireImageStore(client);
+  const stored = await client.call<ClusterImage[]>("GET", "/skep/v1/images");
+  return new Map(
+    builds.map(({ name }) => {
+      const image = `${STORE_HOST}/${name}`;
+      const digest = stored.find(({ Names }) => Names.includes(image))?.ID;
+      return [image, digest === undefined ? name : `${image}@${digest}`];
+    }),
+  );
+}
+
+/** Nodes that are down count, because they may return. */
+function platformsOf(nodes: readonly Node[]): string[] {
+  const platforms = nodes.flatMap(({ Description: { Platform } }) =>
+    Platform?.Architecture ? `linux/${canonicalArchitecture(Platform.Architecture)}` : [],
+  );
+  return [...new Set(platforms)].sort();
+}
+
+/** @throws UsageError */
+function requireClassic(builds: readonly PlannedBuild[], node: string | undefined): void {
+  const remedy = node === undefined ? "install Docker's buildx plugin" : "build without --build-on";
+  for (const { request, service } of builds)
+    for (const { key } of request.buildKitFlags)
+      throw new UsageError(`services.${service}.build.${key} needs buildx: ${remedy}`);
+}

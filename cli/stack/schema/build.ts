@@ -1,0 +1,71 @@
+/** The key `build` of a service. Only `skep deploy` reads it. */
+import { isRemoteContext } from "../../images/build-request.js";
+import { listOf, pairs, struct } from "../core/collections.js";
+import {
+  anything,
+  flag,
+  ignored,
+  path,
+  scalarOr,
+  type Shape,
+  text,
+  type ValueOf,
+  withShortForm,
+} from "../core/shape.js";
+import { map, textOf } from "../core/yaml-tree.js";
+import { environment, labels, size, texts } from "./values.js";
+
+const NO_FLAG = "docker build has no such flag";
+
+const location: Shape<string> = {
+  ...path,
+  read: (node, reading) => (isRemoteContext(textOf(node) ?? "") ? node : path.read(node, reading)),
+};
+
+const fields = struct({
+  additional_contexts: pairs(text),
+  args: environment,
+  cache_from: texts,
+  cache_to: texts,
+  context: location,
+  dockerfile: text,
+  dockerfile_inline: text,
+  entitlements: texts,
+  extra_hosts: labels,
+  isolation: ignored("hosts run Linux", anything),
+  labels,
+  network: text,
+  no_cache: flag,
+  platforms: texts,
+  privileged: ignored(NO_FLAG, anything),
+  provenance: ignored("the same source must give the same image", anything),
+  pull: flag,
+  sbom: ignored("the same source must give the same image", anything),
+  secrets: listOf(
+    scalarOr(
+      text,
+      struct({ source: text, target: text, uid: anything, gid: anything, mode: anything }),
+    ),
+  ),
+  shm_size: size,
+  ssh: labels,
+  tags: texts,
+  target: text,
+  ulimits: ignored("the builder has its own", anything),
+});
+
+export type ComposeBuild = ValueOf<typeof fields>;
+
+const applied = withShortForm(fields, "a path or a mapping", (node) =>
+  textOf(node) === undefined ? undefined : map([["context", node]], node),
+);
+
+const skipped = ignored(
+  "a stack uses images that are already built; skep deploy builds them",
+  anything,
+);
+
+export const build: Shape<ComposeBuild> = {
+  ...applied,
+  read: (node, reading) => (reading.dialect === "compose" ? applied : skipped).read(node, reading),
+};

@@ -1,0 +1,26 @@
+/** An image that no registry gives: the cluster may keep it, or only some hosts may have it. */
+import type { ClusterImage, ImageHosts } from "../../shared/docker-api/stored-images.js";
+import { STORE_HOST, storeNameOf } from "../../shared/model/stored-image.js";
+import type { Client } from "../daemon/client.js";
+import { unless } from "../optional-answer.js";
+
+const HOSTS_SHOWN = 3;
+
+/** @returns the name and the digest of what `skep image push` has stored for it */
+export async function storedCopyOf(client: Client, image: string): Promise<string | undefined> {
+  const name = `${STORE_HOST}/${storeNameOf(image)}`;
+  // A manager of an earlier release has neither this route nor the next.
+  const images = await unless("missing", client.call<ClusterImage[]>("GET", "/skep/v1/images"));
+  const found = images?.find(({ Names }) => Names.includes(name));
+  return found && `${name}@${found.ID}`;
+}
+
+/** @returns undefined if all hosts have it, or none */
+export async function unshippedWarning(client: Client, image: string): Promise<string | undefined> {
+  const asked = client.call<ImageHosts>("GET", "/skep/v1/image-hosts", { query: { image } });
+  const { Having: having = [], Lacking: lacking = [] } = (await unless("missing", asked)) ?? {};
+  const [first] = having;
+  if (first === undefined || lacking.length === 0) return undefined;
+  const more = having.length > HOSTS_SHOWN ? ` and ${having.length - HOSTS_SHOWN} more` : "";
+  return `image ${image} is in no registry, and only on ${having.slice(0, HOSTS_SHOWN).join(", ")}${more}, so its tasks cannot run elsewhere. Ship it with: skep image push --from ${first} ${image}`;
+}
