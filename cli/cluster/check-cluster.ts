@@ -62,6 +62,8 @@ export async function checkCluster(
   const untested =
     cluster?.nodes.filter(({ ID }) => !probed.some(({ nodeId }) => nodeId === ID)) ?? [];
   if (untested.length > 0) fleet.print(`ports not tested: ${untested.map(nameOf).join(", ")}`);
+  const drained = cluster?.nodes.filter(({ Spec }) => Spec.Availability === "drain") ?? [];
+  if (drained.length > 0) fleet.print(`drained: ${drained.map(nameOf).join(", ")}`);
   const problems = Object.values(subjects).flat();
   if (problems.length > 0) throw new PartialFailureError(problems);
 }

@@ -162,17 +162,28 @@ export class Fleet implements Disposable {
       .then((reason) => (reason === undefined ? undefined : this.waitUntil(limit, read)))
       .catch(messageOf);
     if (typeof failure === "string")
-      return { nodeId: undefined, trouble: skep === "partial" ? undefined : failure };
+      return {
+        nodeId: undefined,
+        trouble: skep === "partial" ? undefined : withRemedy(ssh, failure),
+      };
     const { Cluster, Error: error = "", LocalNodeState: state, NodeID: nodeId = "" } = swarm ?? {};
-    if (state === "locked") return { nodeId, trouble: "it is locked, and needs skep swarm unlock" };
-    if (state === "error") return { nodeId, trouble: error };
+    if (state === "locked")
+      return { nodeId, trouble: `it is locked, and needs skep --host ${ssh.address} swarm unlock` };
+    if (state === "error") return { nodeId, trouble: withRemedy(ssh, error) };
     return {
       nodeId: state === "active" ? nodeId : "",
       managerOf: Cluster?.ID,
       nodeAddress: swarm?.NodeAddr || undefined,
-      trouble: state === "active" && error !== "" ? error : undefined,
+      trouble: state === "active" && error !== "" ? withRemedy(ssh, error) : undefined,
     };
   }
+}
+
+/** The daemon's own advice is for a user on its host, and may be for the `docker` of that user. */
+function withRemedy({ address }: SshHost, trouble: string): string {
+  if (trouble.includes("Cannot connect to skepd"))
+    return "it does not run. Start it there with systemctl start skepd, or read journalctl -u skepd";
+  return trouble.replaceAll('"docker swarm ', `"skep --host ${address} swarm `);
 }
 
 /** A request that does not wait for ever. @throws ClusterError */

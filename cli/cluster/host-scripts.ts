@@ -126,14 +126,28 @@ export const INSTALL_DOCKER = uninterrupted(`apt_patiently update || :
 apt_install --install-recommends docker.io
 ${START}`);
 
-/** Installs or upgrades Skep from what `receivePackage` has stored, and restarts `skepd`. */
-export function installSkep(folder: string, format: "deb" | "files", version: string): string {
+const SKIP_IF_INSTALLED = `case $(status_of skep) in installed*) exit 0 ;; esac
+[ ! -e ${VERSION_FILE} ] || exit 0`;
+
+/**
+ * Installs or upgrades Skep from what `receivePackage` has stored, and restarts `skepd`.
+ * @param when `if-missing` spares a host that another command has installed since it was inspected
+ */
+export function installSkep(
+  {
+    folder,
+    format,
+    version,
+  }: { readonly folder: string; readonly format: "deb" | "files"; readonly version: string },
+  when: "always" | "if-missing",
+): string {
+  const guard = when === "always" ? "" : SKIP_IF_INSTALLED;
   if (format === "deb")
-    return uninterrupted(
-      `apt_install --reinstall --allow-downgrades --no-install-recommends ${folder}/package.deb
-systemctl enable --now skepd.socket skepd.service`,
-    );
-  return uninterrupted(`rm -rf ${VERSION_FILE} /usr/lib/skep/dist
+    return uninterrupted(`${guard}
+apt_install --reinstall --allow-downgrades --no-install-recommends ${folder}/package.deb
+systemctl enable --now skepd.socket skepd.service`);
+  return uninterrupted(`${guard}
+rm -rf ${VERSION_FILE} /usr/lib/skep/dist
 tar -xzf ${folder}/package.files -C /
 mkdir -p /etc/skep
 [ -e /etc/skep/skepd.yaml ] || cp /usr/lib/skep/dist/bundle/system/skepd.yaml /etc/skep/

@@ -60,8 +60,9 @@ export class Installer implements AsyncDisposable {
   }
 
   /** The host must have got the package. */
-  async install({ facts, ssh }: Host): Promise<void> {
-    await ssh.run(installSkep(this.#folders.get(ssh) ?? "", facts.format, this.version));
+  async install({ facts: { format }, ssh }: Host, when: "always" | "if-missing"): Promise<void> {
+    const folder = this.#folders.get(ssh) ?? "";
+    await ssh.run(installSkep({ folder, format, version: this.version }, when));
   }
 
   /** After an interruption, the hosts remove their folders when the connections end. */

@@ -8,12 +8,13 @@ import type { Task } from "../../shared/docker-api/task.js";
 import type { ClusterVolume } from "../../shared/docker-api/volume.js";
 import { isTerminal, type ObservedState } from "../../shared/model/task-state.js";
 import type { Client } from "../daemon/client.js";
-import { type Context, storeContext } from "../daemon/contexts.js";
+import { type Context, requireWritableContexts, storeContext } from "../daemon/contexts.js";
+import { parseSshAddress } from "../daemon/endpoint.js";
 import { PartialFailureError, UsageError } from "../errors.js";
-import { updateNode } from "../operations/update-node.js";
-import { volumesOnlyOn } from "./core/cluster-health.js";
+import { managersWarning, volumesOnlyOn } from "./core/cluster-health.js";
 import { type Fleet, get, type Host, refuseFor } from "./fleet.js";
 import { UNINSTALL } from "./host-scripts.js";
+import { deleteNode, demoteNode } from "./remove-node.js";
 import { findCluster, type FoundCluster, nameOf } from "./running-cluster.js";
 
 /** After the deadline of a drain, tasks still get their grace period. */
@@ -40,6 +41,8 @@ interface Leaving {
   readonly node: Node | undefined;
   /** Undefined if it cannot be reached, or is in another cluster by now. */
   readonly host: Host | undefined;
+  /** Why there is no `host`. */
+  readonly obstacle: string;
 }
 
 /** What is left of the cluster: the managers that stay, or nothing if all its nodes leave. */
@@ -64,8 +67,13 @@ export async function removeHosts(fleet: Fleet, options: RemoveOptions): Promise
     ...(rest.length === 0 ? [NO_MANAGER_LEFT] : []),
     ...(await checkVolumes()),
   ]);
-  if (!(await options.accept(leaving.map((one) => describe(one, rest))))) return;
+  const before = found?.cluster.nodes.filter(({ Spec }) => Spec.Role === "manager").length ?? 0;
+  const after = before - leaving.filter(isManager).length;
+  const warnings =
+    after === before || after === 0 ? [] : managersWarning(after, Math.min(before, 3));
+  if (!(await options.accept([...leaving.map((one) => describe(one, rest)), ...warnings]))) return;
 
+  await requireWritableContexts(fleet.context.env);
   if (rest !== "nothing") {
     await drain(fleet, rest, leaving, options.deadlineMs);
     // A task may have created a volume since.
@@ -108,17 +116,24 @@ function resolve(
   found: FoundCluster | undefined,
 ): Leaving {
   const nodes = found?.cluster.nodes ?? [];
-  const entry = known.hosts.find(({ address, name }) =>
-    [name, address, address.replace("ssh://", "")].includes(reference),
+  const byLogin = known.hosts.find(({ address, name }) =>
+    [name, address, address.replace("ssh://", ""), parseSshAddress(address).host].includes(
+      reference,
+    ),
   );
-  const named = nodes.filter((one) =>
-    entry === undefined ? [one.ID, nameOf(one)].includes(reference) : one.ID === entry.nodeId,
+  const exact = nodes.filter((one) =>
+    byLogin === undefined
+      ? [nameOf(one), one.Status.Addr].includes(reference)
+      : one.ID === byLogin.nodeId,
   );
+  const mayBeId = byLogin === undefined && exact.length === 0 && reference !== "";
+  const named = mayBeId ? nodes.filter(({ ID }) => ID.startsWith(reference)) : exact;
+  const entry = byLogin ?? known.hosts.find(({ nodeId }) => nodeId === named[0]?.ID);
   const [node] = named;
   const nodeId = entry?.nodeId ?? node?.ID;
   if (nodeId === undefined || named.length > 1)
     throw new UsageError(
-      `"${reference}" ${nodeId === undefined ? "is no host" : "names several nodes"} of ${known.name} (see 'skep context ls' and 'skep node ls')`,
+      `"${reference}" ${nodeId === undefined ? "is no host" : "names several nodes"} of the cluster ${known.name} (see 'skep context ls' and 'skep node ls')`,
     );
   const host = fleet.hosts.find(({ ssh }) => ssh.address === entry?.address);
   const isOwn = host !== undefined && (host.nodeId === nodeId || isOutside(host));
@@ -127,7 +142,14 @@ function resolve(
     nodeId,
     node,
     host: isOwn ? host : undefined,
+    obstacle: fleet.unreachable.get(entry?.address ?? "") ?? obstacleOf(host),
   };
+}
+
+function obstacleOf(host: Host | undefined): string {
+  if (host === undefined) return "the context has no SSH address of it";
+  const { ssh, trouble } = host;
+  return `${ssh.label} ${trouble === undefined ? "is in another cluster" : `has a skepd that needs attention: ${trouble}`}`;
 }
 
 function needsForce(leaving: readonly Leaving[], rest: Rest): string[] {
@@ -138,8 +160,8 @@ function needsForce(leaving: readonly Leaving[], rest: Rest): string[] {
   return leaving
     .filter(({ host }) => host === undefined)
     .map(
-      ({ name }) =>
-        `${name} cannot be reached as a host of this cluster: --force removes its node, and leaves the host as it is`,
+      ({ name, obstacle }) =>
+        `${name} cannot be uninstalled: ${obstacle}\n--force removes its node, and leaves the host as it is`,
     );
 }
 
@@ -160,7 +182,7 @@ async function volumeProblems(
 function describe({ host, name, node }: Leaving, rest: Rest): string {
   const isLast = rest === "nothing";
   const steps = [
-    node !== undefined && !isLast && "drain",
+    node !== undefined && node.Status.State !== "down" && !isLast && "drain",
     node?.Spec.Role === "manager" && !isLast && "demote",
     node !== undefined && (isLast ? "end its part of the cluster" : "remove the node"),
     host === undefined ? "forget the host" : "uninstall Skep",
@@ -204,26 +226,12 @@ async function leave(
   managers: Rest,
   { host, name, node, nodeId }: Leaving,
 ): Promise<void> {
-  const limit = { label: name, limitMs: STOP_LIMIT_MS };
-  if (managers !== "nothing" && node !== undefined) {
-    if (node.Spec.Role === "manager") fleet.show(name, "demoting");
-    await fleet.onManager(managers, (client) =>
-      updateNode(client, nodeId, ({ Spec }) =>
-        Spec.Role === "manager" ? { ...Spec, Role: "worker" } : undefined,
-      ),
-    );
-    await fleet.waitUntil(limit, async () => {
-      const now = await fleet.onManager(managers, (client) =>
-        get<Node>(client, `/nodes/${nodeId}`),
-      );
-      return now.ManagerStatus === undefined ? undefined : "it is still a manager";
-    });
+  const isListed = managers !== "nothing" && node !== undefined;
+  if (isListed && node.Spec.Role === "manager") fleet.show(name, "demoting");
+  if (isListed) await demoteNode(fleet, managers, { label: name, nodeId });
+  if (host?.nodeId === nodeId) {
+    fleet.show(name, "leaving the cluster");
+    await host.ssh.client.call("POST", "/swarm/leave", { query: { force: true } });
   }
-  fleet.show(name, "leaving the cluster");
-  const query = { force: true };
-  if (host?.nodeId === nodeId) await host.ssh.client.call("POST", "/swarm/leave", { query });
-  if (managers !== "nothing" && node !== undefined)
-    await fleet.onManager(managers, (client) =>
-      client.call("DELETE", `/nodes/${nodeId}`, { query }),
-    );
+  if (isListed) await deleteNode(fleet, managers, nodeId);
 }

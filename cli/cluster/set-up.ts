@@ -8,10 +8,18 @@ import type { SwarmInitRequest, SwarmJoinRequest } from "../../shared/docker-api
 import type { SystemInfo } from "../../shared/docker-api/system.js";
 import { CLUSTER_PORT } from "../../shared/rpc/host-port.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
-import { type Context, readContexts, storeContext, useContext } from "../daemon/contexts.js";
-import { nodeProblem } from "./core/cluster-health.js";
+import {
+  type Context,
+  readContexts,
+  requireWritableContexts,
+  storeContext,
+  useContext,
+} from "../daemon/contexts.js";
+import { managersWarning, nodeProblem } from "./core/cluster-health.js";
 import { groupProblems, systemProblems } from "./core/host-facts.js";
 import {
+  abandonedNodes,
+  countManagers,
   formatProblems,
   HOSTS_LABEL,
   membershipProblems,
@@ -21,6 +29,7 @@ import {
 import { type Fleet, get, type Host, refuseFor } from "./fleet.js";
 import { GRANT_ACCESS, INSTALL_DOCKER, START_DOCKER } from "./host-scripts.js";
 import type { Installer } from "./installer.js";
+import { deleteNode, demoteNode } from "./remove-node.js";
 import {
   canBeProbed,
   contextOf,
@@ -40,8 +49,8 @@ const WORDS: Readonly<Record<SetUpStep, readonly [string, string]>> = {
   "install-skep": ["install Skep", "installing Skep"],
   "grant-access": ["add the user to the group skep", "adding the user to the group skep"],
   create: ["create the cluster CLUSTER as a manager", "creating the cluster"],
-  "join-as-manager": ["join CLUSTER as a manager", "joining as a manager"],
-  "join-as-worker": ["join CLUSTER as a worker", "joining as a worker"],
+  "join-as-manager": ["join the cluster CLUSTER as a manager", "joining as a manager"],
+  "join-as-worker": ["join the cluster CLUSTER as a worker", "joining as a worker"],
 };
 
 export interface SetUpOptions {
@@ -89,9 +98,17 @@ export async function setUp(fleet: Fleet, options: SetUpOptions): Promise<Contex
   ]);
   const plan = await planFor(fleet, found, options);
   const pending = plan.filter(({ steps }) => steps.length > 0);
-  if (!(await options.accept(pending.map((one) => describe(one, name))))) return undefined;
+  const abandoned = abandonedNodes(hosts, found?.cluster).map(({ ID }) => ID);
+  const lines = [
+    ...abandoned.map((id) => `${id}: remove this node, which an interrupted join has left`),
+    ...pending.map((one) => describe(one, name)),
+    ...warningsOf(plan, found, options.managers),
+  ];
+  if (!(await options.accept(lines))) return undefined;
 
+  await requireWritableContexts(env);
   await fleet.forEach(pending, (planned) => prepare(fleet, planned, installer));
+  if (found !== undefined) await removeAbandoned(fleet, found.managers, abandoned);
   const { managers, nodeIds } = await form(fleet, plan, found);
   const joined = hosts.map(({ facts, nodeId = "", ssh }) => ({
     name: facts.hostname,
@@ -126,11 +143,43 @@ async function planFor(
   for (const { ssh } of probed) fleet.show(ssh.label, "testing the ports");
   const { addresses, problems } = await testPorts(probed, found?.cluster, options);
   refuseFor(problems);
+  for (const { ssh } of probed) fleet.show(ssh.label, "checked");
   return hosts.map((host, at) => ({
     host,
     address: addresses[probed.indexOf(host)] ?? host.nodeAddress ?? "",
     steps: steps[at] ?? [],
   }));
+}
+
+function warningsOf(
+  plan: readonly PlannedHost[],
+  found: FoundCluster | undefined,
+  wanted: number | undefined,
+): string[] {
+  const added = plan.filter(
+    ({ steps }) => steps.includes("create") || steps.includes("join-as-manager"),
+  ).length;
+  const count =
+    added +
+    countManagers(
+      plan.map(({ host }) => host),
+      found?.cluster,
+    );
+  return added === 0 && wanted === undefined ? [] : managersWarning(count, wanted ?? count);
+}
+
+/** A node that has reported its name since the plan was joining, and stays. */
+async function removeAbandoned(
+  fleet: Fleet,
+  managers: readonly Host[],
+  ids: readonly string[],
+): Promise<void> {
+  for (const nodeId of ids) {
+    const still = abandonedNodes(fleet.hosts, await fleet.readCluster(managers));
+    if (!still.some(({ ID }) => ID === nodeId)) continue;
+    await demoteNode(fleet, managers, { label: nodeId, nodeId });
+    await deleteNode(fleet, managers, nodeId);
+  }
 }
 
 function namesAll(hosts: readonly Host[], context: Context): boolean {
@@ -162,14 +211,14 @@ async function prepare(
   const actions: Partial<Record<SetUpStep, () => Promise<unknown>>> = {
     "install-docker": () => ssh.run(INSTALL_DOCKER),
     "start-docker": () => ssh.run(START_DOCKER),
-    "install-skep": () => installer.install(host),
+    "install-skep": () => installer.install(host, "if-missing"),
     "grant-access": () => ssh.run(GRANT_ACCESS),
   };
   for (const step of steps.filter((one) => one in actions)) {
     fleet.show(ssh.label, WORDS[step][1]);
     await actions[step]?.();
   }
-  fleet.show(ssh.label, "installed");
+  fleet.show(ssh.label, "prepared");
 }
 
 /** Managers enter one after the other, because each changes the quorum. */

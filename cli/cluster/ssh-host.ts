@@ -72,7 +72,7 @@ export class SshHost {
     const first = await abortable(Promise.race([output, failure]), this.#signal);
     if (typeof first !== "object")
       throw new UnavailableError(
-        `cannot log in to ${this.label}: ${first || "the login has ended"}`,
+        `cannot log in to ${this.label}: ${first || "the login has ended"}${first?.includes("Host key verification failed") === true ? " Log in once with ssh, to check the host's key." : ""}`,
       );
     if (!first.text.startsWith(GREETING))
       throw new UnavailableError(

@@ -41,8 +41,10 @@ export async function upgradeHosts(fleet: Fleet, options: UpgradeOptions): Promi
     ...formatProblems(cluster, STATE_FORMAT),
     ...outdated.flatMap((host) => problemsOf(host, found)),
   ]);
-  const plan = outdated.map(
-    (host) => `${host.ssh.label}: upgrade from ${versionOn(host)} to ${installer.version}`,
+  const plan = outdated.map((host) =>
+    versionOn(host) === installer.version
+      ? `${host.ssh.label}: install the same release again, because its skepd needs attention: ${host.trouble ?? ""}`
+      : `${host.ssh.label}: upgrade from ${versionOn(host)} to ${installer.version}`,
   );
   if (await options.accept(plan)) {
     await fleet.forEach(outdated, async (host) => {
@@ -61,7 +63,7 @@ export async function upgradeHosts(fleet: Fleet, options: UpgradeOptions): Promi
     }
   }
   return cluster.nodes
-    .filter(({ ID }) => !fleet.hosts.some(({ nodeId }) => nodeId === ID))
+    .filter((node) => !fleet.hosts.some((host) => isHostOf(host, node)))
     .map(nameOf);
 }
 
@@ -81,12 +83,17 @@ function isBroken({ facts, trouble }: Host): boolean {
   return facts.skep === "partial" || trouble !== undefined;
 }
 
+/** A daemon that does not answer cannot say which node it is. */
+function isHostOf(host: Host, node: Node): boolean {
+  return host.nodeId
+    ? host.nodeId === node.ID
+    : isBroken(host) && nameOf(node) === host.facts.hostname;
+}
+
 function problemsOf(host: Host, { cluster }: FoundCluster): string[] {
   const { facts } = host;
   const release = /^[\d.]+/.exec(versionOn(host))?.[0] ?? "";
-  const isKnown = host.nodeId
-    ? nodeOf(host, cluster) !== undefined
-    : isBroken(host) && cluster.nodes.some((node) => nameOf(node) === facts.hostname);
+  const isKnown = cluster.nodes.some((node) => isHostOf(host, node));
   const problems = [
     !isKnown && "is not in this cluster: leave it out, or forget it with skep cluster remove",
     facts.isManagedByAws && "belongs to a stack on EC2: update the stack instead (docs/aws.md)",
@@ -120,7 +127,7 @@ async function upgrade(
     isLocking &&
     (await fleet.onManager(managers, (api) => get<UnlockKeyResponse>(api, "/swarm/unlockkey")));
   fleet.show(label, "installing Skep");
-  await options.installer.install(host);
+  await options.installer.install(host, "always");
   fleet.show(label, "waiting for the cluster to be healthy");
   await fleet.waitUntil(limit, async () => {
     const { Swarm: swarm } = await get<SystemInfo>(client, "/info");

@@ -1,7 +1,7 @@
 /** `skep cluster`: sets up, extends, shrinks, upgrades and checks a cluster over SSH. */
 import { MINUTE_NS, NS_PER_MS } from "../../shared/core/time.js";
 import { checkCluster } from "../cluster/check-cluster.js";
-import { Fleet, messageOf, refuseFor } from "../cluster/fleet.js";
+import { Fleet, type Host, messageOf, refuseFor } from "../cluster/fleet.js";
 import { Installer } from "../cluster/installer.js";
 import { NODE_CHECKSUM_HELP, NODE_SOURCE_HELP } from "../cluster/package/node-runtime.js";
 import { removeHosts } from "../cluster/remove-hosts.js";
@@ -50,7 +50,7 @@ const PACKAGE_FLAGS = {
 const SET_UP_FLAGS = {
   ...PACKAGE_FLAGS,
   "advertise-addr": text(
-    "Interface or subnet with the address that each new host advertises (default: one that all hosts reach, private ones first)",
+    "Interface, subnet or address that each new host advertises (default: one that all hosts reach, private ones first)",
   ),
   managers: single(
     "uint",
@@ -90,7 +90,9 @@ const addCommand = defineCommand({
   arguments: AT_LEAST_ONE_ARGUMENT,
   flags: SET_UP_FLAGS,
   async run(context, { args, flags }) {
-    await setUpHosts(context, args, flags, currentContext(context));
+    const stored = await setUpHosts(context, args, flags, currentContext(context));
+    if (stored !== undefined)
+      printLine(context.stdout, `The hosts are ready in the cluster ${stored.name}.`);
   },
 });
 
@@ -183,9 +185,14 @@ async function setUpHosts(
   // A host is often added because another one is lost.
   for (const reason of fleet.unreachable.values())
     printLine(context.stderr, `WARNING: ${reason}; its ports are not tested`);
+  // A member that is named by another login is known by that one from now on.
+  const given = fleet.hosts.filter(({ ssh }) => named.includes(ssh.address));
+  const hasNode = (
+    hosts: readonly { readonly nodeId: string | undefined }[],
+    { nodeId }: Host,
+  ): boolean => hosts.some((host) => host.nodeId === nodeId);
   fleet.hosts = fleet.hosts.filter(
-    ({ nodeId, ssh }) =>
-      named.includes(ssh.address) || known?.hosts.some((host) => host.nodeId === nodeId),
+    (host) => given.includes(host) || (hasNode(known?.hosts ?? [], host) && !hasNode(given, host)),
   );
   await using installer = installerFor(fleet, flags);
   return await setUp(fleet, {
@@ -241,10 +248,13 @@ async function accept(
 function passwords(context: CommandContext, flags: FlagValues<typeof SUDO_FLAGS>): AskPassword {
   const file = flags["sudo-password-file"];
   let password = file === undefined ? undefined : (context.readText(file).split(/\r?\n/)[0] ?? "");
+  let typedFor = "";
   return async (label, attempt) => {
     if (attempt === 1 && password !== undefined) return password;
     if (file !== undefined || !context.input.isTerminal || attempt > 1 + PASSWORD_PROMPTS)
       return undefined;
+    if (typedFor === label) printLine(context.stderr, `${label} has refused that password.`);
+    typedFor = label;
     password = await context.ask(`Password for sudo on ${label}`, "hidden");
     return password;
   };
@@ -276,7 +286,7 @@ function sshAddress(argument: string): string {
 }
 
 function parseManagers(input: string): number {
-  if (parseUint(input) === 0) throw new BadValueError("a cluster needs a manager");
+  if (!/^0*[1-9]/.test(input)) throw new BadValueError("must be a whole number of 1 or more");
   return parseUint(input);
 }
 

@@ -1,5 +1,6 @@
 /** `skep system`: what `skep --host ssh://…` runs on the other host. */
 import { type Command, defineCommand, NO_ARGUMENTS } from "../command.js";
+import { DaemonUnreachableError } from "../errors.js";
 
 const dialStdioCommand = defineCommand({
   name: "dial-stdio",
@@ -11,11 +12,17 @@ const dialStdioCommand = defineCommand({
     const connection = client.connect();
     const source = input.open();
     source.pipe(connection);
-    for await (const chunk of connection as AsyncIterable<Buffer>) {
-      stdout.write(chunk);
-      await stdout.drained();
+    try {
+      for await (const chunk of connection as AsyncIterable<Buffer>) {
+        stdout.write(chunk);
+        await stdout.drained();
+      }
+    } catch (cause) {
+      if ((cause as NodeJS.ErrnoException).syscall === undefined) throw cause;
+      throw new DaemonUnreachableError(client.address, { cause });
+    } finally {
+      source.destroy();
     }
-    source.destroy();
   },
 });
 

@@ -43,6 +43,11 @@ test("ssh runs skep on the other host, and takes no part of the address for an o
   );
 });
 
+test("dial-stdio says that skepd does not run", async () => {
+  const { stderr } = await runSkep(["system", "dial-stdio"], { socketPath: "/no/skep.sock" });
+  expect(stderr).toMatch(/^Cannot connect to skepd at unix:\/\/\/no\/skep.sock/);
+});
+
 describe("through SSH", () => {
   let daemon: FakeDaemon;
   let folder: string;

@@ -108,14 +108,17 @@ test("a command for one host does not go to any manager", async () => {
   });
 });
 
-test.each(["{", "null", '{"format":2}', '{"format":1,"current":"a","contexts":[{"hosts":[]}]}'])(
-  "the file %s is reported, and keeps no other command from working",
-  async (content) => {
-    mkdirSync(join(home, ".config", "skep"), { recursive: true });
-    writeFileSync(join(home, ".config", "skep", "contexts.json"), content);
-    expect((await skep("node ls")).stderr).toMatch(
-      /^cannot read the contexts in .*contexts.json: /,
-    );
-    expect(await skep("node ls --help")).toMatchObject({ status: 0 });
-  },
-);
+test.each([
+  "{",
+  "null",
+  '{"format":2}',
+  '{"format":1}',
+  '{"format":1,"current":"a","contexts":[{"hosts":[]}]}',
+])("the file %s is reported, and keeps no other command from working", async (content) => {
+  mkdirSync(join(home, ".config", "skep"), { recursive: true });
+  writeFileSync(join(home, ".config", "skep", "contexts.json"), content);
+  expect((await skep("node ls")).stderr).toMatch(
+    /^cannot read the contexts in .*contexts.json: (?!Cannot read prop)/,
+  );
+  expect(await skep("node ls --help")).toMatchObject({ status: 0 });
+});

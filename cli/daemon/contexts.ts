@@ -91,8 +91,10 @@ export function readContexts(env: Environment): Contexts {
   const path = fileOf(env);
   if (path === undefined) return none;
   try {
-    const stored = JSON.parse(readFileSync(path, "utf8")) as Contexts & { format?: unknown };
-    if (stored.format !== FORMAT) throw new Error("its format is not that of this release");
+    const stored = JSON.parse(readFileSync(path, "utf8")) as
+      | (Contexts & { format?: unknown })
+      | null;
+    if (stored?.format !== FORMAT) throw new Error("its format is not that of this release");
     if (!isValid(stored)) throw new Error("a context lacks its name or its hosts");
     return { current: stored.current, contexts: stored.contexts };
   } catch (cause) {
@@ -126,6 +128,11 @@ export async function useContext(env: Environment, name: string): Promise<void> 
   await writeContexts(env, { ...stored, current: name });
 }
 
+/** Lets a command fail before it changes a cluster that it could not record. */
+export async function requireWritableContexts(env: Environment): Promise<void> {
+  await writeContexts(env, readContexts(env));
+}
+
 async function writeContexts(env: Environment, contexts: Contexts): Promise<void> {
   try {
     const path = fileOf(env);
@@ -145,6 +152,8 @@ function fileOf({ HOME: home, XDG_CONFIG_HOME: config }: Environment): string | 
 
 /** The file may have been edited by hand. */
 function isValid({ contexts, current }: Contexts): boolean {
+  const isList = (value: unknown): boolean => Array.isArray(value) && !value.includes(null);
+  if (!isList(contexts) || !contexts.every(({ hosts }) => isList(hosts))) return false;
   const texts = contexts.flatMap(({ clusterId, hosts, name }) => [
     name,
     clusterId,

@@ -3,7 +3,13 @@ import { expect, test } from "vitest";
 import { DAY_MS } from "../../../shared/core/time.js";
 import type { RaftReport } from "../../../shared/docker-api/raft-report.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
-import { certificateProblems, marginOf, serviceProblem, volumesOnlyOn } from "./cluster-health.js";
+import {
+  certificateProblems,
+  managersWarning,
+  marginOf,
+  serviceProblem,
+  volumesOnlyOn,
+} from "./cluster-health.js";
 
 test.each([
   ["node", 18, []],
@@ -65,4 +71,16 @@ test("a service is unhealthy while it lacks tasks, but a job is not", () => {
   } as Service;
   expect(serviceProblem([{ ...short, JobStatus: {} } as Service])).toBeUndefined();
   expect(serviceProblem([short])).toBe("the service web runs 2 of 3 tasks");
+});
+
+test.each([
+  [3, 3, undefined],
+  [1, 1, undefined],
+  [2, 2, "WARNING: the cluster will have 2 managers, and accept no changes if one of them fails"],
+  [1, 3, "WARNING: the cluster will have 1 manager, and accept no changes if it fails"],
+  [3, 5, "WARNING: the cluster will have 3 managers, and not 5"],
+])("%d managers where %d are wanted: %s", (count, wanted, warning) => {
+  expect(managersWarning(count, wanted).map((line) => line.split(". ")[0])).toEqual(
+    warning ? [warning] : [],
+  );
 });

@@ -38,6 +38,18 @@ export function marginOf({ members }: RaftReport): { voters: number; margin: num
   return { voters: voters.length, margin: reachable.length - Math.floor(voters.length / 2) - 1 };
 }
 
+/** For a plan. Two managers survive less than one, so they are named even if they are wanted. */
+export function managersWarning(count: number, wanted: number): string[] {
+  if (count >= wanted && count !== 2) return [];
+  const risk =
+    count > 2
+      ? `not ${wanted}`
+      : `accept no changes if ${count === 1 ? "it" : "one of them"} fails`;
+  return [
+    `WARNING: the cluster will have ${count} manager${count === 1 ? "" : "s"}, and ${risk}. skep node promote and skep cluster add give it more`,
+  ];
+}
+
 /** Why a node does not do its part; undefined if it does. */
 export function nodeProblem({
   Description,

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import { sampleFacts } from "../../../test/samples/host-facts.js";
 import {
+  abandonedNodes,
   formatProblems,
   HOSTS_LABEL,
   membershipProblems,
@@ -59,6 +60,14 @@ test("only what is missing is planned", () => {
     ["join-as-manager"],
     ["start-docker", "install-skep", "join-as-manager"],
   ]);
+});
+
+test("the node that an interrupted join has left is no manager", () => {
+  const left = { ID: "id-b", Spec: { Role: "manager" }, Description: {} } as Node;
+  const cluster = { ...clusterOf("a,c"), nodes: [...clusterOf("a,c").nodes, left] };
+  expect(planSetUp([outside("b")], cluster)).toEqual([["join-as-manager"]]);
+  expect(abandonedNodes([outside("b")], cluster)).toEqual([left]);
+  expect(abandonedNodes([member("b")], cluster)).toEqual([]);
 });
 
 test.each([

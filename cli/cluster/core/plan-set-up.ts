@@ -79,6 +79,26 @@ function problemOf(
   );
 }
 
+/** A host that is killed while it joins forgets its node. Such a node has never reported a name. */
+export function abandonedNodes(
+  hosts: readonly SeenHost[],
+  cluster: SeenCluster | undefined,
+): Node[] {
+  return (cluster?.nodes ?? []).filter(
+    ({ Description, ID }) => !Description.Hostname && !hosts.some(({ nodeId }) => nodeId === ID),
+  );
+}
+
+export function countManagers(
+  hosts: readonly SeenHost[],
+  cluster: SeenCluster | undefined,
+): number {
+  const abandoned = abandonedNodes(hosts, cluster);
+  return (cluster?.nodes ?? []).filter(
+    (node) => node.Spec.Role === "manager" && !abandoned.includes(node),
+  ).length;
+}
+
 /**
  * Members keep their roles. Other hosts become managers in their order, until there are enough.
  * @returns the steps of each host
@@ -88,7 +108,7 @@ export function planSetUp(
   cluster: SeenCluster | undefined,
   wantedManagers = MANAGERS_DEFAULT,
 ): SetUpStep[][] {
-  let managers = cluster?.nodes.filter(({ Spec }) => Spec.Role === "manager").length ?? 0;
+  let managers = countManagers(hosts, cluster);
   const entryOf = (): SetUpStep => {
     if (managers >= wantedManagers) return "join-as-worker";
     return managers++ === 0 ? "create" : "join-as-manager";

@@ -13,6 +13,7 @@ test.each([
   [undefined, ["10.0.0.1", "100.64.0.1", "203.0.113.1"]],
   ["eth0", ["203.0.113.1"]],
   ["100.64.0.0/24", ["100.64.0.1"]],
+  ["10.0.0.1", ["10.0.0.1"]],
   ["eth9", []],
 ])("with --advertise-addr %s, the candidates are %j", (wanted, addresses) => {
   expect(candidateAddresses(INTERFACES, wanted)).toEqual(addresses);

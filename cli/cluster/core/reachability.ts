@@ -24,13 +24,15 @@ export type Arrived = (path: {
   port: string;
 }) => boolean;
 
-/** @param wanted the name of an interface, or a subnet */
+/** @param wanted the name of an interface, a subnet, or an address */
 export function candidateAddresses(all: readonly InterfaceAddress[], wanted?: string): string[] {
   const isIn = (address: string, cidr: string): boolean =>
     offsetIn(rangeOf(cidr), address) !== undefined;
   const isWanted = ({ address, name }: InterfaceAddress): boolean => {
     if (wanted === undefined) return !isIn(address, LINK_LOCAL);
-    return parseRange(wanted) === undefined ? name === wanted : isIn(address, wanted);
+    return parseRange(wanted) === undefined
+      ? [name, address].includes(wanted)
+      : isIn(address, wanted);
   };
   const rankOf = (address: string): number => {
     const rank = PREFERRED.findIndex((ranges) => ranges.some((cidr) => isIn(address, cidr)));

@@ -103,7 +103,9 @@ describeIf("skep cluster", obstacle, () => {
       await up.waitForOutput(/Password for sudo on admin@host1: /);
       up.send(`${SSH_PASSWORD}\n`);
       const startedMs = performance.now();
-      await up.waitForOutput(/start Docker, install Skep, .*join shop as a manager\r\n.*Go on\?/s);
+      await up.waitForOutput(
+        /start Docker, install Skep, .*join the cluster shop as a manager\r\n.*Go on\?/s,
+      );
       up.send("y\n");
       const output = expectSuccess(await up.finished);
       const tookMs = performance.now() - startedMs;
@@ -199,7 +201,7 @@ describeIf("skep cluster", obstacle, () => {
       await hosts.on("host5", "rm /usr/bin/apt-get");
       const output = expectSuccess(await hosts.cluster("add", "admin@host4", "admin@host5"));
       expect(output).toMatch(
-        /admin@host4 .*: install Docker, install Skep, .*join shop as a worker/,
+        /admin@host4 .*: install Docker, install Skep, .*join the cluster shop as a worker/,
       );
       expect(await nodes()).toMatch(/\nhost4 Ready ?\nhost5 Ready$/);
       const engines = await hosts.skep.output(["node", "ls", "--format", "{{.EngineVersion}}"]);
@@ -298,6 +300,46 @@ describeIf("skep cluster", obstacle, () => {
         expect(
           await hosts.on(name, "dpkg --audit; ls /var/lib | grep -x -e skep -e skep-setup.*"),
         ).toBe("skep");
+    });
+
+    test("commands name a stopped skepd, and what starts it", LONG, async () => {
+      await hosts.on("host3", "systemctl stop skepd.socket skepd");
+      const remedy = /admin@host3 has a skepd that needs attention: .*systemctl start skepd/;
+      for (const words of [["check"], ["remove", "192.0.2.3"]] as const)
+        expect((await hosts.cluster(words[0], ...words.slice(1))).stderr).toMatch(remedy);
+      expect(await hosts.cluster("upgrade", "--plan")).toMatchObject({
+        stdout: expect.stringContaining("admin@host3: install the same release again"),
+        stderr: "",
+      });
+      await hosts.on("host3", "systemctl start skepd");
+      await eventuallyPasses(async () => expect(await nodes()).toMatch(THREE_MANAGERS));
+    });
+
+    test("a manager whose join was cut off becomes one at the next attempt", LONG, async () => {
+      await hosts.skep.output(["node", "demote", "host3"]);
+      await eventuallyPasses(async () => {
+        await hosts.on("host3", "skep swarm leave");
+      });
+      expect(expectSuccess(await hosts.cluster("remove", "--plan", "host2"))).toContain(
+        "the cluster will have 1 manager",
+      );
+      await hosts.skep.output(["node", "rm", "--force", "host3"]);
+      const token = await hosts.skep.output(["swarm", "join-token", "--quiet", "manager"]);
+      await hosts.on(
+        "host3",
+        `${BLOCK.replace(/ip saddr.*4789/, "tcp dport 2377")}
+        skep swarm join --token ${token} 192.0.2.1:2377 >/dev/null 2>&1 &
+        until journalctl --unit skepd --since -5s | grep -q 'state recovered'; do sleep 0.1; done
+        systemctl kill --signal KILL skepd; wait; ${UNBLOCK}`,
+      );
+      expect(await nodes()).toMatch(/Unknown|Down/);
+      expect(expectSuccess(await hosts.cluster("add", "admin@192.0.2.3"))).toContain(
+        "which an interrupted join has left",
+      );
+      expect(await nodes()).toMatch(THREE_MANAGERS);
+      expect(expectSuccess(await hosts.cluster("add", "admin@host3"))).toContain(
+        "nothing to change",
+      );
     });
 
     test("and is removed as a whole only with --force", LONG, async () => {
