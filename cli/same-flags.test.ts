@@ -40,6 +40,7 @@ const ADDED = [
   "completion",
   "cp",
   "dashboard",
+  "deploy",
   "exec",
   "port-forward",
   "export",
@@ -71,7 +72,15 @@ const SETTINGS = [
   ...["orphan-after", "session-limit", "silence-limit", "stop-patience"],
 ];
 
+const OPTIONS = ["gpus", "ipc", "pid", "platform", "privileged", "pull", "runtime", "shm-size"];
+
 const ADDED_FLAGS = [
+  ...OPTIONS.flatMap((name) => [`service create --${name}`, `service update --${name}`]),
+  ...["device", "security-opt", "tmpfs"].flatMap((name) => [
+    `service create --${name}`,
+    `service update --${name}-add`,
+    `service update --${name}-rm`,
+  ]),
   ...SETTINGS.flatMap((name) => [`swarm init --${name}`, `swarm update --${name}`]),
   "swarm init --placement-strategy",
   "swarm init --rebalance",

@@ -48,6 +48,7 @@ async function run(flags: Flags): Promise<void> {
       hostname: flags.hostname,
       ...joinSettings(flags),
       genericResources: parseGenericResources(flags.genericResource),
+      privilegedTasks: flags.privilegedTasks,
       diskLimits: { cleanAbove: flags.cleanDiskAbove, fullAbove: flags.diskFullAbove },
       programPath: process.env["PATH"] ?? "",
       metricsAddress: flags.metricsAddr,

@@ -113,8 +113,15 @@ function rangeOf(flag: string): string {
 function composePage(): string[] {
   const rowsOf = ({ keys = {} }: Shape<unknown>, prefix: string): string[][] =>
     Object.entries(keys).flatMap(([key, shape]) =>
-      shape.ignored === undefined
-        ? [[code(prefix + key), shape.expected, ""], ...rowsOf(shape, `${prefix}${key}.`)]
+      shape.ignored === undefined || shape.ignoredIn === "stack"
+        ? [
+            [
+              code(prefix + key),
+              shape.expected,
+              shape.ignoredIn ? "only `skep deploy` applies it" : "",
+            ],
+            ...rowsOf(shape, `${prefix}${key}.`),
+          ]
         : [[code(prefix + key), "", shape.ignored]],
     );
   const header = ["key", "value", "ignored, because"];
@@ -122,7 +129,7 @@ function composePage(): string[] {
   const top = rowsOf(composeFile, "").filter(([key]) => !key!.includes("."));
   return [
     "# Keys of a Compose file",
-    "[`skep stack`](../stacks.md) reads these keys, and skips those that begin with `x-`. It warns of a key that is ignored, and refuses any other.",
+    "[`skep deploy` and `skep stack`](../stacks.md) read these keys, and skip those that begin with `x-`. They warn of a key that is ignored, and refuse any other.",
     table(header, top),
     ...sections.map(([key, shape]) => `## ${key}\n\n${table(header, rowsOf(shape, ""))}`),
   ];

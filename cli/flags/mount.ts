@@ -8,8 +8,11 @@ import { csvPairs } from "./csv.js";
 import { parseBoolean } from "./numbers.js";
 import { cut } from "./parse-line.js";
 
+/** Swarm's mounts have no field for SELinux: it becomes a container option. */
+export type ParsedMount = Mount & { readonly selinux?: "z" | "Z" };
+
 /** A mutable mount during parsing. */
-type Draft = { -readonly [Key in keyof Mount]: Mount[Key] };
+type Draft = { -readonly [Key in keyof ParsedMount]: ParsedMount[Key] };
 
 type Apply = (draft: Draft, value: string) => void;
 
@@ -59,6 +62,9 @@ const KEYS: Readonly<Record<string, Apply>> = {
   "bind-create-src": (draft, value) => {
     bind(draft).CreateMountpoint = parseBoolean(value);
   },
+  "bind-selinux": (draft, value) => {
+    draft.selinux = oneOf(["z", "Z"], value);
+  },
   "volume-subpath": (draft, value) => {
     volume(draft).Subpath = value;
   },
@@ -91,7 +97,7 @@ const KEYS: Readonly<Record<string, Apply>> = {
 };
 
 /** @throws BadValueError */
-export function parseMount(input: string): Mount {
+export function parseMount(input: string): ParsedMount {
   if (input.trim() === "") throw new BadValueError("value is empty");
   const draft: Draft = { Type: "volume" };
   for (const [name, value, field] of csvPairs(input.trim())) {
@@ -123,7 +129,7 @@ function checkMount(draft: Draft): void {
   const optionSets: readonly [MountType, unknown][] = [
     ["volume", draft.VolumeOptions],
     ["image", draft.ImageOptions],
-    ["bind", draft.BindOptions],
+    ["bind", draft.BindOptions ?? draft.selinux],
     ["tmpfs", draft.TmpfsOptions],
   ];
   for (const [type, options] of optionSets) {

@@ -4,6 +4,7 @@
  */
 import type { Platform } from "../../shared/docker-api/platform.js";
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
+import { containerOptions } from "../../shared/model/container-options.js";
 import type { CommandContext } from "../context.js";
 import { DaemonResponseError } from "../errors.js";
 
@@ -34,7 +35,7 @@ export async function pinImage(
   before?: TaskSpec,
 ): Promise<TaskSpec> {
   const image = task.ContainerSpec?.Image ?? "";
-  if (image === "" || image.includes("@")) return task;
+  if (image === "" || image.includes("@") || prefersLocalImage(task)) return task;
   const found = await lookUp(context, image, registryAuth);
   if (found === "no-engine") return task;
   const digest = found?.Descriptor?.digest;
@@ -48,6 +49,11 @@ export async function pinImage(
       : `image ${image} could not be accessed on a registry. It keeps the digest that it has.\n`,
   );
   return kept;
+}
+
+/** A digest would make nodes pull an image although they have one of that name. */
+export function prefersLocalImage({ ContainerSpec }: TaskSpec = {}): boolean {
+  return ["missing", "never"].includes(containerOptions(ContainerSpec).pull ?? "");
 }
 
 /** Takes over the digest and platforms of `before` if that has the same image. */

@@ -4,6 +4,7 @@ import type { SystemInfo } from "../../shared/docker-api/system.js";
 import { type CommandContext, printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { idsIn } from "../operations/resolve-references.js";
+import { removeUnusedFiles } from "./compose/unused-files.js";
 import type { Dialect } from "./core/shape.js";
 import type { DeployFlags } from "./deploy-flags.js";
 import { createNetworks, deployFiles, missingNetworks, unusedServices } from "./deploy-objects.js";
@@ -43,6 +44,7 @@ export async function deploy(
   });
   await checkManager(context);
   await deployStack(context, stack, flags);
+  if (dialect === "compose" && flags.plan !== true) await removeUnusedFiles(context, name);
 }
 
 /** Networks can be created on a host that is no manager, but then only for that host. */

@@ -11,7 +11,7 @@ import { addIncluded } from "./core/included.js";
 import { interpolateTree, type Variables } from "./core/interpolate.js";
 import { hasFormatV3, mergeFiles } from "./core/merge-files.js";
 import { ComposeFileError, Problems } from "./core/problems.js";
-import type { Dialect, Reading } from "./core/shape.js";
+import type { Dialect, MergeRules, Reading } from "./core/shape.js";
 import {
   entryOf,
   map,
@@ -124,10 +124,12 @@ class FileLoader {
   readonly #keepsVariables: boolean;
   readonly #profiles: readonly string[];
   readonly #dialect: Dialect;
+  readonly #rules: MergeRules;
   #name: string | undefined;
 
   constructor({ files, problems, dialect, interpolation, defaultName, profiles }: LoaderOptions) {
     this.#dialect = dialect;
+    this.#rules = dialect === "compose" ? "compose" : "specification";
     this.#name = defaultName;
     this.#files = files;
     this.#problems = problems;
@@ -155,6 +157,7 @@ class FileLoader {
       composeFile,
       problems,
       isFormatV3,
+      rules: this.#rules,
       withEnvironments: (file) => (this.#keepsVariables ? file : withEnvironments(file, sources)),
     });
     return this.#withIncluded(merged, set);
@@ -172,6 +175,7 @@ class FileLoader {
       const extended = new Map<string, MapNode | undefined>();
       return resolveExtends(read, {
         service,
+        rules: this.#rules,
         problems: this.#problems,
         readFile: (file, extending) => {
           if (!extended.has(file))

@@ -1,6 +1,7 @@
 /** Reads the Compose files that the flags of a command select. */
 import { type CommandContext, printLine } from "../context.js";
 import { BadValueError, UsageError } from "../errors.js";
+import { asStack } from "./compose/as-stack.js";
 import type { FileFlags } from "./file-flags.js";
 import type { FileSource } from "./load-files.js";
 import { loadProject, type Project } from "./project.js";
@@ -15,7 +16,7 @@ export function readProject(
   reading: Pick<FileSource, "stackName" | "dialect" | "interpolation">,
 ): Project {
   const files = flags["compose-file"] ?? [defaultFile(context)];
-  const project = loadProject(
+  const loaded = loadProject(
     {
       ...reading,
       files,
@@ -24,6 +25,7 @@ export function readProject(
     },
     flags.profile ?? [],
   );
+  const project = reading.dialect === "compose" ? asStack(loaded) : loaded;
   for (const warning of project.warnings) printLine(context.stderr, warning);
   return project;
 }

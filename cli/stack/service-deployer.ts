@@ -9,7 +9,7 @@ import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { type CommandContext, printLine } from "../context.js";
 import { inspectService, updateRequest } from "../operations/apply-update.js";
 import { registryAuthFor } from "../operations/registry-auth.js";
-import { pinImage, withFormerDigest } from "../operations/resolve-image.js";
+import { pinImage, prefersLocalImage, withFormerDigest } from "../operations/resolve-image.js";
 import type { ImageResolution } from "./deploy-flags.js";
 import type { DeployedService } from "./roll-out.js";
 import { requestedImage } from "./specs/image-name.js";
@@ -91,6 +91,7 @@ export class ServiceDeployer {
     const { resolveImage } = this.#options;
     const { Labels: labels, TaskTemplate: former } = before?.Spec ?? {};
     const task = { ContainerSpec: { Image: requestedImage(named) } };
+    if (prefersLocalImage(spec.TaskTemplate)) return task;
     const lookUp = (): Promise<TaskSpec> =>
       pinImage(this.#context, task, this.#registryAuth(spec), former);
     if (resolveImage === "always") return await lookUp();

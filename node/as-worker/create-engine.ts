@@ -12,6 +12,7 @@ import { ProcessRequests } from "../../worker/container-api/process-requests.js"
 import { PulledImages } from "../../worker/disk/pulled-images.js";
 import type { AttachedContainers } from "../../worker/engine/docker/attached-containers.js";
 import { DockerEngine } from "../../worker/engine/docker/docker-engine.js";
+import type { PrivilegedTasks } from "../../worker/engine/docker/engine-description.js";
 import { VolumeList } from "../../worker/engine/docker/volume-list.js";
 import type { Engine, EngineIdentity, LogSource, UsageSource } from "../../worker/engine/engine.js";
 import { ProcessEngine } from "../../worker/engine/process/process-engine.js";
@@ -45,6 +46,7 @@ export function createEngine(
     readonly socketPath: string;
     readonly dataDir: string;
     readonly network: NetworkCapability;
+    readonly privilegedTasks: PrivilegedTasks | undefined;
     readonly plane?: NetworkPlane;
     readonly onVolumesChanged: () => void;
     readonly clock: Clock;
@@ -77,6 +79,7 @@ export function createEngine(
     identity,
     socketPath: engineSocket,
     network,
+    privilegedTasks: host.privilegedTasks,
     apiSocket,
     pulledImages,
     volumes,

@@ -37,6 +37,7 @@ import { ListeningPorts } from "../../worker/network/listening-ports.js";
 import { VolumeContent } from "../../worker/volumes/volume-content.js";
 import { VolumeServer } from "../../worker/volumes/volume-server.js";
 import { probeNode } from "../../worker/witness/probe-node.js";
+import type { PrivilegedTasks } from "../../worker/engine/docker/engine-description.js";
 import type { EngineKind } from "../data-folder/node-settings.js";
 import type { NodeIdentity } from "../identity/identity.js";
 import type { ManagerClient } from "../manager-calls/manager-client.js";
@@ -50,6 +51,7 @@ export interface WorkerOptions {
   readonly hostname: string;
   /** The resources from `--generic-resource`. */
   readonly genericResources?: readonly GenericResource[];
+  readonly privilegedTasks?: PrivilegedTasks;
   readonly engine: EngineKind;
   readonly engineSocket: string;
   /** The limits from `--clean-disk-above` and `--disk-full-above`. */
@@ -127,6 +129,7 @@ export class Worker {
       socketPath,
       dataDir,
       network: capability,
+      privilegedTasks: options.privilegedTasks,
       ...(network && { plane: network }),
       onVolumesChanged: () => this.#agent.hostChanged(),
       clock,

@@ -9,6 +9,10 @@ import type { HostPort } from "../../shared/rpc/host-port.js";
 import { SKEP_VERSION } from "../../shared/skep-version.js";
 import { DEFAULT_DISK_LIMITS } from "../../worker/disk/core/disk-space.js";
 import {
+  PRIVILEGED_TASKS,
+  type PrivilegedTasks,
+} from "../../worker/engine/docker/engine-description.js";
+import {
   completeRemoteAddress,
   DEFAULT_LISTEN_ADDRESS,
   interfaceAddresses,
@@ -38,6 +42,7 @@ export interface Flags {
   readonly networks: NetworkChoice;
   readonly hostname: string;
   readonly genericResource: readonly string[];
+  readonly privilegedTasks: PrivilegedTasks;
   readonly cleanDiskAbove: number;
   readonly diskFullAbove: number;
   readonly logLevel: LogLevel;
@@ -95,12 +100,6 @@ export function flagParser(): Command {
     )
     .option("--hostname <name>", "name of this host in the cluster", hostname())
     .option(
-      "--generic-resource <kind=name|kind=number>",
-      "user-defined resource of this host, such as gpu=UUID1 or ssd=4; repeatable",
-      readGenericResource,
-      [],
-    )
-    .option(
       "--clean-disk-above <percent>",
       "remove unused images of tasks when the disk is this full; 100: never",
       readPercentage,
@@ -122,7 +121,26 @@ export function flagParser(): Command {
       "address on which metrics are also served over TCP; a port alone means 127.0.0.1",
       readMetricsAddress,
     );
-  return withJoinFlags(withApiFlags(program));
+  return withJoinFlags(withApiFlags(withTaskFlags(program)));
+}
+
+/** Adds the flags for what this host offers to tasks. */
+function withTaskFlags(program: Command): Command {
+  return program
+    .option(
+      "--generic-resource <kind=name|kind=number>",
+      "user-defined resource of this host, such as gpu=UUID1 or ssd=4; repeatable",
+      readGenericResource,
+      [],
+    )
+    .addOption(
+      new Option(
+        "--privileged-tasks <choice>",
+        "whether tasks may be privileged, or use this host's devices, processes or IPC",
+      )
+        .choices(PRIVILEGED_TASKS)
+        .default("deny"),
+    );
 }
 
 function withApiFlags(program: Command): Command {

@@ -96,6 +96,16 @@ export const PortsDescription = struct({
 });
 export type PortsDescription = Static<typeof PortsDescription>;
 
+/** Extension to Docker's API. A host without it cannot apply container options. */
+export const ContainerOptionsDescription = struct({
+  /** Whether the host allows privileged tasks. */
+  Privileged: Flag,
+  Runtimes: TextList,
+  /** The CDI devices that the engine has found. */
+  Devices: TextList,
+});
+export type ContainerOptionsDescription = Static<typeof ContainerOptionsDescription>;
+
 export const NodeDescription = struct({
   Hostname: Text,
   Platform,
@@ -106,6 +116,7 @@ export const NodeDescription = struct({
   Release: ReleaseDescription,
   Disk: DiskDescription,
   Ports: PortsDescription,
+  ContainerOptions: ContainerOptionsDescription,
   /**
    * Extension: the volumes whose content exists on this host only, each with the slot that it was
    * created for (`db.1`), or an empty text. Absent: not known.

@@ -34,8 +34,8 @@ export function dockerodeWith(
 function requestOf({ authconfig, method, options = {}, path: dialed }: Dial): EngineRequest {
   const path = dialed.replace(/\?$/, "");
   if (CREATIONS.includes(path)) {
-    const { name, ...body } = options;
-    return { method, path, body, query: queryOf({ name }) };
+    const { name, platform, ...body } = options;
+    return { method, path, body, query: queryOf({ name, platform }) };
   }
   if (path === dialed) return { method, path, ...(method === "POST" && { body: options }) };
   const headers = authconfig?.key === undefined ? {} : { [REGISTRY_AUTH_HEADER]: authconfig.key };

@@ -1,10 +1,14 @@
 /** The image that the tasks of a revision run. */
 import type { TaskTemplate } from "./assignment.js";
+import { containerOptions } from "./container-options.js";
 
 export interface ImageRequest {
   readonly image: string;
   /** `<service>/<revision>`: tasks with the same one share a pull. */
   readonly revision: string;
+  /** The container options of these names. */
+  readonly platform?: string | undefined;
+  readonly pull?: string | undefined;
   /** Credentials to try, in this order; then the image is pulled without one. */
   readonly auths?: readonly string[];
 }
@@ -14,5 +18,7 @@ export function imageRequestOf({
   serviceId,
   template,
 }: Pick<TaskTemplate, "revision" | "serviceId" | "template">): ImageRequest {
-  return { image: template.ContainerSpec?.Image ?? "", revision: `${serviceId}/${revision}` };
+  const { platform, pull } = containerOptions(template.ContainerSpec);
+  const image = template.ContainerSpec?.Image ?? "";
+  return { image, revision: `${serviceId}/${revision}`, platform, pull };
 }

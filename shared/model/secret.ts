@@ -20,6 +20,9 @@ export type Config = StoredFile<ConfigId, ConfigSpec>;
 /** An earlier version has this label with the name that the current version has now. */
 export const VERSION_OF_LABEL = "skep.version-of";
 
+/** A file that `skep deploy` has shipped has this label with its path in the project. */
+export const SHIPPED_LABEL = "skep.shipped";
+
 /**
  * Whether a reference may use `name` for the secret or config. Services keep their references to an
  * earlier version, which rotation renames.

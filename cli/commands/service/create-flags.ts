@@ -20,6 +20,7 @@ import {
 import { parseLabel, parseVariable } from "../../flags/key-values.js";
 import { parseMount } from "../../flags/mount.js";
 import { parsePublish } from "../../flags/publish.js";
+import { CREATE_OPTION_FLAGS } from "./option-flags.js";
 import { SHARED_FLAGS } from "./shared-flags.js";
 
 const ENVIRONMENT = { kind: "environment" } as const;
@@ -36,6 +37,7 @@ export function ports(summary: string, short?: string): Flag<EndpointPortConfig[
 
 export const CREATE_FLAGS = {
   ...SHARED_FLAGS,
+  ...CREATE_OPTION_FLAGS,
   config: repeatable(
     "config",
     "Specify configurations to expose to the service",

@@ -20,6 +20,7 @@ import {
 } from "../../operations/resolve-references.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
 import { CREATE_FLAGS, type CreateFlags } from "./create-flags.js";
+import { withOptionFlags } from "./option-flags.js";
 import { specFromFlags } from "./spec-from-flags.js";
 
 export const createCommand = defineCommand({
@@ -58,7 +59,7 @@ export async function createRequest(
   const spec = await resolvedSpec(context, flags, args);
   const image = spec.TaskTemplate?.ContainerSpec?.Image ?? "";
   const auth = flags["with-registry-auth"] === true ? registryAuthFor(image, context) : undefined;
-  const task = spec.TaskTemplate ?? {};
+  const task = await withOptionFlags(context, spec.TaskTemplate ?? {}, flags);
   const body = {
     ...spec,
     TaskTemplate: flags["no-resolve-image"] === true ? task : await pinImage(context, task, auth),

@@ -14,10 +14,12 @@ import { parseMount } from "../../flags/mount.js";
 import { toggle } from "../../flags/numbers.js";
 import { shellWords } from "../../flags/shell-words.js";
 import { ports } from "./create-flags.js";
+import { UPDATE_OPTION_FLAGS } from "./option-flags.js";
 import { SHARED_FLAGS } from "./shared-flags.js";
 
 export const UPDATE_COMMAND_FLAGS = {
   ...SHARED_FLAGS,
+  ...UPDATE_OPTION_FLAGS,
   args: single("command", "Service command args", shellWords),
   "config-add": repeatable(
     "config",

@@ -19,6 +19,7 @@ import {
 } from "../../operations/resolve-references.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
 import { editedSpec } from "./edit-spec.js";
+import { withOptionFlags } from "./option-flags.js";
 import { UPDATE_COMMAND_FLAGS, type UpdateFlags } from "./update-flags.js";
 
 /** The only flags that `--rollback` can be combined with. */
@@ -70,7 +71,8 @@ async function updateFrom(
   const completeFlags =
     flags.image === undefined ? flags : { ...flags, image: withDefaultTag(flags.image) };
   const spec = editedSpec(before.Spec, completeFlags);
-  const task = await withReferences(context.client, spec.TaskTemplate ?? {}, flags);
+  const edited = await withOptionFlags(context, spec.TaskTemplate ?? {}, flags);
+  const task = await withReferences(context.client, edited, flags);
   const registryAuth =
     flags["with-registry-auth"] === true
       ? registryAuthFor(task.ContainerSpec?.Image ?? "", context)

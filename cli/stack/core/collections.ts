@@ -137,7 +137,8 @@ export function emptyIfNull<T>(shape: Shape<T>): Shape<T> {
 }
 
 function readField(field: Shape<unknown>, value: YamlNode, reading: Reading): YamlNode {
-  if (field.ignored !== undefined && value.tag !== "reset") {
+  const { ignoredIn = reading.dialect } = field;
+  if (field.ignored !== undefined && ignoredIn === reading.dialect && value.tag !== "reset") {
     reading.problems.warn(value.at, `${reading.path} is ignored: ${field.ignored}`);
   }
   return readEntry(field, value, reading);

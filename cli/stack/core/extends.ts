@@ -1,6 +1,6 @@
 /** Resolves `extends`: a service takes the keys that it does not set from another service. */
 import type { Problems } from "./problems.js";
-import type { Shape } from "./shape.js";
+import type { MergeRules, Shape } from "./shape.js";
 import { entryOf, type MapNode, textOf, withEntries, type YamlNode } from "./yaml-tree.js";
 
 /** More would exhaust the stack; people use one or two levels. */
@@ -9,6 +9,7 @@ const LEVELS_MAX = 50;
 export interface ExtendsContext {
   readonly service: Shape<unknown>;
   readonly problems: Problems;
+  readonly rules: MergeRules;
   /** The services of another file, or undefined after reporting why it cannot be read. */
   readFile(path: string, extending: YamlNode): MapNode | undefined;
 }
@@ -51,5 +52,5 @@ function resolveService(service: YamlNode, place: Place): YamlNode {
     return own;
   }
   const inherited = resolveService(found, { document, context, levels: [...levels, service] });
-  return context.service.merge(inherited, own, "specification");
+  return context.service.merge(inherited, own, context.rules);
 }

@@ -12,6 +12,8 @@ export interface MergeContext {
   };
   readonly problems: Problems;
   readonly isFormatV3: boolean;
+  /** The rules for files of other formats. */
+  readonly rules: MergeRules;
   /** Resolves the environment of the services, which format v3 does for each file. */
   withEnvironments(file: MapNode): MapNode;
 }
@@ -24,7 +26,7 @@ export function mergeFiles(
   const { composeFile, problems } = context;
   const merged = (some: readonly MapNode[], rules: MergeRules): MapNode =>
     some.reduce((base, over) => composeFile.merge(base, over, rules), map([], files[0]));
-  const today = context.withEnvironments(merged(files, "specification"));
+  const today = context.withEnvironments(merged(files, context.rules));
   if (files.length === 1 || !context.isFormatV3) return today;
   const result = merged(
     files.map((file) => context.withEnvironments(file)),

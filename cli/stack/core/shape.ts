@@ -8,9 +8,9 @@ import { type Plain, scalar, textOf, type YamlNode } from "./yaml-tree.js";
 
 /**
  * How values of several files merge: as in today's specification, or as `docker stack` merges files
- * of format v3.
+ * of format v3. `compose` is the specification, also for the keys that only `skep deploy` applies.
  */
-export type MergeRules = "specification" | "v3";
+export type MergeRules = "specification" | "v3" | "compose";
 
 /**
  * Which command reads the files: `skep stack deploy` reads them as `docker stack` does, and `skep
@@ -23,6 +23,8 @@ export interface Shape<T> {
   readonly expected: string;
   /** Why the key has no effect; it is read nevertheless, and named in a warning. */
   readonly ignored?: string;
+  /** Set if the key is ignored in this dialect only. */
+  readonly ignoredIn?: Dialect;
   /** The keys of a mapping, or of the items of a collection. The manual lists them. */
   readonly keys?: Readonly<Record<string, Shape<unknown>>> | undefined;
   /**
@@ -226,6 +228,22 @@ export function mergedInV3<T>(
 /** A key that has no effect in a stack, with the reason. */
 export function ignored<T>(reason: string, shape: Shape<T>): Shape<T> {
   return { ...shape, ignored: reason };
+}
+
+export const APPLIED_BY_DEPLOY = "`skep deploy` applies it";
+
+/**
+ * A key that only `skep deploy` applies.
+ * @param inStack how `skep stack deploy` reads it; the model then has a value that must not be used
+ */
+export function composeOnly<T>(shape: Shape<T>, inStack: Shape<unknown> = anything): Shape<T> {
+  return {
+    ...shape,
+    ignored: inStack.ignored ?? APPLIED_BY_DEPLOY,
+    ignoredIn: "stack",
+    read: (node, reading) => (reading.dialect === "compose" ? shape : inStack).read(node, reading),
+    merge: (base, over, rules) => (rules === "compose" ? shape : inStack).merge(base, over, rules),
+  };
 }
 
 /** Anything: for keys whose values are not used. */

@@ -1,6 +1,7 @@
 /** The `deploy` section of a service. */
 import { listOf, struct } from "../core/collections.js";
-import { anything, choice, count, ignored, integer, number, text } from "../core/shape.js";
+import { choice, composeOnly, count, integer, number, text } from "../core/shape.js";
+import { deviceRequests } from "./options.js";
 import { cpus, duration, labels, size, texts } from "./values.js";
 
 const updateConfig = struct({
@@ -28,7 +29,7 @@ export const deploy = struct({
       cpus,
       memory: size,
       generic_resources: listOf(genericResource),
-      devices: ignored("reserve devices as generic_resources", anything),
+      devices: composeOnly(deviceRequests),
     }),
   }),
   restart_policy: struct({

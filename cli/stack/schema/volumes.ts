@@ -1,6 +1,15 @@
 /** `volumes` of a service: `data:/var/lib/data:ro`, or a mapping. */
 import { listOf, struct } from "../core/collections.js";
-import { choice, flag, ignored, type Reading, refuse, type Shape, text } from "../core/shape.js";
+import {
+  APPLIED_BY_DEPLOY,
+  choice,
+  composeOnly,
+  flag,
+  type Reading,
+  refuse,
+  type Shape,
+  text,
+} from "../core/shape.js";
 import {
   entryOf,
   map,
@@ -24,14 +33,20 @@ const fields = struct({
     propagation: choice(...PROPAGATIONS),
     create_host_path: flag,
     recursive: choice("enabled", "disabled", "writable", "readonly"),
-    selinux: ignored("hosts do not change SELinux labels", text),
+    selinux: composeOnly(choice("z", "Z"), text),
   }),
   volume: struct({ nocopy: flag, subpath: text, labels }),
   tmpfs: struct({ size: sizeNumber, mode: fileMode }),
   image: struct({ subpath: text }),
 });
 
-export type ServiceVolume = ReturnType<typeof fields.valueOf>;
+/** Marks a bind mount in canonical form, whose source has been made absolute. */
+const RELATIVE = "x-relative";
+
+export type ServiceVolume = ReturnType<typeof fields.valueOf> & {
+  /** For `skep deploy`: the source is a path beside the Compose file, and not one of the hosts. */
+  readonly isRelative?: boolean;
+};
 
 const volume: Shape<ServiceVolume> = {
   ...fields,
@@ -45,8 +60,16 @@ const volume: Shape<ServiceVolume> = {
     }
     const source = textOf(entryOf(read, "source"));
     if (textOf(entryOf(read, "type")) !== "bind" || source === undefined) return read;
-    return withEntries(read, { source: scalar(reading.resolvePath(source), read) });
+    const isRelative = reading.dialect === "compose" && !/^[/~]/.test(source);
+    return withEntries(read, {
+      source: scalar(reading.resolvePath(source), read),
+      ...(isRelative && { [RELATIVE]: scalar(true, read) }),
+    });
   },
+  valueOf: (node) => ({
+    ...fields.valueOf(node),
+    isRelative: entryOf(node, RELATIVE) !== undefined,
+  }),
 };
 
 export const volumes = listOf(volume, { keyOf: (item) => textOf(entryOf(item, "target")) ?? "" });
@@ -75,19 +98,31 @@ function shortForm(node: YamlNode, input: string, reading: Reading): YamlNode {
 }
 
 function withOption(read: MapNode, option: string, reading: Reading): MapNode {
-  const group = (key: string, value: string | boolean): MapNode =>
-    map([[key, scalar(value, read)]], read);
+  const withIn = (name: "bind" | "volume", key: string, value: string | boolean): MapNode => {
+    const before = entryOf(read, name);
+    const group = before?.kind === "map" ? before : map([], read);
+    return withEntries(read, { [name]: withEntries(group, { [key]: scalar(value, read) }) });
+  };
+  const isCompose = ["z", "Z", "cached", "delegated", "consistent"].includes(option);
+  if (isCompose && reading.dialect === "compose") {
+    if (option.length > 1) return withEntries(read, { consistency: scalar(option, read) });
+    // The engine labels every volume so that containers can share it.
+    return textOf(entryOf(read, "type")) === "bind" ? withIn("bind", "selinux", option) : read;
+  }
   switch (option) {
     case "ro":
       return withEntries(read, { read_only: scalar(true, read) });
     case "rw":
       return read;
     case "nocopy":
-      return withEntries(read, { volume: group("nocopy", true) });
+      return withIn("volume", "nocopy", true);
     default:
       if (PROPAGATIONS.some((known) => known === option))
-        return withEntries(read, { bind: group("propagation", option) });
-      reading.problems.warn(read.at, `${reading.path}: the option ${option} is ignored`);
+        return withIn("bind", "propagation", option);
+      reading.problems.warn(
+        read.at,
+        `${reading.path}: the option ${option} is ignored${isCompose ? `: ${APPLIED_BY_DEPLOY}` : ""}`,
+      );
       return read;
   }
 }

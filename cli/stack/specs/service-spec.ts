@@ -18,11 +18,13 @@ import { parseDuration, parseNanoCpus } from "../../flags/amounts.js";
 import { capabilities } from "../../flags/container-values.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
 import { ComposeFileError } from "../core/problems.js";
+import type { Dialect } from "../core/shape.js";
 import type { ComposeFile } from "../schema/compose-file.js";
 import type { ComposeService } from "../schema/service.js";
 import { type Lifetime, serviceMode, updateConfig } from "./deploy-settings.js";
 import { mountOf } from "./mounts.js";
 import { attachments } from "./networks.js";
+import { withComposeOptions } from "./options.js";
 import { addressLabel, publishedPorts } from "./ports.js";
 import { IMAGE_LABEL, scopedName, stackLabels } from "./stack-names.js";
 
@@ -32,6 +34,9 @@ export interface ServiceContext {
   readonly stack: string;
   readonly model: ComposeFile;
   readonly lifetime: Lifetime;
+  readonly dialect: Dialect;
+  /** @throws BadValueError */
+  readonly readText: (path: string) => string;
 }
 
 /**
@@ -49,6 +54,7 @@ export function serviceSpec(
   const problem = serviceNameProblem(scopedName(stack, name));
   if (problem !== undefined) throw new ComposeFileError(problem);
   const labels = stackLabels(stack, deploy.labels);
+  const task = taskSpec(name, service, context);
   return omitUndefined({
     Name: scopedName(stack, name),
     Labels: {
@@ -56,7 +62,8 @@ export function serviceSpec(
       ...addressLabel(service.ports ?? [], labels[BOUND_PORTS_LABEL]),
       [IMAGE_LABEL]: image,
     },
-    TaskTemplate: taskSpec(name, service, context),
+    TaskTemplate:
+      context.dialect === "compose" ? withComposeOptions(task, service, context.readText) : task,
     Mode: serviceMode(service, context.lifetime),
     UpdateConfig: deploy.update_config && updateConfig(deploy.update_config),
     // The daemon refuses a rollback that would roll back.

@@ -3,6 +3,7 @@ import type { CredentialSpec } from "../../../shared/docker-api/container-spec.j
 import type { SecretSpec } from "../../../shared/docker-api/secret.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { localVolumes } from "../../../shared/model/local-volumes.js";
+import { decodeText } from "../../../shared/text-file.js";
 import { BadValueError } from "../../errors.js";
 import type { FileReference } from "../../flags/attachments.js";
 import { omitUndefined } from "../../omit-undefined.js";
@@ -57,7 +58,7 @@ export function stackSpec(stack: string, project: Project, sources: DataSources)
         (spec) => spec ?? [],
       ),
     );
-  const services = stackServices(stack, project, report);
+  const services = stackServices(stack, project, sources, report);
   const spec = {
     name: stack,
     networks: stackNetworks(stack, model),
@@ -73,13 +74,21 @@ export function stackSpec(stack: string, project: Project, sources: DataSources)
 /** Calls `build`, and reports what it refuses; the result is then empty. */
 type Report = <T>(path: readonly string[], build: () => T) => T[];
 
-function stackServices(stack: string, { root, model }: Project, report: Report): StackService[] {
+function stackServices(
+  stack: string,
+  { dialect, root, model }: Project,
+  sources: DataSources,
+  report: Report,
+): StackService[] {
+  const readText = (file: string): string => decodeText(sources.readFile(file), file);
   const services = [...(model.services ?? [])];
   const ending = new Set(services.flatMap(([, service]) => awaitedToEnd(service)));
   return services.map(([name, service]) => {
     const path = ["services", name];
     const lifetime = ending.has(name) ? "until-complete" : "unlimited";
-    const specs = report(path, () => serviceSpec(name, service, { stack, model, lifetime }));
+    const specs = report(path, () =>
+      serviceSpec(name, service, { stack, model, lifetime, dialect, readText }),
+    );
     const references = (["secrets", "configs"] as const).map((section) =>
       report([...path, section], () => fileReferences(stack, service[section], model[section])),
     );

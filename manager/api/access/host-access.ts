@@ -8,6 +8,11 @@ import type { ContainerSpec, Privileges } from "../../../shared/docker-api/conta
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { isZero } from "../../../shared/model/comparable-spec.js";
+import {
+  type ContainerOptions,
+  containerOptions,
+  privilegedOption,
+} from "../../../shared/model/container-options.js";
 
 /** Capabilities that containers have without asking for them. */
 const USUAL_CAPABILITIES: ReadonlySet<string> = new Set([
@@ -46,6 +51,7 @@ export function hostAccessOf(template: TaskSpec): string | undefined {
     accessByLogDriver(template) ??
     (container.Mounts ?? []).map(accessByMount).find((access) => access !== undefined) ??
     accessByCapability(container) ??
+    accessByOptions(containerOptions(container)) ??
     accessByPrivileges(container.Privileges ?? {})
   );
 }
@@ -79,6 +85,21 @@ function accessByCapability({ CapabilityAdd: added = [] }: ContainerSpec): strin
     (name) => !USUAL_CAPABILITIES.has(name.toUpperCase().replace(/^CAP_/, "")),
   );
   return unusual === undefined ? undefined : `have the capability ${unusual}`;
+}
+
+/** A reserved GPU is no access: the host offers it to tasks as a generic resource. */
+function accessByOptions(options: ContainerOptions): string | undefined {
+  const { devices = [], gpus, runtime, "security-opt": security = [] } = options;
+  const [option] = [
+    privilegedOption(options),
+    ...devices.map((device) => `device=${device}`),
+    gpus === "all" ? "gpus=all" : undefined,
+    runtime && `runtime=${runtime}`,
+    ...security
+      .filter((one) => one !== "no-new-privileges=true")
+      .map((one) => `security-opt ${one.replace(/=\{.*/, "")}`),
+  ].filter((one) => one !== undefined);
+  return option && `have the option ${option}`;
 }
 
 function accessByPrivileges({

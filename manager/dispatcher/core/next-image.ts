@@ -3,6 +3,7 @@
  * a replacement usually runs on the node of the task that it replaces.
  */
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import { containerOptions } from "../../../shared/model/container-options.js";
 import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
 import { type ImageRequest, imageRequestOf } from "../../../shared/model/image-request.js";
 import { nodeAvailability } from "../../../shared/model/node.js";
@@ -48,6 +49,9 @@ export function nextImage(view: StoreView, serviceId: ServiceId): NextImage | un
 
 /** A node gets no login that its own task does not need, and no image that it may not run. */
 function mayPrefetch(old: TaskSpec, next: TaskSpec): boolean {
+  // The message to the agent cannot carry these.
+  const { platform, pull = "always" } = containerOptions(next.ContainerSpec);
+  if (platform !== undefined || pull !== "always") return false;
   // The pull would move the tag, also for restarts of the old task if the update fails.
   if (old.ContainerSpec?.Image === next.ContainerSpec?.Image) return false;
   const [before, after] = [old, next].map(({ ContainerSpec, Placement }) =>

@@ -9,11 +9,11 @@ import type { EndpointPortConfig } from "../../../shared/docker-api/endpoint.js"
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { EveryField } from "../../../shared/docker-api/schema.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import { containerOptions, targetAndOptions } from "../../../shared/model/container-options.js";
 import { localVolumes, VOLUME_SLOT_LABEL } from "../../../shared/model/local-volumes.js";
 import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
 import { portKey } from "../../../shared/model/port-key.js";
 import type { HostPortConfig } from "../../../shared/model/revision.js";
-import type { GenericShare } from "../../../shared/model/task.js";
 import {
   fillEnvironment,
   fillPlaceholders,
@@ -21,13 +21,13 @@ import {
 } from "../../../shared/template/core/placeholders.js";
 import { genericEnvironment } from "../core/generic-environment.js";
 import type { FileMount } from "./file-mounts.js";
+import { engineSecurityOptions, optionFields, type TaskDevices } from "./option-config.js";
 
 export type ContainerConfig = Readonly<Record<string, unknown>>;
 
-export interface ContainerConfigInput {
+export interface ContainerConfigInput extends TaskDevices {
   readonly spec: TaskSpec;
   readonly hostPorts: readonly EndpointPortConfig[];
-  readonly generics?: readonly GenericShare[];
   readonly values: PlaceholderValues;
   /** System labels: they override the user's. */
   readonly labels: Readonly<Record<string, string>>;
@@ -82,6 +82,8 @@ export function containerConfig(input: ContainerConfigInput): ContainerConfig {
   return compact({
     ...(Object.assign({}, ...Object.values(byField)) as ContainerConfig),
     ExposedPorts: hostPorts.length === 0 ? undefined : exposedPorts(hostPorts),
+    // A parameter of the query.
+    platform: containerOptions(container).platform,
     HostConfig: hostConfig(input, container),
     ...input.network?.endpoints,
   });
@@ -103,12 +105,21 @@ function hostConfig(
   const { spec, values, hostPorts, network, files = [] } = input;
   const [attachment] = spec.Networks ?? [];
   const isEngines = PREDEFINED_NETWORKS.includes(attachment?.Target ?? "");
-  const mounts = (container.Mounts ?? []).map((mount) => {
-    const socket = input.sockets?.get(mount.Source ?? "");
-    return filledMount(socket === undefined ? mount : { ...mount, Source: socket }, values);
-  });
+  const options = containerOptions(spec.ContainerSpec);
+  const selinux = new Map(options.selinux?.map(targetAndOptions));
+  const mounts: ContainerConfig[] = [];
+  const binds: string[] = [];
+  for (const given of container.Mounts ?? []) {
+    const socket = input.sockets?.get(given.Source ?? "");
+    const mount = socket === undefined ? given : { ...given, Source: socket };
+    const label = mount.Type === "bind" ? selinux.get(mount.Target ?? "") : undefined;
+    if (label === undefined) mounts.push(filledMount(mount, values));
+    else binds.push(fillPlaceholders(relabelledBind(mount, label), values));
+  }
   return compact({
     ...resources(spec),
+    ...optionFields(options, input),
+    Binds: nonEmpty(binds),
     Mounts: nonEmpty([...mounts, ...files.map(fileMount), ...namesMount(network)]),
     PortBindings: hostPorts.length === 0 ? undefined : portBindings(hostPorts),
     NetworkMode: network?.mode ?? (isEngines ? attachment?.Target : undefined),
@@ -127,11 +138,23 @@ function hostConfig(
     CapDrop: nonEmpty(container.CapabilityDrop),
     Ulimits: nonEmpty(container.Ulimits),
     OomScoreAdj: container.OomScoreAdj,
-    SecurityOpt: nonEmpty(securityOptions(container.Privileges ?? {})),
+    SecurityOpt: nonEmpty([
+      ...securityOptions(container.Privileges ?? {}),
+      ...engineSecurityOptions(options),
+    ]),
     LogConfig: logConfig(spec),
     // The orchestrator restarts tasks; the engine must not do it as well.
     RestartPolicy: { Name: "no" },
   });
+}
+
+/** Only the engine's older notation of mounts has the options of SELinux. */
+function relabelledBind(
+  { Source = "", Target = "", ReadOnly, BindOptions }: Mount,
+  label: string,
+): string {
+  const options = [ReadOnly === true ? "ro" : "rw", label, BindOptions?.Propagation ?? []].flat();
+  return `${Source}:${Target}:${options.join()}`;
 }
 
 /** Options without a name are for the engine's default driver. */

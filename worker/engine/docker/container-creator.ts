@@ -128,7 +128,10 @@ export class ContainerCreator {
   }
 }
 
-/** `POST /containers/create` answers 404 only for a missing image. */
+/** `POST /containers/create` answers 404 only for a missing image, or one of another platform. */
 function isMissingImage(cause: unknown): boolean {
-  return isMissing(cause) && /no such image/i.test(cause.message);
+  return (
+    isMissing(cause) &&
+    /no such image|does not (match|provide) the specified platform/i.test(cause.message)
+  );
 }

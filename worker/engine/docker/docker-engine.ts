@@ -53,12 +53,13 @@ import {
   dataFolders,
   descriptionOf,
   type EngineInfo,
+  type PrivilegedTasks,
 } from "./engine-description.js";
 import { containerEvents, withOtherEvents } from "./engine-events.js";
 import { EnginePinger } from "./engine-pinger.js";
 import { FileMounts } from "./file-mounts.js";
 import { configuredNetwork, OverlayNetworks, type PreparedNetworks } from "./overlay-networks.js";
-import { requireApi } from "./required-api.js";
+import { requireApi, requireOptions } from "./required-api.js";
 import { TaskContainers } from "./task-containers.js";
 import type { VolumeList } from "./volume-list.js";
 
@@ -79,6 +80,8 @@ export interface DockerEngineOptions {
   readonly socketPath: string;
   /** Network features of the host's kernel, beyond the engine's own networks. */
   readonly network: NetworkCapability;
+  /** The default is `deny`. */
+  readonly privilegedTasks?: PrivilegedTasks | undefined;
   /** Absent if tasks cannot use cluster networks. */
   readonly plane?: NetworkPlane;
   /** Mounted in place of the engine's socket. Absent: tasks get the engine's own. */
@@ -95,6 +98,7 @@ export interface DockerEngineOptions {
 export class DockerEngine implements Engine, LogSource, UsageSource {
   readonly #identity: EngineIdentity;
   readonly #network: NetworkCapability;
+  readonly #privilegedTasks: PrivilegedTasks | undefined;
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #client: EngineClient;
@@ -120,6 +124,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     this.#logger = logger;
     this.#identity = options.identity;
     this.#network = options.network;
+    this.#privilegedTasks = options.privilegedTasks;
     this.#clock = options.clock;
     this.#client = new EngineClient(() => options.socketPath, options.clock, options.measurements);
     this.#pinger = new EnginePinger(this.#client, options.socketPath);
@@ -164,7 +169,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
   async #negotiate(signal: AbortSignal): Promise<ApiVersion> {
     const api = await this.#client.negotiate(signal);
     const info = await this.#client.request<EngineInfo>({ method: "GET", path: "/info" }, signal);
-    const described = describeNetwork(descriptionOf(info), this.#network);
+    const described = describeNetwork(descriptionOf(info, this.#privilegedTasks), this.#network);
     const Network = await this.#networks?.plane.describe();
     this.#description = { ...described, ...(Network && { Network }) };
     this.#containerRoot = containerRoot(info);
@@ -177,7 +182,8 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     const api = this.#api ?? (await this.#negotiate(signal));
     const spec = run.template.template;
     requireApi(spec, api);
-    const { Platform = {} } = this.#description;
+    requireOptions(spec, this.#description);
+    const { ContainerOptions, Platform = {} } = this.#description;
     const values = placeholderValues(run, this.#identity, Platform);
     const name = values.Task.Name;
     const labels = taskLabels(run, this.#identity, name);
@@ -190,6 +196,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
       ...(sockets && { sockets }),
       hostPorts: run.hostPorts,
       generics: run.generics ?? [],
+      hostDevices: ContainerOptions?.Devices ?? [],
       values,
       labels,
       ...(networks && { network: configuredNetwork(networks, api) }),

@@ -1,6 +1,7 @@
 /** Converts the engine's `GET /info` to a node description: a pure function. */
 import type { NodeDescription, PluginDescription } from "../../../shared/docker-api/node-spec.js";
 import type { GenericResources } from "../../../shared/docker-api/resources.js";
+import { GPU, gpusAmong } from "../../../shared/model/cdi-devices.js";
 import { NANO_CPUS_PER_CPU } from "../../../shared/model/resources.js";
 import type { Owner } from "../memory-files.js";
 
@@ -17,25 +18,49 @@ export interface EngineInfo {
   readonly GenericResources?: GenericResources | null;
   readonly Plugins?: Readonly<Record<string, readonly string[] | null>> | null;
   readonly SecurityOptions?: readonly string[] | null;
+  readonly Runtimes?: Readonly<Record<string, unknown>> | null;
+  /** Since Docker 28.2. */
+  readonly DiscoveredDevices?: readonly { readonly Source: string; readonly ID: string }[] | null;
   readonly DockerRootDir?: string;
   readonly DriverStatus?: readonly (readonly [string, string])[] | null;
 }
 
-export function descriptionOf(info: EngineInfo): NodeDescription {
+export const PRIVILEGED_TASKS = ["allow", "deny"] as const;
+export type PrivilegedTasks = (typeof PRIVILEGED_TASKS)[number];
+
+export function descriptionOf(
+  info: EngineInfo,
+  privileged: PrivilegedTasks = "deny",
+): NodeDescription {
+  const found = (info.DiscoveredDevices ?? []).filter(({ Source }) => Source === "cdi");
+  const Devices = found.map(({ ID }) => ID).sort();
+  const GenericResources = withGpus(info.GenericResources ?? [], Devices);
   return {
     Hostname: info.Name,
     Platform: { Architecture: info.Architecture, OS: info.OSType },
     Resources: {
       NanoCPUs: info.NCPU * NANO_CPUS_PER_CPU,
       MemoryBytes: info.MemTotal,
-      ...(info.GenericResources?.length && { GenericResources: info.GenericResources }),
+      ...(GenericResources.length > 0 && { GenericResources }),
     },
     Engine: {
       EngineVersion: info.ServerVersion,
       Labels: labelsOf(info.Labels ?? []),
       Plugins: pluginsOf(info.Plugins ?? {}),
     },
+    ContainerOptions: {
+      Privileged: privileged === "allow",
+      Runtimes: Object.keys(info.Runtimes ?? {}).sort(),
+      Devices,
+    },
   };
+}
+
+/** The GPUs among the CDI devices are generic resources, unless the host declares its GPUs itself. */
+function withGpus(declared: GenericResources, devices: readonly string[]): GenericResources {
+  const kinds = declared.map((one) => (one.NamedResourceSpec ?? one.DiscreteResourceSpec)?.Kind);
+  const gpus = kinds.includes(GPU) ? [] : gpusAmong(devices);
+  return [...declared, ...gpus.map((Value) => ({ NamedResourceSpec: { Kind: GPU, Value } }))];
 }
 
 /**

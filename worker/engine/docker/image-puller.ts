@@ -56,7 +56,11 @@ export class ImagePuller implements Images {
     request: ImageRequest,
     signal: AbortSignal,
   ): Promise<ImageUnavailableError | undefined> {
-    if (isPinned(request.image) || this.#pulled.has(keyOf(request))) return undefined;
+    const { pull } = request;
+    if (pull === "never")
+      return new ImageUnavailableError(`${request.image} (its pull policy is never)`);
+    if (pull === "missing" || isPinned(request.image)) return undefined;
+    if (pull !== "always" && this.#pulled.has(keyOf(request))) return undefined;
     if (this.#pulled.has(refusalKeyOf(request))) return undefined;
     try {
       await this.pull(request, signal);
@@ -129,7 +133,7 @@ export class ImagePuller implements Images {
     const { image, auths = [] } = request;
     this.#logger.info({ image }, "pulling image");
     try {
-      await this.#pullWithAny(auths, image, signal);
+      await this.#pullWithAny(auths, request, signal);
     } catch (cause) {
       signal.throwIfAborted();
       const refused = cause instanceof EngineResponseError || cause instanceof EngineTimeoutError;
@@ -146,25 +150,29 @@ export class ImagePuller implements Images {
    */
   async #pullWithAny(
     [auth, ...others]: readonly string[],
-    image: string,
+    request: ImageRequest,
     signal: AbortSignal,
   ): Promise<void> {
     try {
-      await this.#pullWith(auth, image, signal);
+      await this.#pullWith(auth, request, signal);
     } catch (cause) {
       if (auth === undefined || !isLoginRefusal(cause)) throw cause;
       try {
-        await this.#pullWithAny(others, image, signal);
+        await this.#pullWithAny(others, request, signal);
       } catch (later) {
         throw isLoginRefusal(later) ? cause : later;
       }
     }
   }
 
-  async #pullWith(auth: string | undefined, image: string, signal: AbortSignal): Promise<void> {
+  async #pullWith(
+    auth: string | undefined,
+    { image, platform }: ImageRequest,
+    signal: AbortSignal,
+  ): Promise<void> {
     const login = auth === undefined ? {} : { key: encodeRegistryAuth(auth) };
     const docker = this.#client.docker(signal, REGISTRY_TIMEOUT_MS);
-    const progress = await docker.createImage(login, pullQuery(image));
+    const progress = await docker.createImage(login, { ...pullQuery(image), platform });
     for await (const line of jsonLines(progress)) throwFailure(line as PullProgress);
   }
 

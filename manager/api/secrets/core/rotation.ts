@@ -5,7 +5,7 @@
  */
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
-import { VERSION_OF_LABEL } from "../../../../shared/model/secret.js";
+import { SHIPPED_LABEL, VERSION_OF_LABEL } from "../../../../shared/model/secret.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import type { Change } from "../../../store/core/change.js";
@@ -120,7 +120,10 @@ function referencesTo(
   return kind.references(container).filter((one) => one.name === name);
 }
 
-/** Removes the earlier versions that no task has and no service would return to in a rollback. */
+/**
+ * Removes the earlier versions that no task has and no service would return to in a rollback.
+ * `skep deploy` removes those of shipped files itself, because it keeps them for all stored revisions.
+ */
 export function planCleanup(kind: FileKind, view: StoreView, name: string): readonly Change[] {
   const needed = new Set(
     view.servicesWithTasks().flatMap((serviceId) => {
@@ -137,6 +140,6 @@ export function planCleanup(kind: FileKind, view: StoreView, name: string): read
     }),
   );
   return earlierVersions(kind, view, name)
-    .filter(({ id }) => !needed.has(id))
+    .filter(({ id, spec }) => !needed.has(id) && spec.Labels?.[SHIPPED_LABEL] === undefined)
     .map(({ id }) => kind.remove(id));
 }

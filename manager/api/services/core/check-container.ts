@@ -13,6 +13,11 @@ import type {
 } from "../../../../shared/docker-api/container-spec.js";
 import type { Mount } from "../../../../shared/docker-api/mount.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import {
+  containerOptions,
+  containerOptionsProblem,
+  targetAndOptions,
+} from "../../../../shared/model/container-options.js";
 import { checkResolverNames } from "../../../../shared/model/resolver-names.js";
 import { parseImageReference } from "./image-reference.js";
 
@@ -23,7 +28,14 @@ const HEALTH_TIME_MIN_NS = NS_PER_MS;
 export function checkContainer(container: ContainerSpec): void {
   checkImage(container.Image ?? "");
   checkEnvironment(container.Env ?? []);
-  checkMounts(container.Mounts ?? []);
+  const problem = containerOptionsProblem(container);
+  if (problem !== undefined) throw new InvalidArgumentError(problem);
+  const { selinux = [], tmpfs = [] } = containerOptions(container);
+  checkRelabelled(container.Mounts ?? [], selinux);
+  checkMounts([
+    ...(container.Mounts ?? []),
+    ...tmpfs.map((one) => ({ Target: targetAndOptions(one)[0] })),
+  ]);
   checkHealth(container.Healthcheck ?? {});
   checkNameservers(container.DNSConfig?.Nameservers ?? []);
   checkResolverNames("DNS search domain", container.DNSConfig?.Search ?? []);
@@ -87,6 +99,22 @@ function checkMounts(mounts: readonly Mount[]): void {
       throw new InvalidArgumentError(`ContainerSpec: duplicate mount point: ${target}`);
     }
     targets.add(target);
+  }
+}
+
+/** The engine takes such a mount in a notation that has colons between its parts, and fewer options. */
+function checkRelabelled(mounts: readonly Mount[], selinux: readonly string[]): void {
+  const targets = selinux.map((entry) => targetAndOptions(entry)[0]);
+  for (const { BindOptions: bind = {}, Source = "", Target = "" } of mounts) {
+    const hasRecursion = [
+      bind.NonRecursive,
+      bind.ReadOnlyNonRecursive,
+      bind.ReadOnlyForceRecursive,
+    ].includes(true);
+    if (targets.includes(Target) && (hasRecursion || Source.includes(":")))
+      throw new InvalidArgumentError(
+        `ContainerSpec: mount ${Target} has an SELinux option, so it cannot have an option for recursion, or a colon in its source`,
+      );
   }
 }
 

@@ -5,14 +5,21 @@
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
+import { containerOptions } from "../../../../shared/model/container-options.js";
 import {
   containerFeatures,
   describeRequirement,
   type EngineFeature,
   supportsFeature,
 } from "../../../../shared/model/engine-features.js";
-import { type Node, nodeAvailability, nodeHostname } from "../../../../shared/model/node.js";
-import { matchesPlatform } from "../../../../shared/model/platform.js";
+import {
+  effectiveRole,
+  type Node,
+  nodeAvailability,
+  nodeHostname,
+} from "../../../../shared/model/node.js";
+import { managersObstacle } from "../../../../shared/model/option-support.js";
+import { matchesPlatform, platformsOf } from "../../../../shared/model/platform.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 /** Maximum number of nodes in an error message. */
@@ -23,6 +30,7 @@ const NODES_SHOWN = 3;
  * @throws InvalidArgumentError
  */
 export function checkEngines(view: StoreView, template: TaskSpec, current: TaskSpec = {}): void {
+  if (hasOptions(template) && !hasOptions(current)) checkManagers(view);
   const known = new Set(featuresOf(current).map(({ what }) => what));
   const features = featuresOf(template).filter(({ what }) => !known.has(what));
   if (features.length === 0) return;
@@ -38,16 +46,26 @@ export function checkEngines(view: StoreView, template: TaskSpec, current: TaskS
   );
 }
 
+function hasOptions({ ContainerSpec }: TaskSpec): boolean {
+  return Object.keys(containerOptions(ContainerSpec)).length > 0;
+}
+
+function checkManagers(view: StoreView): void {
+  const managers = view.nodes().filter((node) => effectiveRole(node) === "manager");
+  const obstacle = managersObstacle(managers.map(({ description = {} }) => description));
+  if (obstacle !== undefined) throw new InvalidArgumentError(obstacle);
+}
+
 function featuresOf({ ContainerSpec: container = {} }: TaskSpec): readonly EngineFeature[] {
   return containerFeatures(container.Mounts ?? [], container.Healthcheck);
 }
 
 /** Nodes that are down count: they may return. */
-function mayRun(node: Node, { Placement: placement = {} }: TaskSpec): boolean {
+function mayRun(node: Node, template: TaskSpec): boolean {
   return (
     nodeAvailability(node) === "active" &&
-    matchesPlatform(node, placement.Platforms ?? []) &&
-    matchesNode(parseConstraints(placement.Constraints ?? []), node)
+    matchesPlatform(node, platformsOf(template)) &&
+    matchesNode(parseConstraints(template.Placement?.Constraints ?? []), node)
   );
 }
 

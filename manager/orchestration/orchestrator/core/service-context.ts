@@ -14,7 +14,7 @@ import {
 import type { TaskId } from "../../../../shared/model/ids.js";
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { drainDeadlineMs, type Node } from "../../../../shared/model/node.js";
-import { matchesPlatform } from "../../../../shared/model/platform.js";
+import { matchesPlatform, platformsOf } from "../../../../shared/model/platform.js";
 import { compareRevisions, type RevisionDifference } from "../../../../shared/model/revision.js";
 import { isJob, type Service } from "../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
@@ -200,7 +200,7 @@ function factsOf(template: TaskSpec): RevisionFacts {
   return {
     policy: template.RestartPolicy ?? {},
     constraints: parseConstraints(template.Placement?.Constraints ?? []),
-    platforms: template.Placement?.Platforms ?? [],
+    platforms: platformsOf(template),
     stopGraceMs: (template.ContainerSpec?.StopGracePeriod ?? 0) / NS_PER_MS,
   };
 }

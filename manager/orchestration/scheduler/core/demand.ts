@@ -6,12 +6,17 @@
 import type { ContainerSpec } from "../../../../shared/docker-api/container-spec.js";
 import type { Platform } from "../../../../shared/docker-api/platform.js";
 import { type Constraint, parseConstraints } from "../../../../shared/model/constraint.js";
+import {
+  type ContainerOptions,
+  containerOptions,
+} from "../../../../shared/model/container-options.js";
 import { type GenericDemand, genericDemand } from "../../../../shared/model/generic-resources.js";
 import {
   isOnNetwork,
   type Network,
   requiredNetworkPlugins,
 } from "../../../../shared/model/network.js";
+import { platformsOf } from "../../../../shared/model/platform.js";
 import { portKey } from "../../../../shared/model/port-key.js";
 import {
   fits,
@@ -41,6 +46,7 @@ export interface Demand {
   readonly networkPlugins: readonly string[];
   /** What the node's release must support; only features that release 0.1.0 lacks. */
   readonly features: readonly Feature[];
+  readonly options: ContainerOptions;
   /** Labels to spread over, outermost first: `node.labels.zone`. */
   readonly spreadOver: readonly string[];
   /** 0: no limit. */
@@ -61,12 +67,13 @@ export function demandOf(revision: Revision, encrypted: readonly Network[]): Dem
   // The API has validated the constraints, so parsing cannot fail.
   const constraints = parseConstraints(placement.Constraints ?? []);
   const classConstraints = constraints.filter((c) => !NODE_KEYS.has(c.key));
-  const platforms = (placement.Platforms ?? []).filter((p) => p.OS ?? p.Architecture);
+  const platforms = platformsOf(revision.template).filter((p) => p.OS ?? p.Architecture);
   const networkPlugins = requiredNetworkPlugins(revision);
   const features: readonly Feature[] = [
     ...fileFeatures(revision.template.ContainerSpec ?? {}),
     ...(isOnNetwork(revision, encrypted) ? (["encrypted networks"] as const) : []),
   ];
+  const options = containerOptions(revision.template.ContainerSpec);
   const resources = reservationOf(revision.template);
   const hostPorts = hostPortsOf(revision);
   const generics = genericDemand(revision.template);
@@ -80,9 +87,10 @@ export function demandOf(revision: Revision, encrypted: readonly Network[]): Dem
     platforms,
     networkPlugins,
     features,
+    options,
     spreadOver: (placement.Preferences ?? []).flatMap((p) => p.Spread?.SpreadDescriptor ?? []),
     maxPerNode: placement.MaxReplicas ?? 0,
-    requirement: requirementOf({ classConstraints, platforms, networkPlugins, features }),
+    requirement: requirementOf({ classConstraints, platforms, networkPlugins, features, options }),
   };
 }
 
@@ -101,9 +109,12 @@ export function hostPortsOf({ hostPorts = [] }: Revision): readonly string[] {
 }
 
 function requirementOf(
-  requirements: Pick<Demand, "classConstraints" | "platforms" | "networkPlugins" | "features">,
+  requirements: Pick<
+    Demand,
+    "classConstraints" | "platforms" | "networkPlugins" | "features" | "options"
+  >,
 ): string {
   // Fast path: most services have no requirements.
-  if (Object.values(requirements).every(({ length }) => length === 0)) return "";
+  if (Object.values(requirements).every((one) => Object.keys(one).length === 0)) return "";
   return canonicalText(requirements);
 }

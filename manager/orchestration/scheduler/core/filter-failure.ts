@@ -19,6 +19,7 @@ export const FILTER_NAMES = [
   "disk",
   "platform",
   "release",
+  "container options",
   "network plugins",
   "encryption",
   "constraints",

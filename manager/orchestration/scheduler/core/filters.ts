@@ -10,6 +10,7 @@ import {
   nodeAvailability,
   readableFormat,
 } from "../../../../shared/model/node.js";
+import { missingSupport } from "../../../../shared/model/option-support.js";
 import { matchesPlatform } from "../../../../shared/model/platform.js";
 import type { Demand } from "./demand.js";
 import {
@@ -27,7 +28,7 @@ interface Filter {
   readonly name: FilterName;
   readonly accepts: (node: NodeLoad, demand: Demand, service: ServiceId) => boolean;
   /** Summary for the rejected nodes: "insufficient resources on 2 nodes". */
-  readonly explain: (refused: number, demand: Demand) => string;
+  readonly explain: (refused: number, demand: Demand, rejected: readonly NodeLoad[]) => string;
   /** What the node is missing: "lacks 120 MiB of memory". */
   readonly failure: (node: NodeLoad, demand: Demand, service: ServiceId) => FilterFailure;
 }
@@ -84,6 +85,24 @@ const release: Filter = {
     return { filter: "release", reason, shortfall: COMPLETE };
   },
 };
+
+const containerOptions: Filter = {
+  name: "container options",
+  accepts: (node, demand) => lackOf(node, demand) === undefined,
+  explain: (refused, demand, rejected) => {
+    const lacks = new Set(rejected.map((node) => lackOf(node, demand)));
+    return `no ${[...lacks].sort().join(" or no ")} on ${nodes(refused)}`;
+  },
+  failure: (node, demand) => ({
+    filter: "container options",
+    reason: `has no ${lackOf(node, demand) ?? ""}`,
+    shortfall: COMPLETE,
+  }),
+};
+
+function lackOf({ node }: NodeLoad, { options }: Demand): string | undefined {
+  return missingSupport(node.description ?? {}, options);
+}
 
 const classConstraints: Filter = {
   name: "constraints",
@@ -175,6 +194,7 @@ const CLASS_FILTERS: readonly Filter[] = [
   plugins,
   encryption,
   classConstraints,
+  containerOptions,
 ];
 /** Evaluated per node. */
 const NODE_FILTERS: readonly Filter[] = [
@@ -224,19 +244,23 @@ export function explainRefusal(
   demand: Demand,
   service: ServiceId,
 ): { readonly cause: RefusalCause; readonly reason: string } {
-  const rejections = new Map(FILTERS.map(({ explain, name }) => [explain, { name, count: 0 }]));
+  const rejections = new Map(
+    FILTERS.map(({ explain, name }) => [explain, { name, rejected: [] as NodeLoad[] }]),
+  );
   for (const node of all) {
     const rejecting = FILTERS.find((filter) => !filter.accepts(node, demand, service));
     const rejection = rejecting && rejections.get(rejecting.explain);
-    if (rejection !== undefined) rejection.count++;
+    rejection?.rejected.push(node);
   }
   const sorted = [...rejections]
-    .filter(([, { count }]) => count > 0)
-    .sort(([, a], [, b]) => b.count - a.count); // stable: ties keep the filters' order
+    .filter(([, { rejected }]) => rejected.length > 0)
+    .sort(([, a], [, b]) => b.rejected.length - a.rejected.length); // stable: ties keep the filters' order
   const [first] = sorted;
   if (first === undefined)
     return { cause: "no nodes", reason: "no suitable node (the cluster has no nodes)" };
-  const reasons = sorted.map(([explain, { count }]) => explain(count, demand));
+  const reasons = sorted.map(([explain, { rejected }]) =>
+    explain(rejected.length, demand, rejected),
+  );
   return { cause: first[1].name, reason: `no suitable node (${reasons.join("; ")})` };
 }
 

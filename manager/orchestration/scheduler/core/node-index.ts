@@ -161,6 +161,7 @@ function classKey({ status, spec, description }: Node): string {
     description?.Platform,
     description?.Release?.StateFormat,
     description?.Disk?.Full,
+    description?.ContainerOptions,
     description?.Engine?.Labels,
     description?.Engine?.Plugins,
   ]);

@@ -4,6 +4,7 @@
  */
 import type { ContainerSpec } from "../../../../shared/docker-api/container-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import { containerOptions } from "../../../../shared/model/container-options.js";
 import {
   fillEnvironment,
   fillPlaceholders,
@@ -42,6 +43,9 @@ export function planLaunch(spec: ContainerSpec, values: PlaceholderValues): Laun
       "the process engine does not support mounts: tasks use the host's files",
     );
   }
+  const options = Object.keys(containerOptions(spec));
+  if (options.length > 0)
+    throw new InvalidArgumentError(`the process engine does not support ${options.join(", ")}`);
   const dir = fillPlaceholders(spec.Dir ?? "", values);
   const user = spec.User ?? "";
   return {

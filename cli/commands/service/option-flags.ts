@@ -1,0 +1,174 @@
+/** The flags of `service create` and `service update` for the options that Swarm lacks. */
+import type { Node } from "../../../shared/docker-api/node-spec.js";
+import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import {
+  type ContainerOptions,
+  containerOptions,
+  targetAndOptions,
+} from "../../../shared/model/container-options.js";
+import { managersObstacle } from "../../../shared/model/option-support.js";
+import type { CommandContext } from "../../context.js";
+import { BadValueError, UsageError } from "../../errors.js";
+import { bytes } from "../../flags/amounts.js";
+import {
+  canonicalSecurityOption,
+  checkOption,
+  seccompFile,
+  withOptions,
+  withSeccompProfile,
+} from "../../flags/container-options.js";
+import {
+  type Flag,
+  type FlagSet,
+  type FlagValues,
+  list,
+  repeatable,
+  single,
+} from "../../flags/flag.js";
+import type { ParsedMount } from "../../flags/mount.js";
+import { toggle } from "../../flags/numbers.js";
+import { editByKey, ifEdited, keyOfPair } from "./edit-lists.js";
+
+/** An empty value removes the option. */
+function option(name: keyof ContainerOptions, summary: string): Flag<string> {
+  return single("string", summary, (input) => {
+    if (input !== "") checkOption(name, input);
+    return input;
+  });
+}
+
+function items(name: "devices" | "tmpfs", summary: string): Flag<string[]> {
+  return repeatable("list", summary, (input) => {
+    checkOption(name, [input]);
+    return input;
+  });
+}
+
+function securityOptions(summary: string): Flag<string[]> {
+  return repeatable("list", summary, (input) => {
+    const canonical = canonicalSecurityOption(input);
+    if (seccompFile(canonical) === undefined) checkOption("security-opt", [canonical]);
+    return canonical;
+  });
+}
+
+function parseGpus(input: string): string {
+  if (/^(all|\d{0,4})$/.test(input)) return input;
+  throw new BadValueError("must be a number or all; --device takes the CDI name of a single GPU");
+}
+
+const VALUE_FLAGS = {
+  gpus: single(
+    "gpu-request",
+    'Number of GPUs to reserve for each task, or "all" to share those of its node',
+    parseGpus,
+  ),
+  ipc: option("ipc", 'IPC mode ("host", "private", "shareable", "none")'),
+  pid: option("pid", 'PID namespace ("host")'),
+  platform: option("platform", "Platform of the image, and of the nodes that run it"),
+  privileged: toggle("Give extended privileges to the containers, on nodes that allow it"),
+  pull: option("pull", 'When nodes pull the image ("always", "missing", "never")'),
+  runtime: option("runtime", "Runtime of the containers"),
+  "shm-size": bytes("Size of /dev/shm"),
+} satisfies FlagSet;
+
+export const CREATE_OPTION_FLAGS = {
+  ...VALUE_FLAGS,
+  device: items("devices", "Add a host device or a CDI device to the containers"),
+  "security-opt": securityOptions("Security options"),
+  tmpfs: items("tmpfs", "Mount a tmpfs directory"),
+} satisfies FlagSet;
+
+export const UPDATE_OPTION_FLAGS = {
+  ...VALUE_FLAGS,
+  "device-add": items("devices", "Add or update a host device or a CDI device"),
+  "device-rm": list("Remove a device by its path on the host or its CDI name"),
+  "security-opt-add": securityOptions("Add or update a security option"),
+  "security-opt-rm": list("Remove a security option by its name"),
+  "tmpfs-add": items("tmpfs", "Add or update a tmpfs directory"),
+  "tmpfs-rm": list("Remove a tmpfs directory by its path"),
+} satisfies FlagSet;
+
+/** The flags of either command. */
+type OptionFlags = FlagValues<typeof CREATE_OPTION_FLAGS & typeof UPDATE_OPTION_FLAGS> & {
+  readonly mount?: readonly ParsedMount[];
+  readonly "mount-add"?: readonly ParsedMount[];
+  readonly "mount-rm"?: readonly string[];
+};
+
+/** @throws BadValueError, UsageError */
+export async function withOptionFlags(
+  context: CommandContext,
+  task: TaskSpec,
+  flags: OptionFlags,
+): Promise<TaskSpec> {
+  const { gpus, ipc, pid, platform, privileged, pull, runtime, "shm-size": shmSize } = flags;
+  const lists = editedLists(context, containerOptions(task.ContainerSpec), flags);
+  const edited = withOptions(withPlainMounts(task, flags), {
+    ...{ gpus, ipc, pid, platform, pull, runtime, ...lists },
+    privileged: privileged === undefined ? undefined : privileged ? "true" : "",
+    "shm-size": shmSize === 0 ? "" : shmSize?.toString(),
+  });
+  const hasOptions = (one: TaskSpec): boolean =>
+    Object.keys(containerOptions(one.ContainerSpec)).length > 0;
+  if (hasOptions(edited) && !hasOptions(task)) await checkManagers(context);
+  return edited;
+}
+
+function editedLists(
+  context: CommandContext,
+  before: ContainerOptions,
+  flags: OptionFlags,
+): ContainerOptions {
+  const devices = { add: flags.device ?? flags["device-add"], remove: flags["device-rm"] };
+  const tmpfs = { add: flags.tmpfs ?? flags["tmpfs-add"], remove: flags["tmpfs-rm"] };
+  const mounts = flags.mount ?? flags["mount-add"];
+  const selinux = {
+    add: mounts?.flatMap(({ Target = "", selinux }) => (selinux ? `${Target}:${selinux}` : [])),
+    remove: [...(flags["mount-rm"] ?? []), ...(mounts ?? []).map(({ Target = "" }) => Target)],
+  };
+  const security = {
+    add: (flags["security-opt"] ?? flags["security-opt-add"])?.map((one) =>
+      withSeccompProfile(one, (path) => context.readText(path)),
+    ),
+    remove: flags["security-opt-rm"]?.map((one) => securityKey(canonicalSecurityOption(one))),
+  };
+  return {
+    devices: ifEdited(devices, (edit) =>
+      editByKey(before.devices, (one) => (one.startsWith("/") ? targetOf(one) : one), edit),
+    ),
+    tmpfs: ifEdited(tmpfs, (edit) => editByKey(before.tmpfs, targetOf, edit)),
+    selinux: editByKey(before.selinux, targetOf, selinux),
+    "security-opt": ifEdited(security, (edit) =>
+      editByKey(before["security-opt"], securityKey, edit),
+    ),
+  };
+}
+
+function targetOf(entry: string): string {
+  return targetAndOptions(entry)[0];
+}
+
+/** A container can have several labels, such as `label=user:…` and `label=level:…`. */
+function securityKey(option: string): string {
+  return option.startsWith("label=") ? targetOf(option) : keyOfPair(option);
+}
+
+/** Removes from the mounts what becomes an option, and each tmpfs that the flags replace or remove. */
+function withPlainMounts(task: TaskSpec, flags: OptionFlags): TaskSpec {
+  const mounts: readonly ParsedMount[] | undefined = task.ContainerSpec?.Mounts;
+  if (mounts === undefined) return task;
+  const removed = [...(flags["tmpfs-rm"] ?? []), ...(flags["tmpfs-add"] ?? []).map(targetOf)];
+  const Mounts = mounts
+    .filter(({ Type, Target = "" }) => Type !== "tmpfs" || !removed.includes(Target))
+    .map(({ selinux: _, ...mount }) => mount);
+  return { ...task, ContainerSpec: { ...task.ContainerSpec, Mounts } };
+}
+
+/** A leader of an earlier release would accept the labels, and ignore them. */
+async function checkManagers({ client }: CommandContext): Promise<void> {
+  const nodes = await client.call<Node[]>("GET", "/nodes");
+  const managers = nodes.filter(({ ManagerStatus }) => ManagerStatus !== undefined);
+  const obstacle = managersObstacle(managers.map(({ Description }) => Description));
+  if (obstacle !== undefined) throw new UsageError(obstacle);
+}

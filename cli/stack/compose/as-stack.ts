@@ -1,0 +1,14 @@
+/** Rewrites a project of `skep deploy`, which was written for one host, in the terms of a stack. */
+import { Problems } from "../core/problems.js";
+import type { Project } from "../project.js";
+import { withClusterNetworks } from "./cluster-networks.js";
+import { withShippedFiles } from "./shipped-files.js";
+
+/** @throws ComposeFileError */
+export function asStack(project: Project): Project {
+  const problems = new Problems();
+  const connected = { ...project, model: withClusterNetworks(project, problems) };
+  const model = withShippedFiles(connected, problems);
+  problems.throwErrors();
+  return { ...project, model, warnings: [...project.warnings, ...problems.warnings] };
+}

@@ -1,0 +1,34 @@
+/** Removes the shipped files of a stack to which no rollback of its services can return. */
+import type { ServiceRevision } from "../../../shared/docker-api/service-history.js";
+import { SHIPPED_LABEL } from "../../../shared/model/secret.js";
+import { type CommandContext, printLine } from "../../context.js";
+import { removeObjects } from "../remove-objects.js";
+import { findStackObjects } from "../stack-objects.js";
+
+/** A failure is printed, and the next deployment tries again. */
+export async function removeUnusedFiles(context: CommandContext, stack: string): Promise<void> {
+  const { client, stderr } = context;
+  const used = new Set<string | undefined>();
+  const stored = {
+    secret: await findStackObjects(client, "secrets", stack),
+    config: await findStackObjects(client, "configs", stack),
+  };
+  for (const { ID } of await findStackObjects(client, "services", stack)) {
+    const revisions = await client.call<ServiceRevision[]>(
+      "GET",
+      `/skep/v1/services/${ID}/history`,
+    );
+    for (const {
+      TaskTemplate: { ContainerSpec },
+    } of revisions) {
+      for (const { SecretID } of ContainerSpec?.Secrets ?? []) used.add(SecretID);
+      for (const { ConfigID } of ContainerSpec?.Configs ?? []) used.add(ConfigID);
+    }
+  }
+  for (const kind of ["secret", "config"] as const) {
+    const unused = stored[kind]
+      .filter(({ ID, Spec }) => Spec.Labels?.[SHIPPED_LABEL] !== undefined && !used.has(ID))
+      .map(({ ID: id, Spec }) => ({ id, name: Spec.Name ?? id }));
+    for (const failure of await removeObjects(context, kind, unused)) printLine(stderr, failure);
+  }
+}

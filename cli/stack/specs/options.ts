@@ -1,0 +1,67 @@
+/** The keys of a service that only `skep deploy` applies, as container options. */
+import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import { GPU, isCdiName } from "../../../shared/model/cdi-devices.js";
+import type { ContainerOptions } from "../../../shared/model/container-options.js";
+import { withOptions, withSeccompProfile } from "../../flags/container-options.js";
+import { ComposeFileError } from "../core/problems.js";
+import type { ComposeService } from "../schema/service.js";
+
+/** @throws ComposeFileError, BadValueError */
+export function withComposeOptions(
+  task: TaskSpec,
+  service: ComposeService,
+  readText: (path: string) => string,
+): TaskSpec {
+  const { ipc, pid, platform, runtime, shm_size: shmSize, tmpfs } = service;
+  const { devices = [], gpus } = requestedDevices(service);
+  return withOptions(task, {
+    ...{ gpus, ipc, pid, platform, runtime, tmpfs },
+    devices: [...(service.devices ?? []), ...devices],
+    privileged: service.privileged === true ? "true" : undefined,
+    pull: pullOf(service),
+    "security-opt": service.security_opt?.map((option) => withSeccompProfile(option, readText)),
+    selinux: service.volumes?.flatMap(({ bind, target = "" }) =>
+      bind?.selinux === undefined ? [] : `${target}:${bind.selinux}`,
+    ),
+    "shm-size": shmSize === "0" ? undefined : shmSize,
+  });
+}
+
+/**
+ * The other policies need no option, because each deployment looks for a newer image. Nodes always
+ * have to fetch an image that the deployment builds.
+ */
+function pullOf(service: ComposeService): string | undefined {
+  if ("build" in service) return undefined;
+  const policy = service.pull_policy?.replace("if_not_present", "missing") ?? "";
+  return ["always", "missing", "never"].includes(policy) ? policy : undefined;
+}
+
+function requestedDevices({
+  deploy,
+  gpus = [],
+}: ComposeService): Pick<ContainerOptions, "devices" | "gpus"> {
+  const requests = [
+    ...gpus.map((request) => ({ ...request, capabilities: [GPU] })),
+    ...(deploy?.resources?.reservations?.devices ?? []),
+  ];
+  const devices: string[] = [];
+  const counts: number[] = [];
+  for (const { capabilities = [], count, device_ids: ids = [], driver } of requests) {
+    if (count !== undefined && ids.length > 0)
+      throw new ComposeFileError("a request for devices has either count or device_ids");
+    const isGpu = driver === "nvidia" || capabilities.includes(GPU);
+    // Like the engine, a request without a driver means Nvidia's.
+    const names = ids.map((id) =>
+      isGpu && !isCdiName(id) ? `${driver ?? "nvidia"}.com/${GPU}=${id}` : id,
+    );
+    if (!names.every(isCdiName) || (!isGpu && ids.length === 0))
+      throw new ComposeFileError(
+        "a request for devices needs the capability gpu, or CDI names such as vendor.com/class=name as device_ids",
+      );
+    devices.push(...names);
+    if (ids.length === 0) counts.push(count ?? -1);
+  }
+  const total = counts.reduce((sum, count) => sum + count, 0);
+  return { devices, gpus: counts.includes(-1) ? "all" : total > 0 ? String(total) : undefined };
+}
