@@ -65,7 +65,7 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
   {
     kind: "command",
     name: "deploy",
-    summary: "Deploy the Compose project of this folder",
+    summary: "Build and deploy the Compose project of this folder",
     load: async () => (await import("./commands/deploy.js")).deployCommand,
   },
   {

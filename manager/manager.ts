@@ -36,8 +36,8 @@ import { type HttpAnswer, type HttpRequest, REQUEST } from "./forward/forward-rp
 import { LeaderClient, type LeaderLocation } from "./forward/leader-client.js";
 import { checkCopiesRemain } from "./images/core/image-use.js";
 import { ImageStore } from "./images/image-store.js";
-import { loopsOfLeader } from "./loops-of-leader.js";
 import { LeaderLoops } from "./loops/leader-loops.js";
+import { loopsOfLeader } from "./loops-of-leader.js";
 import { EventLog } from "./monitoring/events/event-log.js";
 import type { LeaderFigures } from "./monitoring/metrics/core/cluster-metrics.js";
 import { AttachmentService } from "./networks/attachments/attachment-service.js";

@@ -49,6 +49,7 @@ async function run(flags: Flags): Promise<void> {
       hostname: flags.hostname,
       ...joinSettings(flags),
       genericResources: parseGenericResources(flags.genericResource),
+      privilegedTasks: flags.privilegedTasks,
       diskLimits: { cleanAbove: flags.cleanDiskAbove, fullAbove: flags.diskFullAbove },
       imageLimitBytes: flags.imageStoreLimit * GIB,
       programPath: process.env["PATH"] ?? "",

@@ -1,13 +1,19 @@
 /** Deploys the stack of a project: its networks, secrets and configs, then its services. */
 import { NS_PER_MS } from "../../shared/core/time.js";
+import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { SystemInfo } from "../../shared/docker-api/system.js";
 import { type CommandContext, printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { idsIn } from "../operations/resolve-references.js";
+import { printAddresses } from "./addresses.js";
+import { commitOf, createsRevision, withCommit, withFormerCommit } from "./builds/commits.js";
+import { planBuilds, type PlannedBuild } from "./builds/plan-builds.js";
+import type { BuiltImages } from "./builds/ship-builds.js";
+import { removeUnusedFiles } from "./compose/unused-files.js";
 import type { Dialect } from "./core/shape.js";
 import type { DeployFlags } from "./deploy-flags.js";
 import { createNetworks, deployFiles, missingNetworks, unusedServices } from "./deploy-objects.js";
-import { planStack, stackPlanPage } from "./plan-stack.js";
+import { planStack, stackPlanPage, stackPlanSummary } from "./plan-stack.js";
 import { readProject } from "./read-project.js";
 import { removeObjects } from "./remove-objects.js";
 import { resolveServices } from "./resolve-services.js";
@@ -22,7 +28,7 @@ const TIMEOUT_MS = 600_000;
 interface Deployment {
   /** Undefined takes the name of the project. */
   readonly stackName: string | undefined;
-  readonly flags: DeployFlags;
+  readonly flags: DeployFlags & { readonly "build-on"?: string | undefined };
   readonly dialect: Dialect;
 }
 
@@ -30,11 +36,8 @@ export async function deploy(
   context: CommandContext,
   { stackName, flags, dialect }: Deployment,
 ): Promise<void> {
-  const project = readProject(context, flags, {
-    stackName,
-    dialect,
-    interpolation: "replace-variables",
-  });
+  const reading = { stackName, dialect, interpolation: "replace-variables" } as const;
+  const { builds, project } = planBuilds(readProject(context, flags, reading));
   const name = project.name.trim();
   if (name === "") throw new UsageError("name the stack, or set `name` in the Compose file");
   const stack = stackSpec(name, project, {
@@ -42,7 +45,24 @@ export async function deploy(
     readFile: (path) => context.readFile(path),
   });
   await checkManager(context);
-  await deployStack(context, stack, flags);
+  const images = await provideImages(context, builds, flags);
+  const commit = dialect === "compose" ? await commitOf(context, project.folder) : undefined;
+  await deployStack(context, stack, { flags, dialect, images, commit });
+  if (dialect !== "compose" || flags.plan === true) return;
+  await removeUnusedFiles(context, name);
+  await printAddresses(context, name);
+}
+
+async function provideImages(
+  context: CommandContext,
+  builds: readonly PlannedBuild[],
+  flags: Deployment["flags"],
+): Promise<BuiltImages> {
+  if (builds.length === 0) return new Map();
+  const { lastBuilds, shipBuilds } = await import("./builds/ship-builds.js");
+  if (flags.plan === true) return await lastBuilds(context, builds);
+  const options = { node: flags["build-on"], isQuiet: flags.quiet === true };
+  return await shipBuilds(context, builds, options);
 }
 
 /** Networks can be created on a host that is no manager, but then only for that host. */
@@ -54,15 +74,43 @@ async function checkManager({ client }: CommandContext): Promise<void> {
   );
 }
 
+interface Source extends Pick<Deployment, "dialect" | "flags"> {
+  readonly images: BuiltImages;
+  readonly commit: string | undefined;
+}
+
+/** Gives the services their built images, and leaves them the commits that they have. */
+function withSource(
+  stack: StackSpec,
+  { dialect, images }: Source,
+  existing: readonly Service[],
+): StackSpec {
+  const complete = (spec: ServiceSpec): ServiceSpec => {
+    const { TaskTemplate: task = {} } = spec;
+    const Image = images.get(task.ContainerSpec?.Image ?? "");
+    const ContainerSpec = { ...task.ContainerSpec, ...(Image !== undefined && { Image }) };
+    return withFormerCommit({ ...spec, TaskTemplate: { ...task, ContainerSpec } }, existing);
+  };
+  if (dialect !== "compose") return stack;
+  return {
+    ...stack,
+    services: stack.services.map((one) => ({ ...one, spec: complete(one.spec) })),
+  };
+}
+
 async function deployStack(
   context: CommandContext,
-  stack: StackSpec,
-  flags: DeployFlags,
+  read: StackSpec,
+  source: Source,
 ): Promise<void> {
   const { client, stderr, stdout } = context;
-  const existing = await findStackObjects(client, "services", stack.name);
+  const { commit, dialect, flags, images } = source;
+  const existing = await findStackObjects(client, "services", read.name);
+  const stack = withSource(read, source, existing);
   const deployer = new ServiceDeployer(context, {
     existing,
+    dialect,
+    unbuilt: [...images.values()].filter((image) => !image.includes("@")),
     resolveImage: flags["resolve-image"] ?? "always",
     registryAuth: flags["with-registry-auth"] === true ? "sent" : "omitted",
   });
@@ -74,6 +122,8 @@ async function deployStack(
     stdout.write(stackPlanPage({ stack, unused, networks }, plan));
     return;
   }
+  if (dialect === "compose" && flags.quiet !== true)
+    stdout.write(stackPlanSummary({ stack, unused, networks }, plan));
   const removed = unused.map(({ ID: id, Spec: spec }) => ({ id, name: spec.Name ?? id }));
   for (const failure of await removeObjects(context, "service", removed))
     printLine(stderr, failure);
@@ -83,7 +133,11 @@ async function deployStack(
   const services = await resolveServices(idsIn(client), stack.services);
   const deployService = ({ spec }: ServiceRequest): Promise<DeployedService> => {
     const step = plan.Services.find(({ Plan }) => Plan.Name === spec.Name);
-    return deployer.deploy(spec, step ?? { Do: "update", Forced: false });
+    const isNew = dialect === "compose" && step !== undefined && createsRevision(step);
+    return deployer.deploy(
+      isNew ? withCommit(spec, commit) : spec,
+      step ?? { Do: "update", Forced: false },
+    );
   };
   if (flags.detach === true) {
     for (const service of services) await deployService(service);

@@ -62,8 +62,19 @@ function withoutData({ Data: data = "", ...Spec }: SecretSpec): PlannedFile {
   return { Spec, Sha256: createHash("sha256").update(bytes).digest("hex"), Bytes: bytes.length };
 }
 
-export function stackPlanPage({ networks, unused }: StackChanges, plan: StackPlan): string {
-  const lines = [
+export function stackPlanPage(changes: StackChanges, plan: StackPlan): string {
+  const pages = plan.Services.filter(({ Do }) => Do !== "keep").map(({ Plan }) => planPage(Plan));
+  const lines = ["This deployment would:", "", ...linesOf(changes, plan)];
+  return [`${lines.join("\n")}\n`, ...pages].join("\n");
+}
+
+/** For a deployment that goes on at once. */
+export function stackPlanSummary(changes: StackChanges, plan: StackPlan): string {
+  return `${["Plan:", ...linesOf(changes, plan)].join("\n  ")}\n`;
+}
+
+function linesOf({ networks, unused }: StackChanges, plan: StackPlan): string[] {
+  return [
     ...unused.map(({ Spec: spec }) => `remove service ${spec.Name ?? ""}`),
     ...networks.map(({ Name: name = "" }) => `create network ${name}`),
     ...plan.Secrets.flatMap((step) => fileLines("secret", step)),
@@ -73,8 +84,6 @@ export function stackPlanPage({ networks, unused }: StackChanges, plan: StackPla
       ...Changes.map((change) => `  ${change}`),
     ]),
   ];
-  const pages = plan.Services.filter(({ Do }) => Do !== "keep").map(({ Plan }) => planPage(Plan));
-  return [`${["This deployment would:", "", ...lines].join("\n")}\n`, ...pages].join("\n");
 }
 
 function fileLines(kind: "secret" | "config", { Do, Name, Others }: FileStep): string[] {

@@ -81,7 +81,10 @@ export class Registry {
     const [path = "", search] = url.split("?");
     const answer = async (): Promise<void> => {
       response.setHeader("docker-distribution-api-version", "registry/2.0");
-      if (path === "/v2/") return reply(response, 200, {});
+      if (path === "/v2/") {
+        reply(response, 200, {});
+        return;
+      }
       const route = parseRegistryRoute(request.method ?? "", path);
       const query = new URLSearchParams(search);
       await this.#answer({ ...route, ...(await authorize(route)), request, response, query });
@@ -99,25 +102,43 @@ export class Registry {
     const { replicator, uploads } = this.#options;
     const { action, nodeId, query, reference, request, response } = exchange;
     switch (action) {
-      case "read-blob":
-        return await this.#readBlob(exchange);
-      case "read-manifest":
-        return await this.#readManifest(exchange);
-      case "write-manifest":
-        return await this.#writeManifest(exchange);
-      case "begin-upload":
-        return await this.#beginUpload(exchange);
-      case "continue-upload":
-        return uploading(exchange, reference, await uploads.append(reference, bodyOf(request)));
-      case "end-upload":
-        return await this.#endUpload(exchange, reference, checkedDigest(query.get("digest")));
+      case "read-blob": {
+        await this.#readBlob(exchange);
+        return;
+      }
+      case "read-manifest": {
+        await this.#readManifest(exchange);
+        return;
+      }
+      case "write-manifest": {
+        await this.#writeManifest(exchange);
+        return;
+      }
+      case "begin-upload": {
+        await this.#beginUpload(exchange);
+        return;
+      }
+      case "continue-upload": {
+        uploading(exchange, reference, await uploads.append(reference, bodyOf(request)));
+        return;
+      }
+      case "end-upload": {
+        await this.#endUpload(exchange, reference, checkedDigest(query.get("digest")));
+        return;
+      }
       case "cancel-upload":
         await uploads.cancel(reference);
-        return reply(response, 204, {});
+        {
+          reply(response, 204, {});
+          return;
+        }
       case "copy":
         if (nodeId === undefined) throw new PermissionDeniedError("only managers copy blobs");
         await this.#whileWorking(exchange, replicator.fetch(reference, [nodeId]));
-        return reply(response, 204, {});
+        {
+          reply(response, 204, {});
+          return;
+        }
     }
   }
 
@@ -188,7 +209,10 @@ export class Registry {
   async #beginUpload(exchange: Exchange): Promise<void> {
     const { folder, uploads } = this.#options;
     const [mounted, digest] = [exchange.query.get("mount") ?? "", exchange.query.get("digest")];
-    if (folder.claim(mounted)) return created(exchange, mounted);
+    if (folder.claim(mounted)) {
+      created(exchange, mounted);
+      return;
+    }
     if (digest !== null) checkedDigest(digest);
     const id = await uploads.begin();
     if (digest === null) uploading(exchange, id, 0);

@@ -8,16 +8,16 @@ import type { GenericResource } from "../../shared/docker-api/resources.js";
 import { EngineClient } from "../../shared/engine/engine-client.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
 import type { EngineHealth } from "../../shared/model/engine-health.js";
-import type { OverlayNetwork } from "../../shared/model/node-networks.js";
 import type { NodeRole } from "../../shared/model/node.js";
+import type { OverlayNetwork } from "../../shared/model/node-networks.js";
 import type { TrustedRoots } from "../../shared/model/trusted-roots.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { SKEP_VERSION } from "../../shared/skep-version.js";
-import type { AgentStorage } from "../../worker/agent/agent-storage.js";
 import { Agent } from "../../worker/agent/agent.js";
+import type { AgentStorage } from "../../worker/agent/agent-storage.js";
 import type { AttachmentReconciler } from "../../worker/agent/attachment-reconciler.js";
 import { dispatcherConnector, reachHost } from "../../worker/agent/dispatcher-client.js";
 import type { SessionState } from "../../worker/agent/manager-sessions.js";
@@ -27,6 +27,7 @@ import { TunnelConnector } from "../../worker/container-api/tunnel-connector.js"
 import { reportUsage } from "../../worker/container-api/usage-report.js";
 import type { DiskLimits } from "../../worker/disk/core/disk-space.js";
 import type { DiskMonitor } from "../../worker/disk/disk-monitor.js";
+import type { PrivilegedTasks } from "../../worker/engine/docker/engine-description.js";
 import type { UsageSource } from "../../worker/engine/engine.js";
 import { ClusterImages } from "../../worker/images/cluster-images.js";
 import { ImageRequests } from "../../worker/images/image-requests.js";
@@ -52,6 +53,7 @@ export interface WorkerOptions {
   readonly hostname: string;
   /** The resources from `--generic-resource`. */
   readonly genericResources?: readonly GenericResource[];
+  readonly privilegedTasks?: PrivilegedTasks;
   readonly engine: EngineKind;
   readonly engineSocket: string;
   /** The limits from `--clean-disk-above` and `--disk-full-above`. */
@@ -136,6 +138,7 @@ export class Worker {
       socketPath,
       dataDir,
       network: capability,
+      privilegedTasks: options.privilegedTasks,
       ...(network && { plane: network }),
       onVolumesChanged: () => this.#agent.hostChanged(),
       clock,

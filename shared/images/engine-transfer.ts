@@ -4,7 +4,7 @@ import type { RequestListener } from "node:http";
 import { type EngineClient, EngineResponseError } from "../engine/engine-client.js";
 import { jsonLines } from "../engine/engine-messages.js";
 import { engineImageName } from "../model/image-name.js";
-import { STORE_HOST, type StoreReference } from "../model/stored-image.js";
+import { STORE_HOST } from "../model/stored-image.js";
 import { LoopbackRegistry } from "./loopback-registry.js";
 
 /**
@@ -44,11 +44,19 @@ export function throwFailure({ error, errorDetail }: EngineProgress): void {
 /** Afterwards the engine has the image under its `engineImageName`. @throws the engine's errors */
 export async function pullStored(
   { engine, serve, signal }: Transfer,
-  { digest, repository }: Pick<StoreReference, "repository"> & { readonly digest: string },
+  {
+    digest,
+    repository,
+    platform = "",
+  }: {
+    readonly digest: string;
+    readonly repository: string;
+    readonly platform?: string | undefined;
+  },
 ): Promise<void> {
   using registry = await LoopbackRegistry.open(serve);
   const { headers, host } = registry;
-  const query = { fromImage: `${host}/${repository}`, tag: digest };
+  const query = { fromImage: `${host}/${repository}`, tag: digest, platform };
   try {
     const request = { method: "POST", path: "/images/create", query, headers };
     for await (const line of jsonLines(await engine.bytes(request, signal)))

@@ -1,8 +1,8 @@
 /** Connects the engine of this node to the images of the cluster, which the managers have. */
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 
-import { askManager, openManagerRequest } from "../../shared/images/manager-request.js";
 import { relayAnswer, relayed, relayTo } from "../../shared/images/loopback-registry.js";
+import { askManager, openManagerRequest } from "../../shared/images/manager-request.js";
 import { refusalOf, sendRegistryError } from "../../shared/images/registry-errors.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { IdentitySource } from "../../shared/rpc/tls-identity.js";

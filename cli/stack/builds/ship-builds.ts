@@ -63,10 +63,15 @@ export async function shipBuilds(
 
 /** For a plan, which builds nothing: the images of the last push. A new one gets a name that needs no lookup. */
 export async function lastBuilds(
-  { client }: CommandContext,
+  { client, stdout }: CommandContext,
   builds: readonly PlannedBuild[],
 ): Promise<BuiltImages> {
   await requireImageStore(client);
+  const services = builds.map(({ service }) => service).join(", ");
+  printLine(
+    stdout,
+    `A plan builds nothing, so it does not show changes of the sources of ${services}.`,
+  );
   const stored = await client.call<ClusterImage[]>("GET", "/skep/v1/images");
   return new Map(
     builds.map(({ name }) => {

@@ -3,6 +3,7 @@ import { isRemoteContext } from "../../images/build-request.js";
 import { listOf, pairs, struct } from "../core/collections.js";
 import {
   anything,
+  composeOnly,
   flag,
   ignored,
   path,
@@ -56,16 +57,9 @@ const fields = struct({
 
 export type ComposeBuild = ValueOf<typeof fields>;
 
-const applied = withShortForm(fields, "a path or a mapping", (node) =>
-  textOf(node) === undefined ? undefined : map([["context", node]], node),
+export const build = composeOnly(
+  withShortForm(fields, "a path or a mapping", (node) =>
+    textOf(node) === undefined ? undefined : map([["context", node]], node),
+  ),
+  ignored("a stack uses images that are already built; `skep deploy` builds them", anything),
 );
-
-const skipped = ignored(
-  "a stack uses images that are already built; skep deploy builds them",
-  anything,
-);
-
-export const build: Shape<ComposeBuild> = {
-  ...applied,
-  read: (node, reading) => (reading.dialect === "compose" ? applied : skipped).read(node, reading),
-};

@@ -63,17 +63,22 @@ export class ImageHandler {
       case "registry": {
         const client = auditedClient(request);
         const options = { url: path, authorize: () => ({ client }) };
-        return host.manager().images.registry.handle(request, response, options);
+        host.manager().images.registry.handle(request, response, options);
+        return;
       }
-      case "describe":
-        return await this.#describe(response, subject);
+      case "describe": {
+        await this.#describe(response, subject);
+        return;
+      }
       case "pushOwn": {
         const image = `${subject}:${query.get("tag") || "latest"}`;
-        return await this.#push(exchange, host.swarm.status().nodeId, { image, name: image });
+        await this.#push(exchange, host.swarm.status().nodeId, { image, name: image });
+        return;
       }
       case "push": {
         const image = query.get("image") ?? "";
-        return await this.#push(exchange, subject, { image, name: query.get("name") ?? image });
+        await this.#push(exchange, subject, { image, name: query.get("name") ?? image });
+        return;
       }
       case "build":
       case undefined: {
@@ -82,7 +87,8 @@ export class ImageHandler {
         );
         const proxy = proxyToNode(host.manager(), { content: "bulk", nodeId }, this.#toReply);
         const target = { version: undefined, path: `${NODE_IMAGES_PATH}build?${search}` };
-        return proxy.forward(request, response, target);
+        proxy.forward(request, response, target);
+        return;
       }
     }
   }

@@ -21,13 +21,13 @@ import type {
   ServiceId,
   TaskId,
 } from "../../../shared/model/ids.js";
-import type { NetworkKey } from "../../../shared/model/network-key.js";
 import type {
   Network,
   NetworkAddresses,
   NetworkSubnet,
   ServiceEndpoint,
 } from "../../../shared/model/network.js";
+import type { NetworkKey } from "../../../shared/model/network-key.js";
 import type { ManagerMember, Node, NodeStatus } from "../../../shared/model/node.js";
 import type { RegistryCredential } from "../../../shared/model/registry-credential.js";
 import type { Revision } from "../../../shared/model/revision.js";
@@ -39,8 +39,8 @@ import type {
   UpdateProgress,
 } from "../../../shared/model/service.js";
 import type { StoredImage } from "../../../shared/model/stored-image.js";
-import type { DesiredState } from "../../../shared/model/task-state.js";
 import type { GenericShare, Task, TaskStatus } from "../../../shared/model/task.js";
+import type { DesiredState } from "../../../shared/model/task-state.js";
 
 export interface Command {
   /** The lowest format of the state that can express the changes. */

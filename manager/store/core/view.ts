@@ -19,8 +19,8 @@ import type { Revision } from "../../../shared/model/revision.js";
 import type { Config, Secret } from "../../../shared/model/secret.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { StoredImage } from "../../../shared/model/stored-image.js";
-import type { ObservedState } from "../../../shared/model/task-state.js";
 import type { Task } from "../../../shared/model/task.js";
+import type { ObservedState } from "../../../shared/model/task-state.js";
 
 export interface StoreView {
   /**
