@@ -68,7 +68,9 @@ async function* packContext(context: CommandContext, build: BuildRequest): Async
   const dockerfile = build.inline ?? context.readText(resolve(build.context, build.dockerfile));
   const ignoreFile = resolve(build.context, IGNORE_FILE);
   const patterns = existsSync(ignoreFile) ? context.readText(ignoreFile) : "";
-  const rules = dockerignore({ ignorecase: false }).add(patterns);
+  // Its types describe an ES module, but it is a CommonJS one.
+  const createRules = dockerignore as unknown as typeof dockerignore.default;
+  const rules = createRules({ ignorecase: false }).add(patterns);
   // The engine takes both files out of the context if the second one names them.
   const hidden = [
     DOCKERFILE,

@@ -20,7 +20,7 @@ export async function printAddresses(
     (a.Spec.Name ?? "").localeCompare(b.Spec.Name ?? ""),
   )) {
     const filters = JSON.stringify({ service: [ID], "desired-state": ["running"] });
-    for (const port of Endpoint?.Ports ?? []) {
+    for (const port of Endpoint.Ports ?? []) {
       const { Protocol = "tcp", PublishedPort = 0, PublishMode } = port;
       const tasks =
         PublishMode === "host"

@@ -42,6 +42,8 @@ export class HostDaemons {
 
   constructor(host: LabHost, target: HostContext, settings: HostSettings) {
     const { liveRestore, firewall, imageStore, skepd } = settings;
+    const hasContainerd =
+      imageStore === "mixed" ? host.number % 2 === 0 : imageStore === "containerd";
     this.#host = host;
     this.#target = target;
     this.#daemons = {
@@ -52,7 +54,7 @@ export class HostDaemons {
           ...dockerdCommand(host, target.cgroups.containerParent(host.name)),
           ...(hasLiveRestore(host, liveRestore) ? ["--live-restore"] : []),
           ...dockerFirewallFlags(firewall),
-          ...(imageStore === "containerd" ? ["--feature", "containerd-snapshotter=true"] : []),
+          ...(hasContainerd ? ["--feature", "containerd-snapshotter=true"] : []),
         ],
         is: ({ argv }) => argv.includes("--data-root") && argv.includes(host.dockerData),
       },

@@ -17,7 +17,7 @@ export const ENGINES = [...RELEASES, "mixed"] as const;
 type Engine = (typeof ENGINES)[number];
 
 /** Where engines keep images. `containerd`, the default of Docker 29, needs Docker 28.5 or later here. */
-export const IMAGE_STORES = ["classic", "containerd"] as const;
+export const IMAGE_STORES = ["classic", "containerd", "mixed"] as const;
 type ImageStore = (typeof IMAGE_STORES)[number];
 
 /** nftables releases; `default`: the one that belongs to the engine. */

@@ -34,14 +34,14 @@ export interface ImageKeeperOptions {
 export class ImageKeeper {
   readonly #options: ImageKeeperOptions;
   readonly #wakeup = new Wakeup();
-  #isDue = true;
+  #wakes = 0;
 
   constructor(options: ImageKeeperOptions) {
     this.#options = options;
   }
 
   wake(): void {
-    this.#isDue = true;
+    this.#wakes++;
     this.#wakeup.wake();
   }
 
@@ -56,14 +56,16 @@ export class ImageKeeper {
       }
     });
     let [retryMs, lastReason] = [RETRY_FIRST_MS, ""];
-    while (!signal.aborted) {
-      this.#isDue = false;
+    const isAborted = (): boolean => signal.aborted;
+    while (!isAborted()) {
+      const wakes = this.#wakes;
       const [error] = await this.#round(signal);
+      if (isAborted()) break;
       const reason = (error as Error | undefined)?.message ?? "";
-      if (reason !== lastReason && reason !== "" && !signal.aborted)
+      if (reason !== lastReason && reason !== "")
         logger.warn({ error }, "this manager's images are not up to date; retrying");
       lastReason = reason;
-      if (!this.#isDue)
+      if (this.#wakes === wakes)
         await this.#wakeup.waitAtMost(clock, reason === "" ? PERIOD_MS : retryMs, signal);
       retryMs = reason === "" ? RETRY_FIRST_MS : Math.min(2 * retryMs, PERIOD_MS);
     }

@@ -125,12 +125,7 @@ export class Worker {
     const network = createNetwork({ ...options, capability, nodeId });
     this.#network = network;
     this.#listening = network && new ListeningPorts(clock, () => this.#agent.hostChanged());
-    const clusterImages = new ClusterImages({
-      identity,
-      managers: () => this.managers,
-      ownRegistry: (digest) => client.ownRegistry(digest),
-      random: options.random.fork("images"),
-    });
+    const clusterImages = this.#createClusterImages(options);
     const host = createEngine(kind, {
       clusterImages,
       identity: { clusterId, nodeId, hostname },
@@ -291,6 +286,15 @@ export class Worker {
       // Leftovers are harmless, so a failure does not prevent leaving.
       this.#logger.warn({ error }, "some cluster networks could not be removed");
     }
+  }
+
+  #createClusterImages({ client, identity, random }: WorkerOptions): ClusterImages {
+    return new ClusterImages({
+      identity,
+      managers: () => this.managers,
+      ownRegistry: (digest) => client.ownRegistry(digest),
+      random: random.fork("images"),
+    });
   }
 
   #createAgent(options: WorkerOptions, { engine, volumes }: HostEngine): Agent {

@@ -1,7 +1,10 @@
 name: shop
 
 x-app: &app
-  image: ${APP_IMAGE:?set it to the image that you built from ./app}
+  image: ${APP_IMAGE:-shop/app}
+  build:
+    context: app
+    args: [VERSION]
   secrets: [db_password]
   environment:
     PGHOST: db

@@ -14,8 +14,8 @@ export interface Manifest {
   readonly layers: readonly Blob[];
 }
 
-export function isDigest(text: unknown): text is string {
-  return typeof text === "string" && /^sha256:[0-9a-f]{64}$/.test(text);
+export function isDigest(text: string): boolean {
+  return /^sha256:[0-9a-f]{64}$/.test(text);
 }
 
 /** @throws InvalidArgumentError */
@@ -43,7 +43,8 @@ export function platformOf(configuration: string): string | undefined {
 
 function blobOf(descriptor: unknown): Blob {
   const { digest, size } = Object(descriptor) as Record<string, unknown>;
-  if (isDigest(digest) && Number.isSafeInteger(size)) return { digest, size: size as number };
+  if (typeof digest === "string" && isDigest(digest) && Number.isSafeInteger(size))
+    return { digest, size: size as number };
   throw new InvalidArgumentError(
     "a manifest must name each blob by its size and its SHA-256 digest",
   );

@@ -52,6 +52,6 @@ export function checkImageName(name: string): void {
 
 /** @throws InvalidArgumentError */
 export function checkedDigest(text: string | null): string {
-  if (isDigest(text)) return text;
+  if (text !== null && isDigest(text)) return text;
   throw new InvalidArgumentError(`"${text ?? ""}" is no SHA-256 digest`);
 }
