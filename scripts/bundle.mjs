@@ -27,8 +27,8 @@ import { storeBytecode } from "./store-bytecode.mjs";
 
 const OUTPUT = join(ROOT, "dist", "bundle");
 const LOADER = "load-program.cjs";
-/** Of a program's code, in characters. Its start takes a few milliseconds longer. */
-const COMPRESSED_ABOVE = 500_000;
+/** Of a file of code, in characters. Loading it takes a few milliseconds longer. */
+const COMPRESSED_ABOVE = 150_000;
 const COPYRIGHT = /^\s*(?:Copyright\b|\(c\)|©)/;
 
 const PROTO_FILES = join(ROOT, "shared", "rpc", "proto-files.mjs");
@@ -135,7 +135,11 @@ copyFileSync(join(ROOT, "scripts", LOADER), join(OUTPUT, LOADER));
 // `skep cluster` makes the package for hosts from these and the bundle itself.
 cpSync(join(ROOT, "deploy", "debian"), join(OUTPUT, "system"), { recursive: true });
 copyFileSync(join(ROOT, "deploy", "config", "skepd.yaml"), join(OUTPUT, "system", "skepd.yaml"));
-for (const file of output) if (file.type === "chunk" && file.isEntry) writeProgram(file.fileName);
+for (const file of output) {
+  if (file.type !== "chunk") continue;
+  if (file.isEntry) writeProgram(file.fileName);
+  else if (!file.fileName.startsWith("aws/")) writeCode(join(OUTPUT, file.fileName), file.code);
+}
 if (PROGRAMS.includes(join("node", "main.ts"))) {
   await storeBytecode(OUTPUT).catch((/** @type {unknown} */ error) => {
     console.error("The programs will start more slowly, because bytecode is missing:", error);
@@ -150,16 +154,24 @@ function writeProgram(codeFile) {
   const code = join(OUTPUT, codeFile);
   const program = code.replace(".code.js", ".js");
   const [, firstLine = "", rest = ""] = /^(#!.*\n)?([^]*)$/.exec(readFileSync(code, "utf8")) ?? [];
-  if (rest.length > COMPRESSED_ABOVE) {
-    writeFileSync(`${code}.br`, brotliCompressSync(rest));
-    rmSync(code);
-  } else writeFileSync(code, rest);
+  writeCode(code, rest);
   const loader = relative(dirname(program), join(OUTPUT, LOADER));
   writeFileSync(
     program,
     `${firstLine}require("./${loader}").loadProgram(__dirname + "/${basename(code)}");\n`,
   );
   if (firstLine !== "") chmodSync(program, 0o755);
+}
+
+/**
+ * @param {string} path
+ * @param {string} code
+ */
+function writeCode(path, code) {
+  if (code.length > COMPRESSED_ABOVE) {
+    writeFileSync(`${path}.br`, brotliCompressSync(code));
+    rmSync(path);
+  } else writeFileSync(path, code);
 }
 
 /** @param {string} folder */

@@ -88,7 +88,7 @@ function bytecodeOf(file) {
 }
 
 /**
- * The largest program is compressed, which makes the package smaller than its archive's gzip does.
+ * The largest files are compressed, which makes the package smaller than its archive's gzip does.
  * @param {string} file
  */
 function codeOf(file) {
