@@ -29,6 +29,8 @@ const ADDED = [
   "client-cert create",
   "client-cert ls",
   "client-cert revoke",
+  ...["add", "check", "remove", "up", "upgrade"].map((verb) => `cluster ${verb}`),
+  ...["ls", "rm", "use"].map((verb) => `context ${verb}`),
   "system dial-stdio",
   "network trace",
   "network update",

@@ -24,6 +24,8 @@ const TOOLING = [
   ".gitignore",
   ".oxfmtrc.json",
   ".oxlintrc.json",
+  "deploy/config/skepd.yaml",
+  "deploy/debian",
   "package-lock.json",
   "package.json",
   "proto",
