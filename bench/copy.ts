@@ -2,13 +2,14 @@
  * `docker cp` of 1 GB, to and from a task on another host: through a manager and straight to that
  * host's engine, in turns.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { Laboratory } from "../deploy/lab/laboratory.js";
 import { runProgram } from "../deploy/lab/run-program.js";
 import { assert } from "../shared/errors/assert.js";
+import { memoryGrowthMb } from "./process-memory.js";
 import { type Figure, median, type Progress, type Report } from "./report.js";
 import { waitUntil } from "./wait-until.js";
 
@@ -85,12 +86,10 @@ async function compare(lab: Laboratory, words: readonly string[]): Promise<Copie
   for (let round = 0; round < ROUNDS; round++) {
     copies.viaEngineS.push(await copy(lab.host("host2").dockerSocket, words));
     const cpuS = processorS(pids);
-    const beforeMb = memoryMb(manager, "VmRSS");
-    // From here on `VmHWM` is the highest value since now (proc(5)).
-    writeFileSync(`/proc/${manager}/clear_refs`, "5");
-    copies.viaManagerS.push(await copy(lab.host("host1").skepSocket, words));
+    const throughManager = async (): Promise<number> =>
+      copies.viaManagerS.push(await copy(lab.host("host1").skepSocket, words));
+    copies.managerMb.push(await memoryGrowthMb(manager, throughManager));
     copies.daemonsS.push(processorS(pids) - cpuS);
-    copies.managerMb.push(memoryMb(manager, "VmHWM") - beforeMb);
   }
   return copies;
 }
@@ -126,9 +125,4 @@ function processorS(pids: readonly number[]): number {
     return Number(user) + Number(system);
   });
   return ticks.reduce((sum, one) => sum + one, 0) / TICKS_PER_S;
-}
-
-function memoryMb(pid: number, field: "VmRSS" | "VmHWM"): number {
-  const status = readFileSync(`/proc/${pid}/status`, "utf8");
-  return Number(new RegExp(`${field}:\\s+(\\d+) kB`).exec(status)?.[1]) / 1024;
 }

@@ -8,6 +8,7 @@ import { startBusyLoops } from "./busy-loops.js";
 import { benchConverge } from "./converge.js";
 import { benchCopy } from "./copy.js";
 import { benchCost } from "./cost.js";
+import { benchDeploy } from "./deploy.js";
 import { benchGrowth } from "./growth.js";
 import { benchIdle } from "./idle.js";
 import { benchLarge } from "./large.js";
@@ -29,6 +30,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   schedule: benchSchedule,
   converge: benchConverge,
   copy: benchCopy,
+  deploy: benchDeploy,
   cost: benchCost,
   // Loaded on demand: Playwright would enlarge the process of every other benchmark.
   dashboard: async (progress) => (await import("./dashboard.js")).benchDashboard(progress),

@@ -31,6 +31,7 @@ const ADDED = [
   "client-cert revoke",
   ...["add", "check", "remove", "up", "upgrade"].map((verb) => `cluster ${verb}`),
   ...["ls", "rm", "use"].map((verb) => `context ${verb}`),
+  ...["ls", "push", "rm"].map((verb) => `image ${verb}`),
   "system dial-stdio",
   "network trace",
   "network update",

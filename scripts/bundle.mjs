@@ -84,7 +84,8 @@ const bundle = await rolldown({
   plugins: [
     {
       name: "omit",
-      resolveId: (id) => (OMITTED.includes(id) ? `\0${id}` : undefined),
+      resolveId: (id, importer) =>
+        OMITTED.includes(id) && importer?.includes("node_modules") ? `\0${id}` : undefined,
       load: (id) => (OMITTED.includes(id.slice(1)) ? "module.exports = {};" : undefined),
     },
     {

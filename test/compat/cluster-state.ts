@@ -45,6 +45,7 @@ const LISTS = {
   secrets: "/secrets",
   configs: "/configs",
   registries: "/skep/v1/registries",
+  images: "/skep/v1/images",
   clientCertificates: "/skep/v1/client-certs",
   audit: "/skep/v1/audit",
 };

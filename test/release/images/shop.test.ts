@@ -63,7 +63,7 @@ describeIf("the shop", archivesObstacle(), () => {
         await eventuallyPasses(async () => {
           expect((await running()).match(/^host4 Running/gm)).toHaveLength(3);
           const url = `http://${lab.host("host4").address}:3000/orders?item=honey`;
-          const { answers } = await cluster.answersTo("host4", { url, method: "POST", count: 1 });
+          const { answers } = await cluster.answersTo("host2", { url, method: "POST", count: 1 });
           expect(Object.keys(answers)).toEqual([expect.stringMatching(/^201 /)]);
         });
       },

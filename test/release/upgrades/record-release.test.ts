@@ -13,6 +13,7 @@ import {
   recordSecrets,
   recordUnseenKey,
 } from "../../compat/record/encrypted-manager.js";
+import { recordImages } from "../../compat/record/images.js";
 import { recordSingleManager } from "../../compat/record/single-manager.js";
 import { recordThreeManagers } from "../../compat/record/three-managers.js";
 import {
@@ -40,6 +41,7 @@ describe("recording", { timeout: patienceMs(600_000) }, () => {
     ["secrets", recordSecrets],
     ["locked", recordAutolock],
     ["unseen-key", recordUnseenKey],
+    ["images", recordImages],
   ])("%s", async (_part, record) => {
     const folder = temporaryFolder();
     await record(folder);

@@ -1,0 +1,63 @@
+import { expect, test } from "vitest";
+
+import type { NodeId } from "../../../shared/model/ids.js";
+import type { Node } from "../../../shared/model/node.js";
+import type { StoredImage } from "../../../shared/model/stored-image.js";
+import type { StoreView } from "../../store/core/view.js";
+import { checkCopiesRemain, expiredImages, GRACE_MS, mayRead } from "./image-use.js";
+
+function imageOf(id: string, changes: Partial<StoredImage> = {}): StoredImage {
+  const times = { version: 1, createdAtMs: 0, updatedAtMs: 0 };
+  const blobs = [{ digest: `layer-of-${id}`, size: 1 }];
+  return { id, ...times, names: [], blobs, platforms: [], holders: [], ...changes };
+}
+
+/** The service `web` has had the image `old`, has `new` now, and has a task on the node `w`. */
+function viewOf(images: readonly StoredImage[], nodes: readonly Node[] = []): StoreView {
+  const revisions = ["old", "new"].map((id) => ({
+    template: { ContainerSpec: { Image: `skep.internal/web:1@${id}` } },
+  }));
+  return {
+    images: () => images,
+    image: (digest: string) => images.find(({ id }) => id === digest),
+    node: (nodeId: string) => nodes.find(({ id }) => id === nodeId),
+    servicesWithTasks: () => ["web"],
+    service: () => undefined,
+    revisions: () => revisions,
+    tasksOfNode: (nodeId: string) => (nodeId === "w" ? [{ serviceId: "web" }] : []),
+  } as unknown as StoreView;
+}
+
+test("an image expires an hour after its last change, unless it has a name or a revision", () => {
+  const view = viewOf([
+    ...["old", "new", "unused"].map((id) => imageOf(id)),
+    imageOf("named", { names: ["a:1"] }),
+    imageOf("recent", { updatedAtMs: 1 }),
+  ]);
+  expect(expiredImages(view, GRACE_MS).map(({ id }) => id)).toEqual(["unused"]);
+});
+
+test.each([
+  ["w", "new", true],
+  ["w", "old", true],
+  ["w", "other", false],
+  ["idle", "new", false],
+])("the worker %s may read the image %s: %s", (node, id, isAllowed) => {
+  const view = viewOf(["old", "new", "other"].map((one) => imageOf(one)));
+  expect(mayRead(view, node as NodeId, `layer-of-${id}`)).toBe(isAllowed);
+});
+
+test("a manager with the only copy is demoted only if it is down", () => {
+  const nodeOf = (id: string, Role: string, state = "ready"): Node =>
+    ({ id, spec: { Role }, manager: {}, status: { state } }) as unknown as Node;
+  const check = (first: Node, second: Node, holders: string[]) => () =>
+    checkCopiesRemain(
+      viewOf([imageOf("i", { holders: holders as NodeId[] })], [first, second]),
+      first,
+    );
+  const [a, b] = [nodeOf("a", "manager"), nodeOf("b", "manager")];
+  expect(check(a, b, ["a"])).toThrow("has the only copy of the image i");
+  expect(check(a, nodeOf("b", "worker"), ["a", "b"])).toThrow("the only copy");
+  expect(check(a, b, ["a", "b"])).not.toThrow();
+  expect(check(nodeOf("a", "manager", "down"), b, ["a"])).not.toThrow();
+});
