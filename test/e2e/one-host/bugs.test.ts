@@ -1,6 +1,7 @@
 // Bugs injected into skepd: how it reports them, and that end-to-end tests notice.
 import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { brotliDecompressSync } from "node:zlib";
 
 import { expect, test } from "vitest";
 
@@ -16,12 +17,15 @@ async function programsWithBug(): Promise<string> {
   cpSync(BUNDLE, dist, { recursive: true });
   const call = /await this\.#[\w$]+\.reconcile\([\w$]+,[\w$]+\)/;
   const bug = 'globalThis.failed||(globalThis.failed=true,require("node:assert").fail("injected"))';
-  const chunks = readdirSync(join(dist, "chunks")).filter((name) => name.endsWith(".js"));
-  const [path = ""] = chunks
+  const codeAt = (path: string): string =>
+    String(path.endsWith(".br") ? brotliDecompressSync(readFileSync(path)) : readFileSync(path));
+  const [path = ""] = readdirSync(join(dist, "chunks"))
+    .filter((name) => /\.js(\.br)?$/.test(name))
     .map((name) => join(dist, "chunks", name))
-    .filter((chunk) => readFileSync(chunk, "utf8").includes("reconcile failed; retrying"));
-  expect(readFileSync(path, "utf8").match(new RegExp(call, "g"))).toHaveLength(1);
-  writeFileSync(path, readFileSync(path, "utf8").replace(call, `${bug},$&`));
+    .filter((chunk) => codeAt(chunk).includes("reconcile failed; retrying"));
+  expect(codeAt(path).match(new RegExp(call, "g"))).toHaveLength(1);
+  // The loader prefers a file that is not compressed.
+  writeFileSync(path.replace(/\.br$/, ""), codeAt(path).replace(call, `${bug},$&`));
   return dist;
 }
 
