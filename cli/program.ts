@@ -29,7 +29,7 @@ const GLOBAL_FLAGS = {
     'Cluster to use, as in "skep context ls" (default $SKEP_CONTEXT, or the current one)',
   ),
   host: text(
-    "Address of skepd: unix:///path, tcp://host:port or ssh://user@host (default $SKEP_HOST, $DOCKER_HOST, the context, or unix:///run/skep/skep.sock)",
+    "Address of skepd: unix:///path, tcp://host:port or ssh://user@host, instead of a context (default $SKEP_HOST, $DOCKER_HOST, or unix:///run/skep/skep.sock)",
     { short: "H" },
   ),
   version: toggle("Print version information and quit", { short: "v" }),
