@@ -120,7 +120,13 @@ export class Worker {
     this.firstSession = new Promise((resolve) => (this.#onFirstSession = resolve));
     const network = createNetwork({ ...options, capability, nodeId });
     this.#network = network;
-    this.#listening = network && new ListeningPorts(clock, () => this.#agent.hostChanged());
+    this.#listening =
+      network &&
+      new ListeningPorts(
+        clock,
+        () => this.#agent.hostChanged(),
+        () => network.desired?.ports ?? [],
+      );
     const host = createEngine(kind, {
       identity: { clusterId, nodeId, hostname },
       engineSocket,

@@ -336,7 +336,8 @@ export class HostNetwork implements NetworkPlane {
     // Names last: a name must resolve only to addresses that work.
     const [programmed] = await applying;
     this.#tasks.setProgrammed(programmed);
-    await this.#options.dnsServer.apply(dnsState(node, this.#tasks.dnsClients(), names));
+    const state = dnsState(node, this.#tasks.dnsClients(), names);
+    await this.#options.dnsServer.apply({ ...state, ipv6Ports: this.#ingress.ipv6Ports(node) });
   }
 
   /** Repairs what changed while the daemon was not running. */

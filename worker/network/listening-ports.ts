@@ -5,6 +5,7 @@
 import { readFile } from "node:fs/promises";
 
 import { pause } from "../../shared/async/signals.js";
+import type { IngressPort } from "../../shared/model/node-networks.js";
 import { portKey } from "../../shared/model/port-key.js";
 import type { Clock } from "../../shared/ports/clock.js";
 
@@ -21,9 +22,13 @@ export class ListeningPorts {
   current: readonly string[] = [];
   readonly #clock: Clock;
   readonly #onChange: () => void;
+  readonly #published: () => readonly IngressPort[];
   #seen: ReadonlySet<string> = new Set();
+  #lastPublished: readonly IngressPort[] = [];
 
-  constructor(clock: Clock, onChange: () => void) {
+  /** @param published the ports of the routing mesh, on which Skep's own proxy listens for IPv6 */
+  constructor(clock: Clock, onChange: () => void, published: () => readonly IngressPort[]) {
+    this.#published = published;
     this.#clock = clock;
     this.#onChange = onChange;
   }
@@ -36,7 +41,12 @@ export class ListeningPorts {
   }
 
   async read(): Promise<void> {
-    const found = (await Promise.all([portsOf("tcp"), portsOf("udp")])).flat();
+    const all = (await Promise.all([portsOf("tcp"), portsOf("udp")])).flat();
+    // The proxy closes a port a moment after it was removed.
+    const published = [...this.#lastPublished, ...this.#published()];
+    this.#lastPublished = this.#published();
+    const proxied = new Set(published.map((one) => portKey(one.publishedPort, one.protocol)));
+    const found = all.filter(({ isIpv6, key }) => !isIpv6 || !proxied.has(key));
     const lasting = found
       .toSorted((a, b) => a.port - b.port)
       .filter(
@@ -50,13 +60,17 @@ export class ListeningPorts {
   }
 }
 
-async function portsOf(protocol: "tcp" | "udp"): Promise<{ key: string; port: number }[]> {
+async function portsOf(
+  protocol: "tcp" | "udp",
+): Promise<{ key: string; port: number; isIpv6: boolean }[]> {
   // A kernel without IPv6 has no second table.
   const read = (name: string): Promise<string> =>
     readFile(`/proc/net/${name}`, "latin1").catch(() => "");
   const tables = await Promise.all([read(protocol), read(`${protocol}6`)]);
-  return [...tables.join("").matchAll(SOCKETS[protocol])].map(([, hex = ""]) => {
-    const port = Number.parseInt(hex, 16);
-    return { key: portKey(port, protocol), port };
-  });
+  return tables.flatMap((table, index) =>
+    [...table.matchAll(SOCKETS[protocol])].map(([, hex = ""]) => {
+      const port = Number.parseInt(hex, 16);
+      return { key: portKey(port, protocol), port, isIpv6: index === 1 };
+    }),
+  );
 }

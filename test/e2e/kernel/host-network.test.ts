@@ -189,8 +189,11 @@ describeWithLab("the network of a host", () => {
         expectLatency(performance.now() - damagedMs, REPAIR_LIMIT_MS, damage);
       }
     }
-    // Without the daemon, the kernel's state and the DNS server remain.
+    // Without the daemon, the kernel's state and the DNS server remain, with its IPv6 proxy.
     await holds();
+    expect(await answersTo(host1.name, { host: "::1", port: 8080 })).toEqual({
+      [`b ${gateway}`]: 1,
+    });
     runInside(host1.name, [
       "sh",
       "-c",

@@ -1,10 +1,10 @@
 /**
- * The DNS server's process. It outlives `skepd` and the engine, serves the last state written to
- * its state file, and exits when that file is deleted.
+ * The process of the DNS server and the IPv6 proxy. It outlives `skepd` and the engine, serves the
+ * last state written to its state file, and exits when that file is deleted.
  *
  * Usage: `dns-main STATE-FILE [PREDECESSOR]`. The file's folder is watched; the file is replaced
- * atomically. The predecessor, a `ProcessIdentity` as JSON, is ended once this process serves
- * everywhere.
+ * atomically. The predecessor, a `ProcessIdentity` as JSON, gets `HAND_OVER` once this process
+ * answers DNS queries everywhere.
  */
 import { readFileSync, statSync, watch } from "node:fs";
 import { dirname, join } from "node:path";
@@ -12,7 +12,9 @@ import { fileURLToPath } from "node:url";
 
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { type ProcessIdentity, signalGroup } from "../../processes/process-identity.js";
-import { GATEWAY_PORT, parseDnsState, PROCESS_FILE } from "./core/dns-state.js";
+import { PROXY_TARGET } from "../ipv6/core/proxied-ports.js";
+import { Ipv6Proxy, proxyLimits } from "../ipv6/ipv6-proxy.js";
+import { type DnsState, GATEWAY_PORT, parseDnsState, PROCESS_FILE } from "./core/dns-state.js";
 import { DnsServer } from "./dns-server.js";
 import { STATISTICS_SOCKET } from "./dns-statistics.js";
 import { TaskSockets } from "./task-sockets.js";
@@ -25,6 +27,11 @@ const DNS_PORT = 53;
 const NEVER_ABORTED = new AbortController().signal;
 const HOST_RESOLVERS = "/etc/resolv.conf";
 const OPEN_SOCKETS = fileURLToPath(new URL("open-sockets-main.js", import.meta.url));
+/**
+ * The process releases its ports, and exits after the last connection of its proxy. One of an
+ * earlier release has no handler, and exits at once.
+ */
+const HAND_OVER = "SIGUSR2";
 
 async function serve(path: string, predecessor: ProcessIdentity | undefined): Promise<never> {
   const server = new DnsServer({
@@ -35,29 +42,51 @@ async function serve(path: string, predecessor: ProcessIdentity | undefined): Pr
   });
   const command = [process.execPath, OPEN_SOCKETS] as const;
   const taskSockets = new TaskSockets({ server, command, clock: systemClock });
+  const proxy = createProxy();
+  let replaced = predecessor;
+  let isDraining = false;
+  let state: DnsState | undefined;
   let last: string | undefined;
   const reload = (): void => {
     const version = versionOf(path);
-    if (version === undefined) process.exit(0);
-    if (version === last) return;
-    const state = parseDnsState(readFileSync(path, "utf8"));
+    if (version === undefined || (isDraining && !proxy.hasConnections)) process.exit(0);
+    if (version === last || isDraining) return;
+    state = parseDnsState(readFileSync(path, "utf8"));
     server.update(state);
     // Queries of a new task that were redirected to this process would be lost when it ends.
     if (!hasSuccessor(dirname(path))) taskSockets.update(state.clients);
+    if (replaced === undefined) proxy.update(state.ipv6Ports ?? []);
     last = version;
   };
+  process.on(HAND_OVER, () => {
+    isDraining = true;
+    proxy.update([]);
+    server.close();
+    taskSockets.update([]);
+    reload();
+  });
   const folder = watchFolder(dirname(path), reload);
   reload();
   server.statistics.serve(join(dirname(path), STATISTICS_SOCKET));
-  let replaced = predecessor;
   for (;;) {
     const isQuiet = folder.isWatched && replaced === undefined;
     await systemClock.sleep(isQuiet ? WATCHED_POLL_PERIOD_MS : POLL_PERIOD_MS, NEVER_ABORTED);
     reload();
     if (replaced === undefined || !taskSockets.isSettled) continue;
-    await signalGroup(replaced, "SIGTERM");
+    await signalGroup(replaced, HAND_OVER);
     replaced = undefined;
+    proxy.update(state?.ipv6Ports ?? []);
   }
+}
+
+/** Each problem is logged once, because the log is not rotated. */
+function createProxy(): Ipv6Proxy {
+  const reported = new Set<string>();
+  const report = (problem: string): void => {
+    if (!reported.has(problem)) console.error(`${new Date().toISOString()} IPv6: ${problem}`);
+    reported.add(problem);
+  };
+  return new Ipv6Proxy({ ...proxyLimits(), target: PROXY_TARGET, clock: systemClock, report });
 }
 
 function watchFolder(folder: string, onChange: () => void): { readonly isWatched: boolean } {

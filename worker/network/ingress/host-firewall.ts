@@ -4,7 +4,7 @@ import { type Kernel, refusedError } from "../kernel/kernel.js";
 import type { Repairs } from "../kernel/nft-table-reconciler.js";
 import { FIREWALL_TABLES, firewallChanges } from "./core/host-firewall.js";
 
-/** IPv6 has no published ports, so only traffic within networks is concerned. */
+/** Published ports are not forwarded on IPv6, so only traffic within networks is concerned. */
 const PROGRAMS = [
   { program: "iptables", tables: FIREWALL_TABLES },
   { program: "ip6tables", tables: ["filter"] },

@@ -5,12 +5,19 @@
  */
 import type { NodeId } from "../../../shared/model/ids.js";
 import { hasIpv6, isIpv6, type NodeNetworks } from "../../../shared/model/node-networks.js";
+import { type ProxiedPort, proxiedPorts } from "../ipv6/core/proxied-ports.js";
 import { bridgeName } from "../kernel/core/link-names.js";
 import type { NftTable } from "../kernel/core/nft-table.js";
 import type { Kernel } from "../kernel/kernel.js";
 import { NftRuleset } from "../kernel/nft-ruleset.js";
 import { NftTableReconciler, type Repairs } from "../kernel/nft-table-reconciler.js";
-import { HOST_TABLE, hostTable, hostTable6, removedPortBackends } from "./core/ingress-rules.js";
+import {
+  HOST_TABLE,
+  hostTable,
+  hostTable6,
+  removedPortBackends,
+  servedPorts,
+} from "./core/ingress-rules.js";
 import { repairFirewall } from "./host-firewall.js";
 
 export class IngressReconciler {
@@ -45,6 +52,11 @@ export class IngressReconciler {
     const families = desired.map(({ family }) => family);
     if (this.#families.includes("ip6") && !families.includes("ip6")) await this.#remove("ip6");
     this.#families = families;
+  }
+
+  /** The ports that the IPv6 proxy may open once `node` is applied. */
+  ipv6Ports(node: NodeNetworks): ProxiedPort[] {
+    return servedPorts(node, this.#nodeId, this.#ownPorts).flatMap(proxiedPorts);
   }
 
   /**

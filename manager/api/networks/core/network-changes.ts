@@ -171,7 +171,7 @@ function checkFamilies(
   }
   if (forIngress === true)
     throw new UnimplementedError(
-      "published ports support IPv4 only: the ingress network cannot have IPv6",
+      "the ingress network cannot have IPv6: published ports answer on IPv6 without it",
     );
   if (ipv6.length > 1 || subnets.length > 2)
     throw new InvalidArgumentError(

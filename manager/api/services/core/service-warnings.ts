@@ -4,7 +4,6 @@ import { addedPorts } from "../../../../shared/model/added-ports.js";
 import { boundPorts } from "../../../../shared/model/bound-ports.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
-import { isIpv6 } from "../../../../shared/model/node-networks.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { hasSpreadEffect } from "../../../../shared/model/spread-label.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -63,9 +62,6 @@ function portWarnings(view: StoreView, { frame }: Service): string[] {
   const earlier = isBound
     ? view.nodes().filter(({ description }) => description && !description.Ports)
     : [];
-  const silent = ports.filter(
-    (port) => port.PublishMode !== "host" && bound(port)?.every(isIpv6) === true,
-  );
   return [
     ...[...taken].map((port) => `port ${port} is not published, because skepd uses it.`),
     ...(earlier.length === 0
@@ -73,8 +69,5 @@ function portWarnings(view: StoreView, { frame }: Service): string[] {
       : [
           `its ports answer on every address of ${earlier.map(nodeHostname).join(", ")}, until Skep is upgraded there, and tasks with mode=host are replaced.`,
         ]),
-    ...(silent.length === 0
-      ? []
-      : ["a port that is bound to IPv6 addresses alone answers only with mode=host."]),
   ];
 }

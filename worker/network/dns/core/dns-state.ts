@@ -11,6 +11,7 @@ import type {
   OverlayNetwork,
 } from "../../../../shared/model/node-networks.js";
 import { type Attachment, attachmentsByTask, subnetsOf } from "../../core/task-attachments.js";
+import type { ProxiedPort } from "../../ipv6/core/proxied-ports.js";
 
 /**
  * Port on the gateway addresses. Queries to port 53 are redirected to it, because other programs use
@@ -29,6 +30,8 @@ export interface DnsState {
   readonly listen: readonly string[];
   readonly networks: readonly NetworkNames[];
   readonly clients: readonly DnsClient[];
+  /** For the IPv6 proxy, which runs in the same process. Absent before release 0.3.0. */
+  readonly ipv6Ports?: readonly ProxiedPort[];
 }
 
 export interface NetworkNames {

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import type { IngressPort } from "../../../../shared/model/node-networks.js";
 import { HOSTS, nodeNetworksFor, type TestNetwork } from "../../../../test/network/two-hosts.js";
+import { PROXY_TARGET } from "../../ipv6/core/proxied-ports.js";
 import { hostTable, hostTable6, removedPortBackends } from "./ingress-rules.js";
 
 const [HOST1, HOST2] = HOSTS;
@@ -137,9 +138,15 @@ test("a port of skepd is not redirected, although a stored service publishes it"
   expect([...(sets.get("ports")?.elements.values() ?? [])]).toEqual(["goto tcp_80"]);
 });
 
-test("a port that is bound to addresses answers on those of IPv4 alone", () => {
-  const port = portOf({ backends: [ON_2], hostAddresses: ["127.0.0.1", "::1"] });
-  expect(rulesOf(HOST1.nodeId, port)).toEqual([
-    "ip daddr 127.0.0.1 meta l4proto tcp dnat to 10.240.0.6 : 8080",
-  ]);
+test.each([
+  [["127.0.0.1"], ["ip daddr 127.0.0.1 "]],
+  [
+    ["127.0.0.1", "::1"],
+    ["ip daddr 127.0.0.1 ", `ip daddr ${PROXY_TARGET} `],
+  ],
+  [["0.0.0.0"], [""]],
+])("a port that is bound to %j has rules for %j", (hostAddresses, matches) => {
+  expect(rulesOf(HOST1.nodeId, portOf({ backends: [ON_2], hostAddresses }))).toEqual(
+    matches.map((match) => `${match}meta l4proto tcp dnat to 10.240.0.6 : 8080`),
+  );
 });

@@ -18,6 +18,7 @@ import {
 import { portKey } from "../../../../shared/model/port-key.js";
 import { PORT_PROTOCOLS, type PortProtocol } from "../../../../shared/model/task.js";
 import { GATEWAY_PORT } from "../../dns/core/dns-state.js";
+import { PROXY_TARGET, proxiedPorts } from "../../ipv6/core/proxied-ports.js";
 import { bridgeName } from "../../kernel/core/link-names.js";
 import type { NftChain, NftSet, NftTable } from "../../kernel/core/nft-table.js";
 
@@ -54,12 +55,7 @@ export function hostTable(
   nodeId: NodeId,
   ownPorts: readonly string[] = [],
 ): NftTable {
-  const reserved = new Set([...ownPorts, portKey(node.underlay.port, "udp")]);
-  // A port without backends gets no rule, so that the host itself refuses connections.
-  const ports = node.ports
-    .filter(({ protocol, publishedPort }) => !reserved.has(portKey(publishedPort, protocol)))
-    .map((port) => servedPort(port, nodeId))
-    .filter((port) => port.addresses.length > 0);
+  const ports = servedPorts(node, nodeId, ownPorts);
   const ingress = node.networks.filter(({ kind }) => kind === "ingress");
   return {
     family: "ip",
@@ -81,7 +77,7 @@ export function hostTable(
       ...ports.map((port) => [chainOf(port), { hook: "", rules: portRules(port) }] as const),
       ["published", { hook: "", rules: DNAT_PUBLISHED }],
       ["prerouting", { hook: `type nat hook prerouting ${DNAT_HOOKS}`, rules: ["jump published"] }],
-      ["output", { hook: `type nat hook output ${DNAT_HOOKS}`, rules: ["jump published"] }],
+      ["output", { hook: `type nat hook output ${DNAT_HOOKS}`, rules: OUTPUT }],
       [
         "postrouting",
         {
@@ -115,6 +111,9 @@ const DNAT_PUBLISHED = [
   dnsRedirect("ip"),
   "fib daddr type local meta l4proto . th dport vmap @ports",
 ];
+
+/** The IPv6 proxy reaches tasks only, and never a program of the host on the same port. */
+const OUTPUT = ["jump published", `ip daddr ${PROXY_TARGET} reject`];
 
 /**
  * Masquerades what comes from outside the ingress network through DNAT: the host's own requests and
@@ -178,7 +177,7 @@ function vxlanMatch({ port }: Underlay, networks: readonly OverlayNetwork[]): st
   return `udp dport ${port} @th,96,24 { ${vnis.join(", ")} }`;
 }
 
-/** IPv6 has network isolation only, no published ports. */
+/** IPv6 has network isolation only: a proxy answers on the published ports. */
 export function hostTable6(node: NodeNetworks): NftTable {
   const { networks } = node;
   return {
@@ -239,6 +238,19 @@ interface ServedPort extends Omit<IngressPort, "backends" | "spread"> {
   readonly client: "kept" | "masqueraded";
 }
 
+/** A port without backends is left out, so that the host itself refuses connections. */
+export function servedPorts(
+  node: NodeNetworks,
+  nodeId: NodeId,
+  ownPorts: readonly string[],
+): ServedPort[] {
+  const reserved = new Set([...ownPorts, portKey(node.underlay.port, "udp")]);
+  return node.ports
+    .filter(({ protocol, publishedPort }) => !reserved.has(portKey(publishedPort, protocol)))
+    .map((port) => servedPort(port, nodeId))
+    .filter((port) => port.addresses.length > 0);
+}
+
 function servedPort(port: IngressPort, nodeId: NodeId): ServedPort {
   const usable = port.backends.filter(({ address }) => !isIpv6(address));
   const own = usable.filter((backend) => backend.nodeId === nodeId);
@@ -247,15 +259,18 @@ function servedPort(port: IngressPort, nodeId: NodeId): ServedPort {
   return { ...port, addresses, client: isKept ? "kept" : "masqueraded" };
 }
 
-function portRules({ protocol, targetPort, addresses, hostAddresses }: ServedPort): string[] {
+function portRules(port: ServedPort): string[] {
+  const { protocol, targetPort, addresses, hostAddresses } = port;
   const choices = addresses.map((address, i) => `${i} : ${address}`).join(", ");
   const target =
     addresses.length === 1
       ? addresses.join()
       : `numgen inc mod ${addresses.length} map { ${choices} }`;
   const dnat = `meta l4proto ${protocol} dnat to ${target} : ${targetPort}`;
-  if (hostAddresses === undefined) return [dnat];
-  return hostAddresses.filter((host) => !isIpv6(host)).map((host) => `ip daddr ${host} ${dnat}`);
+  if (hostAddresses === undefined || hostAddresses.includes("0.0.0.0")) return [dnat];
+  const hosts = hostAddresses.filter((host) => !isIpv6(host));
+  if (proxiedPorts(port).length > 0) hosts.push(PROXY_TARGET);
+  return hosts.map((host) => `ip daddr ${host} ${dnat}`);
 }
 
 function verdicts(ports: readonly ServedPort[]): Map<string, string> {

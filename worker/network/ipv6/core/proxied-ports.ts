@@ -1,0 +1,53 @@
+/** Which published ports answer on IPv6, and on which addresses the proxy listens for them. */
+import { canonicalAddress } from "../../../../shared/model/ip-address.js";
+import { type IngressPort, isIpv6 } from "../../../../shared/model/node-networks.js";
+
+/**
+ * The proxy connects to the published port on this address. It is not 127.0.0.1, where a port that
+ * has just lost its last task could lead to a program that is meant for the host alone.
+ */
+export const PROXY_TARGET = "127.0.6.4";
+
+const EVERY_ADDRESS = "::";
+
+export interface ProxiedPort {
+  readonly protocol: "tcp" | "udp";
+  readonly port: number;
+  /** `::` stands for every IPv6 address of the host. */
+  readonly address: string;
+}
+
+/** An IPv6 address of this host. */
+export interface HostAddress {
+  readonly address: string;
+  readonly isLinkLocal: boolean;
+}
+
+/** Node.js has no sockets for SCTP. */
+export function proxiedPorts({
+  hostAddresses,
+  protocol,
+  publishedPort: port,
+}: Pick<IngressPort, "hostAddresses" | "protocol" | "publishedPort">): ProxiedPort[] {
+  if (protocol === "sctp") return [];
+  const bound = hostAddresses?.filter(isIpv6).map(canonicalAddress) ?? [EVERY_ADDRESS];
+  const addresses = bound.includes(EVERY_ADDRESS) ? [EVERY_ADDRESS] : bound;
+  return addresses.map((address) => ({ protocol, port, address }));
+}
+
+/**
+ * The sockets that a host needs; none if it has no IPv6. UDP has a socket for each address, because
+ * a socket on `::` may answer from another address than the client asked. Link-local addresses get
+ * none, because the device of each container has one.
+ */
+export function listenersFor(
+  ports: readonly ProxiedPort[],
+  host: readonly HostAddress[],
+): ProxiedPort[] {
+  if (host.length === 0) return [];
+  const own = host.filter(({ isLinkLocal }) => !isLinkLocal).map(({ address }) => address);
+  return ports.flatMap((port) => {
+    if (port.address !== EVERY_ADDRESS) return own.includes(port.address) ? [port] : [];
+    return port.protocol === "tcp" ? [port] : own.map((address) => ({ ...port, address }));
+  });
+}
