@@ -8,6 +8,7 @@ import { pause } from "../../shared/async/signals.js";
 import type { IngressPort } from "../../shared/model/node-networks.js";
 import { portKey } from "../../shared/model/port-key.js";
 import type { Clock } from "../../shared/ports/clock.js";
+import { proxiedPorts } from "./ipv6/core/proxied-ports.js";
 
 const PERIOD_MS = 10_000;
 /** Keeps the node's description small. The lowest ports are those that matter. */
@@ -45,7 +46,9 @@ export class ListeningPorts {
     // The proxy closes a port a moment after it was removed.
     const published = [...this.#lastPublished, ...this.#published()];
     this.#lastPublished = this.#published();
-    const proxied = new Set(published.map((one) => portKey(one.publishedPort, one.protocol)));
+    const proxied = new Set(
+      published.flatMap(proxiedPorts).map((one) => portKey(one.port, one.protocol)),
+    );
     const found = all.filter(({ isIpv6, key }) => !isIpv6 || !proxied.has(key));
     const lasting = found
       .toSorted((a, b) => a.port - b.port)

@@ -96,9 +96,11 @@ describeWithLab("published ports on IPv6", () => {
       sh("host1", `${process.execPath} -e '${SERVER}' mine ${address} ${port} >/dev/null 2>&1 &`);
     await start("::", 8085);
     await start("0.0.0.0", 8086);
+    await start("::", 8088);
     await expectAnswer("mine", "host2", "fd77::1", 8085);
     await expectAnswer("mine", "host2", "192.168.77.1", 8086);
-    await serve("late", "--publish=8085:80", "--publish=8086:80");
+    const label = "--label=skep.publish.address=127.0.0.1:8088";
+    await serve("late", label, ...[8085, 8086, 8088].map((port) => `--publish=${port}:80`));
     await expectAnswer("late", "host2", "192.168.77.1", 8085);
     await expectAnswer("late", "host2", "fd77::1", 8086);
     expect(await ask("host2", "fd77::1", 8085)).toBe("mine");
@@ -107,11 +109,12 @@ describeWithLab("published ports on IPv6", () => {
         "[::]:8085/tcp: EADDRINUSE",
       ),
     );
+    // Ports of the proxy are not reported as those of a program, which operators cannot publish.
     await eventuallyPasses(async () => {
       const { Listening } = (await cluster.get<Node>("/nodes/host1")).Description.Ports ?? {};
       expect(Listening?.filter((port) => /^808\d.tcp/.test(port))).toEqual([
-        "8085/tcp",
         "8086/tcp",
+        "8088/tcp",
       ]);
     });
     // The moment in which a port has lost its rule, and the proxy still listens.

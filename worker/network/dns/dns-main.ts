@@ -83,8 +83,9 @@ async function serve(path: string, predecessor: ProcessIdentity | undefined): Pr
 function createProxy(): Ipv6Proxy {
   const reported = new Set<string>();
   const report = (problem: string): void => {
-    if (!reported.has(problem)) console.error(`${new Date().toISOString()} IPv6: ${problem}`);
+    if (reported.has(problem)) return;
     reported.add(problem);
+    console.error(`${new Date(systemClock.wallMs()).toISOString()} IPv6: ${problem}`);
   };
   return new Ipv6Proxy({ ...proxyLimits(), target: PROXY_TARGET, clock: systemClock, report });
 }

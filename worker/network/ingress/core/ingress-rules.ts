@@ -18,7 +18,7 @@ import {
 import { portKey } from "../../../../shared/model/port-key.js";
 import { PORT_PROTOCOLS, type PortProtocol } from "../../../../shared/model/task.js";
 import { GATEWAY_PORT } from "../../dns/core/dns-state.js";
-import { PROXY_TARGET, proxiedPorts } from "../../ipv6/core/proxied-ports.js";
+import { proxiedPorts, PROXY_TARGET } from "../../ipv6/core/proxied-ports.js";
 import { bridgeName } from "../../kernel/core/link-names.js";
 import type { NftChain, NftSet, NftTable } from "../../kernel/core/nft-table.js";
 
