@@ -11,7 +11,7 @@ import { SecretsPage } from "./pages/secrets-page.js";
 import { ServicePage } from "./pages/service-page.js";
 import { TaskPage } from "./pages/task-page.js";
 import { Header } from "./parts/header.js";
-import { ServiceList } from "./parts/object-lists.js";
+import { ServiceList } from "./parts/service-list.js";
 import { Problem } from "./parts/status.js";
 import type { Cluster } from "./state/cluster.js";
 import { useRoute } from "./state/route.js";
@@ -56,6 +56,16 @@ function pageFor(
         );
       const service = cluster.services.find(name);
       return service && <ServicePage cluster={cluster} service={service} tab={tab} />;
+    }
+    case "stacks": {
+      const services = cluster.services.sorted.filter(({ Stack }) => Stack === name);
+      if (name === "" || services.length === 0) return undefined;
+      return (
+        <>
+          <h1>{name}</h1>
+          <ServiceList services={services} />
+        </>
+      );
     }
     case "nodes": {
       const node = cluster.nodes.find(name);

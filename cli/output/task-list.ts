@@ -3,6 +3,7 @@
  * below.
  */
 import type { Task } from "../../shared/docker-api/task.js";
+import { hostPorts } from "../../shared/model/port-ranges.js";
 import type { OutputStream } from "../context.js";
 import { filter } from "../flags/filter.js";
 import { type FlagSet, type FlagValues, text } from "../flags/flag.js";
@@ -17,7 +18,6 @@ import {
 } from "./human.js";
 import { printList } from "./list-format.js";
 import type { NameResolver } from "./name-resolver.js";
-import { hostPorts } from "./ports.js";
 import type { ListView } from "./table.js";
 
 const ERROR_WIDTH = 30;

@@ -7,6 +7,7 @@ import type { VNode } from "preact";
 import type { ServiceSummary } from "../../shared/docker-api/overview.js";
 import type { ServicePlan } from "../../shared/docker-api/plan-and-explain.js";
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import { COMMIT_LABEL } from "../../shared/model/commit-label.js";
 import { get, post } from "../api/requests.js";
 import { Plan } from "../parts/plan.js";
 import { Action, type Step } from "./action.js";
@@ -60,7 +61,7 @@ function scale(service: Service): Step {
 
 function update(service: Service): Step {
   const { TaskTemplate: template } = service.Spec;
-  const { Env = [], Image = "" } = template?.ContainerSpec ?? {};
+  const { Env = [], Image = "", Labels = {} } = template?.ContainerSpec ?? {};
   // Values of several lines cannot be edited line by line, and stay as they are.
   const multiline = Env.filter((variable) => /[\r\n]/.test(variable));
   const shown = Env.filter((variable) => !multiline.includes(variable)).join("\n");
@@ -80,10 +81,14 @@ function update(service: Service): Step {
     submit: (field) => {
       const lines = field("environment").split(/\r?\n/).filter(Boolean);
       const environment = lines.join("\n") === shown ? {} : { Env: [...lines, ...multiline] };
+      const image = editedImage(Image, field("image").trim());
+      // Another image was not built from this commit.
+      const { [COMMIT_LABEL]: commit, ...others } = Labels;
       const ContainerSpec = {
         ...template?.ContainerSpec,
         ...environment,
-        Image: editedImage(Image, field("image").trim()),
+        ...(commit !== undefined && image !== Image && { Labels: others }),
+        Image: image,
       };
       return planUpdate(service, { TaskTemplate: { ...template, ContainerSpec } });
     },

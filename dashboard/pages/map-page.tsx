@@ -3,7 +3,8 @@ import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 
 import type { NodeSummary, TaskSummary } from "../../shared/docker-api/overview.js";
-import { nodeLink, ServiceList } from "../parts/object-lists.js";
+import { nodeLink } from "../parts/object-lists.js";
+import { ServiceList } from "../parts/service-list.js";
 import { Status } from "../parts/status.js";
 import { UsagePlots } from "../parts/usage-plots.js";
 import type { ClusterProps } from "../state/cluster.js";

@@ -4,9 +4,10 @@ import type { VNode } from "preact";
 import { differences } from "../../shared/differences.js";
 import type { ServiceSummary } from "../../shared/docker-api/overview.js";
 import type { ServiceRevision } from "../../shared/docker-api/service-history.js";
+import { COMMIT_LABEL } from "../../shared/model/commit-label.js";
 import { RollBack } from "../actions/service-actions.js";
 import { usePolled } from "../api/use-api.js";
-import { formatTime } from "../parts/format.js";
+import { formatTime, shortCommit } from "../parts/format.js";
 import { Problem, Status } from "../parts/status.js";
 import type { ClusterProps } from "../state/cluster.js";
 
@@ -26,6 +27,7 @@ export function Revisions({
         <section class="card" key={revision.Revision}>
           <div class="row">
             <h2>Revision {revision.Revision}</h2>
+            {commitOf(revision)}
             {revision.Current && <Status tone="good" text="current" />}
             {!revision.Current && cluster.permits("operator") && (
               <RollBack service={service} revision={revision.Revision} />
@@ -40,6 +42,11 @@ export function Revisions({
       ))}
     </>
   );
+}
+
+function commitOf({ TaskTemplate }: ServiceRevision): VNode | undefined {
+  const commit = TaskTemplate.ContainerSpec?.Labels?.[COMMIT_LABEL];
+  return commit === undefined ? undefined : <code title={commit}>{shortCommit(commit)}</code>;
 }
 
 function contentOf(revision: ServiceRevision | undefined): object {

@@ -1,7 +1,8 @@
 /** Services, nodes and tasks that match all words of a query. */
 import type { VNode } from "preact";
 
-import { nodeLink, ServiceList, TaskList } from "../parts/object-lists.js";
+import { nodeLink, TaskList } from "../parts/object-lists.js";
+import { ServiceList } from "../parts/service-list.js";
 import { Status } from "../parts/status.js";
 import { Table } from "../parts/table.js";
 import type { ClusterProps } from "../state/cluster.js";
@@ -18,8 +19,18 @@ export function SearchPage({ cluster, query }: ClusterProps & { readonly query: 
       (word) => text.includes(word) || (word.length >= ID_LENGTH_MIN && id.startsWith(word)),
     );
   };
-  const services = cluster.services.sorted.filter((one) =>
-    matches(one.ID, one.Name, one.Image, serviceHealth(one).text),
+  const services = cluster.services.sorted.filter(
+    (one) =>
+      matches(
+        one.ID,
+        one.Name,
+        one.Stack,
+        one.Image,
+        serviceHealth(one).text,
+        ...one.Ports,
+        ...one.Volumes.map(({ Source }) => Source),
+      ) ||
+      (query.length >= ID_LENGTH_MIN && one.Commit.startsWith(query)),
   );
   const nodes = cluster.nodes.sorted.filter((one) =>
     matches(one.ID, one.Name, one.Address, one.Role, nodeHealth(one).text),

@@ -6,10 +6,10 @@ import type { ServiceExplanation } from "../../shared/docker-api/plan-and-explai
 import { ServiceActions } from "../actions/service-actions.js";
 import { usePolled } from "../api/use-api.js";
 import { FailedCheck, Failure } from "../parts/failure.js";
-import { shortImage } from "../parts/format.js";
 import { Logs } from "../parts/logs.js";
 import { TaskList } from "../parts/object-lists.js";
 import { Waiting } from "../parts/plan.js";
+import { stackLink } from "../parts/service-list.js";
 import { Problem, Status } from "../parts/status.js";
 import { Tabs } from "../parts/tabs.js";
 import { UsagePlots } from "../parts/usage-plots.js";
@@ -28,7 +28,7 @@ interface ServicePageProps extends ClusterProps {
 }
 
 export function ServicePage({ cluster, service, tab }: ServicePageProps): VNode {
-  const { Desired, ID, Image, Mode, Name, Revision, Running } = service;
+  const { Desired, ID, Mode, Name, Revision, Running } = service;
   const health = serviceHealth(service);
   // A task that crashes is running for a moment each time.
   const needsExplanation =
@@ -44,10 +44,11 @@ export function ServicePage({ cluster, service, tab }: ServicePageProps): VNode 
       <div class="figures">
         <div class="card figure">
           Running <b>{`${Running}/${Desired}`}</b>
-          <small>{`${shortImage(Image)}, ${Mode}, revision ${Revision}`}</small>
+          <small>{`${Mode}, revision ${Revision}`}</small>
         </div>
         <UsagePlots query={`service=${ID}`} />
       </div>
+      <Facts {...service} />
       <Tabs label="Views of the service" base={["services", Name]} tabs={TABS} current={tab} />
       {tab === "" && needsExplanation && <Explanation {...service} />}
       {tab === "" && <TaskList cluster={cluster} tasks={cluster.tasksOf(ID)} />}
@@ -55,6 +56,33 @@ export function ServicePage({ cluster, service, tab }: ServicePageProps): VNode 
       {tab === "revisions" && <Revisions cluster={cluster} service={service} />}
       {tab === "logs" && <Logs cluster={cluster} path={`/services/${ID}`} />}
     </>
+  );
+}
+
+function Facts({ Commit, Image, Ports, Stack, Volumes }: ServiceSummary): VNode {
+  const facts = {
+    Stack: Stack === "" ? [] : [stackLink(Stack)],
+    Image: [Image],
+    Commit: Commit === "" ? [] : [<code>{Commit}</code>],
+    Ports,
+    Volumes: Volumes.map(
+      ({ ReadOnly, Source, Target }) =>
+        `${Source || "anonymous"} at ${Target}${ReadOnly ? ", read-only" : ""}`,
+    ),
+  };
+  return (
+    <dl class="card facts">
+      {Object.entries(facts)
+        .filter(([, values]) => values.length > 0)
+        .map(([name, values]) => (
+          <>
+            <dt>{name}</dt>
+            {values.map((value) => (
+              <dd>{value}</dd>
+            ))}
+          </>
+        ))}
+    </dl>
   );
 }
 

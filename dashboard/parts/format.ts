@@ -18,6 +18,7 @@ export function formatBytes(bytes: number): string {
   return bytes < GIB ? `${(bytes / MIB).toFixed(1)} MiB` : `${(bytes / GIB).toFixed(1)} GiB`;
 }
 
-export function shortImage(image: string): string {
-  return image.replace(/(@sha256:.{8}).*/, "$1…");
+/** `1a2b3c4` or `1a2b3c4-dirty`, as `git describe` writes it. */
+export function shortCommit(commit: string): string {
+  return commit.replace(/^([\da-f]{7})[\da-f]{33}/, "$1");
 }

@@ -1,11 +1,11 @@
-/** Lists of services and of tasks, and links to single objects. */
+/** Lists of tasks, and links to single objects. */
 import type { VNode } from "preact";
 
 import type { NodeSummary, ServiceSummary, TaskSummary } from "../../shared/docker-api/overview.js";
 import type { ClusterProps } from "../state/cluster.js";
-import { hasEnded, serviceHealth, taskHealth } from "../state/health.js";
+import { hasEnded, taskHealth } from "../state/health.js";
 import { linkTo } from "../state/route.js";
-import { formatTime, shortImage } from "./format.js";
+import { formatTime } from "./format.js";
 import { Status } from "./status.js";
 import { Table } from "./table.js";
 
@@ -19,22 +19,6 @@ export function serviceLink(service: ServiceSummary | undefined): VNode | undefi
 
 export function taskLink(task: TaskSummary | undefined): VNode | undefined {
   return task && <a href={linkTo("tasks", task.ID)}>{task.Name}</a>;
-}
-
-export function ServiceList({ services }: { readonly services: readonly ServiceSummary[] }): VNode {
-  return (
-    <Table
-      label="services"
-      rows={services}
-      columns={{
-        Service: serviceLink,
-        Health: (service) => <Status {...serviceHealth(service)} />,
-        Running: ({ Desired, Running }) => `${Running}/${Desired}`,
-        Mode: ({ Mode }) => Mode,
-        Image: ({ Image }) => shortImage(Image),
-      }}
-    />
-  );
 }
 
 /** Tasks that have ended come last. */

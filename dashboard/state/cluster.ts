@@ -9,7 +9,7 @@ import type {
 import type { RaftReport } from "../../shared/docker-api/raft-report.js";
 import { includesRole } from "../../shared/model/client-certificate.js";
 
-const NATURAL_ORDER = new Intl.Collator("en", { numeric: true });
+export const NATURAL_ORDER = new Intl.Collator("en", { numeric: true });
 
 export interface ClusterProps {
   readonly cluster: Cluster;

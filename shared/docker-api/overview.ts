@@ -18,7 +18,15 @@ export interface ServiceSummary {
   readonly ID: string;
   readonly Name: string;
   readonly Version: number;
+  /** Empty if the service is in no stack. */
+  readonly Stack: string;
   readonly Image: string;
+  /** The commit label of the current revision; empty without one. */
+  readonly Commit: string;
+  /** Ranges as in `service ls`: `*:80-81->80-81/tcp`, `*:auto->53/udp (host)`. */
+  readonly Ports: readonly string[];
+  /** Volumes and bind mounts. */
+  readonly Volumes: readonly VolumeSummary[];
   readonly Revision: number;
   readonly Mode: "replicated" | "global" | "job";
   /** Tasks are counted as in `service ls`, but a job that is complete desires none. */
@@ -27,6 +35,13 @@ export interface ServiceSummary {
   /** Ids of the secrets and configs of the current revision. */
   readonly Files: readonly string[];
   readonly Update?: UpdateSummary;
+}
+
+export interface VolumeSummary {
+  /** A volume's name or a path of the host; empty for an anonymous volume. */
+  readonly Source: string;
+  readonly Target: string;
+  readonly ReadOnly: boolean;
 }
 
 export interface UpdateSummary {

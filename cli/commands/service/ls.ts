@@ -1,6 +1,7 @@
 /** `skep service ls`: lists services with running and desired tasks and published ports. */
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { boundPorts } from "../../../shared/model/bound-ports.js";
+import { publishedPorts } from "../../../shared/model/port-ranges.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import type { OutputStream } from "../../context.js";
 import { filter, filterQuery } from "../../flags/filter.js";
@@ -8,7 +9,6 @@ import type { FlagSet } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { compareNaturally, shortId, shortImage } from "../../output/human.js";
 import { LIST_FORMAT_FLAG, type ListOptions, printList } from "../../output/list-format.js";
-import { publishedPorts } from "../../output/ports.js";
 import type { ListView } from "../../output/table.js";
 
 const VIEW: ListView<Service> = {

@@ -5,12 +5,15 @@ import type {
   TaskSummary,
   UpdateSummary,
 } from "../../../../shared/docker-api/overview.js";
+import { boundPorts } from "../../../../shared/model/bound-ports.js";
+import { COMMIT_LABEL } from "../../../../shared/model/commit-label.js";
 import {
   effectiveRole,
   type Node,
   nodeAvailability,
   nodeHostname,
 } from "../../../../shared/model/node.js";
+import { portRanges } from "../../../../shared/model/port-ranges.js";
 import {
   isGlobal,
   isJob,
@@ -18,6 +21,7 @@ import {
   serviceName,
   type UpdateProgress,
 } from "../../../../shared/model/service.js";
+import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
@@ -39,14 +43,20 @@ export function summarizeNode(node: Node): NodeSummary {
 export function summarizeService(view: StoreView, service: Service): ServiceSummary {
   const { frame, id, revision, update } = service;
   const container = view.revision(id, revision)?.template.ContainerSpec;
-  const { Configs = [], Image = "", Secrets = [] } = container ?? {};
+  const { Configs = [], Image = "", Labels = {}, Mounts = [], Secrets = [] } = container ?? {};
   const { CompletedTasks, DesiredTasks, RunningTasks } = countTasks(view, service);
   const job = frame.Mode?.ReplicatedJob;
   return {
     ID: id,
     Name: serviceName(frame),
     Version: service.version,
+    Stack: frame.Labels?.[STACK_LABEL] ?? "",
     Image,
+    Commit: Labels[COMMIT_LABEL] ?? "",
+    Ports: summarizePorts(service),
+    Volumes: Mounts.filter(({ Type }) => Type !== "tmpfs").map(
+      ({ ReadOnly = false, Source = "", Target = "" }) => ({ Source, Target, ReadOnly }),
+    ),
     Revision: revision,
     Mode: isJob(frame) ? "job" : isGlobal(service) ? "global" : "replicated",
     Running: RunningTasks,
@@ -80,6 +90,18 @@ export function summarizeTask(view: StoreView, task: Task): TaskSummary {
     ...(ranAtMs !== undefined && { StartedAtMs: ranAtMs }),
     ...(isTerminal(status.state) && { EndedAtMs: status.atMs }),
   };
+}
+
+/** `auto` is a port that each engine chooses, or that the cluster has not chosen yet. */
+function summarizePorts({ endpoint, frame }: Service): string[] {
+  const specified = frame.EndpointSpec?.Ports ?? [];
+  const inMesh = (endpoint?.ports ?? specified).filter(({ PublishMode }) => PublishMode !== "host");
+  const ofHosts = specified.filter(({ PublishMode }) => PublishMode === "host");
+  const bound = boundPorts(frame);
+  return [
+    ...portRanges(inMesh, bound),
+    ...portRanges(ofHosts, bound).map((range) => `${range} (host)`),
+  ].map((range) => range.replace(":0->", ":auto->"));
 }
 
 function summarizeUpdate({

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
-import type { EndpointPortConfig } from "../../shared/docker-api/endpoint.js";
-import { hostPorts, publishedPorts } from "./ports.js";
+import type { EndpointPortConfig } from "../docker-api/endpoint.js";
+import { hostPorts, publishedPorts } from "./port-ranges.js";
 
 /** `published->target[/protocol]` */
 function portsOf(text: string): EndpointPortConfig[] {

@@ -1,7 +1,7 @@
 /** Formats published ports like Docker's tables, with consecutive ports as ranges. */
-import type { EndpointPortConfig } from "../../shared/docker-api/endpoint.js";
-import type { BoundPorts } from "../../shared/model/bound-ports.js";
-import type { HostPortConfig } from "../../shared/model/revision.js";
+import type { EndpointPortConfig } from "../docker-api/endpoint.js";
+import type { BoundPorts } from "./bound-ports.js";
+import type { HostPortConfig } from "./revision.js";
 
 interface PortRange {
   readonly address: string;
@@ -12,8 +12,13 @@ interface PortRange {
 
 /** `*:80-81->8080-8081/tcp, *:53->53/udp`: the ports published in ingress mode. */
 export function publishedPorts(ports: readonly EndpointPortConfig[], bound?: BoundPorts): string {
+  const inMesh = ports.filter(({ PublishMode: mode }) => mode === undefined || mode === "ingress");
+  return portRanges(inMesh, bound).join(", ");
+}
+
+/** `*:80-81->8080-8081/tcp` for each range, whatever the mode of its ports. */
+export function portRanges(ports: readonly EndpointPortConfig[], bound?: BoundPorts): string[] {
   const sorted = ports
-    .filter(({ PublishMode: mode }) => mode === undefined || mode === "ingress")
     .flatMap((port) => (bound?.(port) ?? ["*"]).map((address) => toRange(port, address)))
     .toSorted(
       (a, b) => a.protocol.localeCompare(b.protocol) || a.published.first - b.published.first,
@@ -24,7 +29,7 @@ export function publishedPorts(ports: readonly EndpointPortConfig[], bound?: Bou
     if (last !== undefined && continues(last, port)) ranges.splice(-1, 1, extended(last, port));
     else ranges.push(port);
   }
-  return ranges.map(shown).join(", ");
+  return ranges.map(shown);
 }
 
 /** `*:8080->80/tcp`: the host ports of a single task. */

@@ -1,0 +1,58 @@
+/** Services with what they run, publish and mount, grouped by stack. */
+import type { VNode } from "preact";
+
+import type { ServiceSummary } from "../../shared/docker-api/overview.js";
+import { NATURAL_ORDER } from "../state/cluster.js";
+import { serviceHealth } from "../state/health.js";
+import { linkTo } from "../state/route.js";
+import { shortCommit } from "./format.js";
+import { serviceLink } from "./object-lists.js";
+import { Status } from "./status.js";
+import { Table } from "./table.js";
+
+/** The page of the service has the others. */
+const LINES_MAX = 3;
+
+export function stackLink(stack: string): VNode {
+  return <a href={linkTo("stacks", stack)}>{stack}</a>;
+}
+
+/** @param services in the order of their names */
+export function ServiceList({ services }: { readonly services: readonly ServiceSummary[] }): VNode {
+  const rows = services.toSorted(
+    ({ Stack: a }, { Stack: b }) => Number(!a) - Number(!b) || NATURAL_ORDER.compare(a, b),
+  );
+  const groups = {
+    of: ({ Stack }: ServiceSummary) => Stack,
+    heading: (stack: string) => (stack === "" ? "Not in a stack" : <>Stack {stackLink(stack)}</>),
+  };
+  return (
+    <Table
+      label="services"
+      rows={rows}
+      groups={rows.some(({ Stack }) => Stack !== "") ? groups : undefined}
+      columns={{
+        Service: serviceLink,
+        Health: (service) => <Status {...serviceHealth(service)} />,
+        Running: ({ Desired, Running }) => `${Running}/${Desired}`,
+        Mode: ({ Mode }) => Mode,
+        Image: ({ Image }) => lines([Image.replace(/@.*/, "")]),
+        Commit: ({ Commit }) => <code title={Commit}>{shortCommit(Commit)}</code>,
+        Ports: ({ Ports }) => lines(Ports),
+        Volumes: ({ Volumes }) => lines(Volumes.map(({ Source, Target }) => Source || Target)),
+      }}
+    />
+  );
+}
+
+function lines(texts: readonly string[]): VNode {
+  const shown = texts.length > LINES_MAX ? texts.slice(0, LINES_MAX - 1) : texts;
+  return (
+    <>
+      {shown.map((text) => (
+        <div class="wrapped">{text}</div>
+      ))}
+      {shown !== texts && <small>and {texts.length - shown.length} more</small>}
+    </>
+  );
+}
