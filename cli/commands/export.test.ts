@@ -141,6 +141,12 @@ test("services without a stack have a file of their own, which names what it can
   expect(exported("no-stack.yaml")).toContain(`#   ${lost}\n`);
 });
 
+test("container options are named, because Docker Swarm ignores their labels", async () => {
+  const ContainerSpec = { ...TASK_TEMPLATE.ContainerSpec, Labels: { "skep.option.pid": "host" } };
+  await api.create("web", { TaskTemplate: { ContainerSpec } });
+  expect((await runExport()).stderr).toBe("not exported: web: - container option pid\n");
+});
+
 test("a second export replaces only its own files", async () => {
   await api.create("web");
   await runExport();

@@ -190,7 +190,7 @@ services:
   };
   expect(load({ files }).warnings).toEqual([
     "/app/compose.yml:4: the variable NONE is not set, and replaced by nothing",
-    "/app/compose.yml:5: services.web.container_name is ignored: each task has a name of its own",
+    "/app/compose.yml:5: services.web.container_name is ignored: `skep deploy` applies it",
   ]);
 });
 

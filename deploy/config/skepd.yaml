@@ -28,9 +28,6 @@
 # Name of this host in the cluster; default: that of the system.
 #hostname: host1
 
-# User-defined resources of this host, such as [gpu=UUID1, ssd=4].
-#generic-resource: []
-
 # Remove unused images of tasks when the disk is this full, in percent; 100: never.
 #clean-disk-above: 85
 
@@ -42,6 +39,12 @@
 
 # Address on which metrics are also served over TCP; a port alone means 127.0.0.1.
 #metrics-addr: 9323
+
+# User-defined resources of this host, such as [gpu=UUID1, ssd=4].
+#generic-resource: []
+
+# Whether tasks may be privileged, or use this host's devices, processes or IPC: allow or deny.
+#privileged-tasks: deny
 
 # Address on which a manager also serves the API over TCP, with TLS and client certificates.
 # See docs/remote-access.md.

@@ -145,6 +145,7 @@ const ADDED: Readonly<Record<string, string>> = {
   "NetworkAttachment.Network.Spec": "the cluster's own form",
   "NetworkAttachment.Network.UpdatedAt": "the cluster's own form",
   "NetworkAttachment.Network.Version": "the cluster's own form",
+  "NodeDescription.ContainerOptions": "ours: what the host offers to container options",
   "NodeDescription.Disk": "ours: why the node takes no new tasks",
   "NodeDescription.Ports": "ours: the ports that services must not take",
   "NodeDescription.Volumes": "ours: where tasks find the content of their volumes",

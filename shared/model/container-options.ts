@@ -37,6 +37,10 @@ const HOST_DEVICE = /^\/[^:]+(:\/[^:]+)?(:[rwm]{1,3})?$/;
 const SECURITY_OPTION =
   /^(no-new-privileges=(true|false)|apparmor=.+|seccomp=(unconfined|builtin|\{.*\})|label=(disable|(user|role|type|level|filetype):.+)|systempaths=unconfined)$/;
 
+/** Engines also take flags such as `bind`, with which the mount would no longer be a tmpfs. */
+const TMPFS_OPTION =
+  /^(|defaults|r[ow]|a?sync|(no)?(exec|suid|dev|(dir|rel|strict)?atime)|(size|mode|[ug]id|nr_inodes|nr_blocks)=\d+[kmg%]?)$/i;
+
 /** Their labels are JSON arrays. */
 const LISTS = {
   devices: {
@@ -49,7 +53,13 @@ const LISTS = {
   ),
   /** An entry without a bind mount at its target has no effect. */
   selinux: matching(/^\/[^:]*:[zZ]$/, "TARGET:z or TARGET:Z"),
-  tmpfs: matching(/^\/[^:]+(:[\w=,%.:-]+)?$/, "/PATH[:OPTIONS]"),
+  tmpfs: {
+    expected: "/PATH[:OPTIONS], with options such as ro, exec, size, mode, uid and gid",
+    accepts: (text) => {
+      const [target, options] = targetAndOptions(text);
+      return /^\/./.test(target) && options.split(",").every((one) => TMPFS_OPTION.test(one));
+    },
+  },
 } satisfies Record<string, Syntax>;
 
 /** The values are written as for `docker run`. */

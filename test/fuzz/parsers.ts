@@ -36,6 +36,7 @@ import { parseContainerRoute } from "../../shared/docker-api/container-routes.js
 import { splitVersion } from "../../shared/docker-api/core/versioned-path.js";
 import { parseUnlockKey } from "../../shared/encryption/unlock-key.js";
 import { parseConstraint } from "../../shared/model/constraint.js";
+import { containerOptions, containerOptionsProblem } from "../../shared/model/container-options.js";
 import { parseRange } from "../../shared/model/ip-address.js";
 import { localVolumes } from "../../shared/model/local-volumes.js";
 import { serviceNameProblem } from "../../shared/model/service-name.js";
@@ -123,6 +124,15 @@ export const PARSERS: readonly ParserCase[] = [
     name: "generic resources",
     parts: `gpu = 1 , a ; -`,
     parse: (text) => [parseGenericResource(text), parseGenericResources([text])],
+  },
+  {
+    name: "container options",
+    parts: `[ ] " , / a : = rw 1 null { } label seccomp a.com/gpu`,
+    parse: (text) =>
+      ["devices", "security-opt", "tmpfs", "platform"].map((name) => {
+        const container = { Labels: { [`skep.option.${name}`]: text } };
+        return [containerOptions(container), containerOptionsProblem(container)];
+      }),
   },
   {
     name: "addresses of the daemon",

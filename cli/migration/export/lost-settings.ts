@@ -6,6 +6,7 @@ import { differences } from "../../../shared/differences.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { comparableSpec } from "../../../shared/model/comparable-spec.js";
+import { containerOptions } from "../../../shared/model/container-options.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { loadProject } from "../../stack/project.js";
 import { requestedImage } from "../../stack/specs/image-name.js";
@@ -36,7 +37,10 @@ export function lostSettings(
   );
   const found = services.map((spec): [string, string[]] => {
     const after = read.get(serviceKey(stack, spec.Name ?? ""));
-    return [spec.Name ?? "", differences(ownSettings(stack, spec), ownSettings(stack, after))];
+    // Their labels are in the file, but only Skep applies them.
+    const options = Object.keys(containerOptions(spec.TaskTemplate?.ContainerSpec));
+    const changed = differences(ownSettings(stack, spec), ownSettings(stack, after));
+    return [spec.Name ?? "", [...changed, ...options.map((name) => `- container option ${name}`)]];
   });
   return new Map(found.filter(([, lines]) => lines.length > 0));
 }

@@ -1,6 +1,7 @@
 /** The `deploy` section of a service. */
 import { listOf, struct } from "../core/collections.js";
 import { choice, composeOnly, count, integer, number, text } from "../core/shape.js";
+import { scalar, textOf } from "../core/yaml-tree.js";
 import { deviceRequests } from "./options.js";
 import { cpus, duration, labels, size, texts } from "./values.js";
 
@@ -16,6 +17,23 @@ const updateConfig = struct({
 const genericResource = struct({
   discrete_resource_spec: struct({ kind: text, value: count }),
 });
+
+const condition = choice("none", "on-failure", "any");
+
+/** Compose also takes the words of `restart` here. */
+const COMPOSE_CONDITIONS = new Map([
+  ["always", "any"],
+  ["unless-stopped", "any"],
+  ["no", "none"],
+]);
+
+const restartCondition: typeof condition = {
+  ...condition,
+  read(node, reading) {
+    const word = reading.dialect === "compose" && COMPOSE_CONDITIONS.get(textOf(node) ?? "");
+    return condition.read(typeof word === "string" ? scalar(word, node) : node, reading);
+  },
+};
 
 export const deploy = struct({
   mode: choice("replicated", "global", "replicated-job", "global-job"),
@@ -33,7 +51,7 @@ export const deploy = struct({
     }),
   }),
   restart_policy: struct({
-    condition: choice("none", "on-failure", "any"),
+    condition: restartCondition,
     delay: duration,
     max_attempts: count,
     window: duration,

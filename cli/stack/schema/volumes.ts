@@ -12,6 +12,7 @@ import {
 } from "../core/shape.js";
 import {
   entryOf,
+  list,
   map,
   type MapNode,
   scalar,
@@ -72,7 +73,17 @@ const volume: Shape<ServiceVolume> = {
   }),
 };
 
-export const volumes = listOf(volume, { keyOf: (item) => textOf(entryOf(item, "target")) ?? "" });
+const volumeList = listOf(volume, { keyOf: (item) => textOf(entryOf(item, "target")) ?? "" });
+
+/** For Compose, the last of several volumes with the same target counts, also within one file. */
+export const volumes: typeof volumeList = {
+  ...volumeList,
+  read(node, reading) {
+    const read = volumeList.read(node, reading);
+    const isMerged = reading.dialect === "compose" && read.kind === "list";
+    return isMerged ? volumeList.merge(read, list([], read), "compose") : read;
+  },
+};
 
 /** `SOURCE:TARGET:OPTIONS`; a target alone is an anonymous volume, and a path a bind mount. */
 function shortForm(node: YamlNode, input: string, reading: Reading): YamlNode {

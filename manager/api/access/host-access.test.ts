@@ -1,6 +1,10 @@
 import { expect, test } from "vitest";
 
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import {
+  type ContainerOptions,
+  withOptionLabels,
+} from "../../../shared/model/container-options.js";
 import { hostAccessOf } from "./host-access.js";
 
 const driver = { Name: "local", Options: { type: "none", o: "bind", device: "/" } };
@@ -44,4 +48,24 @@ test.each<[TaskSpec, string | undefined]>([
   [{ Runtime: "plugin" }, "are plugins"],
 ])("%j", (template, access) => {
   expect(hostAccessOf(template)).toBe(access);
+});
+
+test.each<[ContainerOptions, string | undefined]>([
+  [{ "shm-size": "1024", tmpfs: ["/a:exec"], ipc: "private", gpus: "reserved" }, undefined],
+  [
+    { "security-opt": ["no-new-privileges=true"], pull: "always", platform: "linux/arm64" },
+    undefined,
+  ],
+  [{ privileged: "true" }, "privileged"],
+  [{ pid: "host" }, "pid=host"],
+  [{ ipc: "host" }, "ipc=host"],
+  [{ devices: ["/dev/sda"] }, "device=/dev/sda"],
+  [{ devices: ["a.com/disk=0"] }, "device=a.com/disk=0"],
+  [{ gpus: "all" }, "gpus=all"],
+  [{ runtime: "other" }, "runtime=other"],
+  [{ "security-opt": ["label=disable"] }, "security-opt label=disable"],
+  [{ "security-opt": ["seccomp={}"] }, "security-opt seccomp"],
+])("the options %j", (options, named) => {
+  const access = hostAccessOf({ ContainerSpec: { Labels: withOptionLabels({}, options) } });
+  expect(access).toBe(named && `have the option ${named}`);
 });

@@ -110,6 +110,7 @@ test("the engine's info becomes a node description with sorted plugins", () => {
     Plugins: { Volume: ["local"], Network: ["overlay", "bridge"], Authorization: null },
   });
   expect(description).toEqual({
+    ContainerOptions: { Privileged: false, Runtimes: [], Devices: [] },
     Hostname: "host-a",
     Platform: { Architecture: "x86_64", OS: "linux" },
     Resources: { NanoCPUs: 4e9, MemoryBytes: 8e9 },

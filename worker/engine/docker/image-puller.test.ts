@@ -46,6 +46,21 @@ describe("an image with a tag", () => {
     expect(engine.requests).toHaveLength(2);
   });
 
+  test.each([
+    ["always", 2],
+    ["missing", 0],
+    ["never", 0],
+  ])("with the pull policy %s is pulled %i times for two tasks", async (pull, times) => {
+    for (let task = 0; task < 2; task++)
+      await images.refresh({ ...request("skep/x:1"), pull }, NEVER);
+    expect(engine.requests).toHaveLength(times);
+  });
+
+  test("is pulled for the platform of its task", async () => {
+    await images.refresh({ ...request("skep/x:1"), platform: "linux/arm/v6" }, NEVER);
+    expect(engine.requests[0]).toContain("platform=linux/arm/v6");
+  });
+
   test("that cannot be pulled is left to the local one, without another attempt", async () => {
     engine.answer = (_request, response) => {
       reply(response, 404, { message: DENIED });

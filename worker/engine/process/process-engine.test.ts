@@ -149,6 +149,7 @@ describe("a process task", () => {
       { Mounts: [{ Type: "bind", Source: "/", Target: "/x" }] },
       /does not support mounts/,
     ],
+    ["a container option", { Labels: { "skep.option.pid": "host" } }, /does not support pid/],
     ["a signal that does not exist", { StopSignal: "SIGNONE" }, /Invalid signal: SIGNONE/],
     ["an invalid placeholder", { Env: ["A={{.Task.Colour}}"] }, /failed to expand/],
   ] satisfies [string, ContainerSpec, RegExp][])(
