@@ -29,7 +29,7 @@ export interface Project {
 export function loadProject(source: FileSource, profiles: readonly string[]): Project {
   const loaded = loadFiles(source, profiles);
   const { name, folder, problems, variables } = loaded;
-  const root = enabledServices(loaded.root, loaded.profiles, problems);
+  const root = enabledServices(loaded.root, loaded.profiles, { dialect: source.dialect, problems });
   problems.throwErrors();
   const model = composeFile.valueOf(root);
   return {

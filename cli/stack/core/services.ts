@@ -1,5 +1,6 @@
 /** Selects the services that the active profiles enable. */
 import type { Problems } from "./problems.js";
+import type { Reading } from "./shape.js";
 import { entryOf, type MapNode, textOf, withEntries, type YamlNode } from "./yaml-tree.js";
 
 const ALL_PROFILES = "*";
@@ -8,7 +9,7 @@ const ALL_PROFILES = "*";
 export function enabledServices(
   root: MapNode,
   profiles: readonly string[],
-  problems: Problems,
+  { dialect, problems }: Pick<Reading, "dialect" | "problems">,
 ): MapNode {
   const services = entryOf(root, "services");
   if (services?.kind !== "map" || services.entries.size === 0) {
@@ -16,7 +17,9 @@ export function enabledServices(
     return root;
   }
   const enabled = [...services.entries].filter(([, service]) => isEnabled(service, profiles));
-  for (const [name, service] of enabled) checkImage(name, service, problems);
+  for (const [name, service] of enabled)
+    if (dialect === "stack" || entryOf(service, "build") === undefined)
+      checkImage(name, service, problems);
   return withEntries(root, { services: { ...services, entries: new Map(enabled) } });
 }
 
@@ -29,6 +32,8 @@ export function isEnabled(service: YamlNode, active: readonly string[]): boolean
 function checkImage(name: string, service: YamlNode, problems: Problems): void {
   if ((textOf(entryOf(service, "image")) ?? "") !== "") return;
   const isBuilt = entryOf(service, "build") !== undefined;
-  const why = isBuilt ? ": a stack does not build; build and push it first" : "";
+  const why = isBuilt
+    ? ": a stack does not build; build and push it first, or use skep deploy"
+    : "";
   problems.error(service.at, `services.${name} needs an image${why}`);
 }
