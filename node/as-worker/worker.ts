@@ -27,6 +27,7 @@ import { TunnelConnector } from "../../worker/container-api/tunnel-connector.js"
 import { reportUsage } from "../../worker/container-api/usage-report.js";
 import type { DiskLimits } from "../../worker/disk/core/disk-space.js";
 import type { DiskMonitor } from "../../worker/disk/disk-monitor.js";
+import type { PrivilegedTasks } from "../../worker/engine/docker/engine-description.js";
 import type { UsageSource } from "../../worker/engine/engine.js";
 import { LogPublisher } from "../../worker/logs/log-publisher.js";
 import { ServiceUsage } from "../../worker/metrics/core/service-usage.js";
@@ -37,7 +38,6 @@ import { ListeningPorts } from "../../worker/network/listening-ports.js";
 import { VolumeContent } from "../../worker/volumes/volume-content.js";
 import { VolumeServer } from "../../worker/volumes/volume-server.js";
 import { probeNode } from "../../worker/witness/probe-node.js";
-import type { PrivilegedTasks } from "../../worker/engine/docker/engine-description.js";
 import type { EngineKind } from "../data-folder/node-settings.js";
 import type { NodeIdentity } from "../identity/identity.js";
 import type { ManagerClient } from "../manager-calls/manager-client.js";

@@ -45,7 +45,7 @@ export function kindOf(path: string): "file" | "folder" | "missing" {
 }
 
 /**
- * A symbolic link within a folder is read like what it leads to.
+ * A symbolic link within a folder is read like its target.
  * @param isHidden whether another mount covers a path below the source
  * @throws BadValueError
  */

@@ -1,4 +1,4 @@
-/** Replaces the bind mounts of files beside the Compose file by configs and secrets, which reach every host. */
+/** Replaces the bind mounts with a relative source by configs and secrets, which reach every host. */
 import { createHash } from "node:crypto";
 import { basename, join, posix, relative } from "node:path";
 

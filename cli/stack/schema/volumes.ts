@@ -45,7 +45,7 @@ const fields = struct({
 const RELATIVE = "x-relative";
 
 export type ServiceVolume = ReturnType<typeof fields.valueOf> & {
-  /** For `skep deploy`: the source is a path beside the Compose file, and not one of the hosts. */
+  /** For `skep deploy`: the source is a path in the project, and not one of the hosts. */
   readonly isRelative?: boolean;
 };
 
