@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
 
+import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../test/setup/api-fixture.js";
 import { runSkep, type SkepRun } from "../../test/setup/run-skep.js";
 
@@ -142,6 +143,11 @@ test("services without a stack have a file of their own, which names what it can
 });
 
 test("container options are named, because Docker Swarm ignores their labels", async () => {
+  await api.store.update((tx) => {
+    const description = { Release: { StateFormat: STATE_FORMAT } };
+    for (const { id: nodeId, status } of tx.view.nodes())
+      tx.apply({ kind: "observe-node", nodeId, status, description });
+  });
   const ContainerSpec = { ...TASK_TEMPLATE.ContainerSpec, Labels: { "skep.option.pid": "host" } };
   await api.create("web", { TaskTemplate: { ContainerSpec } });
   expect((await runExport()).stderr).toBe("not exported: web: - container option pid\n");

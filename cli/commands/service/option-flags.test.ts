@@ -111,4 +111,7 @@ test("options are refused while a manager has an earlier release", async () => {
   const ContainerSpec = { Image: "web", Labels: { "skep.option.shm-size": "1" } };
   const { text } = await mixed.api.post("/services/create", { TaskTemplate: { ContainerSpec } });
   expect(text).toContain("on all managers: upgrade manager1");
+  // An earlier leader would not refuse them, so the command does not send them.
+  const { stderr } = await mixed.skep(`${CREATE} web --shm-size 1m web`);
+  expect(stderr).toMatch(/^container options need Skep 0.3.0/);
 });

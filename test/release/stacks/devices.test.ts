@@ -48,8 +48,8 @@ describeWithLab("a host with devices", () => {
     );
     using folder = new ProjectFolder({
       "compose.yaml": ["services:", ...lines].join("\n"),
-      "etc/own": "shipped",
     });
+    folder.write("scripts/show", "#!/bin/sh\necho shipped", 0o755);
     await cluster.skepOn("host1").output(["deploy", "--prune", "-c", folder.composeFile, ...flags]);
   }
 
@@ -65,14 +65,12 @@ describeWithLab("a host with devices", () => {
     await deploy({
       one: "gpus: [{ count: 1 }], scale: 2",
       all: "gpus: all",
-      named: "devices: [example.com/gpu=1], volumes: [./etc:/bin/more:ro]",
+      named: "devices: [example.com/gpu=1], volumes: [./scripts:/scripts:ro]",
       declared: `deploy: { resources: { reservations: { generic_resources: ${reserved} } } }`,
     });
     expect(await outputs("one", "echo /dev/gpu*")).toEqual(["/dev/gpu0", "/dev/gpu1"]);
     expect(await outputs("all", "echo /dev/gpu*")).toEqual(["/dev/gpu0 /dev/gpu1"]);
-    expect(await outputs("named", "echo /dev/gpu*; cat /bin/more/own")).toEqual([
-      "/dev/gpu1\nshipped",
-    ]);
+    expect(await outputs("named", "echo /dev/gpu*; /scripts/show")).toEqual(["/dev/gpu1\nshipped"]);
     expect(await outputs("declared", "head -c 3 /dev/fpga0 | wc -c")).toEqual(["3"]);
   });
 
