@@ -34,10 +34,9 @@ import { CallForwarder } from "./forward/call-forwarder.js";
 import { CallerAccess } from "./forward/caller-access.js";
 import { type HttpAnswer, type HttpRequest, REQUEST } from "./forward/forward-rpc.js";
 import { LeaderClient, type LeaderLocation } from "./forward/leader-client.js";
-import { checkCopiesRemain } from "./images/core/image-use.js";
 import { ImageStore } from "./images/image-store.js";
-import { LeaderLoops } from "./loops/leader-loops.js";
 import { loopsOfLeader } from "./loops-of-leader.js";
+import { LeaderLoops } from "./loops/leader-loops.js";
 import { EventLog } from "./monitoring/events/event-log.js";
 import type { LeaderFigures } from "./monitoring/metrics/core/cluster-metrics.js";
 import { AttachmentService } from "./networks/attachments/attachment-service.js";
@@ -303,7 +302,6 @@ export class Manager implements ApiManager {
 
   checkDemotion(node: Node): void {
     this.#membershipService.checkDemotion(node);
-    checkCopiesRemain(this.store.committed, node);
   }
 
   raftStatus(): RaftReport {

@@ -23,6 +23,7 @@ import {
 import { withEnvironments } from "./environments.js";
 import { parseYaml } from "./parse-yaml.js";
 import { ProjectFiles, shownPath } from "./project-files.js";
+import { withBuildContexts } from "./schema/build.js";
 import { composeFile, include } from "./schema/compose-file.js";
 import { service } from "./schema/service.js";
 
@@ -160,7 +161,8 @@ class FileLoader {
       rules: this.#rules,
       withEnvironments: (file) => (this.#keepsVariables ? file : withEnvironments(file, sources)),
     });
-    return this.#withIncluded(merged, set);
+    const complete = this.#dialect === "compose" ? withBuildContexts(merged, set.folder) : merged;
+    return this.#withIncluded(complete, set);
   }
 
   #documents(path: string, set: FileSet): MapNode[] {

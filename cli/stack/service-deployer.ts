@@ -6,6 +6,7 @@ import type {
 } from "../../shared/docker-api/service-spec.js";
 import type { ServiceStep } from "../../shared/docker-api/stack-plan.js";
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
+import { containerOptions } from "../../shared/model/container-options.js";
 import { type CommandContext, printLine } from "../context.js";
 import { inspectService, updateRequest } from "../operations/apply-update.js";
 import { registryAuthFor } from "../operations/registry-auth.js";
@@ -96,6 +97,10 @@ export class ServiceDeployer {
     const { resolveImage } = this.#options;
     const { Labels: labels, TaskTemplate: former } = before?.Spec ?? {};
     const task = { ContainerSpec: { Image: requestedImage(named) } };
+    const isLocal = containerOptions(spec.TaskTemplate?.ContainerSpec).pull === "never";
+    const other =
+      isLocal && !named.includes("@") && (await this.#findElsewhere(task.ContainerSpec.Image));
+    if (other) return { ContainerSpec: { Image: other } };
     if (prefersLocalImage(spec.TaskTemplate)) return task;
     const lookUp = (): Promise<TaskSpec> =>
       pinImage(this.#context, task, this.#registryAuth(spec), former, (image) =>
@@ -110,17 +115,24 @@ export class ServiceDeployer {
     return kept !== task || image === undefined ? kept : { ContainerSpec: { Image: image } };
   }
 
-  /** Only `skep deploy` takes the cluster's copy by itself: `stack deploy` runs what the file names. */
+  /**
+   * Only `skep deploy` takes the cluster's copy by itself, and only an administrator's. Otherwise an operator
+   * could choose what a privileged service runs while its registry is away.
+   */
   async #findElsewhere(image: string): Promise<string | undefined> {
     const { client, stderr } = this.#context;
     const copy = await storedCopyOf(client, image);
-    if (copy !== undefined && this.#options.dialect === "compose") return copy;
-    const warning =
-      copy === undefined
-        ? await unshippedWarning(client, image)
-        : `image ${image} is in no registry. The cluster has it as ${copy.replace(/@.*/, "")}: name that, or use skep deploy`;
-    if (warning !== undefined) printLine(stderr, warning);
-    return copy === undefined && warning !== undefined ? image : undefined;
+    if (copy === undefined) {
+      const warning = await unshippedWarning(client, image);
+      if (warning !== undefined) printLine(stderr, warning);
+      return warning && image;
+    }
+    const isTaken = copy.isOfAdmin && this.#options.dialect === "compose";
+    const result = isTaken
+      ? `so the cluster's ${copy.name} is used`
+      : `but the cluster has ${copy.name}: name that to use it`;
+    printLine(stderr, `no registry gives the image ${image}, ${result}`);
+    return isTaken ? `${copy.name}@${copy.digest}` : undefined;
   }
 
   #existing({ Name: name }: ServiceSpec): Service | undefined {

@@ -6,13 +6,16 @@ import { unless } from "../optional-answer.js";
 
 const HOSTS_SHOWN = 3;
 
-/** @returns the name and the digest of what `skep image push` has stored for it */
-export async function storedCopyOf(client: Client, image: string): Promise<string | undefined> {
+/** Finds what `skep image push` has stored for it. */
+export async function storedCopyOf(
+  client: Client,
+  image: string,
+): Promise<{ name: string; digest: string; isOfAdmin: boolean } | undefined> {
   const name = `${STORE_HOST}/${storeNameOf(image)}`;
   // A manager of an earlier release has neither this route nor the next.
   const images = await unless("missing", client.call<ClusterImage[]>("GET", "/skep/v1/images"));
   const found = images?.find(({ Names }) => Names.includes(name));
-  return found && `${name}@${found.ID}`;
+  return found && { name, digest: found.ID, isOfAdmin: found.AdminNames.includes(name) };
 }
 
 /** @returns undefined if all hosts have it, or none */

@@ -11,7 +11,7 @@ import { createServer, type Server, type TLSSocket } from "node:tls";
 
 import { pause } from "../../shared/async/signals.js";
 import { createCertificateRequest } from "../../shared/certificate-request.js";
-import { DAY_MS } from "../../shared/core/time.js";
+import { DAY_MS, MINUTE_MS } from "../../shared/core/time.js";
 import {
   ClusterError,
   UnauthenticatedError,
@@ -90,6 +90,9 @@ export class RemoteListener {
       // A client may close its half first, as `docker attach` does at the end of its input.
       allowHalfOpen: true,
       noDelay: true,
+      // A client that has vanished would keep its upload or its stream for ever.
+      keepAlive: true,
+      keepAliveInitialDelay: MINUTE_MS,
     });
     this.#server.maxConnections = CONNECTIONS_MAX;
     this.#server.on("connection", (socket: Socket) => {

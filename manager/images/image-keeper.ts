@@ -77,7 +77,12 @@ export class ImageKeeper {
     const errors: unknown[] = [];
     const note = (error: unknown): void => void errors.push(error);
     await this.#clean().catch(note);
-    const images = this.#options.store.committed.images();
+    const { folder, nodeId, records, store } = this.#options;
+    const images = store.committed.images();
+    // This is first, because a demotion relies on the list of holders.
+    for (const { blobs, holders, id } of images)
+      if (holders.includes(nodeId) && !blobs.every((blob) => folder.has(blob)))
+        await records.report(id, "lacking").catch(note);
     for (const image of images.toSorted((a, b) => b.createdAtMs - a.createdAtMs))
       if (!signal.aborted) await this.#complete(image).catch(note);
     return errors;
@@ -86,9 +91,7 @@ export class ImageKeeper {
   async #complete({ blobs, holders, id }: StoredImage): Promise<void> {
     const { folder, nodeId, records, replicator } = this.#options;
     const lacking = blobs.filter((blob) => !folder.has(blob));
-    const isReported = holders.includes(nodeId);
-    if (lacking.length === 0 && isReported) return;
-    if (isReported) await records.report(id, "lacking");
+    if (lacking.length === 0 && holders.includes(nodeId)) return;
     for (const blob of lacking) {
       // A file of another size is damaged.
       if (!folder.has(blob) && folder.sizeOf(blob.digest) !== undefined)

@@ -16,9 +16,10 @@ import {
 import { sendRegistryError } from "../../shared/images/registry-errors.js";
 import type { AuditedClient } from "../../shared/model/audit-entry.js";
 import type { NodeId } from "../../shared/model/ids.js";
-import type { Blob } from "../../shared/model/stored-image.js";
+import { type Blob, IMAGES_FORMAT } from "../../shared/model/stored-image.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
+import { checkReadableByManagers } from "../store/core/manager-formats.js";
 import type { StoreReader } from "../store/store-access.js";
 import type { BlobFolder } from "./blob-folder.js";
 import { imageNamed } from "./core/image-use.js";
@@ -207,7 +208,8 @@ export class Registry {
   }
 
   async #beginUpload(exchange: Exchange): Promise<void> {
-    const { folder, uploads } = this.#options;
+    const { folder, store, uploads } = this.#options;
+    checkReadableByManagers(store.committed, IMAGES_FORMAT);
     const [mounted, digest] = [exchange.query.get("mount") ?? "", exchange.query.get("digest")];
     if (folder.claim(mounted)) {
       created(exchange, mounted);

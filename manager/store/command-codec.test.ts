@@ -256,7 +256,15 @@ const CHANGES: { readonly [Kind in Change["kind"]]: readonly Extract<Change, { k
   "put-image": [[], ["shop/app:1"]].map((names) => ({
     kind: "put-image",
     image: {
-      ...{ id: "sha256:a", version: 3, createdAtMs: 1, updatedAtMs: 2, names, holders: [] },
+      ...{
+        id: "sha256:a",
+        version: 3,
+        createdAtMs: 1,
+        updatedAtMs: 2,
+        names,
+        adminNames: names,
+        holders: [],
+      },
       ...{ blobs: [{ digest: "sha256:b", size: 2 ** 33 }], platforms: ["linux/arm64"] },
     },
   })),

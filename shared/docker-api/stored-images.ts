@@ -12,6 +12,8 @@ export const ClusterImage = reply(
     ID: Text,
     /** Such as `skep.internal/shop/web:latest`. */
     Names: TextList,
+    /** Those of its names that an administrator has pushed. */
+    AdminNames: TextList,
     CreatedAt: Timestamp,
     /** The bytes of all its blobs, also of those that other images share. */
     Size: Int64,

@@ -1,6 +1,7 @@
 /** Requests of a node to the registry of a manager: HTTP on a bulk connection of the cluster. */
 import { type ClientRequest, type IncomingMessage, request, type RequestOptions } from "node:http";
 
+import { onAbort } from "../async/signals.js";
 import { UnavailableError } from "../errors/cluster-error.js";
 import { openBulkConnection } from "../rpc/bulk-connection.js";
 import type { TlsIdentity } from "../rpc/tls-identity.js";
@@ -19,13 +20,21 @@ export function openManagerRequest(
   options: RequestOptions,
 ): Promise<ClientRequest> {
   return new Promise((resolve, reject) => {
+    const { signal } = options;
+    signal?.throwIfAborted();
     const socket = openBulkConnection({ address, streamId: IMAGES_STREAM }, identity, (secure) => {
+      if (socket.destroyed) return;
       socket.setTimeout(0);
       secure.setTimeout(SILENCE_LIMIT_MS, () => secure.destroy(new Error("it does not answer")));
       resolve(request({ ...options, createConnection: () => secure }));
     });
     socket.setTimeout(CONNECT_TIMEOUT_MS, () => socket.destroy());
-    socket.once("close", () => reject(new UnavailableError(`cannot connect to ${address}`)));
+    // A request that begins aborted would report that before its caller listens.
+    const unlisten = onAbort(signal, () => socket.destroy());
+    socket.once("close", () => {
+      unlisten();
+      reject(new UnavailableError(`cannot connect to ${address}`));
+    });
   });
 }
 

@@ -1,6 +1,7 @@
 /** The image that the tasks of a revision run. */
 import type { TaskTemplate } from "./assignment.js";
 import { containerOptions } from "./container-options.js";
+import { parseStoreReference } from "./stored-image.js";
 
 export interface ImageRequest {
   readonly image: string;
@@ -20,5 +21,12 @@ export function imageRequestOf({
 }: Pick<TaskTemplate, "revision" | "serviceId" | "template">): ImageRequest {
   const { platform, pull } = containerOptions(template.ContainerSpec);
   const image = template.ContainerSpec?.Image ?? "";
-  return { image, revision: `${serviceId}/${revision}`, platform, pull };
+  // An image of the cluster has a digest, and is fetched whenever it is missing.
+  const isStored = parseStoreReference(image) !== undefined;
+  return {
+    image,
+    revision: `${serviceId}/${revision}`,
+    platform,
+    pull: isStored ? undefined : pull,
+  };
 }

@@ -7,6 +7,9 @@ import type { NodeId } from "./ids.js";
 /** Stands for the cluster in names of images. No public name ends in `.internal`. */
 export const STORE_HOST = "skep.internal";
 
+/** The first format of the state that has images. */
+export const IMAGES_FORMAT = 6;
+
 /** The default of `--image-store-limit`. */
 export const IMAGE_STORE_GIB = 20;
 
@@ -24,6 +27,8 @@ export interface StoredImage {
   readonly updatedAtMs: number;
   /** Each is `repository:tag`, without the host, and belongs to one image. */
   readonly names: readonly string[];
+  /** Those of its names that an administrator has pushed. */
+  readonly adminNames: readonly string[];
   /** All of its content. */
   readonly blobs: readonly Blob[];
   /** Such as `linux/amd64`. */

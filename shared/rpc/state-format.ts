@@ -102,7 +102,7 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
   {
     Blob: 2,
     Change: 37,
-    Image: 8,
+    Image: 9,
     RemoveImage: 1,
     SnapshotItem: 13,
   },

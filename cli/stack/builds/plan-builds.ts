@@ -130,7 +130,7 @@ function buildKitOptions(
       throw new ComposeFileError(
         `give that service an image, and name it here as docker-image://IMAGE instead of ${place}`,
       );
-    return `--build-context=${name}=${place.includes("://") ? place : resolve(folder, place)}`;
+    return `--build-context=${name}=${place}`;
   });
   const flags = {
     secrets,

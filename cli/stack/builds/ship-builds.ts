@@ -1,4 +1,6 @@
 /** Builds the images of a project for the platforms of the cluster, and pushes them. */
+import { machine } from "node:os";
+
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { ClusterImage } from "../../../shared/docker-api/stored-images.js";
 import { canonicalArchitecture } from "../../../shared/model/constraint.js";
@@ -38,7 +40,9 @@ export async function shipBuilds(
       `${STORE_HOST}/${name}`,
       `the build of ${service} for ${request.platform}`,
     ];
-    const build = { ...request, tags: [image, ...request.tags] };
+    // The developer's own names must not get an image that this machine cannot run.
+    const isOwn = node !== undefined || request.platform === platformOf(machine());
+    const build = { ...request, tags: [image, ...(isOwn ? request.tags : [])] };
     printLine(stdout, `Building ${service} for ${request.platform}`);
     if (node === undefined) await buildLocally(context, build, { builder, isQuiet, what });
     else await buildOnNode(context, build, { node, isQuiet, what });
@@ -82,10 +86,17 @@ export async function lastBuilds(
   );
 }
 
+/** @param architecture as the kernel names it */
+function platformOf(architecture: string): string {
+  return `linux/${canonicalArchitecture(architecture)
+    .replace(/^armv(\d)l$/, "arm/v$1")
+    .replace(/^i\d86$/, "386")}`;
+}
+
 /** Nodes that are down count, because they may return. */
 function platformsOf(nodes: readonly Node[]): string[] {
   const platforms = nodes.flatMap(({ Description: { Platform } }) =>
-    Platform?.Architecture ? `linux/${canonicalArchitecture(Platform.Architecture)}` : [],
+    Platform?.Architecture ? platformOf(Platform.Architecture) : [],
   );
   return [...new Set(platforms)].sort();
 }

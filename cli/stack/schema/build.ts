@@ -13,18 +13,21 @@ import {
   type ValueOf,
   withShortForm,
 } from "../core/shape.js";
-import { map, textOf } from "../core/yaml-tree.js";
+import { entryOf, map, type MapNode, scalar, textOf, withEntries } from "../core/yaml-tree.js";
 import { environment, labels, size, texts } from "./values.js";
 
 const NO_FLAG = "docker build has no such flag";
 
+const isPath = (place: string): boolean =>
+  !isRemoteContext(place) && !/^(service:|docker-image:|oci-layout:)/.test(place);
+
 const location: Shape<string> = {
   ...path,
-  read: (node, reading) => (isRemoteContext(textOf(node) ?? "") ? node : path.read(node, reading)),
+  read: (node, reading) => (isPath(textOf(node) ?? "") ? path.read(node, reading) : node),
 };
 
 const fields = struct({
-  additional_contexts: pairs(text),
+  additional_contexts: pairs(location),
   args: environment,
   cache_from: texts,
   cache_to: texts,
@@ -63,3 +66,16 @@ export const build = composeOnly(
   ),
   ignored("a stack uses images that are already built; `skep deploy` builds them", anything),
 );
+
+/** The default depends on the project that has the service, which may be an included one. */
+export function withBuildContexts(file: MapNode, folder: string): MapNode {
+  const services = entryOf(file, "services");
+  if (services?.kind !== "map") return file;
+  const completed = [...services.entries].map(([name, service]) => {
+    const given = entryOf(service, "build");
+    if (service.kind !== "map" || given?.kind !== "map") return [name, service] as const;
+    const context = entryOf(given, "context") ?? scalar(folder, given);
+    return [name, withEntries(service, { build: withEntries(given, { context }) })] as const;
+  });
+  return withEntries(file, { services: { ...services, entries: new Map(completed) } });
+}

@@ -41,6 +41,7 @@ function showImages(view: StoreView): ClusterImage[] {
     .map((image) => ({
       ID: image.id,
       Names: image.names.map((name) => `${STORE_HOST}/${name}`),
+      AdminNames: image.adminNames.map((name) => `${STORE_HOST}/${name}`),
       CreatedAt: formatTime(image.createdAtMs),
       Size: imageBytes(image),
       Platforms: [...image.platforms],

@@ -8,6 +8,7 @@ import {
 } from "../../../shared/docker-api/node-spec.js";
 import type { Node } from "../../../shared/model/node.js";
 import { planNodeRemoval } from "../../consensus/node-replacement/core/plan-node-removal.js";
+import { checkCopiesRemain } from "../../images/core/image-use.js";
 import { waitForState } from "../../store/wait-for-state.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
@@ -63,7 +64,10 @@ export function serveNodes(app: FastifyInstance, context: ApiContext): void {
       (tx) => {
         const node = findNode(tx.view, pathId(request));
         const change = planNodeUpdate(tx.view, node, spec, expectedVersion);
-        if (isDemotion(node, spec)) manager.checkDemotion(node);
+        if (isDemotion(node, spec)) {
+          manager.checkDemotion(node);
+          checkCopiesRemain(tx.view, node);
+        }
         tx.apply(change);
       },
       idempotent(request, "update-node", replay),

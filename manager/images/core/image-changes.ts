@@ -29,17 +29,20 @@ export function planPush(view: StoreView, push: Push): Change[] {
   const [known, former] = [view.image(id), imageNamed(view, name)];
   const holders = [...new Set([...(known ? holdersOf(view, known) : []), ...push.holders])];
   const names = [...new Set([...(known?.names ?? []), name])];
+  const byAdmin = push.by.role === "admin" ? [name] : [];
+  const adminNames = [...new Set([...(known?.adminNames ?? []), ...byAdmin])];
   if (known === undefined && view.images().length >= IMAGES_MAX)
     throw new FailedPreconditionError(
       `the cluster has ${IMAGES_MAX} images, the limit: remove some with skep image rm`,
     );
   if (names.length > NAMES_MAX)
     throw new FailedPreconditionError(`the image already has ${NAMES_MAX} names, the limit`);
-  if (known === former && holders.every((holder) => known?.holders.includes(holder))) return [];
+  const isNamed = known === former && adminNames.length === known?.adminNames.length;
+  if (isNamed && holders.every((holder) => known.holders.includes(holder))) return [];
   const times = { version: 0, createdAtMs: 0, updatedAtMs: 0 };
   return [
     ...(former === undefined || former === known ? [] : [withoutName(former, name)]),
-    { kind: "put-image", image: { id, ...times, names, blobs, platforms, holders } },
+    { kind: "put-image", image: { id, ...times, names, adminNames, blobs, platforms, holders } },
   ];
 }
 
@@ -66,6 +69,7 @@ export function planRemoval(view: StoreView, reference: string): Change {
 }
 
 function withoutName(image: StoredImage, name: string): Change {
-  const names = image.names.filter((one) => one !== name);
-  return { kind: "put-image", image: { ...image, names } };
+  const others = (names: readonly string[]): string[] => names.filter((one) => one !== name);
+  const changed = { ...image, names: others(image.names), adminNames: others(image.adminNames) };
+  return { kind: "put-image", image: changed };
 }

@@ -9,7 +9,7 @@ import { checkCopiesRemain, expiredImages, GRACE_MS, mayRead } from "./image-use
 function imageOf(id: string, changes: Partial<StoredImage> = {}): StoredImage {
   const times = { version: 1, createdAtMs: 0, updatedAtMs: 0 };
   const blobs = [{ digest: `layer-of-${id}`, size: 1 }];
-  return { id, ...times, names: [], blobs, platforms: [], holders: [], ...changes };
+  return { id, ...times, names: [], adminNames: [], blobs, platforms: [], holders: [], ...changes };
 }
 
 /** The service `web` has had the image `old`, has `new` now, and has a task on the node `w`. */
@@ -58,6 +58,7 @@ test("a manager with the only copy is demoted only if it is down", () => {
   const [a, b] = [nodeOf("a", "manager"), nodeOf("b", "manager")];
   expect(check(a, b, ["a"])).toThrow("has the only copy of the image i");
   expect(check(a, nodeOf("b", "worker"), ["a", "b"])).toThrow("the only copy");
+  expect(check(a, nodeOf("b", "manager", "down"), ["a", "b"])).toThrow("the only copy");
   expect(check(a, b, ["a", "b"])).not.toThrow();
   expect(check(nodeOf("a", "manager", "down"), b, ["a"])).not.toThrow();
 });

@@ -113,7 +113,8 @@ export function checkCopiesRemain(view: StoreView, node: Node): void {
   if (node.status.state === "down") return;
   const stays = (id: NodeId): boolean => {
     const other = view.node(id);
-    return id !== node.id && other?.manager !== undefined && nodeRole(other) === "manager";
+    if (id === node.id || other?.manager === undefined) return false;
+    return nodeRole(other) === "manager" && other.status.state !== "down";
   };
   const last = view
     .images()

@@ -37,5 +37,6 @@ function objectsOf({ parts }: Tables): Map<string, TypedObject> {
     for (const one of revisions) add("revision", `${one.serviceId}/${one.number}`, one);
   for (const task of parts.tasks.values()) add("task", task.id, task);
   for (const one of parts.attachments.values()) add("attachment", one.id, one);
+  for (const image of parts.images.values()) add("image", image.id, image);
   return objects;
 }

@@ -26,8 +26,9 @@ import {
 } from "../../../../shared/model/resources.js";
 import type { Revision } from "../../../../shared/model/revision.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
+import { parseStoreReference } from "../../../../shared/model/stored-image.js";
 
-export type Feature = "secrets" | "configs" | "encrypted networks";
+export type Feature = "secrets" | "configs" | "encrypted networks" | "images of the cluster";
 
 export interface Demand {
   /** No reservations and no host ports: resources need not be checked. */
@@ -94,8 +95,13 @@ export function demandOf(revision: Revision, encrypted: readonly Network[]): Dem
   };
 }
 
-function fileFeatures({ Secrets = [], Configs = [] }: ContainerSpec): readonly Feature[] {
+function fileFeatures({
+  Secrets = [],
+  Configs = [],
+  Image = "",
+}: ContainerSpec): readonly Feature[] {
   return [
+    ...(parseStoreReference(Image) === undefined ? [] : (["images of the cluster"] as const)),
     ...(Secrets.length > 0 ? (["secrets"] as const) : []),
     ...(Configs.length > 0 ? (["configs"] as const) : []),
   ];

@@ -12,6 +12,7 @@ import {
 } from "../../../../shared/model/node.js";
 import { missingSupport } from "../../../../shared/model/option-support.js";
 import { matchesPlatform } from "../../../../shared/model/platform.js";
+import { IMAGES_FORMAT } from "../../../../shared/model/stored-image.js";
 import type { Demand } from "./demand.js";
 import {
   constraintFailure,
@@ -76,7 +77,9 @@ const FEATURES_FORMAT = 2;
 const release: Filter = {
   name: "release",
   accepts: ({ node }, { features }) =>
-    features.length === 0 || readableFormat(node) >= FEATURES_FORMAT,
+    features.length === 0 ||
+    readableFormat(node) >=
+      (features.includes("images of the cluster") ? IMAGES_FORMAT : FEATURES_FORMAT),
   explain: (refused, { features }) =>
     `release of Skep without ${features.join(" and ")} on ${nodes(refused)}`,
   failure: ({ node }, { features }) => {
