@@ -151,7 +151,7 @@ export class HttpProxy {
     };
     this.#open(request, target, upgradeHeaders(request)).then(
       (engineRequest) => {
-        sendBody(bodyLength(request), { socket, head }, engineRequest);
+        sendBody(request, { socket, head }, engineRequest);
         socket.once("close", () => engineRequest.destroy());
         engineRequest.on("upgrade", (answer, engineSocket, engineHead) => {
           socket.write(headOf(answer));
@@ -288,20 +288,17 @@ function headOf(answer: IncomingMessage): string {
   return `${lines.join("\r\n")}\r\n\r\n`;
 }
 
-function bodyLength(request: IncomingMessage): number {
-  return Number(request.headers["content-length"] ?? 0);
-}
-
 /**
- * Node's parser stops after the headers of an upgrade request; the body is still on the connection.
+ * The parser of Node 26 reads the body of an upgrade request. Earlier ones end the request after its
+ * headers, and leave the body on the connection.
  */
 function sendBody(
-  bytes: number,
+  request: IncomingMessage,
   { socket, head }: HijackedConnection,
   engineRequest: ClientRequest,
 ): void {
   if (head.length > 0) socket.unshift(head);
-  let remaining = bytes;
+  let remaining = Number(request.headers["content-length"] ?? 0);
   const readBody = (): void => {
     while (remaining > 0) {
       const chunk = socket.read(
@@ -314,8 +311,12 @@ function sendBody(
     socket.off("readable", readBody);
     engineRequest.end();
   };
-  socket.on("readable", readBody);
-  readBody();
+  request.pipe(engineRequest, { end: false });
+  request.on("data", (chunk: Buffer) => (remaining -= chunk.length));
+  request.once("end", () => {
+    socket.on("readable", readBody);
+    readBody();
+  });
 }
 
 /** A response on the connection of a rejected upgrade; the connection closes after it. */

@@ -190,13 +190,14 @@ test("closing the server closes attached streams", async () => {
 
 test("either direction of an attached stream may end before the other", async () => {
   await using engine = await openEngine((_request, response) => response.end());
-  engine.server.on("upgrade", (_request, socket, head) => {
-    let received = head.toString();
+  engine.server.on("upgrade", (request, socket, head) => {
+    let [body, received] = ["", head.toString()];
+    request.on("data", (chunk: Buffer) => (body += chunk.toString()));
     socket.write("HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
     socket.on("data", (chunk: Buffer) => {
       received += chunk.toString();
     });
-    socket.on("end", () => socket.end(`heard ${received}`));
+    socket.on("end", () => socket.end(`heard ${body}${received}`));
   });
   await using frontend = await openServer({ engineSocket: engine.path });
   const raw = openRaw(frontend.path);

@@ -35,7 +35,7 @@ export function limitIdleConnections(server: Server, max = IDLE_CONNECTIONS_MAX)
       if (connection.requests === 0 && !socket.destroyed) idle.occupy(connection.end, 1);
     });
   });
-  server.on("upgrade", (_request, socket) => {
+  server.on("upgrade", ({ socket }) => {
     const connection = connections.get(socket);
     if (connection !== undefined) idle.release(connection.end);
   });
