@@ -44,7 +44,10 @@ export const restoreCommand = defineCommand({
     const { client, stdout } = context;
     if (file === STANDARD_STREAM && [flags["key-file"], flags["passphrase-file"]].includes(file))
       throw new UsageError("the backup and its key cannot both come from the standard input");
-    const content = await openBackup(file, flags, context);
+    const input = await inputFile(context, file);
+    // Node 26 ends a process in which a file is left open.
+    using _closing = { [Symbol.dispose]: (): void => void input.destroy() };
+    const content = await openBackup(input, file, flags, context);
     const { NodeID: nodeId } = await client.upload<{ NodeID: string }>(
       "/skep/v1/swarm/restore",
       { type: BACKUP_TYPE, content },
@@ -81,11 +84,12 @@ async function printClients({ client, clock, stdout }: CommandContext): Promise<
 
 /** The backup as the daemon sent it. @throws UsageError its key or passphrase is missing or wrong. */
 async function openBackup(
+  input: Readable,
   file: string,
   flags: FlagValues<typeof FLAGS>,
   context: CommandContext,
 ): Promise<Readable> {
-  const { start, content } = await withStart(await inputFile(context, file));
+  const { start, content } = await withStart(input);
   const needed = keyOfStream(start);
   if (needed === undefined) return Readable.from(content);
   if (needed.scrypt === undefined && file === STANDARD_STREAM && flags["key-file"] === undefined)
