@@ -9,21 +9,15 @@ import type { RaftReport } from "../shared/docker-api/raft-report.js";
 import type { ClusterError } from "../shared/errors/cluster-error.js";
 import type { NodeId } from "../shared/model/ids.js";
 import type { Node } from "../shared/model/node.js";
-import { type IssueRequest, type IssueResponse, REPORT_LOCKED } from "../shared/rpc/ca-rpc.js";
+import type { IssueRequest, IssueResponse } from "../shared/rpc/ca-rpc.js";
 import type { HostPort } from "../shared/rpc/host-port.js";
-import { FIND_NAMED_IMAGES } from "../shared/rpc/images-rpc.js";
 import type { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { CertifiedNode } from "../shared/rpc/tls-identity.js";
 import type { ApiManager } from "./api/api-host.js";
 import { Consensus, type ConsensusOptions } from "./consensus/consensus.js";
 import { type Backup, createBackup } from "./consensus/force-new-cluster.js";
 import type { ManagerAddress, ManagerReachability } from "./consensus/membership/manager-list.js";
-import {
-  JOIN_RAFT,
-  type JoinRaftRequest,
-  type JoinRaftResponse,
-  LEAVE_RAFT,
-} from "./consensus/membership/membership-rpc.js";
+import type { JoinRaftRequest, JoinRaftResponse } from "./consensus/membership/membership-rpc.js";
 import { MembershipService } from "./consensus/membership/membership-service.js";
 import { publishAddress } from "./consensus/membership/publish-address.js";
 import { replacementObstacle } from "./consensus/node-replacement/node-replacer.js";
@@ -31,23 +25,22 @@ import { raftReport } from "./consensus/raft-report.js";
 import { Dispatcher } from "./dispatcher/dispatcher.js";
 import { answers } from "./dispatcher/liveness/host-answers.js";
 import { CallForwarder } from "./forward/call-forwarder.js";
-import { CallerAccess } from "./forward/caller-access.js";
 import { type HttpAnswer, type HttpRequest, REQUEST } from "./forward/forward-rpc.js";
 import { LeaderClient, type LeaderLocation } from "./forward/leader-client.js";
 import { ImageStore } from "./images/image-store.js";
-import { loopsOfLeader } from "./loops-of-leader.js";
 import { LeaderLoops } from "./loops/leader-loops.js";
+import { loopsOfLeader } from "./loops-of-leader.js";
 import { EventLog } from "./monitoring/events/event-log.js";
 import type { LeaderFigures } from "./monitoring/metrics/core/cluster-metrics.js";
 import { AttachmentService } from "./networks/attachments/attachment-service.js";
 import { NodeAccess } from "./node-access/node-access.js";
 import { RecentlyReleased } from "./orchestration/allocator/core/recently-released.js";
-import { findNamedImages } from "./orchestration/named-images.js";
 import {
   type LeaderObservations,
   NO_OBSERVATIONS,
 } from "./orchestration/orchestrator/core/leader-observations.js";
 import { TaskLoops } from "./orchestration/task-loops.js";
+import { serveCalls } from "./serve-calls.js";
 import type { Store } from "./store/store.js";
 import { Autolock } from "./trust/autolock/autolock.js";
 import { KeyConfirmation } from "./trust/autolock/key-confirmation.js";
@@ -162,60 +155,27 @@ export class Manager implements ApiManager {
     const spareKeys = new SpareKeys(options.dataDir, random);
     this.#autolock = new Autolock({ ...locking, files: log.files, spareKeys });
     this.#keyConfirmation = new KeyConfirmation({ ...locking, leader: this.#leaderClient });
-    this.images = this.#createImageStore();
-  }
-
-  #createImageStore(): ImageStore {
-    return new ImageStore({
-      ...this.#options,
-      nodeId: this.#options.identity.node.nodeId,
-      store: this.store,
+    this.images = new ImageStore({
+      ...locking,
+      nodeId: identity.node.nodeId,
       leader: this.#leaderClient,
-      limitBytes: this.#options.imageLimitBytes,
       managers: () => this.managers,
-      catchUp: () => this.#catchUp(),
       leads: () => this.#leader === "here",
     });
   }
 
   /** Registers the calls of other hosts. */
   serveOn(server: RpcServer): void {
-    const { managers, transport } = this.#consensus;
-    const access = new CallerAccess({ store: this.store, catchUp: () => this.#catchUp() });
-    const forwarder = new CallForwarder(this.#leaderClient, () => this.#leader === "here");
-    // Checked by the leader, whose state is the newest.
-    const forwarded = access.wrap(forwarder.wrap(server));
-    forwarder.serveOn(access.wrap(server));
-    transport.serveOn(server);
-    server.unary(REPORT_LOCKED, ({ nodeId }) => {
-      managers.reportLocked(nodeId as NodeId);
-      return Promise.resolve({});
-    });
-    this.#keyConfirmation.serveOn(forwarded);
-    this.issuer.serveOn(forwarded);
-    this.images.serveOn(server, forwarded);
-    this.#attachmentService.serveOn(forwarded);
-    forwarded.unary(FIND_NAMED_IMAGES, (request) =>
-      Promise.resolve(findNamedImages(this.store.committed, request)),
-    );
-    this.#dispatcher.serveOn({
-      stream: (method, handler) => {
-        server.stream(method, handler);
-      },
-      unary: (method, handler) => {
-        forwarded.unary(method, handler);
-      },
-    });
-    this.#nodeAccess.serveOn(server, access.wrap(server));
-    forwarded.unary(JOIN_RAFT, (request, caller) => this.#membershipService.join(request, caller));
-    forwarded.unary(LEAVE_RAFT, (request, caller) =>
-      this.#membershipService.leave(request, caller),
-    );
-    access.wrap(server).unary(REQUEST, async (request, caller) => {
-      const answer = await this.#options.answerRequest(request);
-      // The answer may come from newer state than the first check.
-      await access.check(REQUEST, caller);
-      return answer;
+    serveCalls(server, {
+      consensus: this.#consensus,
+      forwarder: new CallForwarder(this.#leaderClient, () => this.#leader === "here"),
+      ofLeader: [this.#keyConfirmation, this.issuer, this.#attachmentService],
+      images: this.images,
+      dispatcher: this.#dispatcher,
+      nodeAccess: this.#nodeAccess,
+      membership: this.#membershipService,
+      catchUp: () => this.#catchUp(),
+      answerRequest: this.#options.answerRequest,
     });
   }
 

@@ -23,7 +23,7 @@ export interface ImageStoreOptions
     Pick<ImageKeeperOptions, "catchUp" | "clock" | "leads" | "logger"> {
   /** The folder of the manager. */
   readonly dataDir: string;
-  readonly limitBytes: number | undefined;
+  readonly imageLimitBytes?: number | undefined;
 }
 
 export class ImageStore {
@@ -39,7 +39,8 @@ export class ImageStore {
   #running: Promise<void> | undefined;
 
   constructor(options: ImageStoreOptions) {
-    const { clock, dataDir, limitBytes = IMAGE_STORE_GIB * GIB, logger, store } = options;
+    const { clock, dataDir, logger, store } = options;
+    const limitBytes = options.imageLimitBytes ?? IMAGE_STORE_GIB * GIB;
     const nameOf = (id: NodeId): string => {
       const node = store.committed.node(id);
       return node === undefined ? id : nodeHostname(node);

@@ -277,13 +277,17 @@ describe("a decoded command equals the proposed one", () => {
     const isSecond = /secret|config|credential|networkKeys/.test(text);
     const isThird = text.includes("unlockKey");
     const format = /crossSignedPem|clientCert/.test(text) ? 4 : isThird ? 3 : isSecond ? 2 : 1;
-    const command = { format, atMs: 1_700_000_000_000.5, changes: [change] };
+    const command = {
+      format: change.kind.endsWith("-image") ? 6 : format,
+      atMs: 1_700_000_000_000.5,
+      changes: [change],
+    };
     expect(decodeCommand(encodeCommand(command))).toEqual(command);
   });
 
   test("the order of changes and the request id are preserved", () => {
     const changes = Object.values(CHANGES).flat();
-    const command = { format: 4, atMs: 1, requestId: "request", changes };
+    const command = { format: 6, atMs: 1, requestId: "request", changes };
     expect(decodeCommand(encodeCommand(command))).toEqual(command);
   });
 });

@@ -176,19 +176,7 @@ export class Worker {
       clock,
       accept: (socket) => containerApi.accept(socket),
     });
-    this.#volumes =
-      host.volumes &&
-      new VolumeServer({
-        content: new VolumeContent({
-          client: new EngineClient(() => engineSocket, clock),
-          identity: { clusterId, nodeId },
-          list: host.volumes,
-        }),
-        trust,
-        clock,
-        logger,
-        random: options.random.fork("volumes"),
-      });
+    this.#volumes = createVolumeServer(options, host);
     this.#agent = this.#createAgent(options, host);
   }
 
@@ -342,4 +330,20 @@ export class Worker {
       logger,
     });
   }
+}
+
+function createVolumeServer(
+  { clock, engineSocket, identity, logger, random }: WorkerOptions,
+  { volumes: list }: HostEngine,
+): VolumeServer | undefined {
+  if (list === undefined) return undefined;
+  const { clusterId, nodeId } = identity.node;
+  const client = new EngineClient(() => engineSocket, clock);
+  return new VolumeServer({
+    content: new VolumeContent({ client, identity: { clusterId, nodeId }, list }),
+    trust: { kind: "member", identity },
+    clock,
+    logger,
+    random: random.fork("volumes"),
+  });
 }

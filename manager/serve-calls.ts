@@ -1,0 +1,64 @@
+/** Registers the calls of other hosts with a manager: who may make them, and which go to the leader. */
+import type { NodeId } from "../shared/model/ids.js";
+import { REPORT_LOCKED } from "../shared/rpc/ca-rpc.js";
+import { FIND_NAMED_IMAGES } from "../shared/rpc/images-rpc.js";
+import type { RpcServer } from "../shared/rpc/rpc-server.js";
+import type { Consensus } from "./consensus/consensus.js";
+import { JOIN_RAFT, LEAVE_RAFT } from "./consensus/membership/membership-rpc.js";
+import type { MembershipService } from "./consensus/membership/membership-service.js";
+import type { Dispatcher } from "./dispatcher/dispatcher.js";
+import type { CallForwarder } from "./forward/call-forwarder.js";
+import { CallerAccess } from "./forward/caller-access.js";
+import { type HttpAnswer, type HttpRequest, REQUEST } from "./forward/forward-rpc.js";
+import type { ImageStore } from "./images/image-store.js";
+import type { NodeAccess } from "./node-access/node-access.js";
+import { findNamedImages } from "./orchestration/named-images.js";
+
+export interface ServingParts {
+  readonly consensus: Consensus;
+  readonly forwarder: CallForwarder;
+  /** Their calls are all answered by the leader. */
+  readonly ofLeader: readonly { serveOn(server: Pick<RpcServer, "unary">): void }[];
+  readonly images: ImageStore;
+  readonly dispatcher: Dispatcher;
+  readonly nodeAccess: NodeAccess;
+  readonly membership: MembershipService;
+  readonly catchUp: () => Promise<void>;
+  readonly answerRequest: (request: HttpRequest) => Promise<HttpAnswer>;
+}
+
+export function serveCalls(server: RpcServer, parts: ServingParts): void {
+  const { dispatcher, forwarder, membership } = parts;
+  const { managers, store, transport } = parts.consensus;
+  const access = new CallerAccess({ store, catchUp: parts.catchUp });
+  // Checked by the leader, whose state is the newest.
+  const forwarded = access.wrap(forwarder.wrap(server));
+  forwarder.serveOn(access.wrap(server));
+  transport.serveOn(server);
+  server.unary(REPORT_LOCKED, ({ nodeId }) => {
+    managers.reportLocked(nodeId as NodeId);
+    return Promise.resolve({});
+  });
+  for (const service of parts.ofLeader) service.serveOn(forwarded);
+  parts.images.serveOn(server, forwarded);
+  forwarded.unary(FIND_NAMED_IMAGES, (request) =>
+    Promise.resolve(findNamedImages(store.committed, request)),
+  );
+  dispatcher.serveOn({
+    stream: (method, handler) => {
+      server.stream(method, handler);
+    },
+    unary: (method, handler) => {
+      forwarded.unary(method, handler);
+    },
+  });
+  parts.nodeAccess.serveOn(server, access.wrap(server));
+  forwarded.unary(JOIN_RAFT, (request, caller) => membership.join(request, caller));
+  forwarded.unary(LEAVE_RAFT, (request, caller) => membership.leave(request, caller));
+  access.wrap(server).unary(REQUEST, async (request, caller) => {
+    const answer = await parts.answerRequest(request);
+    // The answer may come from newer state than the first check.
+    await access.check(REQUEST, caller);
+    return answer;
+  });
+}
