@@ -197,7 +197,9 @@ describe("files beside the Compose file", () => {
       expect((await deploy(folder)).stdout).toMatch(/(Creating|Updating) service/);
       await swarm.clock.advance(60_000);
     }
-    expect((await deploy(folder)).stdout).toMatch(/^Keeping service[^\n]*\n$/);
+    expect((await deploy(folder)).stdout).toMatch(
+      /^Plan:\n {2}keep service myshop_web\nKeeping service[^\n]*\n$/,
+    );
     expect((await swarm.skep("service rollback --detach --to 1 myshop_web")).status).toBe(0);
 
     for (let revision = 0; revision <= REVISIONS_KEPT + 8; revision++) {
@@ -212,6 +214,37 @@ describe("files beside the Compose file", () => {
     expect(storedConfigs().sort()).toEqual(["one", "own"]);
   });
 
+  test("a folder that Compose would create becomes the volume that the warning names", async () => {
+    const file = (source: string): string =>
+      `${web(`volumes: ["${source}:/d"]`)}  reader: { image: web, volumes: ["${source}:/r:ro"] }\n`;
+    using folder = new ProjectFolder({ "compose.yaml": file("./db/data") });
+    expect((await deploy(folder)).stderr).toContain(
+      "db/data does not exist, so the volume db-data takes its place; write db-data:/d instead",
+    );
+    const mounts = async () =>
+      [await templateOf(), await templateOf("reader")].map((task) => task.ContainerSpec?.Mounts);
+    const before = await mounts();
+    expect(before).toMatchObject([
+      [{ Type: "volume", Source: "myshop_db-data", Target: "/d" }],
+      [{ Type: "volume", Source: "myshop_db-data", Target: "/r", ReadOnly: true }],
+    ]);
+    folder.write("compose.yaml", `${file("db-data")}volumes: { db-data: }\n`);
+    expect(await deploy(folder)).toMatchObject({ status: 0, stderr: "" });
+    expect(await mounts()).toEqual(before);
+  });
+
+  test.each([
+    ["is part of another one", web(`volumes: ["./data:/d", "./data/logs:/l"]`)],
+    ["would share a volume", web(`volumes: ["./data:/d", "../data:/l"]`)],
+    ["has the name of a volume", `${web(`volumes: ["./data:/d"]`)}volumes: { data: }`],
+  ])("a missing folder that %s is refused", async (_, file) => {
+    using folder = new ProjectFolder({ "compose.yaml": file });
+    expect(await deploy(folder)).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining("data does not exist:\n  for data, write data:/d") as string,
+    });
+  });
+
   const link = (to: string) => (folder: ProjectFolder) =>
     symlinkSync(to, join(folder.path, "conf/link"));
   const fill = (count: number, bytes: number) => (folder: ProjectFolder) => {
@@ -223,7 +256,7 @@ describe("files beside the Compose file", () => {
       "./conf:/c",
       "conf is a writable folder, which other hosts do not have:\n  for data, write conf:/c",
     ],
-    ["./data:/d", "data does not exist:\n  for data, write data:/d"],
+    ["./nginx.conf:/d", "nginx.conf does not exist:"],
     ["./none:/c:ro", "none does not exist\n"],
     ["./conf:/c:ro", "conf/link is a link that leads out of the folder", link("../compose.yaml")],
     ["./conf:/c:ro", "conf/link is a link to a folder that contains it", link(".")],

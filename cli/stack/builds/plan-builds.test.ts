@@ -34,7 +34,7 @@ test("services that share an image get one build", async () => {
       my_job: { build: . }
       db: { image: postgres }`,
   });
-  expect(builds.map(({ name }) => name)).toEqual(["me/app:1", "shop/my-job:latest"].sort());
+  expect(builds.map(({ name }) => name)).toEqual(["shop/my-job:latest", "me/app:1"]);
   expect(builds.find(({ service }) => service === "web")?.request.args).toEqual({
     SET: "1",
     A: "b",

@@ -2,13 +2,15 @@
 import { Problems } from "../core/problems.js";
 import type { Project } from "../project.js";
 import { withClusterNetworks } from "./cluster-networks.js";
+import { withDataVolumes } from "./data-folders.js";
 import { withShippedFiles } from "./shipped-files.js";
 
 /** @throws ComposeFileError */
 export function asStack(project: Project): Project {
   const problems = new Problems();
   const connected = { ...project, model: withClusterNetworks(project, problems) };
-  const model = withShippedFiles(connected, problems);
+  const stored = { ...project, model: withDataVolumes(connected, problems) };
+  const model = withShippedFiles(stored, problems);
   problems.throwErrors();
   return { ...project, model, warnings: [...project.warnings, ...problems.warnings] };
 }

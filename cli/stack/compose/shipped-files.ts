@@ -5,14 +5,16 @@ import { basename, join, posix, relative } from "node:path";
 import { SHIPPED_LABEL } from "../../../shared/model/secret.js";
 import { BadValueError } from "../../errors.js";
 import type { Problems } from "../core/problems.js";
-import { entryOf, type Position } from "../core/yaml-tree.js";
+import type { Position } from "../core/yaml-tree.js";
 import type { Project } from "../project.js";
 import { shownPath } from "../project-files.js";
 import type { ComposeFile, ComposeFileObject } from "../schema/compose-file.js";
 import type { ComposeService } from "../schema/service.js";
 import type { ServiceVolume } from "../schema/volumes.js";
 import { scopedName } from "../specs/stack-names.js";
+import { volumeKeyOf } from "./data-folders.js";
 import { kindOf, type LocalFile, readLocalFiles } from "./local-files.js";
+import { positionOfVolume, slug } from "./project-paths.js";
 
 /** A name has up to 64 characters, and ends with the hash. */
 const READABLE_LENGTH = 55;
@@ -35,7 +37,7 @@ export function withShippedFiles(project: Project, problems: Problems): ComposeF
     };
     const ship = (volume: ServiceVolume, at: Position): void => {
       const { source = "", target = "" } = volume;
-      checkShippable(volume, service);
+      checkShippable(project, volume, service);
       if (volume.read_only !== true)
         problems.warn(
           at,
@@ -64,9 +66,8 @@ export function withShippedFiles(project: Project, problems: Problems): ComposeF
         });
       }
     };
-    const list = entryOf(entryOf(entryOf(root, "services"), name), "volumes");
     for (const [index, volume] of (service.volumes ?? []).entries()) {
-      const { at } = (list?.kind === "list" ? list.items[index] : undefined) ?? root;
+      const at = positionOfVolume(root, name, index);
       try {
         if (volume.isRelative === true) ship(volume, at);
         else volumes.push(volume);
@@ -80,8 +81,9 @@ export function withShippedFiles(project: Project, problems: Problems): ComposeF
   return { ...model, ...objects, services };
 }
 
-/** Compose would create a missing source as a folder. @throws BadValueError with what to write instead */
+/** @throws BadValueError with what to write instead */
 function checkShippable(
+  project: Project,
   { read_only: isReadOnly, source = "", target = "" }: ServiceVolume,
   service: ComposeService,
 ): void {
@@ -89,7 +91,7 @@ function checkShippable(
   if (kind === "file" || (kind === "folder" && isReadOnly === true)) return;
   const shown = shownPath(source);
   if (isReadOnly === true) throw new BadValueError(`${shown} does not exist`);
-  const volume = slug(basename(source));
+  const volume = volumeKeyOf(project, source);
   const remedies = [
     `for data, write ${volume}:${target}, and add ${volume} to the top-level volumes`,
     kind === "folder" ? "to ship its files, add :ro" : "to ship a file, create it",
@@ -129,8 +131,4 @@ function fileObject(
     labels: new Map([[SHIPPED_LABEL, path]]),
     ...(bytes === 0 ? EMPTY : { file }),
   };
-}
-
-function slug(text: string): string {
-  return text.replaceAll(/[^\w.-]/g, "-").replace(/^[_.-]+/, "") || "data";
 }

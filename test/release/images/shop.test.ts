@@ -63,7 +63,8 @@ describeIf("the shop", archivesObstacle(), () => {
         await eventuallyPasses(async () => {
           expect((await running()).match(/^host4 Running/gm)).toHaveLength(3);
           const url = `http://${lab.host("host4").address}:3000/orders?item=honey`;
-          const { answers } = await cluster.answersTo("host2", { url, method: "POST", count: 1 });
+          const order = { url, method: "POST", count: 1, perSecond: 0 } as const;
+          const { answers } = await cluster.answersTo("host2", order);
           expect(Object.keys(answers)).toEqual([expect.stringMatching(/^201 /)]);
         });
       },
