@@ -47,7 +47,9 @@ test("ports keep their addresses, and an empty entrypoint its meaning", () => {
   const project = load({ files: { "compose.yml": JSON.stringify({ services: { web } }) } });
   const sources = { variables: new Map<string, string>(), readFile: () => new Uint8Array() };
   const { EndpointSpec, Labels, TaskTemplate } = stackSpec("s", project, sources).services[0]!.spec;
-  expect(Labels?.["skep.publish.address"]).toBe("127.0.0.1:80,[::1]:80,10.0.0.5::53/udp");
+  expect(Labels?.["skep.publish.address"]).toBe(
+    "127.0.0.1:80,[::1]:80,10.0.0.5::53/udp,0.0.0.0:81",
+  );
   expect(EndpointSpec?.Ports?.map(({ TargetPort }) => TargetPort)).toEqual([53, 80, 81]);
   expect(TaskTemplate?.ContainerSpec?.Command).toEqual([""]);
   const files = { "compose.yml": "services: { web: { image: a, ports: ['localhost:80:80'] } }" };
@@ -245,7 +247,7 @@ describe("an error names file, line and what was expected:", () => {
   test("a service without an image", () => {
     const files = { "compose.yml": "services:\n  web:\n    build: ." };
     expect(errorOf({ files })).toBe(
-      "/app/compose.yml:2: services.web needs an image: a stack does not build; build and push it first",
+      "/app/compose.yml:2: services.web needs an image: a stack does not build; build and push it first, or use skep deploy",
     );
   });
 });

@@ -6,8 +6,6 @@ import type { ComposeService } from "../schema/service.js";
 
 type Ports = NonNullable<ComposeService["ports"]>;
 
-const EVERY_ADDRESS = ["", "0.0.0.0"];
-
 /** A port that is listed for several addresses is published once. */
 export function publishedPorts(ports: Ports): EndpointPortConfig[] {
   const bound = new Set(ports.filter(({ host_ip }) => host_ip).map(keyOf));
@@ -29,9 +27,7 @@ export function publishedPorts(ports: Ports): EndpointPortConfig[] {
  * @param given the same label in the file, for further ports
  */
 export function addressLabel(ports: Ports, given: string | undefined): Record<string, string> {
-  const open = new Set(
-    ports.filter(({ host_ip = "" }) => EVERY_ADDRESS.includes(host_ip)).map(keyOf),
-  );
+  const open = new Set(ports.filter(({ host_ip }) => !host_ip).map(keyOf));
   const entries = ports
     .filter((port) => !open.has(keyOf(port)))
     .map((port) => boundPort(port.host_ip ?? "", portConfig(port)));
