@@ -5,6 +5,7 @@ import type {
   HealthConfig,
 } from "../../../shared/docker-api/container-spec.js";
 import type { EveryField } from "../../../shared/docker-api/schema.js";
+import { COMMIT_LABEL } from "../../../shared/model/commit-label.js";
 import { UsageError } from "../../errors.js";
 import { normalizeCapability } from "../../flags/container-values.js";
 import { cut } from "../../flags/parse-line.js";
@@ -48,8 +49,11 @@ function editedLists(before: ContainerSpec, flags: UpdateFlags): ContainerSpec {
   const variables = { add: flags["env-add"], remove: flags["env-rm"] };
   const ulimits = { add: flags["ulimit-add"], remove: flags["ulimit-rm"]?.map(keyOfPair) };
   const groups = { add: flags["group-add"], remove: flags["group-rm"] };
+  // The commit describes the source of the former image.
+  const { [COMMIT_LABEL]: commit, ...otherLabels } = before.Labels ?? {};
+  const isOutdated = commit !== undefined && flags.image !== undefined;
   return omitUndefined({
-    Labels: editMap(before.Labels, {
+    Labels: editMap(isOutdated ? otherLabels : before.Labels, {
       add: flags["container-label-add"],
       remove: flags["container-label-rm"],
     }),

@@ -32,6 +32,16 @@ async function templateOf(name: string) {
   };
 }
 
+test("another image has no commit", async () => {
+  const labels = async () =>
+    (await swarm.service("built")).Spec.TaskTemplate?.ContainerSpec?.Labels;
+  await run(`${CREATE} built --container-label skep.commit=abc --container-label a=b web`);
+  await run("service update --detach --env-add A=1 built");
+  expect(await labels()).toEqual({ "skep.commit": "abc", a: "b" });
+  await run("service update --detach --no-resolve-image --image web:2 built");
+  expect(await labels()).toEqual({ a: "b" });
+});
+
 test("flags set options, leave them alone, and remove them", async () => {
   const flags = [
     "--privileged --shm-size 1m --gpus 2 --device /dev/a:/dev/b:r --device /dev/c --pull never",
