@@ -4,6 +4,7 @@ import type { NodeId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { StoredImage } from "../../../shared/model/stored-image.js";
 import type { StoreView } from "../../store/core/view.js";
+import { planPush, type Push } from "./image-changes.js";
 import { checkCopiesRemain, expiredImages, GRACE_MS, mayRead } from "./image-use.js";
 
 function imageOf(id: string, changes: Partial<StoredImage> = {}): StoredImage {
@@ -61,4 +62,18 @@ test("a manager with the only copy is demoted only if it is down", () => {
   expect(check(a, nodeOf("b", "manager", "down"), ["a", "b"])).toThrow("the only copy");
   expect(check(a, b, ["a", "b"])).not.toThrow();
   expect(check(nodeOf("a", "manager", "down"), b, ["a"])).not.toThrow();
+});
+
+test("a name is an administrator's only until an operator pushes another image under it", () => {
+  const images = new Map<string, StoredImage>();
+  const push = (digest: string, role: string): string[] => {
+    const sent = { digest, name: "a:1", blobs: [], platforms: [], holders: [], by: { role } };
+    for (const change of planPush(viewOf([...images.values()]), sent as unknown as Push))
+      if (change.kind === "put-image") images.set(change.image.id, change.image);
+    return [...images.values()].filter(({ adminNames }) => adminNames.length).map(({ id }) => id);
+  };
+  expect(push("one", "operator")).toEqual([]);
+  expect(push("one", "admin")).toEqual(["one"]);
+  expect(push("one", "operator")).toEqual(["one"]);
+  expect(push("two", "operator")).toEqual([]);
 });

@@ -208,6 +208,12 @@ describe("a task without a suitable node gets the reason", () => {
       "no suitable node (release of Skep without secrets and configs on 3 nodes)",
     ],
     [
+      "an image of the cluster, on releases without them",
+      threeNodes,
+      { template: { ContainerSpec: { Image: "skep.internal/web:1" } } },
+      "no suitable node (release of Skep without images of the cluster on 3 nodes)",
+    ],
+    [
       "a label",
       [{}],
       { template: { Placement: { Constraints: ["node.labels.zone==east"] } } },
