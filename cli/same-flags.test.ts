@@ -40,8 +40,6 @@ const ADDED = [
   "swarm upgrade",
   "swarm backup",
   "swarm restore",
-  ...["add", "check", "remove", "up", "upgrade"].map((verb) => `cluster ${verb}`),
-  ...["ls", "rm", "use"].map((verb) => `context ${verb}`),
   "completion",
   "cp",
   "dashboard",

@@ -34,6 +34,9 @@
 # Take no new tasks while the disk is this full, in percent; 100: never.
 #disk-full-above: 95
 
+# A manager refuses a push if the cluster's images would exceed this size, in GiB.
+#image-store-limit: 20
+
 # Minimum level of log messages: debug, info, warn, error or silent.
 #log-level: info
 

@@ -1,4 +1,5 @@
 /** Writes the records of stored images. Every manager may ask for that, and the leader does it. */
+import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { methodAt } from "../../shared/rpc/protocol.js";
 import type { Empty, UnaryMethod } from "../../shared/rpc/rpc-method.js";
@@ -60,6 +61,7 @@ export class ImageRecords {
   }
 
   async #record(push: Push): Promise<Empty> {
+    if (push.digest === "") throw new InvalidArgumentError("the push names no image");
     await this.#options.store.update((tx) => {
       const isKnown = tx.view.image(push.digest)?.names.includes(push.name) === true;
       for (const change of planPush(tx.view, push)) tx.apply(change);

@@ -35,7 +35,7 @@ const FOR_NODES = [
 ];
 const FOR_MANAGERS = [
   ...FOR_NODES,
-  "CertificateAuthority/ConfirmUnlockKey",
+  ...["CertificateAuthority/ConfirmUnlockKey", "Images/Record", "Images/ReportCopies"],
   ...["Forward/Call", "Forward/Request", "Members/Enlist", "Members/Resign"],
   ...["Logs/Connect", "Tunnels/Connect", "Volumes/Connect", "Raft/Messages", "Raft/Snapshot"],
 ];

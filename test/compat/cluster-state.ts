@@ -17,6 +17,8 @@ export interface StoredObject {
   readonly Status?: { readonly State?: string };
   readonly UpdateStatus?: { readonly State?: string };
   readonly ServiceStatus?: Readonly<Record<`${"Running" | "Desired" | "Completed"}Tasks`, number>>;
+  /** Of an image. */
+  readonly Holders?: readonly string[];
   /** Of a login to a registry. */
   readonly Server?: string;
   /** These four are of an entry of the audit log. */
@@ -101,6 +103,9 @@ function lastingPart(kind: string, object: StoredObject, host: Circumstances): o
     case "tasks":
       if (FINAL_STATES.includes(object.Status?.State ?? "")) return rest;
       return without(rest, "Status", "DesiredState", "NodeID");
+    case "images":
+      // A host may have another name by now, but it must still have its copy.
+      return { ...rest, Holders: { length: object.Holders?.length } };
     case "registries":
     case "audit":
       return object;
