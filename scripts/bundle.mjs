@@ -28,7 +28,7 @@ import { storeBytecode } from "./store-bytecode.mjs";
 const OUTPUT = join(ROOT, "dist", "bundle");
 const LOADER = "load-program.cjs";
 /** Of a file of code, in characters. Loading it takes a few milliseconds longer. */
-const COMPRESSED_ABOVE = 150_000;
+const COMPRESSED_ABOVE = 35_000;
 const COPYRIGHT = /^\s*(?:Copyright\b|\(c\)|©)/;
 
 const PROTO_FILES = join(ROOT, "shared", "rpc", "proto-files.mjs");
