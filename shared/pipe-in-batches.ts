@@ -14,8 +14,10 @@ export function pipeInBatches(from: Readable, to: Writable): void {
     if (bytes === 0) return;
     const batch = Buffer.concat(chunks.splice(0), bytes);
     bytes = 0;
+    // No `drain` would follow a pause, and the caller may have to read the rest before it can answer.
+    if (to.destroyed) return;
     const isBehind = to.writableLength >= BATCH_BYTES;
-    if (to.destroyed || (!to.write(batch) && isBehind)) from.pause();
+    if (!to.write(batch) && isBehind) from.pause();
   };
   from.on("data", (chunk: Buffer) => {
     if (chunks.push(chunk) === 1) setImmediate(flush);
