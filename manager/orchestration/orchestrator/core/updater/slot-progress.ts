@@ -40,7 +40,8 @@ export function slotProgress(
   if (task === undefined) return isStarting(slot) ? STARTING : UNTOUCHED;
   if (!isSettledTask(task)) return STARTING;
   const agoMs = context.time.nowMs - settledMs(task);
-  return { kind: "settled", task, agoMs, failed: hasFailed(task, context.service, rules) };
+  const failed = hasFailed(task, context.service, rules) && !hasRunOnce(task, slot, context);
+  return { kind: "settled", task, agoMs, failed };
 }
 
 export function isOutdated(slot: Slot, context: ServiceContext): boolean {
@@ -83,6 +84,20 @@ function hasFailed(task: Task, service: Service, { monitorMs }: UpdateSettings):
   if (!shouldRun(task.desired) && task.version <= service.version) return false;
   // Both timestamps are from the task's host.
   return task.ranAtMs === undefined || atMs - task.ranAtMs <= monitorMs;
+}
+
+/**
+ * The task has completed, and is meant to: it is not restarted, and its predecessor has ended by itself
+ * too. A server that exits with 0 at its start replaces a task that had to be stopped.
+ */
+function hasRunOnce(task: Task, slot: Slot, context: ServiceContext): boolean {
+  if (task.status.state !== "complete" || (context.policyOf(task).Condition ?? "any") === "any")
+    return false;
+  const former = slot.past.findLast(
+    ({ ranAtMs, revision, status }) =>
+      revision !== task.revision && (status.state !== "shutdown" || ranAtMs !== undefined),
+  );
+  return former !== undefined && former.status.state !== "shutdown";
 }
 
 /**
