@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { Task } from "../../../shared/docker-api/task.js";
-import { justDeployed, observed, type ServiceState } from "./rollout.js";
+import { justDeployed, observed, type ServiceState, withoutCrashing } from "./rollout.js";
 
 function taskOf(state: string, second = 1): Task {
   const CreatedAt = `2026-01-01T00:00:0${second}Z`;
@@ -11,14 +11,15 @@ function taskOf(state: string, second = 1): Task {
 }
 
 /** The state after seeing `tasks` at once and again ten seconds later. */
-function stateWith(condition: string, ...tasks: Task[]): ServiceState {
+function stateWith(policy: string, ...tasks: Task[]): ServiceState {
+  const [Condition, attempts = 0] = policy.split(":");
   const service = {
     ID: "s",
     Version: { Index: 1 },
     Spec: {
       Name: "migrate",
       Mode: { Replicated: { Replicas: 1 } },
-      TaskTemplate: { RestartPolicy: { Condition: condition } },
+      TaskTemplate: { RestartPolicy: { Condition, MaxAttempts: Number(attempts) } },
     },
   } as Service;
   const observation = { service, tasks, liveNodes: new Set<string>() };
@@ -31,11 +32,28 @@ describe("a service whose tasks end by themselves", () => {
     ["on-failure", [taskOf("complete")], "converged"],
     ["any", [taskOf("complete")], "deployed"],
     ["none", [taskOf("failed")], "failed"],
+    ["none", [taskOf("rejected")], "failed"],
     ["on-failure", [taskOf("failed")], "deployed"],
+    ["on-failure:1", [taskOf("failed")], "deployed"],
+    ["on-failure:1", [taskOf("failed"), taskOf("failed", 2)], "failed"],
     ["on-failure", [taskOf("failed"), taskOf("complete", 2)], "converged"],
     ["none", [taskOf("complete"), taskOf("failed", 2)], "failed"],
   ] as const)("with restart condition %s: %j", (condition, tasks, kind) => {
     expect(stateWith(condition, ...tasks)).toMatchObject({ kind });
+  });
+
+  test("fails with a hint if it completes and is restarted again and again", () => {
+    const state = stateWith("any", ...[1, 2, 3].map((second) => taskOf("complete", second)));
+    expect(withoutCrashing(new Map([["seed", state]])).get("seed")).toMatchObject({
+      reason: expect.stringContaining('write restart: "no"'),
+    });
+  });
+
+  test("fails with the whole error", () => {
+    const Status = { State: "rejected", Err: "long ".repeat(40) + "cause" };
+    expect(stateWith("none", { ...taskOf("rejected"), Status } as Task)).toMatchObject({
+      reason: expect.stringMatching(/cause$/),
+    });
   });
 
   test("lets others start that wait for its completion, also after it ran for long", () => {

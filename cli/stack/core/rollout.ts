@@ -4,13 +4,14 @@
  */
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { Task, TaskState } from "../../../shared/docker-api/task.js";
+import type { RestartPolicy } from "../../../shared/docker-api/task-spec.js";
 import {
   checkConvergence,
   type Convergence,
   startConvergence,
 } from "../../output/progress/core/converge.js";
 import { countTasks, type Observation } from "../../output/progress/core/count-tasks.js";
-import { type ProgressRow, reasonText } from "../../output/progress/core/rows.js";
+import type { ProgressRow } from "../../output/progress/core/rows.js";
 import type { Condition, Dependency, Dependent } from "./dependencies.js";
 
 export type ServiceState =
@@ -45,6 +46,9 @@ const WAITING: ServiceState = { kind: "waiting" };
 /** One or two can be bad luck. With the default restart delay, three take about 15 s. */
 const CRASHES_MAX = 3;
 
+const FAILURES: readonly TaskState[] = ["failed", "rejected"];
+const REPEATED = 'it exits with 0, and is restarted; write restart: "no" if it should run once';
+
 /** @param before the service before its update; undefined for a new one */
 export function justDeployed(before: Service | undefined): ServiceState {
   return {
@@ -76,7 +80,9 @@ export function observed(
   const runningMax = Math.max(state.runningMax, observation.tasks.filter(isRunning).length);
   if (verdict.kind !== "failed" && hasFinalResult(observation, "complete"))
     return { kind: "converged", met, progress: "completed", runningMax };
-  const lastError = errorOf(observation) ?? rollbackCause(observation) ?? state.lastError;
+  const repeats = observation.tasks.some((task) => isRepeated(observation, task));
+  const lastError =
+    errorOf(observation) ?? rollbackCause(observation) ?? (repeats ? REPEATED : state.lastError);
   if (hasFinalResult(observation, "failed"))
     return { kind: "failed", reason: joined("its tasks do not run again", lastError) };
   switch (verdict.kind) {
@@ -110,10 +116,11 @@ const ALL_CONDITIONS = [
 ] as const;
 
 function countCrashes(
-  { tasks }: Observation,
+  observation: Observation,
   earlier: ReadonlySet<string> | undefined,
 ): { readonly earlierFailures: ReadonlySet<string>; readonly crashes: number } {
-  const failed = tasks.filter(({ Status }) => ["failed", "rejected"].includes(Status.State));
+  const { tasks } = observation;
+  const failed = tasks.filter((task) => hasFailed(task) || isRepeated(observation, task));
   const earlierFailures = earlier ?? new Set(failed.map(({ ID: id }) => id));
   const counts = new Map<unknown, number>();
   for (const task of failed.filter(({ ID: id }) => !earlierFailures.has(id)))
@@ -134,7 +141,10 @@ export function withoutCrashing(states: ServiceStates): ServiceStates {
       if (state.kind !== "deployed" || state.lastError === "") return [name, state];
       if (isOtherStarting) return [name, { ...state, earlierFailures: undefined }];
       if (state.crashes < CRASHES_MAX) return [name, state];
-      const reason = joined(`its task has failed ${state.crashes} times in a row`, state.lastError);
+      const reason = joined(
+        `its task has ${state.lastError === REPEATED ? "ended" : "failed"} ${state.crashes} times in a row`,
+        state.lastError,
+      );
       return [name, { kind: "failed", reason }];
     }),
   );
@@ -145,14 +155,34 @@ function isRunning({ Status: { State: state } }: Task): boolean {
 }
 
 /** Whether the last task of every place ended so, and the restart policy leaves it at that. */
-function hasFinalResult(observation: Observation, state: "complete" | "failed"): boolean {
+function hasFinalResult(observation: Observation, result: "complete" | "failed"): boolean {
   const { service, tasks } = observation;
-  const { Condition: condition = "any" } = service.Spec.TaskTemplate?.RestartPolicy ?? {};
-  const isFinal = condition === "none" || (condition === "on-failure" && state === "complete");
-  if (!isFinal || service.UpdateStatus?.State === "updating") return false;
+  if (service.UpdateStatus?.State === "updating") return false;
+  const { Condition = "any", MaxAttempts = 0, Window = 0 } = policyOf(observation);
+  const isOver = Condition === "none" || (Condition === "on-failure" && result === "complete");
+  const hasNoAttempt = (last: Task): boolean =>
+    result === "failed" &&
+    MaxAttempts > 0 &&
+    Window === 0 &&
+    tasks.filter((task) => placeOf(task) === placeOf(last) && hasFailed(task)).length > MaxAttempts;
   const oldestFirst = tasks.toSorted((a, b) => (a.CreatedAt < b.CreatedAt ? -1 : 1));
-  const last = new Map(oldestFirst.map((task) => [placeOf(task), task]));
-  return haveReached({ ...observation, tasks: [...last.values()] }, [state]);
+  const last = [...new Map(oldestFirst.map((task) => [placeOf(task), task])).values()];
+  if (!isOver && !last.every(hasNoAttempt)) return false;
+  return haveReached({ ...observation, tasks: last }, result === "failed" ? FAILURES : [result]);
+}
+
+function hasFailed({ Status: { State: state } }: Task): boolean {
+  return FAILURES.includes(state);
+}
+
+/** A service whose task completes and is restarted never becomes stable. */
+function isRepeated(observation: Observation, { Status: { State: state } }: Task): boolean {
+  const { Condition = "any" } = policyOf(observation);
+  return state === "complete" && Condition === "any" && observation.service.JobStatus === undefined;
+}
+
+function policyOf({ service }: Observation): RestartPolicy {
+  return service.Spec.TaskTemplate?.RestartPolicy ?? {};
 }
 
 function placeOf({ Slot: slot, NodeID: node }: Task): number | string | undefined {
@@ -188,7 +218,7 @@ function progressText(observation: Observation): string {
 }
 
 function joined(text: string, error: string): string {
-  return error === "" ? text : `${text}: ${error}`;
+  return error === "" || text.includes(error) ? text : `${text}: ${error}`;
 }
 
 /** The cluster says why only while it rolls back. */
@@ -200,7 +230,7 @@ function rollbackCause({ service: { UpdateStatus: status } }: Observation): stri
 function errorOf({ tasks }: Observation): string | undefined {
   const failed = tasks.filter(({ Status: { Err: error = "" } }) => error !== "");
   const [latest] = failed.toSorted((a, b) => (a.CreatedAt < b.CreatedAt ? 1 : -1));
-  return latest === undefined ? undefined : reasonText(latest.Status.Err ?? "");
+  return latest === undefined ? undefined : latest.Status.Err?.replaceAll(/\s*\n\s*/g, " ");
 }
 
 export interface RolloutStep<T> {
