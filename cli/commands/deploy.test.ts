@@ -194,11 +194,13 @@ describe("files beside the Compose file", () => {
     using folder = new ProjectFolder({ "compose.yaml": web("volumes: [./a:/a:ro]") });
     for (const text of ["one", "two", "three", "four"]) {
       folder.write("a", text);
-      expect((await deploy(folder)).stdout).toMatch(/(Creating|Updating) service/);
+      expect((await deploy(folder)).stdout).toMatch(
+        /Creating service|myshop_web\n {4}~ file \/a\n.*Updating service/s,
+      );
       await swarm.clock.advance(60_000);
     }
     expect((await deploy(folder)).stdout).toMatch(
-      /^Plan:\n {2}keep service myshop_web\nKeeping service[^\n]*\n$/,
+      /^Plan: nothing has changed\nKeeping service[^\n]*\n$/,
     );
     expect((await swarm.skep("service rollback --detach --to 1 myshop_web")).status).toBe(0);
 

@@ -7,6 +7,7 @@ import {
   pushStored,
 } from "../../shared/images/engine-transfer.js";
 import { relayTo } from "../../shared/images/loopback-registry.js";
+import { parseImageReference } from "../../shared/model/image-reference.js";
 import type { CommandContext } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { DaemonResponseError, UsageError } from "../errors.js";
@@ -35,8 +36,20 @@ export async function requireImageStore(client: Client): Promise<void> {
 
 /** @returns its digest @throws ClusterError */
 export async function pushImage(context: CommandContext, push: PushRequest): Promise<string> {
-  const { display, image, name, node } = push;
-  if (node === undefined) return await pushOwn(context, push);
+  const { image, node } = push;
+  const parsed = parseImageReference(image.replace(/^(sha256:)?[\da-f]{64}$/, "id"));
+  if (!parsed.ok) throw new UsageError(`${image}: ${parsed.reason}`);
+  try {
+    return await (node === undefined ? pushOwn(context, push) : pushFrom(node, context, push));
+  } catch (error) {
+    // The engine reports only a status if the manager has gone or has lost its quorum.
+    if (!context.interrupted.aborted) await requireImageStore(context.client);
+    throw error;
+  }
+}
+
+async function pushFrom(node: string, context: CommandContext, push: PushRequest): Promise<string> {
+  const { display, image, name } = push;
   const path = `/skep/v1/nodes/${encodeURIComponent(node)}/push`;
   const { content } = await context.client.download(path, { image, name }, { method: "POST" });
   return await followPush(jsonLines(content) as AsyncIterable<EngineProgress>, display);

@@ -1,4 +1,4 @@
-/** Says where the published ports of a stack answer. */
+/** Says where the ports of a stack are published. */
 import type { Node } from "../../shared/docker-api/node-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
 import { boundPorts } from "../../shared/model/bound-ports.js";
@@ -29,7 +29,8 @@ export async function printAddresses(
       const serving = nodes.filter(
         (node) => tasks?.some(({ NodeID }) => NodeID === node.ID) ?? true,
       );
-      const hosts = boundPorts(Spec)(port) ?? hostsOf(serving);
+      const bound = boundPorts(Spec)(port);
+      const hosts = bound === undefined || bound.includes("0.0.0.0") ? hostsOf(serving) : bound;
       // The engine of each task has chosen its own port.
       if (PublishedPort === 0 || hosts.length === 0) continue;
       const shown = hosts
@@ -37,7 +38,8 @@ export async function printAddresses(
         .map((host) => formatHostPort({ host, port: PublishedPort }));
       const more =
         hosts.length > ADDRESSES_SHOWN ? ` and ${hosts.length - ADDRESSES_SHOWN} more` : "";
-      printLine(stdout, `${Spec.Name ?? ID} answers on ${shown.join(", ")}${more} (${Protocol})`);
+      const where = `${shown.join(", ")}${more}${hosts === bound ? " of the nodes" : ""}`;
+      printLine(stdout, `${Spec.Name ?? ID} is published on ${where} (${Protocol})`);
     }
   }
 }

@@ -70,7 +70,23 @@ export function stackPlanPage(changes: StackChanges, plan: StackPlan): string {
 
 /** For a deployment that goes on at once. */
 export function stackPlanSummary(changes: StackChanges, plan: StackPlan): string {
-  return `${["Plan:", ...linesOf(changes, plan)].join("\n  ")}\n`;
+  const Services = plan.Services.map((step) => ({ ...step, Changes: inShort(step.Changes) }));
+  const lines = linesOf(changes, { ...plan, Services });
+  if (lines.every((line) => line.startsWith("keep "))) return "Plan: nothing has changed\n";
+  return `${["Plan:", ...lines].join("\n  ")}\n`;
+}
+
+/** Digests are cut, and a file is named by its path instead of by its two references. */
+function inShort(changes: readonly string[]): string[] {
+  const fileOf = (change: string): string | undefined =>
+    /^[+-] \S+\.(?:Configs|Secrets)\[.*?"Name":"([^"]+)"/.exec(change)?.[1];
+  const lines = changes.map((change) => {
+    const file = fileOf(change);
+    if (file === undefined) return change.replaceAll(/(@sha256:\w{12})\w{52}/g, "$1");
+    const isReplaced = changes.some((other) => other !== change && fileOf(other) === file);
+    return `${isReplaced ? "~" : change.charAt(0)} file ${file}`;
+  });
+  return [...new Set(lines)];
 }
 
 function linesOf({ networks, unused }: StackChanges, plan: StackPlan): string[] {

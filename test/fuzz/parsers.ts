@@ -25,7 +25,6 @@ import { parseFields } from "../../manager/api/containers/core/container-request
 import { parseFilters } from "../../manager/api/core/filters.js";
 import { parseEventQuery } from "../../manager/api/events/core/event-query.js";
 import { readRegistryAuth } from "../../manager/api/registries/registry-auth.js";
-import { parseImageReference } from "../../manager/api/services/core/image-reference.js";
 import { scanSegment } from "../../manager/raft/log/core/scan-segment.js";
 import { decodeSnapshotHeader } from "../../manager/raft/snapshots/core/snapshot-format.js";
 import { parseJoinToken } from "../../manager/trust/ca/core/join-token.js";
@@ -37,6 +36,7 @@ import { splitVersion } from "../../shared/docker-api/core/versioned-path.js";
 import { parseUnlockKey } from "../../shared/encryption/unlock-key.js";
 import { parseConstraint } from "../../shared/model/constraint.js";
 import { containerOptions, containerOptionsProblem } from "../../shared/model/container-options.js";
+import { parseImageReference } from "../../shared/model/image-reference.js";
 import { parseRange } from "../../shared/model/ip-address.js";
 import { localVolumes } from "../../shared/model/local-volumes.js";
 import { serviceNameProblem } from "../../shared/model/service-name.js";

@@ -62,3 +62,15 @@ test.each([
 ])("%s is refused", async (services, message) => {
   await expect(plan({ "compose.yaml": `services: { ${services} }` })).rejects.toThrow(message);
 });
+
+test("a service can name a built image as Compose does", async () => {
+  const { project } = await plan({
+    "compose.yaml": "services: { web: { build: . }, worker: { image: shop-web } }",
+  });
+  expect(project.model.services?.get("worker")?.image).toBe("skep.internal/shop/web:latest");
+});
+
+test("an invalid name is refused before the build", async () => {
+  const files = { "compose.yaml": 'services: { web: { build: ., image: "app:" } }' };
+  await expect(plan(files)).rejects.toThrow('the image "app:": invalid reference format');
+});

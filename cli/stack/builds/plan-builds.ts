@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 
+import { parseImageReference } from "../../../shared/model/image-reference.js";
 import { STORE_HOST, storeNameOf } from "../../../shared/model/stored-image.js";
 import { type BuildRequest, isRemoteContext } from "../../images/build-request.js";
 import { ComposeFileError, Problems } from "../core/problems.js";
@@ -42,8 +43,14 @@ export function planBuilds(project: Project): { project: Project; builds: Planne
   problems.throwErrors();
   if (builds.size === 0) return { project, builds: [] };
   // A service may also run the image that another one builds.
+  const byComposeName = new Map(
+    services
+      .filter(([, { image }]) => image === undefined)
+      .map(([key, one]) => [storeNameOf(`${project.name}-${key}`), imageName(project, key, one)]),
+  );
   const named = services.map(([key, service]) => {
-    const name = imageName(project, key, service);
+    const given = imageName(project, key, service);
+    const name = builds.has(given) ? given : (byComposeName.get(given) ?? given);
     return [
       key,
       builds.has(name) ? { ...service, image: `${STORE_HOST}/${name}` } : service,
@@ -74,6 +81,9 @@ function imageName({ name }: Project, key: string, { image }: ComposeService): s
 function planBuild(project: Project, key: string, service: ComposeService): PlannedBuild {
   const { build = {}, image, platform } = service;
   const { context = project.folder, dockerfile = "Dockerfile", dockerfile_inline: inline } = build;
+  const parsed = image === undefined ? undefined : parseImageReference(image);
+  if (parsed?.ok === false)
+    throw new ComposeFileError(`the image "${image ?? ""}": ${parsed.reason}`);
   const needed = isRemoteContext(context)
     ? []
     : [context, resolve(context, inline ? "" : dockerfile)];

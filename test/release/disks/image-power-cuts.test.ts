@@ -53,7 +53,10 @@ describeIf("pushes", labUnsupportedReason(), () => {
                 digestOf((await askRegistry(skepd.socketPath, `GET /v2/a/blobs/${digest}`)).body),
               ).toBe(digest);
         });
-        if (cutMs === undefined) break;
+        if (cutMs === undefined) {
+          await skepd.kill();
+          break;
+        }
         const acknowledged: string[] = [];
         const pushUntilKilled = async (): Promise<void> => {
           for (;;) {
@@ -87,5 +90,6 @@ describeIf("pushes", labUnsupportedReason(), () => {
     await expect(fill()).rejects.toThrow("the manager's disk is too full for the image");
     await skepd.skep.output(["image", "rm", "a:0", "a:1"]);
     await eventuallyPasses(() => pushSample(skepd.socketPath, "a:again", sampleImage(20_000_000)));
+    await skepd.kill();
   });
 });

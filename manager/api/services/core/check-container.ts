@@ -18,8 +18,8 @@ import {
   containerOptionsProblem,
   targetAndOptions,
 } from "../../../../shared/model/container-options.js";
+import { parseImageReference } from "../../../../shared/model/image-reference.js";
 import { checkResolverNames } from "../../../../shared/model/resolver-names.js";
-import { parseImageReference } from "./image-reference.js";
 
 /** The engine's own minimum for the durations of a health check. */
 const HEALTH_TIME_MIN_NS = NS_PER_MS;

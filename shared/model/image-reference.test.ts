@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
-import { expectLatency } from "../../../../test/setup/tier.js";
+import { expectLatency } from "../../test/setup/tier.js";
 import { type ImageReference, parseImageReference } from "./image-reference.js";
 
 const SHA256 = `sha256:${"a".repeat(64)}`;
