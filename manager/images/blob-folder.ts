@@ -6,6 +6,7 @@ import { createHash, randomUUID } from "node:crypto";
 import { type FileHandle, open, readdir, rename, rm, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 
+import { Wakeup } from "../../shared/async/wakeup.js";
 import { GIB, inLargestUnit, MIB } from "../../shared/core/bytes.js";
 import { makePrivateFolder, syncFolder } from "../../shared/durable-file.js";
 import {
@@ -113,7 +114,7 @@ export class BlobFolder {
     const file = await open(path, "wx", 0o600).catch((error: unknown) => {
       throw explained(error);
     });
-    const writer: BlobWriter = new BlobWriter(file, {
+    const writer: BlobWriter = new BlobWriter(path, file, {
       checkRoom: (bytes) => this.#checkRoom(origin, bytes),
       keep: async ({ digest, size }) => {
         await rename(path, this.pathOf(digest));
@@ -158,12 +159,19 @@ interface WriterHooks {
 /** A blob that is being written. Its methods throw FailedPreconditionError if there is no room. */
 export class BlobWriter implements AsyncDisposable {
   size = 0;
+  /** Set once the blob is durable. */
+  digest: string | undefined;
+  /** Of the file, until it is committed. */
+  readonly path: string;
   readonly #file: FileHandle;
   readonly #hooks: WriterHooks;
   readonly #hash = createHash("sha256");
+  readonly #progress = new Wakeup();
   #syncedSize = 0;
+  #isClosed = false;
 
-  constructor(file: FileHandle, hooks: WriterHooks) {
+  constructor(path: string, file: FileHandle, hooks: WriterHooks) {
+    this.path = path;
     this.#file = file;
     this.#hooks = hooks;
   }
@@ -192,10 +200,19 @@ export class BlobWriter implements AsyncDisposable {
     } catch (error) {
       throw explained(error);
     }
+    this.digest = digest;
     return blob;
   }
 
+  /** Waits until the file has that size. @returns false if it never will */
+  async reaches(bytes: number): Promise<boolean> {
+    while (this.size < bytes && !this.#isClosed) await this.#progress.wait();
+    return this.size >= bytes;
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#isClosed = true;
+    this.#progress.wake();
     await this.#file.close();
     await this.#hooks.release();
   }
@@ -205,8 +222,9 @@ export class BlobWriter implements AsyncDisposable {
     try {
       const written = this.#file.writeFile(bytes);
       this.#hash.update(bytes);
-      this.size += bytes.length;
       await written;
+      this.size += bytes.length;
+      this.#progress.wake();
       if (this.size - this.#syncedSize < SYNC_BYTES) return;
       this.#syncedSize = this.size;
       await this.#file.datasync();

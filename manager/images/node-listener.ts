@@ -9,7 +9,7 @@ import type { NodeId } from "../../shared/model/ids.js";
 import type { StoreReader } from "../store/store-access.js";
 import { mayRead } from "./core/image-use.js";
 import { isDigest } from "./core/manifest.js";
-import type { RegistryRoute } from "./core/registry-route.js";
+import { PEER_REPOSITORY, type RegistryRoute } from "./core/registry-route.js";
 import type { Registry, RegistryCaller } from "./registry.js";
 
 /** A host that is lost closes no connection. */
@@ -71,6 +71,8 @@ export class NodeListener {
     const isManager = view.node(nodeId)?.manager !== undefined;
     const isRead = action === "read-blob" || action === "read-manifest";
     if (action === "copy") return isManager ? { nodeId } : undefined;
+    if (isManager && repository === PEER_REPOSITORY && action.endsWith("-upload"))
+      return { nodeId };
     if (isRead && (isManager || mayRead(view, nodeId, reference))) return { nodeId };
     const isTagged = action === "write-manifest" && !isDigest(reference);
     const covers = ({ name }: PushGrant): boolean =>

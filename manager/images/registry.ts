@@ -129,17 +129,13 @@ export class Registry {
       }
       case "cancel-upload":
         await uploads.cancel(reference);
-        {
-          reply(response, 204, {});
-          return;
-        }
+        reply(response, 204, {});
+        return;
       case "copy":
         if (nodeId === undefined) throw new PermissionDeniedError("only managers copy blobs");
         await this.#whileWorking(exchange, replicator.fetch(reference, [nodeId]));
-        {
-          reply(response, 204, {});
-          return;
-        }
+        reply(response, 204, {});
+        return;
     }
   }
 
@@ -208,7 +204,7 @@ export class Registry {
   }
 
   async #beginUpload(exchange: Exchange): Promise<void> {
-    const { folder, store, uploads } = this.#options;
+    const { folder, replicator, store, uploads } = this.#options;
     checkReadableByManagers(store.committed, IMAGES_FORMAT);
     const [mounted, digest] = [exchange.query.get("mount") ?? "", exchange.query.get("digest")];
     if (folder.claim(mounted)) {
@@ -216,14 +212,16 @@ export class Registry {
       return;
     }
     if (digest !== null) checkedDigest(digest);
-    const id = await uploads.begin();
+    const { id, writer } = await uploads.begin();
+    if (exchange.client !== undefined) void replicator.forward(writer);
     if (digest === null) uploading(exchange, id, 0);
     else await this.#endUpload(exchange, id, digest);
   }
 
   async #endUpload(exchange: Exchange, id: string, digest: string): Promise<void> {
     const { replicator, uploads } = this.#options;
-    replicator.offer(await uploads.end(id, bodyOf(exchange.request), digest));
+    const blob = await uploads.end(id, bodyOf(exchange.request), digest);
+    if (exchange.client !== undefined) replicator.offer(blob);
     created(exchange, digest);
   }
 

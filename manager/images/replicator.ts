@@ -1,8 +1,12 @@
-/** Copies blobs between managers. The manager that lacks one fetches it, and verifies it. */
+/**
+ * Copies blobs between managers. The manager that lacks one fetches it, and verifies it. Only a large
+ * upload is sent ahead.
+ */
 import { setMaxListeners } from "node:events";
 import type { IncomingMessage } from "node:http";
 
 import { Limiter } from "../../shared/async/limiter.js";
+import { MIB } from "../../shared/core/bytes.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import { askManager } from "../../shared/images/manager-request.js";
 import { refusalOf } from "../../shared/images/registry-errors.js";
@@ -11,10 +15,20 @@ import type { Blob } from "../../shared/model/stored-image.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { IdentitySource } from "../../shared/rpc/tls-identity.js";
 import type { ManagerAddress } from "../consensus/membership/manager-list.js";
-import type { BlobFolder } from "./blob-folder.js";
+import type { BlobFolder, BlobWriter } from "./blob-folder.js";
+import { PEER_REPOSITORY } from "./core/registry-route.js";
+import { forwardUpload } from "./forward-upload.js";
 
 /** Each has buffers of a few MiB. */
 const COPIES_AT_ONCE = 4;
+/** A smaller blob is copied within a moment after its upload. */
+const FORWARDED_BYTES = 2 * MIB;
+
+interface Forwarding {
+  readonly nodeId: NodeId;
+  readonly upload: BlobWriter;
+  readonly ended: Promise<void>;
+}
 
 export interface ReplicatorOptions {
   readonly nodeId: NodeId;
@@ -29,6 +43,7 @@ export interface ReplicatorOptions {
 export class Replicator {
   readonly #options: ReplicatorOptions;
   readonly #fetching = new Map<string, Promise<void>>();
+  readonly #forwardings = new Set<Forwarding>();
   readonly #limiter = new Limiter(COPIES_AT_ONCE);
   readonly #closing = new AbortController();
 
@@ -51,6 +66,20 @@ export class Replicator {
         .finally(() => this.#fetching.delete(digest));
     this.#fetching.set(digest, running);
     await running;
+  }
+
+  /** This only saves time: a manager that it does not reach fetches the blob afterwards. */
+  async forward(upload: BlobWriter): Promise<void> {
+    if (!(await upload.reaches(FORWARDED_BYTES))) return;
+    const { identity, logger } = this.#options;
+    for (const { address, nodeId } of this.#others) {
+      const target = { address, identity: identity.current };
+      const ended = forwardUpload(target, upload, this.#closing.signal)
+        .catch((error: unknown) => logger.debug({ error }, "a manager has not taken an upload"))
+        .finally(() => this.#forwardings.delete(forwarding));
+      const forwarding: Forwarding = { nodeId, upload, ended };
+      this.#forwardings.add(forwarding);
+    }
   }
 
   /** Lets the others begin to copy a layer while the next ones are pushed. */
@@ -125,13 +154,19 @@ export class Replicator {
   }
 
   async #askToCopy(manager: ManagerAddress, digest: string): Promise<void> {
+    for (const { ended, nodeId, upload } of this.#forwardings)
+      if (nodeId === manager.nodeId && upload.digest === digest) await ended;
     (await this.#ask(manager, "POST", `copies/${digest}`)).resume();
   }
 
   async #ask({ address }: ManagerAddress, method: string, path: string): Promise<IncomingMessage> {
     const target = { address, identity: this.#options.identity.current };
     const { signal } = this.#closing;
-    const answer = await askManager(target, { method, path: `/v2/skep/${path}`, signal });
+    const answer = await askManager(target, {
+      method,
+      path: `/v2/${PEER_REPOSITORY}/${path}`,
+      signal,
+    });
     answer.on("error", () => undefined); // a reader gets it too
     if ((answer.statusCode ?? 500) >= 300) throw new UnavailableError(await refusalOf(answer));
     return answer;

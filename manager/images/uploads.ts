@@ -22,13 +22,13 @@ export class Uploads {
     this.#clock = clock;
   }
 
-  /** @returns its id @throws TryAgainError, FailedPreconditionError */
-  async begin(): Promise<string> {
+  /** @throws TryAgainError, FailedPreconditionError */
+  async begin(): Promise<{ readonly id: string; readonly writer: BlobWriter }> {
     if (this.#waiting.size >= UPLOADS_MAX)
       throw new TryAgainError(`this manager has ${UPLOADS_MAX} unfinished uploads, the limit`);
-    const id = randomUUID();
-    this.#keep(id, await this.#folder.begin("push"));
-    return id;
+    const [id, writer] = [randomUUID(), await this.#folder.begin("push")];
+    this.#keep(id, writer);
+    return { id, writer };
   }
 
   /** A failure ends the upload. @returns its size @throws ClusterError */

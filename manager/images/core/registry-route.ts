@@ -8,6 +8,9 @@ const REPOSITORY_LENGTH_MAX = 200;
 const TAG = /^\w[\w.-]{0,127}$/;
 const ROUTE = /^\/v2\/(.+)\/(blobs\/uploads|blobs|manifests|copies)\/([^/]*)$/;
 
+/** In the paths of the requests between managers. */
+export const PEER_REPOSITORY = "skep";
+
 /** `copies` is our own: a manager asks another one to fetch a blob. */
 const ACTIONS = {
   "GET blobs": "read-blob",

@@ -1,5 +1,7 @@
 /** Three managers keep images. Each test goes on from the one before. */
 import { readdirSync, writeFileSync } from "node:fs";
+import { readdir } from "node:fs/promises";
+import { request } from "node:http";
 import { join as joinPath } from "node:path";
 
 import { beforeAll, expect, test } from "vitest";
@@ -96,9 +98,21 @@ test("a damaged blob is not given out, and is copied again", async () => {
   await eventuallyPasses(async () => expect((await read()).body.equals(layer)).toBe(true));
 });
 
+test("a large upload reaches the others while it arrives, and leaves nothing if it is given up", async () => {
+  const countOn = async (one: SkepdProcess): Promise<number> =>
+    (await readdir(folderOf(one))).filter((name) => name.startsWith("upload-")).length;
+  const begun = (): Promise<number[]> => Promise.all([a, b, c].map(countOn));
+  const path = `/v2/x/blobs/uploads/?digest=${second.digest}`;
+  const upload = request({ socketPath: b.socketPath, method: "POST", path });
+  upload.on("error", () => undefined).write(Buffer.alloc(4_000_000));
+  await eventuallyPasses(async () => expect(await begun()).toEqual([1, 1, 1]));
+  upload.destroy();
+  await eventuallyPasses(async () => expect(await begun()).toEqual([0, 0, 0]));
+});
+
 test("a push needs a majority of the managers, and the others catch up", async () => {
   await c.kill();
-  await pushSample(b.socketPath, "two:1", sampleImage());
+  await pushSample(b.socketPath, "two:1", sampleImage(4_000_000));
   expect(await list()).toContain("skep.internal/two:1 a, b\n");
   await b.kill();
   await expect(pushSample(a.socketPath, "one:1", sampleImage())).rejects.toThrow(
