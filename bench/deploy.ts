@@ -20,7 +20,9 @@ import { type Figure, median, type Progress, type Report } from "./report.js";
 import { waitUntil } from "./wait-until.js";
 
 const IMAGE_MB = 200;
-const ROUNDS = 3;
+/** Shows whether the manager needs more memory for a larger image. */
+const LARGE_IMAGE_MB = 1_000;
+const ROUNDS = 5;
 const HOSTS = ["host1", "host2", "host3"];
 /** It is outside the cluster, and also runs the registry. */
 const DEVELOPER = "host4";
@@ -43,9 +45,9 @@ export async function benchDeploy(progress: Progress): Promise<Report> {
 async function measure(run: Run, progress: Progress): Promise<Figure[]> {
   const [clusterS, registryS, growthMb]: [number[], number[], number[]] = [[], [], []];
   for (let round = 0; round < ROUNDS; round++) {
-    await run.build("all");
+    await run.build(IMAGE_MB);
     registryS.push(await seconds(() => run.throughRegistry()));
-    await run.build("all");
+    await run.build(IMAGE_MB);
     const ship = async (): Promise<void> =>
       void clusterS.push(await seconds(() => run.throughCluster()));
     growthMb.push(await memoryGrowthMb(run.managerPid, ship));
@@ -53,10 +55,12 @@ async function measure(run: Run, progress: Progress): Promise<Figure[]> {
       `round ${round + 1}: ${String(clusterS[round])} s, registry ${String(registryS[round])} s`,
     );
   }
-  await run.build("line");
+  await run.build();
   const before = await run.receivedBytes();
   await run.throughCluster();
   const changeBytes = (await run.receivedBytes()).map((bytes, at) => bytes - (before[at] ?? 0));
+  await run.build(LARGE_IMAGE_MB);
+  const largeGrowthMb = await memoryGrowthMb(run.managerPid, () => run.push());
   const [own, peer] = [median(clusterS), median(registryS)];
   const note = `${own.toFixed(1)} s through the cluster, ${peer.toFixed(1)} s through the registry`;
   return [
@@ -69,7 +73,11 @@ async function measure(run: Run, progress: Progress): Promise<Figure[]> {
       name: "manager_memory",
       value: Math.max(...growthMb),
       unit: "MB",
-      note: "growth during a push",
+      note: `growth during a push of ${IMAGE_MB} MB`,
+    },
+    {
+      ...{ name: "manager_memory_large", value: largeGrowthMb, unit: "MB" },
+      note: `the same for ${LARGE_IMAGE_MB} MB`,
     },
   ];
 }
@@ -121,12 +129,15 @@ class Run {
     }
   }
 
-  /** The data is half random, so it shrinks about as much as programs do. */
-  async build(changed: "all" | "line"): Promise<void> {
+  /**
+   * The data is half random, so it shrinks about as much as programs do.
+   * @param dataMb without it only one line changes
+   */
+  async build(dataMb = 0): Promise<void> {
     const context = join(this.#folder, "context");
     mkdirSync(context, { recursive: true });
-    const fill = `head -c ${IMAGE_MB / 2}000000 /dev/urandom | basenc --base16 --wrap 0 >"$0"`;
-    if (changed === "all") await runProgram(["sh", "-c", fill, join(context, "data")]);
+    const fill = `head -c ${dataMb / 2}000000 /dev/urandom | basenc --base16 --wrap 0 >"$0"`;
+    if (dataMb > 0) await runProgram(["sh", "-c", fill, join(context, "data")]);
     writeFileSync(join(context, "line"), `${++this.#version}\n`);
     writeFileSync(join(context, "Dockerfile"), DOCKERFILE);
     await this.#docker(DEVELOPER, "build", "--quiet", "--tag", this.#image, context);
@@ -138,16 +149,19 @@ class Run {
     await Promise.all(HOSTS.map((host) => this.#docker(host, "pull", this.#image)));
   }
 
-  /** Only tasks make hosts pull, so this includes the creation of a service. */
-  async throughCluster(): Promise<void> {
+  /** @returns its name in the cluster */
+  async push(): Promise<string> {
     const { dockerSocket } = this.#lab.host(DEVELOPER);
     const pid = String(this.#lab.daemonsOf(DEVELOPER).pidOf("dockerd"));
     const host = `--host=unix://${this.#lab.host("host1").skepSocket}`;
     const push = [process.execPath, SKEP, host, "image", "push", "--quiet", this.#image, "app"];
     const env = { DOCKER_HOST: `unix://${dockerSocket}` };
-    const image = (
-      await runProgram(["nsenter", "--target", pid, "--net", ...push], { env })
-    ).trim();
+    return (await runProgram(["nsenter", "--target", pid, "--net", ...push], { env })).trim();
+  }
+
+  /** Only tasks make hosts pull, so this includes the creation of a service. */
+  async throughCluster(): Promise<void> {
+    const image = await this.push();
     await this.#skep(
       "host1",
       "service",
