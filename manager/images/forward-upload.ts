@@ -33,8 +33,14 @@ export async function forwardUpload(
     return answer.headers.location ?? "";
   };
   const location = await send("POST", `/v2/${PEER_REPOSITORY}/blobs/uploads/`);
-  await send("PATCH", location, contentOf(upload));
-  await send("PUT", `${location}?digest=${upload.digest ?? ""}`);
+  try {
+    await send("PATCH", location, contentOf(upload));
+    await send("PUT", `${location}?digest=${upload.digest ?? ""}`);
+  } catch (error) {
+    // The manager keeps an upload that fails between two requests, and has ended any other one.
+    await send("DELETE", location).catch(() => undefined);
+    throw error;
+  }
 }
 
 async function* contentOf(upload: BlobWriter): AsyncIterable<Buffer> {

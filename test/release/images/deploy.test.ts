@@ -1,6 +1,8 @@
 /** `skep deploy` and `skep image` with both image stores and both builders. Each test goes on from the one before. */
 import { execFileSync } from "node:child_process";
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { mkdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 
 import { beforeAll, expect, test } from "vitest";
@@ -220,6 +222,23 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
         expect(states.match(/^Complete/gm)).toHaveLength(2);
       });
       expect(await skep("audit", "--format", "{{.Action}} {{.Object}}")).toMatch(/push .*tools:1/);
+    });
+
+    test("a push goes on when its manager is killed and returns", async () => {
+      writeProject();
+      write("Dockerfile", DOCKERFILE);
+      writeFileSync(join(folder, "large"), randomBytes(80_000_000));
+      const deployment = tryDeploy(on("host2"));
+      const images = join(cluster.lab.host("host1").skepData, "manager", "images");
+      await eventuallyPasses(async () => {
+        const uploads = (await readdir(images)).filter((name) => name.startsWith("upload-"));
+        expect(uploads.map((name) => statSync(join(images, name)).size > 0)).toContain(true);
+      });
+      await cluster.lab.kill("host1", "skepd");
+      await cluster.lab.start("host1", "skepd");
+      const { code, stderr, stdout } = await deployment;
+      expect(code, stdout + stderr).toBe(0);
+      await expectOnAll("wc -c </site/large", "80000000");
     });
   });
 });
