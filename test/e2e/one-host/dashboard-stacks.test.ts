@@ -6,12 +6,14 @@ import { COMMIT_LABEL } from "../../../shared/model/commit-label.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { chromiumObstacle, launchChromium } from "../../browser/chromium.js";
 import { DESKTOP, reviewPage } from "../../browser/review-page.js";
+import { pushSample, sampleImage } from "../../samples/images.js";
 import type { RunningCommand } from "../../setup/command-line.js";
 import { describeIf } from "../../setup/requirements.js";
 import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../eventually.js";
 import { SkepdProcess } from "../skepd-process.js";
 
-const IMAGE = `skep.internal/shop-web:latest@sha256:${"5e".repeat(32)}`;
+const SAMPLE = sampleImage();
+const IMAGE = `skep.internal/shop-web:latest@${SAMPLE.digest}`;
 const [FIRST, SECOND] = ["1a2b3c4d".repeat(5), `${"9f8e7d6c".repeat(5)}-dirty`];
 /** With three services each, they need a second page. */
 const STACKS = 17;
@@ -47,6 +49,7 @@ describeIf("the dashboard's stacks", chromiumObstacle(), () => {
 
   beforeAll(async () => {
     manager = await SkepdProcess.init({ engine: "process" });
+    await pushSample(manager.socketPath, "shop-web:latest", SAMPLE);
     await create("agent");
     dashboard = manager.skep.start(["dashboard", "--no-open"]);
     [url] = await dashboard.waitForOutput(/http:\S+dashboard/);
