@@ -1,4 +1,5 @@
-import { PassThrough, Readable } from "node:stream";
+import { once } from "node:events";
+import { PassThrough, Readable, Writable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 
 import { expect, test } from "vitest";
@@ -20,4 +21,14 @@ test("a reader that waits holds the source back, and then gets everything in ord
   await waitFor(() => expect(from.isPaused()).toBe(true));
   expect(to.writableLength).toBeLessThan(1_000_000);
   expect((await buffer(to)).equals(Buffer.concat(chunks))).toBe(true);
+});
+
+test("a source that waits for its reader goes on when that closes", async () => {
+  const from = Readable.from(Array.from({ length: 10 }, () => Buffer.alloc(300_000)));
+  const to = new Writable({ write: () => undefined });
+  pipeInBatches(from, to);
+  await once(from, "pause");
+  to.destroy();
+  await once(from, "end");
+  expect(from.readableEnded).toBe(true);
 });

@@ -14,7 +14,6 @@ export function pipeInBatches(from: Readable, to: Writable): void {
     if (bytes === 0) return;
     const batch = Buffer.concat(chunks.splice(0), bytes);
     bytes = 0;
-    // No `drain` would follow a pause, and the caller may have to read the rest before it can answer.
     if (to.destroyed) return;
     const isBehind = to.writableLength >= BATCH_BYTES;
     if (!to.write(batch) && isBehind) from.pause();
@@ -25,6 +24,8 @@ export function pipeInBatches(from: Readable, to: Writable): void {
     if (bytes >= BATCH_BYTES) flush();
   });
   to.on("drain", () => from.resume());
+  // The rest is dropped: a client that is still sending would not read the answer to its failed upload.
+  to.once("close", () => from.resume());
   from.once("end", () => {
     flush();
     to.end();

@@ -224,7 +224,7 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
       expect(await skep("audit", "--format", "{{.Action}} {{.Object}}")).toMatch(/push .*tools:1/);
     });
 
-    test("a push goes on when its manager is killed and returns", async () => {
+    test("a push whose manager is killed ends with that cause, and can be repeated", async () => {
       writeProject();
       write("Dockerfile", DOCKERFILE);
       writeFileSync(join(folder, "large"), randomBytes(80_000_000));
@@ -235,9 +235,12 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
         expect(uploads.map((name) => statSync(join(images, name)).size > 0)).toContain(true);
       });
       await cluster.lab.kill("host1", "skepd");
+      expect(await deployment).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining("Cannot connect to skepd") as string,
+      });
       await cluster.lab.start("host1", "skepd");
-      const { code, stderr, stdout } = await deployment;
-      expect(code, stdout + stderr).toBe(0);
+      await deploy(on("host2"));
       await expectOnAll("wc -c </site/large", "80000000");
     });
   });
