@@ -49,9 +49,9 @@ interface Leaving {
 type Rest = readonly Host[] | "nothing";
 
 export async function removeHosts(fleet: Fleet, options: RemoveOptions): Promise<void> {
-  const { known } = options;
   const hasEnded = fleet.unreachable.size === 0 && fleet.hosts.every(isOutside);
-  const found = hasEnded ? undefined : await findCluster(fleet, known.clusterId);
+  const found = hasEnded ? undefined : await findCluster(fleet, options.known.clusterId);
+  const known = withRejoined(options.known, fleet, found);
   const leaving = options.references
     .map((reference) => resolve(reference, fleet, known, found))
     .filter((one, index, all) => all.findIndex(({ nodeId }) => nodeId === one.nodeId) === index)
@@ -96,6 +96,16 @@ export async function removeHosts(fleet: Fleet, options: RemoveOptions): Promise
     known.name,
     hosts.length > 0 ? { ...known, hosts } : undefined,
   );
+}
+
+/** A host that has left and joined again by hand has another node than the context says. */
+function withRejoined(known: Context, fleet: Fleet, found: FoundCluster | undefined): Context {
+  const isNode = (id: string): boolean => found?.cluster.nodes.some(({ ID }) => ID === id) === true;
+  const hosts = known.hosts.map((entry) => {
+    const { nodeId = "" } = fleet.hosts.find(({ ssh }) => ssh.address === entry.address) ?? {};
+    return isNode(nodeId) && !isNode(entry.nodeId) ? { ...entry, nodeId } : entry;
+  });
+  return { ...known, hosts };
 }
 
 /** Whether it is certain that the host is in no cluster. */

@@ -328,8 +328,10 @@ describeIf("skep cluster", obstacle, () => {
       await hosts.on(
         "host3",
         `${BLOCK.replace(/ip saddr.*4789/, "tcp dport 2377")}
+        starts() { journalctl --unit skepd | grep -c 'state recovered'; }
+        earlier=$(starts)
         skep swarm join --token ${token} 192.0.2.1:2377 >/dev/null 2>&1 &
-        until journalctl --unit skepd --since -5s | grep -q 'state recovered'; do sleep 0.1; done
+        until [ "$(starts)" -gt "$earlier" ]; do sleep 0.1; done
         systemctl kill --signal KILL skepd; wait; ${UNBLOCK}`,
       );
       expect(await nodes()).toMatch(/Unknown|Down/);
@@ -339,6 +341,20 @@ describeIf("skep cluster", obstacle, () => {
       expect(await nodes()).toMatch(THREE_MANAGERS);
       expect(expectSuccess(await hosts.cluster("add", "admin@host3"))).toContain(
         "nothing to change",
+      );
+    });
+
+    test("a host that has joined again by hand can be removed", LONG, async () => {
+      await hosts.skep.output(["node", "demote", "host3"]);
+      await eventuallyPasses(async () => {
+        await hosts.on("host3", "skep swarm leave");
+      });
+      await hosts.skep.output(["node", "rm", "--force", "host3"]);
+      const token = await hosts.skep.output(["swarm", "join-token", "--quiet", "manager"]);
+      await hosts.on("host3", `skep swarm join --token ${token} 192.0.2.1:2377`);
+      await eventuallyPasses(async () => expect(await nodes()).toMatch(THREE_MANAGERS));
+      expect(expectSuccess(await hosts.cluster("remove", "--plan", "host3"))).toContain(
+        "uninstall",
       );
     });
 
