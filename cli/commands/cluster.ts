@@ -304,4 +304,16 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
   removeCommand,
   upCommand,
   upgradeCommand,
-];
+].map(withQuietInterruption);
+
+/** Ctrl-C ends the `ssh` processes, which looks like a failure of their hosts. */
+function withQuietInterruption(command: Command): Command {
+  return {
+    ...command,
+    execute: (context, ...rest) =>
+      command.execute(context, ...rest).catch((error: unknown) => {
+        context.interrupted.throwIfAborted();
+        throw error;
+      }),
+  };
+}
