@@ -146,6 +146,7 @@ async function deployStack(
   await rollOut(context, {
     stack: stack.name,
     services,
+    dialect,
     progress: flags.quiet === true ? "quiet" : "shown",
     timeoutMs: flags.timeout === undefined ? TIMEOUT_MS : flags.timeout / NS_PER_MS,
     deploy: deployService,

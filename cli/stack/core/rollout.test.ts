@@ -42,11 +42,22 @@ describe("a service whose tasks end by themselves", () => {
     expect(stateWith(condition, ...tasks)).toMatchObject({ kind });
   });
 
-  test("fails with a hint if it completes and is restarted again and again", () => {
-    const state = stateWith("any", ...[1, 2, 3].map((second) => taskOf("complete", second)));
-    expect(withoutCrashing(new Map([["seed", state]])).get("seed")).toMatchObject({
-      reason: expect.stringContaining('write restart: "no"'),
-    });
+  test.each([
+    ["compose", { reason: expect.stringContaining('write restart: "no"') as string }],
+    [undefined, { kind: "deployed" }],
+  ] as const)("that completes again and again, in the dialect %s", (dialect, expected) => {
+    const service = {
+      ID: "s",
+      Version: { Index: 1 },
+      Spec: { Mode: { Replicated: { Replicas: 1 } } },
+    } as Service;
+    const tasks = [1, 2, 3].map((second) => taskOf("complete", second));
+    const state = observed(
+      justDeployed(undefined, dialect),
+      { service, tasks, liveNodes: new Set() },
+      0,
+    );
+    expect(withoutCrashing(new Map([["seed", state]])).get("seed")).toMatchObject(expected);
   });
 
   test("fails with the whole error", () => {

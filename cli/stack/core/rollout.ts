@@ -13,6 +13,7 @@ import {
 import { countTasks, type Observation } from "../../output/progress/core/count-tasks.js";
 import type { ProgressRow } from "../../output/progress/core/rows.js";
 import type { Condition, Dependency, Dependent } from "./dependencies.js";
+import type { Dialect } from "./shape.js";
 
 export type ServiceState =
   | { readonly kind: "waiting" }
@@ -30,6 +31,7 @@ export type ServiceState =
       readonly earlierFailures: ReadonlySet<string> | undefined;
       /** The most failures in one slot since then, while no task runs. */
       readonly crashes: number;
+      readonly dialect: Dialect | undefined;
     }
   | {
       readonly kind: "converged";
@@ -50,7 +52,7 @@ const FAILURES: readonly TaskState[] = ["failed", "rejected"];
 const REPEATED = 'it exits with 0, and is restarted; write restart: "no" if it should run once';
 
 /** @param before the service before its update; undefined for a new one */
-export function justDeployed(before: Service | undefined): ServiceState {
+export function justDeployed(before: Service | undefined, dialect?: Dialect): ServiceState {
   return {
     kind: "deployed",
     convergence: startConvergence("forward", before),
@@ -60,6 +62,7 @@ export function justDeployed(before: Service | undefined): ServiceState {
     lastError: "",
     earlierFailures: before === undefined ? new Set() : undefined,
     crashes: 0,
+    dialect,
   };
 }
 
@@ -80,9 +83,11 @@ export function observed(
   const runningMax = Math.max(state.runningMax, observation.tasks.filter(isRunning).length);
   if (verdict.kind !== "failed" && hasFinalResult(observation, "complete"))
     return { kind: "converged", met, progress: "completed", runningMax };
-  const repeats = observation.tasks.some((task) => isRepeated(observation, task));
+  const repeated = state.dialect === "compose" ? repeatedTasks(observation) : [];
   const lastError =
-    errorOf(observation) ?? rollbackCause(observation) ?? (repeats ? REPEATED : state.lastError);
+    errorOf(observation) ??
+    rollbackCause(observation) ??
+    (repeated.length > 0 ? REPEATED : state.lastError);
   if (hasFinalResult(observation, "failed"))
     return { kind: "failed", reason: joined("its tasks do not run again", lastError) };
   switch (verdict.kind) {
@@ -103,7 +108,8 @@ export function observed(
         progress,
         runningMax,
         lastError,
-        ...countCrashes(observation, state.earlierFailures),
+        dialect: state.dialect,
+        ...countCrashes(observation, repeated, state.earlierFailures),
       };
   }
 }
@@ -116,11 +122,11 @@ const ALL_CONDITIONS = [
 ] as const;
 
 function countCrashes(
-  observation: Observation,
+  { tasks }: Observation,
+  repeated: readonly Task[],
   earlier: ReadonlySet<string> | undefined,
 ): { readonly earlierFailures: ReadonlySet<string>; readonly crashes: number } {
-  const { tasks } = observation;
-  const failed = tasks.filter((task) => hasFailed(task) || isRepeated(observation, task));
+  const failed = [...tasks.filter(hasFailed), ...repeated];
   const earlierFailures = earlier ?? new Set(failed.map(({ ID: id }) => id));
   const counts = new Map<unknown, number>();
   for (const task of failed.filter(({ ID: id }) => !earlierFailures.has(id)))
@@ -175,10 +181,11 @@ function hasFailed({ Status: { State: state } }: Task): boolean {
   return FAILURES.includes(state);
 }
 
-/** A service whose task completes and is restarted never becomes stable. */
-function isRepeated(observation: Observation, { Status: { State: state } }: Task): boolean {
+/** The tasks that have completed and are restarted. Compose would have run them once. */
+function repeatedTasks(observation: Observation): Task[] {
   const { Condition = "any" } = policyOf(observation);
-  return state === "complete" && Condition === "any" && observation.service.JobStatus === undefined;
+  if (Condition !== "any" || observation.service.JobStatus !== undefined) return [];
+  return observation.tasks.filter(({ Status }) => Status.State === "complete");
 }
 
 function policyOf({ service }: Observation): RestartPolicy {
