@@ -6,12 +6,13 @@ import { existsSync } from "node:fs";
 import { extname, relative, sep } from "node:path";
 
 import type { Problems } from "../core/problems.js";
+import { positionOf } from "../core/yaml-tree.js";
 import type { Project } from "../project.js";
 import { shownPath } from "../project-files.js";
 import type { ComposeFile } from "../schema/compose-file.js";
 import type { ComposeService } from "../schema/service.js";
 import type { ServiceVolume } from "../schema/volumes.js";
-import { positionOfVolume, slug } from "./project-paths.js";
+import { slug } from "../specs/stack-names.js";
 
 export function withDataVolumes(project: Project, problems: Problems): ComposeFile {
   const { model, root } = project;
@@ -23,7 +24,7 @@ export function withDataVolumes(project: Project, problems: Problems): ComposeFi
       const key = isRelative === true ? folders.get(source) : undefined;
       if (key === undefined) return volume;
       problems.warn(
-        positionOfVolume(root, name, index),
+        positionOf(root, ["services", name, "volumes", index]),
         `services.${name}.volumes: ${shownPath(source)} does not exist, so the volume ${key} takes its place; write ${key}:${target} instead, and add ${key} to the top-level volumes`,
       );
       return { type: "volume", source: key, target, ...(read_only === true && { read_only }) };

@@ -5,16 +5,15 @@ import { basename, join, posix, relative } from "node:path";
 import { SHIPPED_LABEL } from "../../../shared/model/secret.js";
 import { BadValueError } from "../../errors.js";
 import type { Problems } from "../core/problems.js";
-import type { Position } from "../core/yaml-tree.js";
+import { type Position, positionOf } from "../core/yaml-tree.js";
 import type { Project } from "../project.js";
 import { shownPath } from "../project-files.js";
 import type { ComposeFile, ComposeFileObject } from "../schema/compose-file.js";
 import type { ComposeService } from "../schema/service.js";
 import type { ServiceVolume } from "../schema/volumes.js";
-import { scopedName } from "../specs/stack-names.js";
+import { scopedName, slug } from "../specs/stack-names.js";
 import { volumeKeyOf } from "./data-folders.js";
 import { kindOf, type LocalFile, readLocalFiles } from "./local-files.js";
-import { positionOfVolume, slug } from "./project-paths.js";
 
 /** A name has up to 64 characters, and ends with the hash. */
 const READABLE_LENGTH = 55;
@@ -67,7 +66,7 @@ export function withShippedFiles(project: Project, problems: Problems): ComposeF
       }
     };
     for (const [index, volume] of (service.volumes ?? []).entries()) {
-      const at = positionOfVolume(root, name, index);
+      const at = positionOf(root, ["services", name, "volumes", index]);
       try {
         if (volume.isRelative === true) ship(volume, at);
         else volumes.push(volume);

@@ -67,10 +67,11 @@ export function textOf(node: YamlNode | undefined): string | undefined {
 }
 
 /** The position of the innermost value on `path` that exists. */
-export function positionOf(root: YamlNode, path: readonly string[]): Position {
+export function positionOf(root: YamlNode, path: readonly (number | string)[]): Position {
   let node = root;
   for (const key of path) {
-    const next = entryOf(node, key);
+    const items = node.kind === "list" ? node.items : [];
+    const next = typeof key === "number" ? items[key] : entryOf(node, key);
     if (next === undefined) break;
     node = next;
   }

@@ -14,3 +14,8 @@ export function stackLabels(
 ): Record<string, string> {
   return { ...Object.fromEntries(own), [STACK_LABEL]: stack };
 }
+
+/** A valid name of a volume, a config or a secret. */
+export function slug(text: string): string {
+  return text.replaceAll(/[^\w.-]/g, "-").replace(/^[_.-]+/, "") || "data";
+}
