@@ -51,6 +51,8 @@ export interface UpdateProgress {
   readonly message: string;
   readonly startedAtMs: number;
   readonly completedAtMs?: number;
+  /** Set while the update holds: the tasks of this and of later revisions are its canaries. */
+  readonly canaryFrom?: number;
 }
 
 export interface PreviousService {

@@ -1,0 +1,158 @@
+/**
+ * Routes: the HTTPS addresses of a service. They are stored in a label, because Docker's clients drop
+ * unknown fields of a spec. The grammar admits no quotes, braces or white space, so no part of a route
+ * can be syntax or a placeholder in the router's configuration.
+ */
+import type { ServiceFrame } from "../docker-api/service-spec.js";
+import { InvalidArgumentError } from "../errors/cluster-error.js";
+
+/** Routes separated by white space: `shop.example.com:3000 example.com/api:8080,strip`. */
+export const ROUTE_LABEL = "skep.route";
+
+export interface Route {
+  /** In lower case. `*.example.com` stands for the names with one more label. */
+  readonly host: string;
+  /** A prefix of whole segments without a final slash; empty for all paths. */
+  readonly path: string;
+  readonly target: RouteTarget;
+  readonly tls: RouteTls;
+  /** The name of a secret with lines of `user:bcrypt-hash`. */
+  readonly auth?: string;
+  /** The name of a config with directives of a Caddyfile. */
+  readonly caddy?: string;
+}
+
+export type RouteTarget =
+  | { readonly kind: "tasks"; readonly port: number; readonly prefix: "kept" | "stripped" }
+  /** The path after the route's prefix, and the query, are appended to `url`. */
+  | { readonly kind: "redirect"; readonly url: string };
+
+export type RouteTls =
+  | { readonly kind: "acme" | "local" | "off" }
+  /** The secret of this name has the chain and the key as PEM. */
+  | { readonly kind: "own"; readonly secret: string };
+
+const LABEL = "[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?";
+const HOST = new RegExp(`^(?:\\*\\.)?(?:${LABEL}\\.)*${LABEL}$`);
+const HOST_LENGTH_MAX = 253;
+const PATH = /^(?:\/(?!\.{1,2}(?:\/|$))[\w.~@+=-]+)*$/;
+const ADDRESS = /^(?<host>[^/:]*)(?::(?<early>[^/]*))?(?<path>\/[^:]*)?(?::(?<late>.*))?$/s;
+const REDIRECT = new RegExp(`^https?://(?:${LABEL}\\.)*${LABEL}(?::\\d{1,5})?(?:/[\\w.~@+=%-]+)*$`);
+const FILE_NAME = /^[a-zA-Z0-9][\w.-]*$/;
+const PORT_MAX = 65_535;
+const OPTIONS = ["auth", "caddy", "cert", "redirect", "strip", "tls"];
+
+/** No public authority certifies these (RFC 6761, RFC 6762, RFC 8375, and ICANN's `.internal`). */
+const LOCAL_HOST = /(?:^|\.)(?:test|localhost|local|internal|example|invalid|home\.arpa)$|^[^.]+$/;
+
+/**
+ * @param text `HOST[/PATH]:PORT[,OPTION]…`, or `HOST[/PATH],redirect=URL[,OPTION]…`
+ * @throws InvalidArgumentError
+ */
+export function parseRoute(text: string): Route {
+  const refuse = (problem: string): never => {
+    throw new InvalidArgumentError(`invalid route ${JSON.stringify(text)}: ${problem}`);
+  };
+  if (/^https?:\/\//i.test(text)) refuse("leave out the scheme, as in shop.example.com:3000");
+  const [address = "", ...words] = text.split(",");
+  const { host: name = "", early, late, path: given = "" } = ADDRESS.exec(address)?.groups ?? {};
+  const host = name.toLowerCase();
+  const path = given.replace(/\/$/, "");
+  if (!HOST.test(host) || host.length > HOST_LENGTH_MAX)
+    refuse("it must begin with a host name in ASCII, such as shop.example.com or *.example.com");
+  if (/(?:^|\.)\d+$/.test(host)) refuse("it needs a host name, not an address");
+  if (!PATH.test(path)) refuse("a path is a prefix of letters, digits and . _ ~ @ + = -");
+  if (early !== undefined && late !== undefined) refuse("it has two ports");
+  const options = parseOptions(words, refuse);
+  const [auth, caddy] = [options.get("auth"), options.get("caddy")];
+  return {
+    host,
+    path,
+    target: parseTarget(early ?? late, options, refuse),
+    tls: parseTls(host, options, refuse),
+    ...(auth !== undefined && { auth }),
+    ...(caddy !== undefined && { caddy }),
+  };
+}
+
+/** The routes in the label, as they were written. */
+export function routeTexts(labels: ServiceFrame["Labels"]): string[] {
+  return labels?.[ROUTE_LABEL]?.match(/\S+/g) ?? [];
+}
+
+const parsed = new WeakMap<ServiceFrame, readonly Route[]>();
+const NO_ROUTES: readonly Route[] = [];
+
+/** Invalid routes have no effect. Only a leader of an earlier release stores them. */
+export function routesOf(frame: ServiceFrame | undefined): readonly Route[] {
+  if (frame?.Labels?.[ROUTE_LABEL] === undefined) return NO_ROUTES;
+  const routes = parsed.get(frame) ?? routeTexts(frame.Labels).flatMap(parseIfValid);
+  parsed.set(frame, routes);
+  return routes;
+}
+
+/** Whether routers send requests to the service's tasks. */
+export function isRouted(frame: ServiceFrame | undefined): boolean {
+  return routesOf(frame).some(({ target }) => target.kind === "tasks");
+}
+
+/** What a route claims: no two routes of a cluster have the same. */
+export function routeAddress({ host, path }: Pick<Route, "host" | "path">): string {
+  return `${host}${path}`;
+}
+
+export function routeUrl(route: Route): string {
+  return `${route.tls.kind === "off" ? "http" : "https"}://${routeAddress(route)}`;
+}
+
+type Refuse = (problem: string) => never;
+type Options = ReadonlyMap<string, string>;
+
+function parseOptions(words: readonly string[], refuse: Refuse): Options {
+  const options = new Map<string, string>();
+  for (const word of words) {
+    const [key = "", value = ""] = word.split(/=(.*)/s);
+    if (!OPTIONS.includes(key))
+      refuse(`${JSON.stringify(key)} is not one of the options ${OPTIONS.join(", ")}`);
+    if (options.has(key)) refuse(`it has the option ${key} twice`);
+    if (key === "strip" && word !== key) refuse("strip takes no value");
+    if (["auth", "caddy", "cert"].includes(key) && !FILE_NAME.test(value))
+      refuse(`${key} needs the name of a ${key === "caddy" ? "config" : "secret"}`);
+    options.set(key, value);
+  }
+  return options;
+}
+
+function parseTarget(port: string | undefined, options: Options, refuse: Refuse): RouteTarget {
+  const url = options.get("redirect")?.replace(/\/$/, "");
+  if (url !== undefined) {
+    if (port !== undefined || options.has("strip")) refuse("a redirect takes no port and no strip");
+    if (!REDIRECT.test(url))
+      refuse("redirect needs a URL without a query, such as https://example.com/shop");
+    return { kind: "redirect", url };
+  }
+  if (!/^[1-9]\d*$/.test(port ?? "") || Number(port) > PORT_MAX)
+    refuse("it needs the port on which the tasks listen, as in shop.example.com:3000");
+  return { kind: "tasks", port: Number(port), prefix: options.has("strip") ? "stripped" : "kept" };
+}
+
+function parseTls(host: string, options: Options, refuse: Refuse): RouteTls {
+  const secret = options.get("cert");
+  if (secret !== undefined && options.has("tls")) refuse("it takes either cert or tls");
+  if (secret !== undefined) return { kind: "own", secret };
+  const kind = options.get("tls") ?? (LOCAL_HOST.test(host) ? "local" : "acme");
+  if (kind !== "acme" && kind !== "local" && kind !== "off")
+    return refuse("tls is acme, local or off");
+  if (kind === "acme" && host.startsWith("*"))
+    refuse("ACME issues no wildcard certificate over HTTP; add cert=SECRET or tls=local");
+  return { kind };
+}
+
+function parseIfValid(text: string): readonly Route[] {
+  try {
+    return [parseRoute(text)];
+  } catch (cause) {
+    if (cause instanceof InvalidArgumentError) return [];
+    throw cause;
+  }
+}
