@@ -106,6 +106,9 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
     RemoveImage: 1,
     SnapshotItem: 13,
   },
+  {
+    UpdateProgress: 5,
+  },
 ];
 
 /** The newest format that this release reads and writes. */
