@@ -5,6 +5,7 @@ import { NodeReplacer } from "./consensus/node-replacement/node-replacer.js";
 import type { LeaderLoop } from "./loops/leader-loops.js";
 import { TaskStartMeter } from "./monitoring/metrics/task-start-meter.js";
 import { KeyRotator } from "./networks/keys/key-rotator.js";
+import { RouterKeeper } from "./routes/router-keeper.js";
 import { RootRotator } from "./trust/ca/root-rotator.js";
 
 /** @param ofTasks the dispatcher and the loops of tasks, which other parts of the manager use, too */
@@ -29,6 +30,7 @@ export function loopsOfLeader(
     }),
     new NodeReplacer({ store, managers, clock, logger }),
     new KeyRotator({ store, clock, random: random.fork("network keys"), logger }),
+    new RouterKeeper({ store, clock, random: random.fork("router"), logger }),
     new RootRotator({ store, clock, random: random.fork("join tokens"), logger }),
     ...(measurements ? [new TaskStartMeter(store, measurements.taskStarts, clock)] : []),
   ];

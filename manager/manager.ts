@@ -28,8 +28,8 @@ import { CallForwarder } from "./forward/call-forwarder.js";
 import { type HttpAnswer, type HttpRequest, REQUEST } from "./forward/forward-rpc.js";
 import { LeaderClient, type LeaderLocation } from "./forward/leader-client.js";
 import { ImageStore } from "./images/image-store.js";
-import { LeaderLoops } from "./loops/leader-loops.js";
 import { loopsOfLeader } from "./loops-of-leader.js";
+import { LeaderLoops } from "./loops/leader-loops.js";
 import { EventLog } from "./monitoring/events/event-log.js";
 import type { LeaderFigures } from "./monitoring/metrics/core/cluster-metrics.js";
 import { AttachmentService } from "./networks/attachments/attachment-service.js";
@@ -40,6 +40,7 @@ import {
   NO_OBSERVATIONS,
 } from "./orchestration/orchestrator/core/leader-observations.js";
 import { TaskLoops } from "./orchestration/task-loops.js";
+import type { RouterObservations } from "./routes/route-publisher.js";
 import { serveCalls } from "./serve-calls.js";
 import type { Store } from "./store/store.js";
 import { Autolock } from "./trust/autolock/autolock.js";
@@ -133,6 +134,7 @@ export class Manager implements ApiManager {
       // A leader without a quorum steps down after an election timeout.
       quorum: () => (consensus.isLeader() ? "fresh" : "stale"),
       answers,
+      onTraffic: (nodeId, traffic) => this.#taskLoops?.traffic.report(nodeId, traffic),
       onDownProposed: (nodeIds) => this.#taskLoops?.replaceTasksOf(nodeIds),
     });
     this.#nodeAccess = new NodeAccess({
@@ -272,6 +274,10 @@ export class Manager implements ApiManager {
     return this.#leader === "here"
       ? (this.#taskLoops?.orchestrator.observations ?? NO_OBSERVATIONS)
       : NO_OBSERVATIONS;
+  }
+
+  get routers(): RouterObservations | undefined {
+    return this.#dispatcher.routers;
   }
 
   /** Undefined unless this manager leads. */

@@ -10,8 +10,8 @@ import type { SwarmInitRequest, SwarmJoinRequest } from "../../shared/docker-api
 import type { ClusterError } from "../../shared/errors/cluster-error.js";
 import type { AttachRequest } from "../../shared/model/attachment.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
-import type { Node } from "../../shared/model/node.js";
 import type { OverlayNetwork } from "../../shared/model/node-networks.js";
+import type { Node } from "../../shared/model/node.js";
 import type { Backup } from "../consensus/force-new-cluster.js";
 import type { ManagerReachability } from "../consensus/membership/manager-list.js";
 import type { HttpAnswer, HttpRequest } from "../forward/forward-rpc.js";
@@ -22,6 +22,7 @@ import type { Tunnels } from "../node-access/tunnels/tunnels.js";
 import type { UsageReader } from "../node-access/tunnels/usage-reader.js";
 import type { VolumeAccess } from "../node-access/volumes/volume-access.js";
 import type { LeaderObservations } from "../orchestration/orchestrator/core/leader-observations.js";
+import type { RouterObservations } from "../routes/route-publisher.js";
 import type { AuditReader, StoreReader, StoreWatcher, StoreWriter } from "../store/store-access.js";
 import type { Issuer } from "../trust/ca/issuer.js";
 
@@ -162,6 +163,8 @@ export interface ApiManager {
   raftStatus(): RaftReport;
   /** State that the leader keeps in memory only. */
   readonly knowledge: LeaderObservations;
+  /** Undefined unless this manager leads. */
+  readonly routers?: RouterObservations | undefined;
   /** Raft status of the node's manager; undefined for workers. */
   managerStatus(nodeId: NodeId): ManagerReachability | undefined;
   /** Why the node has not replaced another one yet, as a phrase that follows its name. */

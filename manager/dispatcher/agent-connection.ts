@@ -64,6 +64,7 @@ export class AgentConnection {
   #initialState: "down" | "up";
   #sending: "not-yet" | "idle" | "scheduled" = "not-yet";
   #sentClusterSize = 0;
+  #routesJson = "";
 
   /** @param controller aborted when the manager ends the session; the agent receives the reason. */
   constructor(options: AgentConnectionOptions, controller: AbortController) {
@@ -111,6 +112,16 @@ export class AgentConnection {
 
   sendRoots(roots: TrustedRoots): void {
     if (this.#options.root === "follow") this.send({ kind: "trust", ...roots });
+  }
+
+  /** An agent that reads slowly gets only the newest table. */
+  sendRoutes(tableJson: string): void {
+    if (this.#sending === "not-yet" || tableJson === this.#routesJson) return;
+    this.#routesJson = tableJson;
+    void this.#options.stream.drained().then(() => {
+      if (tableJson === this.#routesJson && !this.signal.aborted)
+        this.send({ kind: "routes", tableJson });
+    });
   }
 
   prefetch(request: ImageRequest): void {

@@ -19,6 +19,7 @@ import type { Random } from "../../shared/ports/random.js";
 import type { ConnectAgentRequest, StreamPurpose } from "../../shared/rpc/stream-target.js";
 import { NetworkStatePublisher } from "../networks/state/network-state.js";
 import type { Leadership } from "../raft/replicated-log.js";
+import { RoutePublisher, type RoutePublisherOptions } from "../routes/route-publisher.js";
 import type { StoreView } from "../store/core/view.js";
 import type { CommittedBatch, StoreAccess } from "../store/store-access.js";
 import { AgentConnection, type SessionStream } from "./agent-connection.js";
@@ -43,6 +44,7 @@ export interface DispatcherOptions
   extends
     Pick<NodeMonitorOptions, "quorum" | "ownAgent">,
     Pick<NodeProberOptions, "answers">,
+    Pick<RoutePublisherOptions, "onTraffic">,
     Pick<NodeWriterOptions, "onDownProposed"> {
   /** The node id of this manager. */
   readonly nodeId: NodeId;
@@ -57,6 +59,7 @@ export interface DispatcherOptions
 }
 
 export class DispatcherTerm {
+  readonly routes: RoutePublisher;
   readonly #options: DispatcherOptions;
   readonly #term: number;
   readonly #liveness: Liveness;
@@ -91,6 +94,7 @@ export class DispatcherTerm {
     this.#prefetcher = new ImagePrefetcher({ ...options, sessions: this.#connections });
     this.#statusWriter = new StatusWriter(options);
     this.#networkState = new NetworkStatePublisher({ ...options, sessions: this.#connections });
+    this.routes = new RoutePublisher({ ...options, sessions: this.#connections });
   }
 
   get sessionCount(): number {
@@ -109,6 +113,7 @@ export class DispatcherTerm {
     } finally {
       this.#hasEnded = true;
       this.#networkState.close();
+      this.routes.close();
       watch.close();
       for (const controller of this.#openStreams)
         controller.abort(new NoLeaderError("this manager no longer leads"));
@@ -153,6 +158,7 @@ export class DispatcherTerm {
           prober: this.#prober,
           statusWriter: this.#statusWriter,
           networkState: this.#networkState,
+          routes: this.routes,
           monitor: this.#monitor,
         });
       } finally {
@@ -250,6 +256,7 @@ export class DispatcherTerm {
     const roots = trustedRoots(store.committed);
     if (roots !== undefined) connection.sendRoots(roots);
     connection.start();
+    this.routes.sessionStarted(nodeId);
   }
 
   #sessionEnded(connection: AgentConnection): void {

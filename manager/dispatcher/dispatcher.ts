@@ -12,6 +12,7 @@ import { LEAVE, SESSION, SHUT_DOWN } from "../../shared/rpc/dispatcher-rpc.js";
 import type { RpcServer } from "../../shared/rpc/rpc-server.js";
 import type { ConnectAgentRequest, StreamPurpose } from "../../shared/rpc/stream-target.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
+import type { RouterObservations } from "../routes/route-publisher.js";
 import { type DispatcherOptions, DispatcherTerm } from "./dispatcher-term.js";
 
 export class Dispatcher implements LeaderLoop {
@@ -54,6 +55,11 @@ export class Dispatcher implements LeaderLoop {
   /** Number of nodes that are connected. */
   get sessionCount(): number {
     return this.#term?.sessionCount ?? 0;
+  }
+
+  /** Undefined unless this manager leads. */
+  get routers(): RouterObservations | undefined {
+    return this.#term?.routes;
   }
 
   /** Sends the current manager addresses to every agent. */

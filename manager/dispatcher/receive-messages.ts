@@ -4,6 +4,7 @@ import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { AgentMessage } from "../../shared/rpc/dispatcher-messages.js";
 import type { NetworkStatePublisher } from "../networks/state/network-state.js";
+import type { RoutePublisher } from "../routes/route-publisher.js";
 import type { AgentConnection } from "./agent-connection.js";
 import type { Liveness } from "./liveness/core/liveness.js";
 import type { NodeMonitor } from "./liveness/node-monitor.js";
@@ -21,6 +22,7 @@ export interface MessageHandlers {
   readonly prober: NodeProber;
   readonly statusWriter: StatusWriter;
   readonly networkState: Pick<NetworkStatePublisher, "applied">;
+  readonly routes: Pick<RoutePublisher, "reported">;
   readonly monitor: NodeMonitor;
 }
 
@@ -87,6 +89,9 @@ function handleMessage(
       return undefined;
     case "networks-applied":
       networkState.applied(nodeId, message.sequence);
+      return undefined;
+    case "router-report":
+      handlers.routes.reported(nodeId, message.report);
       return undefined;
     case "resend-assignments":
       connection.resend();

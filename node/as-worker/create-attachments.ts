@@ -48,10 +48,11 @@ export function createAttachments({
 export function networkStateHandler(
   network: HostNetwork,
   attachments: AttachmentReconciler | undefined,
+  afterDrain: (applied: () => void) => void,
 ): NetworkReconciler {
   return {
     update: async (state, applied) => {
-      await network.update(state, applied);
+      await network.update(state, () => afterDrain(applied));
       attachments?.networksChanged(state);
     },
   };

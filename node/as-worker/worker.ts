@@ -8,16 +8,16 @@ import type { GenericResource } from "../../shared/docker-api/resources.js";
 import { EngineClient } from "../../shared/engine/engine-client.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
 import type { EngineHealth } from "../../shared/model/engine-health.js";
-import type { NodeRole } from "../../shared/model/node.js";
 import type { OverlayNetwork } from "../../shared/model/node-networks.js";
+import type { NodeRole } from "../../shared/model/node.js";
 import type { TrustedRoots } from "../../shared/model/trusted-roots.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { SKEP_VERSION } from "../../shared/skep-version.js";
-import { Agent } from "../../worker/agent/agent.js";
 import type { AgentStorage } from "../../worker/agent/agent-storage.js";
+import { Agent } from "../../worker/agent/agent.js";
 import type { AttachmentReconciler } from "../../worker/agent/attachment-reconciler.js";
 import { dispatcherConnector, reachHost } from "../../worker/agent/dispatcher-client.js";
 import type { SessionState } from "../../worker/agent/manager-sessions.js";
@@ -36,7 +36,10 @@ import { ServiceUsage } from "../../worker/metrics/core/service-usage.js";
 import type { WorkerFigures } from "../../worker/metrics/core/worker-metrics.js";
 import type { NetworkCapability } from "../../worker/network/core/network-capability.js";
 import type { HostNetwork } from "../../worker/network/host-network.js";
+import { Kernel } from "../../worker/network/kernel/kernel.js";
 import { ListeningPorts } from "../../worker/network/listening-ports.js";
+import { withRouter } from "../../worker/router/router-engine.js";
+import { Router } from "../../worker/router/router.js";
 import { VolumeContent } from "../../worker/volumes/volume-content.js";
 import { VolumeServer } from "../../worker/volumes/volume-server.js";
 import { probeNode } from "../../worker/witness/probe-node.js";
@@ -105,6 +108,8 @@ export class Worker {
   readonly #disk: DiskMonitor;
   /** Absent where no published port is redirected. */
   readonly #listening: ListeningPorts | undefined;
+  /** Absent where this host does not support cluster networks. */
+  readonly #router: Router | undefined;
   readonly #agent: Agent;
   readonly #logs: LogPublisher;
   readonly #tunnels: TunnelConnector;
@@ -131,6 +136,7 @@ export class Worker {
         () => this.#agent.hostChanged(),
         () => network.desired?.ports ?? [],
       );
+    this.#router = network && this.#createRouter(options);
     const clusterImages = this.#createClusterImages(options);
     const host = createEngine(kind, {
       clusterImages,
@@ -255,6 +261,7 @@ export class Worker {
       async (until) => await this.#volumes?.run(until),
       (until) => this.#disk.run(until),
       async (until) => await this.#listening?.run(until),
+      async (until) => await this.#router?.run(until),
     ]);
   }
 
@@ -291,11 +298,28 @@ export class Worker {
     });
   }
 
+  #createRouter({ clock, identity, logger, programPath }: WorkerOptions): Router {
+    return new Router({
+      nodeId: identity.node.nodeId,
+      kernel: new Kernel({ path: programPath }),
+      networks: () => this.networks,
+      report: (report) => this.#agent.reportRouter(report),
+      clock,
+      logger: logger.child({ part: "router" }),
+    });
+  }
+
   #createAgent(options: WorkerOptions, { engine, volumes }: HostEngine): Agent {
     const { address, clock, genericResources, hostname, identity } = options;
     const { logger, managers, onRole, onRoots, random, storage } = options;
+    const router = this.#router;
+    const afterDrain = (applied: () => void): void => {
+      if (router === undefined || router.drainMs === 0) applied();
+      else clock.after(router.drainMs, applied);
+    };
     return new Agent({
-      engine,
+      engine: router === undefined ? engine : withRouter(engine, router, clock),
+      onRoutes: (table) => router?.setTable(table),
       hostname,
       ...(genericResources && { generics: genericResources }),
       release: { Version: SKEP_VERSION, StateFormat: STATE_FORMAT },
@@ -323,7 +347,9 @@ export class Worker {
       onConnectLogs: (target) => this.#logs.connect(target),
       onConnectTunnel: (target) => this.#tunnels.connect(target),
       ...(this.#volumes && { onConnectVolume: (target) => this.#volumes?.connect(target) }),
-      ...(this.#network && { networks: networkStateHandler(this.#network, this.attachments) }),
+      ...(this.#network && {
+        networks: networkStateHandler(this.#network, this.attachments, afterDrain),
+      }),
       storage,
       clock,
       random: random.fork("agent"),

@@ -6,6 +6,7 @@ import ipaddr from "ipaddr.js";
 
 import { InvalidArgumentError } from "../errors/cluster-error.js";
 import { type Node, nodeHostname, nodeRole } from "./node.js";
+import { canRunRouter } from "./router.js";
 
 export interface Constraint {
   /** Lower case except for label names: `node.hostname`, `node.labels.zone`. */
@@ -87,6 +88,8 @@ export function constraintValue(key: string, node: Node): string | undefined {
       return node.status.address;
     case "node.role":
       return nodeRole(node);
+    case "node.router":
+      return canRunRouter(node) ? "supported" : "unsupported";
     case "node.platform.os":
       return node.description?.Platform?.OS ?? "";
     case "node.platform.arch":

@@ -92,6 +92,15 @@ export function isOnNetwork(
   return networks.some((one) => targets.includes(one.id) || (isIngress(one) && mesh !== undefined));
 }
 
+/** Routers reach a task on its first network, or on the ingress network if it has no other. */
+export function isRouteNetwork(
+  { template }: Pick<Revision, "template">,
+  network: Network,
+): boolean {
+  const [first] = overlayTargets(template);
+  return first === undefined ? isIngress(network) : first === network.id;
+}
+
 /** Network plugins that a node must list to run tasks of the revision. */
 export function requiredNetworkPlugins({
   mesh,

@@ -80,6 +80,15 @@ export interface Endpoint {
    * Set for containers that users attached; `taskId` is then the attachment's id. Absent for tasks.
    */
   readonly kind?: "attachment";
+  /** Set if routers reach the task at this endpoint. */
+  readonly routed?: RoutedTask;
+}
+
+export interface RoutedTask {
+  readonly serviceId: ServiceId;
+  readonly revision: number;
+  /** `canary`: it gets only the requests that routers choose for canaries. */
+  readonly pool: "main" | "canary";
 }
 
 export interface NetworkService {

@@ -22,7 +22,8 @@ export interface Revision {
   /** Host-published ports: the only part of the endpoint spec that affects a task's container. */
   readonly hostPorts?: readonly HostPortConfig[];
   /**
-   * Set if the service publishes ports in ingress mode, so that its tasks join the ingress network.
+   * Set if its tasks join the ingress network: the service publishes ports in ingress mode, or has a
+   * route and no other network.
    */
   readonly mesh?: "published";
   /**

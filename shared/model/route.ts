@@ -23,7 +23,13 @@ export interface Route {
 }
 
 export type RouteTarget =
-  | { readonly kind: "tasks"; readonly port: number; readonly prefix: "kept" | "stripped" }
+  | {
+      readonly kind: "tasks";
+      readonly port: number;
+      readonly prefix: "kept" | "stripped";
+      /** `h2c` is HTTP/2 without TLS, which gRPC needs. */
+      readonly protocol: "http" | "h2c";
+    }
   /** The path after the route's prefix, and the query, are appended to `url`. */
   | { readonly kind: "redirect"; readonly url: string };
 
@@ -40,7 +46,7 @@ const ADDRESS = /^(?<host>[^/:]*)(?::(?<early>[^/]*))?(?<path>\/[^:]*)?(?::(?<la
 const REDIRECT = new RegExp(`^https?://(?:${LABEL}\\.)*${LABEL}(?::\\d{1,5})?(?:/[\\w.~@+=%-]+)*$`);
 const FILE_NAME = /^[a-zA-Z0-9][\w.-]*$/;
 const PORT_MAX = 65_535;
-const OPTIONS = ["auth", "caddy", "cert", "redirect", "strip", "tls"];
+const OPTIONS = ["auth", "caddy", "cert", "h2c", "redirect", "strip", "tls"];
 
 /** No public authority certifies these (RFC 6761, RFC 6762, RFC 8375, and ICANN's `.internal`). */
 const LOCAL_HOST = /(?:^|\.)(?:test|localhost|local|internal|example|invalid|home\.arpa)$|^[^.]+$/;
@@ -96,13 +102,13 @@ export function isRouted(frame: ServiceFrame | undefined): boolean {
   return routesOf(frame).some(({ target }) => target.kind === "tasks");
 }
 
-/** What a route claims: no two routes of a cluster have the same. */
+/** What a route claims: no two routes of a cluster have the same. Routers ignore the case of paths. */
 export function routeAddress({ host, path }: Pick<Route, "host" | "path">): string {
-  return `${host}${path}`;
+  return `${host}${path.toLowerCase()}`;
 }
 
 export function routeUrl(route: Route): string {
-  return `${route.tls.kind === "off" ? "http" : "https"}://${routeAddress(route)}`;
+  return `${route.tls.kind === "off" ? "http" : "https"}://${route.host}${route.path}`;
 }
 
 type Refuse = (problem: string) => never;
@@ -115,7 +121,7 @@ function parseOptions(words: readonly string[], refuse: Refuse): Options {
     if (!OPTIONS.includes(key))
       refuse(`${JSON.stringify(key)} is not one of the options ${OPTIONS.join(", ")}`);
     if (options.has(key)) refuse(`it has the option ${key} twice`);
-    if (key === "strip" && word !== key) refuse("strip takes no value");
+    if (["h2c", "strip"].includes(key) && word !== key) refuse(`${key} takes no value`);
     if (["auth", "caddy", "cert"].includes(key) && !FILE_NAME.test(value))
       refuse(`${key} needs the name of a ${key === "caddy" ? "config" : "secret"}`);
     options.set(key, value);
@@ -126,14 +132,20 @@ function parseOptions(words: readonly string[], refuse: Refuse): Options {
 function parseTarget(port: string | undefined, options: Options, refuse: Refuse): RouteTarget {
   const url = options.get("redirect")?.replace(/\/$/, "");
   if (url !== undefined) {
-    if (port !== undefined || options.has("strip")) refuse("a redirect takes no port and no strip");
+    if (port !== undefined || options.has("strip") || options.has("h2c"))
+      refuse("a redirect takes no port, strip or h2c");
     if (!REDIRECT.test(url))
       refuse("redirect needs a URL without a query, such as https://example.com/shop");
     return { kind: "redirect", url };
   }
   if (!/^[1-9]\d*$/.test(port ?? "") || Number(port) > PORT_MAX)
     refuse("it needs the port on which the tasks listen, as in shop.example.com:3000");
-  return { kind: "tasks", port: Number(port), prefix: options.has("strip") ? "stripped" : "kept" };
+  return {
+    kind: "tasks",
+    port: Number(port),
+    prefix: options.has("strip") ? "stripped" : "kept",
+    protocol: options.has("h2c") ? "h2c" : "http",
+  };
 }
 
 function parseTls(host: string, options: Options, refuse: Refuse): RouteTls {

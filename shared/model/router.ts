@@ -2,13 +2,33 @@
  * The router: the service that runs Caddy while routes exist. Its settings are labels of the cluster's
  * spec, which only administrators change and Docker's clients keep.
  */
+import type { ServiceFrame } from "../docker-api/service-spec.js";
 import type { SwarmSpec } from "../docker-api/swarm-spec.js";
+import { hasNetworkPlugin, type Node, readableFormat } from "./node.js";
 
 /** The leader creates, changes and removes this service; clients cannot. */
 export const ROUTER_SERVICE = "skep-router";
 
+/** It tells the router from a service of the same name that an earlier release has stored. */
+export const ROUTER_MARK = "skep.router";
+
+export function isRouter(frame: Pick<ServiceFrame, "Labels" | "Name"> | undefined): boolean {
+  return frame?.Name === ROUTER_SERVICE && frame.Labels?.[ROUTER_MARK] !== undefined;
+}
+
+/** The releases that read this format of the state also know routes. */
+export const ROUTES_FORMAT = 7;
+
+export function canRunRouter(node: Node): boolean {
+  return hasNetworkPlugin(node, "overlay") && readableFormat(node) >= ROUTES_FORMAT;
+}
+
 /** The leader's own secrets begin with this. Clients cannot change them, nor give them to tasks. */
 export const ROUTER_SECRET_PREFIX = "skep.router.";
+
+/** In a router's container: a folder in memory that only it and `skepd` can open. */
+export const ROUTER_FOLDER = "/run/skep";
+export const ADMIN_SOCKET = "admin.sock";
 
 export const HTTP_PORT = 80;
 export const HTTPS_PORT = 443;

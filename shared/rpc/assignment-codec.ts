@@ -26,6 +26,7 @@ const NETWORK_RULES: ObjectRules = {
       lost: flag("node", "down", undefined),
     },
   },
+  "skep.dispatcher.v1.RoutedTask": { fields: { canary: flag("pool", "canary", "main") } },
   "skep.dispatcher.v1.IngressPort": {
     fields: { local: flag("spread", "local", "cluster") },
     optionalLists: ["hostAddresses"],

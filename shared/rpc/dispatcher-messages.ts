@@ -10,6 +10,7 @@ import type { TaskId } from "../model/ids.js";
 import type { ImageRequest } from "../model/image-request.js";
 import type { NodeRole } from "../model/node.js";
 import type { Probe, ProbeResult } from "../model/probe.js";
+import type { RouterReport } from "../model/route-table.js";
 import type { TaskStatus } from "../model/task.js";
 import type { TrustedRoots } from "../model/trusted-roots.js";
 import type { StreamTarget } from "./stream-target.js";
@@ -61,6 +62,8 @@ export type AgentMessage =
   | { readonly kind: "engine"; readonly health: EngineHealth }
   /** The node has applied the network state of the assignments with this sequence number. */
   | { readonly kind: "networks-applied"; readonly sequence: number }
+  /** Only sent to a manager that has sent `routes`. */
+  | { readonly kind: "router-report"; readonly report: RouterReport }
   /** The agent missed an increment: send a complete set. */
   | { readonly kind: "resend-assignments" };
 
@@ -94,6 +97,8 @@ export type ManagerMessage =
   | ({ readonly kind: "connect-volume" } & StreamTarget)
   /** An update will replace a task of the node next. Only sent to agents that accept it. */
   | { readonly kind: "prefetch"; readonly request: ImageRequest }
+  /** A `RouteTable`, serialized once for all routers. Only sent to nodes that have one. */
+  | { readonly kind: "routes"; readonly tableJson: string }
   /** Answered with `probe-result`. Only sent to agents that accept it. */
   | ({ readonly kind: "probe" } & Probe)
   /** An absent field keeps its last value. */

@@ -14,6 +14,25 @@ const status = sampleTask().status;
 const UP: {
   readonly [Kind in AgentMessage["kind"]]: readonly Extract<AgentMessage, { kind: Kind }>[];
 } = {
+  "router-report": [
+    {
+      kind: "router-report",
+      report: {
+        sequence: 7,
+        problem: "",
+        refused: [{ address: "shop.test/api", problem: "the handler file_server is not allowed" }],
+        traffic: [
+          {
+            serviceId: "s1" as ServiceId,
+            revision: 2,
+            requests: 9,
+            errors: 1,
+            latencies: [4, 0, 5],
+          },
+        ],
+      },
+    },
+  ],
   "probe-result": [
     {
       kind: "probe-result",
@@ -137,6 +156,7 @@ const encrypted: NodeNetworks = {
 const DOWN: {
   readonly [Kind in ManagerMessage["kind"]]: readonly Extract<ManagerMessage, { kind: Kind }>[];
 } = {
+  routes: [{ kind: "routes", tableJson: '{"sequence":7}' }],
   prefetch: [{ kind: "prefetch", request: { image: "web:2", revision: "s/2", auths: ["{}"] } }],
   probe: [{ kind: "probe", probeId: 7, nodeId: "n1" as NodeId, address: "[fd00::1]:2377" }],
   welcome: [{ kind: "welcome", sessionId: "session", fence, heartbeatPeriodMs: 500 }],

@@ -77,6 +77,8 @@ function agentMessageToWire(message: AgentMessage): Encodable<"skep.dispatcher.v
       return { engine: engineToWire(message.health) };
     case "networks-applied":
       return { networksApplied: { sequence: message.sequence } };
+    case "router-report":
+      return { routerReport: message.report };
     case "resend-assignments":
       return { resend: {} };
   }
@@ -120,6 +122,7 @@ function agentMessageFromWire(wire: Decoded<"skep.dispatcher.v1.AgentMessage">):
     const { daemonAnswers, hostAnswers, nodeId, probeId } = wire.probeResult;
     return { kind: "probe-result", probeId, nodeId, hostAnswers, daemonAnswers };
   }
+  if (isSet(wire.routerReport)) return { kind: "router-report", report: wire.routerReport };
   if (isSet(wire.resend)) return { kind: "resend-assignments" };
   if (isSet(wire.descriptionJson)) {
     return { kind: "description", description: descriptionFromWire(wire.descriptionJson) };
@@ -188,6 +191,8 @@ function managerMessageToWire(
       return { connectVolume: { streamId: message.streamId, address: message.address } };
     case "prefetch":
       return { prefetch: message.request };
+    case "routes":
+      return { routeTableJson: message.tableJson };
     case "probe":
       return { probe: message };
     case "trust": {
@@ -230,6 +235,7 @@ function managerMessageFromWire(
   if (isSet(wire.connectVolume)) return { kind: "connect-volume", ...wire.connectVolume };
   if (isSet(wire.prefetch)) return { kind: "prefetch", request: { ...wire.prefetch } };
   if (isSet(wire.probe)) return { kind: "probe", ...probeFromWire(wire.probe) };
+  if (isSet(wire.routeTableJson)) return { kind: "routes", tableJson: wire.routeTableJson };
   if (isSet(wire.trust)) return { kind: "trust", ...wire.trust };
   throw new InvalidArgumentError("unknown kind of manager message");
 }

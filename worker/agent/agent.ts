@@ -23,6 +23,7 @@ import type { EngineHealth } from "../../shared/model/engine-health.js";
 import { compareFences, LOWEST_FENCE } from "../../shared/model/fence.js";
 import type { TaskId } from "../../shared/model/ids.js";
 import { type ImageRequest, imageRequestOf } from "../../shared/model/image-request.js";
+import type { RouterReport } from "../../shared/model/route-table.js";
 import { canonicalText } from "../../shared/model/stable-hash.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Engine } from "../engine/engine.js";
@@ -204,6 +205,10 @@ export class Agent {
   hostChanged(): void {
     // Otherwise the first description will have it.
     if (this.#engineDescription !== undefined) this.#describeHost(this.#engineDescription);
+  }
+
+  reportRouter(report: RouterReport): void {
+    this.#sessions.sendRouterReport(report);
   }
 
   #monitorEngine(runners: RunnerSet): EngineMonitor {

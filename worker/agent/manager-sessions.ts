@@ -9,6 +9,7 @@ import type { Fence } from "../../shared/model/fence.js";
 import type { ImageRequest } from "../../shared/model/image-request.js";
 import type { NodeRole } from "../../shared/model/node.js";
 import type { Probe, Reach } from "../../shared/model/probe.js";
+import type { RouterReport, RouteTable } from "../../shared/model/route-table.js";
 import type { TrustedRoots } from "../../shared/model/trusted-roots.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
@@ -56,6 +57,8 @@ export interface ManagerSessionsOptions {
   readonly onRole?: (role: NodeRole) => void;
   /** Called with the cluster's roots, at least once per session. Absent if this host cannot follow. */
   readonly onRoots?: (roots: TrustedRoots) => void;
+  /** Called at least once per session while this node has a task of the router. */
+  readonly onRoutes?: (table: RouteTable) => void;
   /** Opens a stream for log lines to a manager. Absent if this host cannot send any. */
   readonly onConnectLogs?: (target: StreamTarget) => void;
   readonly onConnectTunnel?: (target: StreamTarget) => void;
@@ -164,6 +167,10 @@ export class ManagerSessions {
     for (const session of this.#sessions) session.sendApplied(fence);
   }
 
+  sendRouterReport(report: RouterReport): void {
+    for (const session of this.#sessions) session.sendRouterReport(report);
+  }
+
   async #runSession(
     { address, timeoutFactor, firstMessageTimeoutMs }: ConnectionAttempt,
     callbacks: FailoverCallbacks,
@@ -231,6 +238,7 @@ export class ManagerSessions {
         this.#referrals = addresses;
       },
       probe: this.#options.witness?.probe,
+      onRoutes: (table) => this.#options.onRoutes?.(table),
       onRole: (role) => this.#options.onRole?.(role),
       onRoots: (roots) => this.#options.onRoots?.(roots),
       onConnectLogs: (target) => this.#options.onConnectLogs?.(target),

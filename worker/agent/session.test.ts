@@ -117,6 +117,7 @@ function begin(handlers: Partial<SessionHandlers> = {}, timeoutFactor = 1): void
       onRemoved: () => Promise.reject(new NodeRemovedError()),
       onManagers: () => Promise.resolve(),
       onRedirect: (addresses) => void (referrals = addresses),
+      onRoutes: () => undefined,
       onPrefetch: () => undefined,
       onRole: () => undefined,
       onRoots: () => undefined,

@@ -12,6 +12,7 @@ import type { Fence } from "../../shared/model/fence.js";
 import type { ImageRequest } from "../../shared/model/image-request.js";
 import type { NodeRole } from "../../shared/model/node.js";
 import type { Probe, Reach } from "../../shared/model/probe.js";
+import type { RouterReport, RouteTable } from "../../shared/model/route-table.js";
 import type { TrustedRoots } from "../../shared/model/trusted-roots.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import type { AgentMessage, ManagerMessage } from "../../shared/rpc/dispatcher-messages.js";
@@ -71,6 +72,7 @@ export interface SessionHandlers extends FailoverCallbacks {
   /** Absent if this host is no witness. */
   readonly probe?: ((probe: Probe) => Promise<Reach>) | undefined;
   readonly onPrefetch: (image: ImageRequest) => void;
+  readonly onRoutes: (table: RouteTable) => void;
   readonly onRole: (role: NodeRole) => void;
   readonly onRoots: (roots: TrustedRoots) => void;
   readonly onConnectLogs: (target: StreamTarget) => void;
@@ -122,6 +124,8 @@ export class Session {
   #stage: "new" | "welcomed" | "established" | "ended" = "new";
   /** Increments are ignored until the requested complete set has arrived. */
   #resendAsked = false;
+  /** A manager that has sent no routes may not know their reports. */
+  #hasRoutes = false;
 
   constructor(options: SessionOptions) {
     this.#options = options;
@@ -170,6 +174,11 @@ export class Session {
   sendApplied({ sequence }: Fence): void {
     if (this.#stage !== "established") return;
     this.#options.stream.send({ kind: "networks-applied", sequence });
+  }
+
+  sendRouterReport(report: RouterReport): void {
+    if (this.#stage === "established" && this.#hasRoutes)
+      this.#options.stream.send({ kind: "router-report", report });
   }
 
   /** Sends changes of the host's state; call it whenever it may have changed. */
@@ -255,6 +264,10 @@ export class Session {
         return;
       case "prefetch":
         handlers.onPrefetch(message.request);
+        return;
+      case "routes":
+        this.#hasRoutes = true;
+        handlers.onRoutes(JSON.parse(message.tableJson) as RouteTable);
         return;
       case "trust":
         handlers.onRoots(message);

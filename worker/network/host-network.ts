@@ -25,13 +25,14 @@ import type { Clock, Timer } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { DriftCheckSchedule } from "./core/drift-check-schedule.js";
 import { dnsState, networkNames } from "./dns/core/dns-state.js";
+import { withRouterNames } from "./dns/core/router-names.js";
 import type { DnsServerSupervisor } from "./dns/dns-server-supervisor.js";
 import { DriftRepairer } from "./drift-repairer.js";
 import { HostTasks } from "./host-tasks.js";
 import { IngressReconciler } from "./ingress/ingress-reconciler.js";
 import { HostRoutes } from "./kernel/host-routes.js";
-import { type Kernel, namespaceOf } from "./kernel/kernel.js";
 import { KernelTables } from "./kernel/kernel-tables.js";
+import { type Kernel, namespaceOf } from "./kernel/kernel.js";
 import { TaskMonitors, watchHost } from "./kernel/monitors.js";
 import type { NetworkPlane, TaskDnsConfig, TaskNetwork } from "./network-plane.js";
 import { NetworkStateFile } from "./network-state-file.js";
@@ -336,7 +337,7 @@ export class HostNetwork implements NetworkPlane {
     // Names last: a name must resolve only to addresses that work.
     const [programmed] = await applying;
     this.#tasks.setProgrammed(programmed);
-    const state = dnsState(node, this.#tasks.dnsClients(), names);
+    const state = withRouterNames(dnsState(node, this.#tasks.dnsClients(), names), node);
     await this.#options.dnsServer.apply({ ...state, ipv6Ports: this.#ingress.ipv6Ports(node) });
   }
 

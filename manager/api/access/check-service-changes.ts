@@ -2,10 +2,12 @@
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
 import { addedPorts } from "../../../shared/model/added-ports.js";
+import { stableRevision } from "../../../shared/model/canary.js";
 import { nodeHostname } from "../../../shared/model/node.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
+import { checkServiceRoutes } from "../routes/check-routes.js";
 import { hostAccessOf } from "./host-access.js";
 
 interface ClientWithRole {
@@ -36,6 +38,7 @@ export function checkServiceChange(
   client: ClientWithRole,
 ): void {
   checkService(view, after, client);
+  checkServiceRoutes(view, after, before);
   checkNewPorts(view, after, before, client);
 }
 
@@ -63,13 +66,12 @@ function checkNewPorts(
 }
 
 /** @throws PermissionDeniedError the client may not change this service. */
-export function checkService(
-  view: StoreView,
-  { frame, id, revision }: Service,
-  { role }: ClientWithRole,
-): void {
+export function checkService(view: StoreView, service: Service, { role }: ClientWithRole): void {
   if (role === "admin") return;
-  const access = hostAccessOf(view.revision(id, revision)?.template ?? {});
+  const { frame, id, revision } = service;
+  const accessOf = (number = revision) => hostAccessOf(view.revision(id, number)?.template ?? {});
+  // While an update holds at canaries, scaling creates tasks of the stable revision.
+  const access = accessOf() ?? accessOf(stableRevision(service));
   if (access === undefined) return;
   throw new PermissionDeniedError(
     `service ${serviceName(frame)} needs the role admin: its tasks ${access}`,

@@ -6,6 +6,7 @@ import type { FastifyRequest } from "fastify";
 
 import type { StoreWriter } from "../../store/store-access.js";
 import type { ApiContext } from "../api-context.js";
+import { checkRouterObjects } from "../routes/check-routes.js";
 import { auditedClient, clientOf } from "./api-client.js";
 import { checkServiceChanges } from "./check-service-changes.js";
 import { describeChanges } from "./core/describe-changes.js";
@@ -19,6 +20,7 @@ export function writerFor(request: FastifyRequest, { host }: ApiContext): StoreW
       writer.update((tx) => {
         const value = write(tx);
         const { changes, view } = tx;
+        checkRouterObjects(view, changes, tx.atMs);
         checkServiceChanges(view, changes, client);
         for (const change of describeChanges(view, changes))
           tx.record({ ...auditedClient(request), ...change, outcome: "done", attempts: 1 });

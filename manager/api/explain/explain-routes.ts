@@ -1,6 +1,6 @@
 /**
  * `/skep/v1/…/plan` and `…/explain`: the effects of a change before it is made, and the reasons for
- * the state of a service or a task. Extensions to Docker's API.
+ * the state of a service, a task or a route. Extensions to Docker's API.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
@@ -19,6 +19,7 @@ import type { ApiManager } from "../api-host.js";
 import { findService, findTaskOrSlot } from "../core/find-object.js";
 import { forward, isForwarded } from "../forwarding.js";
 import { pathId } from "../request-input.js";
+import { showRoutes } from "../routes/show-routes.js";
 import {
   readServiceCreate,
   readServiceRollback,
@@ -51,6 +52,11 @@ export function serveExplain(app: FastifyInstance, context: ApiContext): void {
     });
   });
 
+  app.get("/skep/v1/routes", async (request, reply) => {
+    return await explainOnLeader(request, reply, context, (view, { time }) =>
+      showRoutes(view, context.host.manager().routers, time.atMs),
+    );
+  });
   app.get("/skep/v1/tasks/:id/explain", async (request, reply) => {
     return await explainOnLeader(request, reply, context, (view, input, from) => {
       const task = findTaskOrSlot(view, pathId(request));

@@ -18,6 +18,7 @@ import { newJoinTokens } from "../../trust/ca/join-tokens.js";
 import { writerFor } from "../access/client-writer.js";
 import type { ApiContext } from "../api-context.js";
 import { idempotent } from "../request-input.js";
+import { acceptRouterSettings } from "../routes/router-settings.js";
 import { checkSwarmSpec, isAutolocked } from "./core/check-swarm.js";
 
 /** From this format on, the state records that an unlock key has not been shown. */
@@ -43,7 +44,8 @@ export async function updateSwarm(
       const cluster = requireCluster(tx.view.cluster());
       if (cluster.version !== plannedFor && cluster.version === expectedVersion)
         throw new TryAgainError("the swarm was changed at the same time; try again");
-      const spec = mergeSwarmSpec(cluster.spec, { ...sent, CAConfig: caConfig });
+      const merged = mergeSwarmSpec(cluster.spec, { ...sent, CAConfig: caConfig });
+      const spec = acceptRouterSettings(tx.view, merged);
       const isLocked = spec.EncryptionConfig.AutoLockManagers === true;
       if (rotated.unlockKey === true && !isLocked) {
         throw new FailedPreconditionError("cannot rotate because autolock is not turned on");

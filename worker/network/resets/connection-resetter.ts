@@ -81,7 +81,9 @@ export class ConnectionResetter {
     const gone = this.#gone.splice(0).filter(({ address }) => !alive.has(address));
     const ofClients = gone.filter(({ isIngress }) => !isIngress).map(({ address }) => address);
     const isPublished = ports.some(({ protocol }) => protocol === "tcp");
+    const ofRouter = gone.filter(({ isRouted }) => isRouted).map(({ address }) => address);
     const resets = [
+      this.#destroySockets([], ofRouter),
       ...gone
         .filter(({ isIngress }) => isIngress && isPublished)
         .map((one) => this.#resetPublished(one)),
@@ -107,15 +109,25 @@ export class ConnectionResetter {
     });
     const dead = new Set(gone);
     const flows = (await Promise.all(lists)).flat().filter(({ backend }) => dead.has(backend));
+    await this.#destroySockets(flows, gone, namespace);
+    // Where the kernel cannot destroy sockets, the next packet reaches another task, which resets.
+    for (const backend of new Set(flows.map((flow) => flow.backend)))
+      await kernel.deleteConntrackEntries(["-p", "tcp", "--reply-src", backend], namespace);
+  }
+
+  /** @param namespace default: the host's */
+  async #destroySockets(
+    flows: readonly Flow[],
+    gone: readonly string[],
+    namespace?: string,
+  ): Promise<void> {
+    const { kernel } = this.#options;
     for (let at = 0; at < Math.max(flows.length, gone.length); at += CONDITIONS_PER_FILTER) {
       const end = at + CONDITIONS_PER_FILTER;
       const filter = socketFilter(flows.slice(at, end), gone.slice(at, end));
       const states = ["state", "established", "state", "syn-sent"];
       await kernel.run(["ss", "--kill", "--tcp", "--numeric", ...states, filter], { namespace });
     }
-    // Where the kernel cannot destroy sockets, the next packet reaches another task, which resets.
-    for (const backend of new Set(flows.map((flow) => flow.backend)))
-      await kernel.deleteConntrackEntries(["-p", "tcp", "--reply-src", backend], namespace);
   }
 
   async #resetPublished({ address }: GoneAddress): Promise<void> {

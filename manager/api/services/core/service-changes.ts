@@ -1,4 +1,6 @@
 /** Builds the store changes that create, update and roll back services, from validated specs. */
+import { ABORTED } from "../../../orchestration/canaries/core/verdict.js";
+import { canaryRevision } from "../../../../shared/model/canary.js";
 import type { EndpointPortConfig } from "../../../../shared/docker-api/endpoint.js";
 import type { ServiceFrame, ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
@@ -12,12 +14,14 @@ import {
 } from "../../../../shared/errors/cluster-error.js";
 import { BOUND_PORTS_LABEL, boundPort, boundPorts } from "../../../../shared/model/bound-ports.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
+import { overlayTargets } from "../../../../shared/model/network.js";
 import {
   compareRevisions,
   type HostPortConfig,
   type Revision,
   revisionHash,
 } from "../../../../shared/model/revision.js";
+import { isRouted } from "../../../../shared/model/route.js";
 import {
   isJob,
   type PreviousService,
@@ -219,7 +223,8 @@ type PlannedChange = Extract<Change, { readonly kind: "update-service" }>;
 /** Jobs have no update status: a rollback only starts a new run. */
 function rollbackStarted(service: Service, startedAtMs: number): Pick<PlannedChange, "update"> {
   if (isJob(service.frame)) return {};
-  const message = "manually requested rollback";
+  const holds = canaryRevision(service) !== undefined;
+  const message = holds ? `${ABORTED} by a user` : "manually requested rollback";
   return { update: { state: "rollback_started", message, startedAtMs } };
 }
 
@@ -240,7 +245,8 @@ function makeRevision(
     const HostAddresses = bound(port);
     return HostAddresses === undefined ? plain : { ...plain, HostAddresses };
   });
-  const mesh = ports.length > hostPorts.length ? "published" : undefined;
+  const needsIngress = isRouted(frame) && overlayTargets(template).length === 0;
+  const mesh = needsIngress || ports.length > hostPorts.length ? "published" : undefined;
   return {
     serviceId,
     number,

@@ -7,25 +7,29 @@ import type { EndpointPortConfig } from "../../../../shared/docker-api/endpoint.
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
 import { boundPorts, isRequestedBy } from "../../../../shared/model/bound-ports.js";
+import { isCanary, selectsCanaryRequests } from "../../../../shared/model/canary.js";
 import type { NetworkId, ServiceId } from "../../../../shared/model/ids.js";
 import { localPorts } from "../../../../shared/model/local-ports.js";
 import { macOf } from "../../../../shared/model/mac-address.js";
 import {
   isIngress,
   isRemoved,
+  isRouteNetwork,
   type Network,
   overlayTargets,
 } from "../../../../shared/model/network.js";
-import { nodeHostname } from "../../../../shared/model/node.js";
 import type {
   Endpoint,
   IngressPort,
   NetworkService,
+  RoutedTask,
 } from "../../../../shared/model/node-networks.js";
-import { serviceName } from "../../../../shared/model/service.js";
+import { nodeHostname } from "../../../../shared/model/node.js";
+import { isRouted } from "../../../../shared/model/route.js";
+import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
-import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import {
   fillPlaceholders,
   placeholderValues,
@@ -61,7 +65,9 @@ export function endpointsOfService(view: StoreView, serviceId: ServiceId): Servi
   for (const networkId of networkIds) {
     const network = view.network(networkId);
     if (network === undefined) continue;
-    const endpoints = placed.flatMap((one) => endpointOn(networkId, one));
+    const endpoints = placed.flatMap((one) =>
+      endpointOn(networkId, one, routedOn(view, network, one.task)),
+    );
     if (isIngress(network)) {
       networks.set(networkId, { endpoints: endpoints.map((one) => ({ ...one, names: [] })) });
       continue;
@@ -134,11 +140,26 @@ export function hostnameOf(view: StoreView, task: Task): string | undefined {
   }
 }
 
-function endpointOn(networkId: NetworkId, { task, ...shown }: PlacedTask): readonly Endpoint[] {
+function routedOn(view: StoreView, network: Network, task: Task): RoutedTask | undefined {
+  const { revision, serviceId } = task;
+  const service = view.service(serviceId);
+  const stored = isRouted(service?.frame) ? view.revision(serviceId, revision) : undefined;
+  if (stored === undefined || !isRouteNetwork(stored, network)) return undefined;
+  const isSetApart = isCanary(service, task) && selectsCanaryRequests(service);
+  return { serviceId, revision, pool: isSetApart ? "canary" : "main" };
+}
+
+function endpointOn(
+  networkId: NetworkId,
+  { task, ...shown }: PlacedTask,
+  routed: RoutedTask | undefined,
+): readonly Endpoint[] {
   const { id: taskId, nodeId, addresses: all = [] } = task;
   const addresses = all.find((one) => one.networkId === networkId)?.addresses ?? [];
   if (addresses.length === 0) return [];
-  return [{ taskId, nodeId, mac: macOf(addresses), addresses, ...shown }];
+  return [
+    { taskId, nodeId, mac: macOf(addresses), addresses, ...shown, ...(routed && { routed }) },
+  ];
 }
 
 /** The networks of the current spec; tasks of an older revision may be on others. */
@@ -165,7 +186,7 @@ function serviceOn(
     name: serviceName(service.frame),
     aliases: aliasesOn(view, serviceId, networkId),
     vips: service.endpoint?.vips.find((vip) => vip.networkId === networkId)?.addresses ?? [],
-    backends: servingAddresses(endpoints),
+    backends: backendsOf(view, service, endpoints).flatMap(({ addresses }) => addresses),
   };
 }
 
@@ -179,8 +200,15 @@ export function aliasesOn(
   return [...new Set(own.flatMap(({ Aliases: aliases = [] }) => aliases))];
 }
 
-function servingAddresses(endpoints: readonly Endpoint[]): readonly string[] {
-  return endpoints.flatMap(({ state, addresses }) => (state === "serving" ? addresses : []));
+/** Canaries for which routers choose requests get none from virtual IPs and published ports. */
+function backendsOf(
+  view: StoreView,
+  service: Service,
+  endpoints: readonly Endpoint[],
+): readonly Endpoint[] {
+  const serving = endpoints.filter(({ state }) => state === "serving");
+  if (!selectsCanaryRequests(service)) return serving;
+  return serving.filter(({ taskId }) => !isCanary(service, view.task(taskId) ?? { revision: 0 }));
 }
 
 function portsOf(
@@ -193,9 +221,9 @@ function portsOf(
   if (service === undefined || published.length === 0) return [];
   const local = localPorts(service.frame.Labels);
   const share = [...networks].find(([id]) => isActiveIngress(view.network(id)))?.[1];
-  const backends = (share?.endpoints ?? [])
-    .filter(({ state }) => state === "serving")
-    .flatMap(({ nodeId, addresses }) => addresses.map((address) => ({ address, nodeId })));
+  const backends = backendsOf(view, service, share?.endpoints ?? []).flatMap(
+    ({ nodeId, addresses }) => addresses.map((address) => ({ address, nodeId })),
+  );
   const bound = boundPorts(service.frame);
   return published.filter(isRequestedBy(service.frame)).map((port) => {
     const { Protocol: protocol = "tcp", PublishedPort: publishedPort = 0 } = port;

@@ -18,10 +18,12 @@ import {
 import { encryptionObstacle, hasNetworkPlugin, type Node } from "../../../../shared/model/node.js";
 import { portKey } from "../../../../shared/model/port-key.js";
 import type { Revision } from "../../../../shared/model/revision.js";
+import { isRouted } from "../../../../shared/model/route.js";
+import { isRouter, ROUTER_SERVICE } from "../../../../shared/model/router.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
-import { isHeldBack, type Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
+import { isHeldBack, type Task } from "../../../../shared/model/task.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { AllocatedResources } from "./allocated-resources.js";
@@ -140,7 +142,7 @@ function allocateNode(allocation: AllocationContext, id: NodeId): AllocationDeci
 
 /**
  * The networks of the node's tasks, including ended ones, so that a task restart does not remove
- * and recreate the bridge; and the ingress network.
+ * and recreate the bridge; the ingress network; and those on which its router reaches tasks.
  */
 function networksServedBy(view: StoreView, node: Node): readonly Network[] {
   if (!hasNetworkPlugin(node, "overlay")) return [];
@@ -150,11 +152,24 @@ function networksServedBy(view: StoreView, node: Node): readonly Network[] {
       ...view.attachments().filter(({ nodeId }) => nodeId === node.id),
     ].flatMap(({ addresses = [] }) => addresses.map(({ networkId }) => networkId)),
   );
+  for (const id of networksOfRouter(view, node)) ids.add(id);
   const canEncrypt = encryptionObstacle(node) === undefined;
   return view
     .networks()
     .filter((network) => isIngress(network) || ids.has(network.id))
     .filter((network) => canEncrypt || !isEncrypted(network));
+}
+
+/** All stored revisions count, because tasks of any of them may run. */
+function networksOfRouter(view: StoreView, node: Node): readonly NetworkId[] {
+  const router = view.serviceByName(ROUTER_SERVICE);
+  const isHere = ({ serviceId }: Task): boolean => serviceId === router?.id;
+  if (!isRouter(router?.frame) || !view.tasksOfNode(node.id).some(isHere)) return [];
+  return view
+    .services()
+    .filter(({ frame }) => isRouted(frame))
+    .flatMap(({ id }) => view.revisions(id))
+    .flatMap(({ template }) => overlayTargets(template).slice(0, 1));
 }
 
 /**

@@ -5,9 +5,12 @@
 import { type Attachment, isAllocated } from "../../../../shared/model/attachment.js";
 import type { NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import { isIngress } from "../../../../shared/model/network.js";
-import type { Task } from "../../../../shared/model/task.js";
+import { isRouted } from "../../../../shared/model/route.js";
+import type { Service } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
+import type { Task } from "../../../../shared/model/task.js";
 import type { StoreEvent } from "../../../store/core/change.js";
+import { NO_SLOT } from "../../../store/core/slot-index.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { AllocatedResources } from "./allocated-resources.js";
 import type { RecentlyReleased } from "./recently-released.js";
@@ -99,11 +102,12 @@ export class PendingAllocations {
         this.retryBlocked();
         const { before, after } = event;
         if (after === undefined || !(isIngress(after) || before !== undefined)) return;
-        for (const id of this.#nodes) this.#pending.add({ kind: "node", id });
+        this.#enqueueNodes();
         return;
       }
       case "service": {
         const { before, after } = event;
+        if (routedRevision(before) !== routedRevision(after)) this.#enqueueNodes();
         if (after === undefined) return;
         const same = before?.frame === after.frame && before.revision === after.revision;
         if (!same) this.#pending.add({ kind: "service", id: after.id });
@@ -136,6 +140,10 @@ export class PendingAllocations {
     }
   }
 
+  #enqueueNodes(): void {
+    for (const id of this.#nodes) this.#pending.add({ kind: "node", id });
+  }
+
   #enqueueForAttachment(before: Attachment | undefined, after: Attachment | undefined): void {
     if (after !== undefined && !isAllocated(after) && after.error === undefined)
       this.#pending.add({ kind: "attachment", id: after.id });
@@ -148,7 +156,11 @@ export class PendingAllocations {
     const isNew = before === undefined && after?.status.state === "new";
     if (isNew && shouldRun(after.desired)) this.#pending.add({ kind: "task", id: after.id });
     const task = after ?? before;
-    if (task?.addresses === undefined || task.nodeId === undefined) return;
+    if (task?.nodeId === undefined) return;
+    // It may be a router, whose node serves the networks of routed services.
+    if (task.slot === NO_SLOT && (before === undefined || after === undefined))
+      this.#pending.add({ kind: "node", id: task.nodeId });
+    if (task.addresses === undefined) return;
     // Its node may start or stop serving the networks of this task. (A task of a global service has
     // its node before it has addresses.)
     const hadAddresses = before?.addresses !== undefined;
@@ -156,6 +168,10 @@ export class PendingAllocations {
       return;
     this.#pending.add({ kind: "node", id: task.nodeId });
   }
+}
+
+function routedRevision(service: Service | undefined): number | undefined {
+  return isRouted(service?.frame) ? service?.revision : undefined;
 }
 
 class Keys {

@@ -24,6 +24,12 @@ export type DnsAnswer =
   /** The client's namespace is not programmed yet: hold the query. */
   | { readonly kind: "wait" };
 
+/**
+ * Caddy does not cache a failed lookup, and all requests wait while it repeats one. So a service without
+ * tasks has the broadcast address, which TCP refuses without sending a packet.
+ */
+const UNREACHABLE = "255.255.255.255";
+
 interface Client {
   readonly client: DnsClient;
   readonly networks: readonly IndexedNetwork[];
@@ -73,6 +79,7 @@ export class NameIndex {
 
 function externalAnswer({ resolvers, fallback }: DnsClient): DnsAnswer {
   if (resolvers.length > 0) return { kind: "forward", resolvers };
+  if (fallback === "unreachable") return { kind: "addresses", addresses: [UNREACHABLE] };
   return fallback === "host" ? { kind: "forward", resolvers: "host" } : { kind: "unknown" };
 }
 

@@ -52,8 +52,11 @@ export interface DnsClient {
   readonly namespace: "programmed" | "bare";
   /** These resolvers are asked for external names, in this order. */
   readonly resolvers: readonly string[];
-  /** `host`: without resolvers of its own, the task uses those of the host. */
-  readonly fallback: "host" | "none";
+  /**
+   * `host`: without resolvers of its own, the task uses those of the host. `unreachable`: unknown names
+   * have an address to which connections fail at once.
+   */
+  readonly fallback: "host" | "none" | "unreachable";
   /** Absent until the task runs, and for one that is answered on the gateway address only. */
   readonly process?: ClientProcess;
 }

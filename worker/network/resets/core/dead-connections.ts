@@ -7,6 +7,8 @@ export interface GoneAddress {
   readonly how: "ended" | "down";
   /** Published ports may lead to it. */
   readonly isIngress: boolean;
+  /** A router on this host may be connected to it. */
+  readonly isRouted?: true;
 }
 
 /**
@@ -22,14 +24,15 @@ export function goneAddresses(
     const now = new Map(endpoints.flatMap((one) => one.addresses.map((address) => [address, one])));
     const alive = former?.filter(({ node }) => node !== "down") ?? (before ? [] : endpoints);
     return alive
-      .flatMap(({ addresses }) => addresses)
-      .flatMap((address) => {
+      .flatMap(({ addresses, routed }) => addresses.map((address) => ({ address, routed })))
+      .flatMap(({ address, routed }) => {
         const endpoint = now.get(address);
         if (endpoint !== undefined && endpoint.node !== "down") return [];
         return {
           address,
           how: endpoint ? "down" : "ended",
           isIngress: kind === "ingress",
+          ...(routed && { isRouted: true }),
         } as const;
       });
   });

@@ -1,0 +1,182 @@
+/** Checks a client's changes against the routes of the cluster, in the state after these changes. */
+import type { ServiceFrame } from "../../../shared/docker-api/service-spec.js";
+import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import type { SecretId } from "../../../shared/model/ids.js";
+import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
+import {
+  isRouted,
+  parseRoute,
+  type Route,
+  ROUTE_LABEL,
+  routeAddress,
+  routeTexts,
+} from "../../../shared/model/route.js";
+import {
+  HTTP_PORT,
+  HTTPS_PORT,
+  isRouter,
+  ROUTER_SECRET_PREFIX,
+  ROUTER_SERVICE,
+  routerSettings,
+  ROUTES_FORMAT,
+} from "../../../shared/model/router.js";
+import { type Service, serviceName } from "../../../shared/model/service.js";
+import { checkOwnCertificate } from "../../routes/certificates/route-certificates.js";
+import {
+  type ClaimedRoute,
+  claimedRoutes,
+  routerService,
+} from "../../routes/core/claimed-routes.js";
+import { readRouteFiles } from "../../routes/route-files.js";
+import type { StoreEvent } from "../../store/core/change.js";
+import { checkReadableByManagers } from "../../store/core/manager-formats.js";
+import type { StoreView } from "../../store/core/view.js";
+
+/** Caddy compares a request with one route after the other. */
+const ROUTES_MAX = 5_000;
+
+/** Removals, and the changes of secrets and configs. @throws InvalidArgumentError */
+export function checkRouterObjects(
+  view: StoreView,
+  changes: readonly StoreEvent[],
+  wallMs: number,
+): void {
+  const names = new Set<string>();
+  for (const { after, before, type } of changes) {
+    if (type === "service" && isRouter(before?.frame)) refuseRouter();
+    if (type !== "secret" && type !== "config") continue;
+    for (const file of [before, after])
+      if (file !== undefined) names.add(`${type} ${file.spec.Name ?? ""}`.toLowerCase());
+  }
+  for (const name of names) if (name.startsWith(`secret ${ROUTER_SECRET_PREFIX}`)) refuseSecret();
+  if (names.size === 0 || routerService(view) === undefined) return;
+  for (const { route, service } of claimedRoutes(view))
+    if (filesOf(route).some((name) => names.has(name))) checkFiles(view, route, service, wallMs);
+}
+
+/** What a service has already is not checked again, so that it can still be scaled. @throws ClusterError */
+export function checkServiceRoutes(
+  view: StoreView,
+  after: Service,
+  before: Service | undefined,
+): void {
+  const { frame } = after;
+  if (isRouter(frame) || (before === undefined && frame.Name?.toLowerCase() === ROUTER_SERVICE))
+    refuseRouter();
+  const { ContainerSpec, Networks = [] } = view.revision(after.id, after.revision)?.template ?? {};
+  for (const { SecretID = "" } of ContainerSpec?.Secrets ?? [])
+    if (view.secret(SecretID as SecretId)?.spec.Name?.startsWith(ROUTER_SECRET_PREFIX) === true)
+      refuseSecret();
+  if (
+    takenPort(view, frame) !== undefined &&
+    claimedRoutes(view).length > 0 &&
+    takenPort(view, before?.frame) === undefined
+  )
+    refuse(
+      `port ${takenPort(view, frame) ?? ""} cannot be published: the router uses it while routes exist; give the service a route instead`,
+    );
+  const [{ Target: network = "" } = {}] = Networks;
+  if (isRouted(frame) && PREDEFINED_NETWORKS.includes(network))
+    refuse(
+      `a service on the network ${network} cannot have a route: routers reach tasks on overlay networks`,
+    );
+  if (frame.Labels?.[ROUTE_LABEL] !== before?.frame.Labels?.[ROUTE_LABEL])
+    checkNewRoutes(view, after, before);
+}
+
+function checkNewRoutes(view: StoreView, service: Service, before: Service | undefined): void {
+  const known = new Set(routeTexts(before?.frame.Labels));
+  const added = routeTexts(service.frame.Labels)
+    .filter((text) => !known.has(text))
+    .map(parseRoute);
+  if (added.length === 0) return;
+  checkReadableByManagers(view, ROUTES_FORMAT);
+  checkRouterCanStart(view);
+  const all = claimedRoutes(view);
+  if (all.length > ROUTES_MAX)
+    refuse(`a cluster can have ${ROUTES_MAX} routes, and this would make ${all.length}`);
+  const byHost = new Map<string, ClaimedRoute[]>();
+  for (const one of all)
+    if (byHost.get(one.route.host)?.push(one) === undefined) byHost.set(one.route.host, [one]);
+  for (const route of added) {
+    const neighbours = byHost.get(route.host) ?? [];
+    const same = neighbours.filter((one) => routeAddress(one.route) === routeAddress(route));
+    const other = same.find((one) => one.service.id !== service.id)?.service;
+    if (other !== undefined)
+      refuse(
+        `the route ${routeAddress(route)} is already in use by service ${serviceName(other.frame)}`,
+      );
+    if (same.length > 1) refuse(`the route ${routeAddress(route)} is given twice`);
+    const differing = neighbours.find((one) => tlsOption(one.route) !== tlsOption(route));
+    if (differing !== undefined)
+      refuse(
+        `the routes of ${route.host} share one certificate, but ${routeAddress(route)} has ${tlsOption(route)}, and ${routeAddress(differing.route)} of service ${serviceName(differing.service.frame)} has ${tlsOption(differing.route)}`,
+      );
+    checkFiles(view, route, service, service.updatedAtMs);
+  }
+}
+
+function checkRouterCanStart(view: StoreView): void {
+  if (routerService(view) !== undefined) return;
+  if (view.serviceByName(ROUTER_SERVICE) !== undefined)
+    refuse(`routes need the name ${ROUTER_SERVICE} for the router, and another service has it`);
+  for (const { frame } of view.services()) {
+    const port = takenPort(view, frame);
+    if (port !== undefined)
+      refuse(
+        `routes need port ${port} for the router, and service ${serviceName(frame)} publishes it`,
+      );
+  }
+}
+
+/** With `mode=host`, a service may have a port of the router on other nodes than those chosen for it. */
+function takenPort(view: StoreView, frame: ServiceFrame | undefined): number | undefined {
+  return frame?.EndpointSpec?.Ports?.find(
+    ({ Protocol = "tcp", PublishedPort, PublishMode }) =>
+      Protocol === "tcp" &&
+      (PublishedPort === HTTP_PORT || PublishedPort === HTTPS_PORT) &&
+      (PublishMode !== "host" || routerSettings(view.cluster()?.spec).constraints.length === 0),
+  )?.PublishedPort;
+}
+
+function checkFiles(view: StoreView, route: Route, { frame }: Service, wallMs: number): void {
+  if (filesOf(route).some((name) => name.startsWith(`secret ${ROUTER_SECRET_PREFIX}`)))
+    refuseSecret();
+  try {
+    readRouteFiles(view, route);
+    if (route.tls.kind === "own") checkOwnCertificate(view, route, wallMs);
+  } catch (cause) {
+    if (!(cause instanceof InvalidArgumentError)) throw cause;
+    refuse(
+      `the route ${routeAddress(route)} of service ${serviceName(frame)} would not work: ${cause.message}`,
+    );
+  }
+}
+
+function filesOf({ auth, caddy, tls }: Route): string[] {
+  return [
+    ...(auth === undefined ? [] : [`secret ${auth}`]),
+    ...(tls.kind === "own" ? [`secret ${tls.secret}`] : []),
+    ...(caddy === undefined ? [] : [`config ${caddy}`]),
+  ].map((name) => name.toLowerCase());
+}
+
+function tlsOption({ tls }: Route): string {
+  return tls.kind === "own" ? `cert=${tls.secret}` : `tls=${tls.kind}`;
+}
+
+function refuseRouter(): never {
+  refuse(
+    `the cluster itself keeps the service ${ROUTER_SERVICE} while routes exist; change it with skep router update`,
+  );
+}
+
+function refuseSecret(): never {
+  refuse(
+    `secrets whose names begin with ${ROUTER_SECRET_PREFIX} belong to the routers: they cannot be changed, removed or used`,
+  );
+}
+
+function refuse(problem: string): never {
+  throw new InvalidArgumentError(problem);
+}

@@ -1,0 +1,233 @@
+/** The state of each route and router, with what is wrong. */
+import type { RouteList, RouterStatus, RouteStatus } from "../../../shared/docker-api/routes.js";
+import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
+import { isRouteNetwork, type Network, networkName } from "../../../shared/model/network.js";
+import { type Node, nodeAvailability, nodeHostname } from "../../../shared/model/node.js";
+import { type Route, routeAddress, routeUrl } from "../../../shared/model/route.js";
+import { type Service, serviceName } from "../../../shared/model/service.js";
+import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
+import type { Task } from "../../../shared/model/task.js";
+import { isServing } from "../../networks/state/core/service-endpoints.js";
+import {
+  type CertificateStatus,
+  routeCertificates,
+} from "../../routes/certificates/route-certificates.js";
+import {
+  type ClaimedRoute,
+  claimedRoutes,
+  routerService,
+} from "../../routes/core/claimed-routes.js";
+import { readRouteFiles } from "../../routes/route-files.js";
+import type { RouterObservations } from "../../routes/route-publisher.js";
+import { taskName } from "../../store/core/task-name.js";
+import type { StoreView } from "../../store/core/view.js";
+import { formatTime } from "../core/format-time.js";
+
+type State = RouteStatus["State"];
+/** The state that a route has at best with this problem. */
+type Finding = readonly [State, string];
+
+interface Router {
+  readonly node: Node;
+  readonly shown: RouterStatus;
+  readonly isServing: boolean;
+}
+
+/** @param observed undefined without a leader, when nothing is known of what routers serve */
+export function showRoutes(
+  view: StoreView,
+  observed: RouterObservations | undefined,
+  wallMs: number,
+): RouteList {
+  const certificates = routeCertificates(view, wallMs);
+  const routers = findRouters(view, observed);
+  const serving = routers.filter((router) => router.isServing).map(({ node }) => node);
+  const ofRouters = routerFindings(view, routers);
+  const services = new Map<Service, ReturnType<typeof servingTasks>>();
+  const Routes = claimedRoutes(view).map((claimed) => {
+    const { route, service } = claimed;
+    const tasks = services.get(service) ?? servingTasks(view, service, serving);
+    services.set(service, tasks);
+    const certificate = certificates.of(route);
+    const hasTasks = route.target.kind === "tasks";
+    return showRoute(claimed, certificate, hasTasks ? tasks.names : [], [
+      ...ownFindings(view, claimed),
+      ...ofRouters,
+      ...(claimed.owner === undefined ? deliveryFindings(route, serving, observed) : []),
+      ...(hasTasks ? tasks.findings : []),
+    ]);
+  });
+  const { localRoot: LocalRoot } = certificates;
+  return {
+    Routes,
+    Routers: routers.map(({ shown }) => shown),
+    ...(LocalRoot !== undefined && { LocalRoot }),
+  };
+}
+
+function showRoute(
+  { route, service }: ClaimedRoute,
+  { problem, served, state }: CertificateStatus,
+  Tasks: string[],
+  others: readonly Finding[],
+): RouteStatus {
+  const states = [state, ...others.map(([one]) => one)];
+  const { target, tls } = route;
+  return {
+    URL: routeUrl(route),
+    ServiceID: service.id,
+    ServiceName: serviceName(service.frame),
+    Target: target.kind === "tasks" ? `:${target.port}` : target.url,
+    Tasks,
+    Certificate: {
+      Source: tls.kind,
+      ...(served && { Issuer: served.issuer, NotAfter: formatTime(served.notAfterMs) }),
+    },
+    State: (["failing", "pending"] as const).find((one) => states.includes(one)) ?? "ready",
+    Problems: [...others.map(([, text]) => text), ...(problem === undefined ? [] : [problem])],
+  };
+}
+
+function findRouters(view: StoreView, observed: RouterObservations | undefined): Router[] {
+  const service = routerService(view);
+  if (service === undefined) return [];
+  const nodes = view.nodes().toSorted((a, b) => (nodeHostname(a) < nodeHostname(b) ? -1 : 1));
+  return nodes.flatMap((node) => {
+    const tasks = view.tasksOfNode(node.id).filter(({ serviceId }) => serviceId === service.id);
+    if (!tasks.some(({ desired }) => shouldRun(desired))) return [];
+    const [State, Problem] = routerFinding(node, tasks, service, observed);
+    const shown = {
+      NodeID: node.id,
+      Hostname: nodeHostname(node),
+      State,
+      ...(Problem !== "" && { Problem }),
+    };
+    return [{ node, shown, isServing: node.status.state === "ready" && tasks.some(isServing) }];
+  });
+}
+
+function routerFinding(
+  node: Node,
+  tasks: readonly Task[],
+  service: Service,
+  observed: RouterObservations | undefined,
+): Finding {
+  if (node.status.state !== "ready") return ["failing", `its node is ${node.status.state}`];
+  const ended = tasks.filter(
+    ({ revision, status }) => revision === service.revision && isTerminal(status.state),
+  );
+  const { error } = ended.toSorted((a, b) => a.version - b.version).at(-1)?.status ?? {};
+  const running = tasks.filter(isServing);
+  if (running.length === 0)
+    return error === undefined ? ["pending", "it is starting"] : ["failing", error];
+  const problem = observed?.reportOf(node.id)?.problem ?? "";
+  if (problem !== "") return ["failing", problem];
+  const isOutdated = running.every(({ revision }) => revision !== service.revision);
+  return ["ready", isOutdated && error !== undefined ? `its update fails: ${error}` : ""];
+}
+
+/** A router that fails beside others that work is a warning. */
+function routerFindings(view: StoreView, routers: readonly Router[]): Finding[] {
+  const service = routerService(view);
+  if (routers.length === 0) {
+    const constraints =
+      service && view.revision(service.id, service.revision)?.template.Placement?.Constraints;
+    const matches = (node: Node): boolean => matchesNode(parseConstraints(constraints ?? []), node);
+    return view.nodes().some((node) => matches(node) && nodeAvailability(node) === "active")
+      ? [["pending", "the router is starting"]]
+      : [
+          [
+            "failing",
+            "no node can run a router: it needs Docker, root, this release of Skep and the constraints of skep router inspect",
+          ],
+        ];
+  }
+  const hasReady = routers.some(({ shown }) => shown.State === "ready");
+  const hostsByFinding = new Map<string, { readonly state: State; readonly hosts: string[] }>();
+  for (const { Hostname, Problem, State: state } of routers.map(({ shown }) => shown))
+    if (Problem !== undefined && hostsByFinding.get(Problem)?.hosts.push(Hostname) === undefined)
+      hostsByFinding.set(Problem, { state, hosts: [Hostname] });
+  return [...hostsByFinding].map(([problem, { hosts, state }]) => [
+    hasReady && state === "failing" ? "ready" : state,
+    `the router on ${listOf(hosts)}: ${problem}`,
+  ]);
+}
+
+function ownFindings(view: StoreView, { owner, route }: ClaimedRoute): Finding[] {
+  if (owner !== undefined)
+    return [
+      ["failing", `service ${serviceName(owner.frame)} has this route too, and gets its requests`],
+    ];
+  try {
+    readRouteFiles(view, route);
+    return [];
+  } catch (cause) {
+    if (!(cause instanceof InvalidArgumentError)) throw cause;
+    return [["failing", cause.message]];
+  }
+}
+
+function deliveryFindings(
+  route: Route,
+  serving: readonly Node[],
+  observed: RouterObservations | undefined,
+): Finding[] {
+  if (observed === undefined)
+    return [["ready", "without a leader, it is not known what the routers serve"]];
+  const address = routeAddress(route);
+  const since = observed.publishedAt(address);
+  const behind = serving.filter(({ id }) => (observed.reportOf(id)?.sequence ?? 0) < since);
+  if (behind.length > 0)
+    return [["pending", `it has not reached the router on ${listOf(behind.map(nodeHostname))}`]];
+  const refused = serving
+    .flatMap(({ id }) => observed.reportOf(id)?.refused ?? [])
+    .find((one) => one.address === address);
+  return refused === undefined
+    ? []
+    : [["failing", `Caddy refuses the config ${route.caddy ?? ""}: ${refused.problem}`]];
+}
+
+function servingTasks(
+  view: StoreView,
+  service: Service,
+  routers: readonly Node[],
+): { readonly names: string[]; readonly findings: Finding[] } {
+  const networks = new Set<Network>();
+  const all = view.tasksOfService(service.id).filter(({ desired }) => shouldRun(desired));
+  const tasks = all.filter((task) => {
+    const revision = view.revision(service.id, task.revision);
+    const network = (task.addresses ?? [])
+      .flatMap(({ networkId }) => view.network(networkId) ?? [])
+      .find((one) => revision && isRouteNetwork(revision, one));
+    if (network === undefined || !isServing(task)) return false;
+    networks.add(network);
+    return task.nodeId !== undefined && view.node(task.nodeId)?.status.state !== "down";
+  });
+  const findings = [...networks].flatMap((network): Finding[] => {
+    const apart = routers.filter(
+      ({ gateways = [] }) => !gateways.some(({ networkId }) => networkId === network.id),
+    );
+    const hosts = listOf(apart.map(nodeHostname));
+    const why = "the network is full, or that host cannot encrypt it";
+    return apart.length === 0
+      ? []
+      : [
+          [
+            "failing",
+            `the router on ${hosts} has no address on the network ${networkName(network.spec)}: ${why}`,
+          ],
+        ];
+  });
+  const name = serviceName(service.frame);
+  if (tasks.length === 0)
+    findings.push(["failing", `no task is running; see skep service explain ${name}`]);
+  return { names: tasks.map((task) => taskName(view, task)).sort(), findings };
+}
+
+const HOSTS_SHOWN = 3;
+
+function listOf(hosts: readonly string[]): string {
+  const more = hosts.length - HOSTS_SHOWN;
+  return `${hosts.slice(0, HOSTS_SHOWN).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+}

@@ -1,0 +1,63 @@
+/** The routes of all services, and what they need from secrets and configs. */
+import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import { type Route, routeAddress, routesOf } from "../../../shared/model/route.js";
+import type { Account } from "../../../shared/model/route-table.js";
+import { isRouter, ROUTER_SERVICE } from "../../../shared/model/router.js";
+import type { Service } from "../../../shared/model/service.js";
+import type { StoreEvent } from "../../store/core/change.js";
+import type { StoreView } from "../../store/core/view.js";
+
+export interface ClaimedRoute {
+  readonly route: Route;
+  readonly service: Service;
+  /** Another service that has the route too, and gets its requests. A rollback can cause that. */
+  readonly owner?: Service;
+}
+
+/** Ordered by address. */
+export function claimedRoutes(view: StoreView): ClaimedRoute[] {
+  const owners = new Map<string, Service>();
+  return view
+    .services()
+    .filter(({ frame }) => routesOf(frame).length > 0)
+    .sort((a, b) => a.createdAtMs - b.createdAtMs)
+    .flatMap((service) =>
+      routesOf(service.frame).map((route) => {
+        const address = routeAddress(route);
+        const owner = owners.get(address);
+        if (owner === undefined) owners.set(address, service);
+        return { address, route, service, ...(owner && { owner }) };
+      }),
+    )
+    .sort((a, b) => Number(a.address > b.address) - Number(a.address < b.address));
+}
+
+export function routerService(view: StoreView): Service | undefined {
+  const service = view.serviceByName(ROUTER_SERVICE);
+  return isRouter(service?.frame) ? service : undefined;
+}
+
+export function changesRoutes(event: StoreEvent): boolean {
+  if (event.type !== "service") return false;
+  return [event.before, event.after].some((one) => routesOf(one?.frame).length > 0);
+}
+
+/** A higher cost would let anyone keep a router's processors busy. It is that of `caddy hash-password`. */
+const ACCOUNT =
+  /^(?<username>[\w.@+-]+):(?<password>\$2[aby]\$(?:0[4-9]|1[0-4])\$[./A-Za-z0-9]{53})$/;
+
+/** @param text of the route's secret @throws InvalidArgumentError without any of the text */
+export function parseAccounts(name: string, text: string): Account[] {
+  const accounts = new Map<string, Account>();
+  for (const [at, line] of text.split("\n").entries()) {
+    if (/^\s*(?:#|$)/.test(line)) continue;
+    const { password = "", username } = ACCOUNT.exec(line.trim())?.groups ?? {};
+    if (username === undefined)
+      throw new InvalidArgumentError(
+        `line ${at + 1} of the secret ${name} is not USER:HASH with a bcrypt hash of cost 14 or less, as htpasswd -nB USER prints it`,
+      );
+    accounts.set(username, { username, password });
+  }
+  if (accounts.size === 0) throw new InvalidArgumentError(`the secret ${name} has no user`);
+  return [...accounts.values()];
+}

@@ -1,0 +1,138 @@
+/**
+ * Sends the route table to the nodes that have a task of the router, during one term, and keeps their
+ * reports. No other node gets it, because it has the keys of the certificates.
+ */
+import { MIB } from "../../shared/core/bytes.js";
+import type { NodeId } from "../../shared/model/ids.js";
+import { routeAddress } from "../../shared/model/route.js";
+import type { RouterReport } from "../../shared/model/route-table.js";
+import { canRunRouter } from "../../shared/model/router.js";
+import { isPlaced } from "../../shared/model/task.js";
+import { shouldRun } from "../../shared/model/task-state.js";
+import type { RevisionTraffic } from "../../shared/model/traffic.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import type { Logger } from "../../shared/ports/logger.js";
+import type { StoreEvent } from "../store/core/change.js";
+import type { StoreReader, StoreWatcher, Watch } from "../store/store-access.js";
+import { changesRoutes, routerService } from "./core/claimed-routes.js";
+import { routeTable } from "./route-table.js";
+
+/** Each table costs a reload, so a new route and its local certificate should be in the same one. */
+const BATCH_DELAY_MS = 100;
+/** Below the limit of a message. */
+const TABLE_BYTES_MAX = 24 * MIB;
+
+/** What only the leader knows of the routers. */
+export interface RouterObservations {
+  reportOf(nodeId: NodeId): RouterReport | undefined;
+  /** The sequence number of the first table that has the route as it is now; `Infinity` if none has. */
+  publishedAt(address: string): number;
+}
+
+export interface RoutePublisherOptions {
+  readonly store: StoreReader & StoreWatcher;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** The current session of each node. It ignores a table that it has sent already. */
+  readonly sessions: ReadonlyMap<NodeId, { sendRoutes(tableJson: string): void }>;
+  readonly onTraffic?: (nodeId: NodeId, traffic: readonly RevisionTraffic[]) => void;
+}
+
+export class RoutePublisher implements RouterObservations {
+  readonly #options: RoutePublisherOptions;
+  readonly #watch: Watch;
+  readonly #reports = new Map<NodeId, RouterReport>();
+  #published = new Map<string, { readonly json: string; readonly sequence: number }>();
+  /** `content` is the table without its sequence number. */
+  #table: { readonly json: string; readonly content: string } | undefined;
+  #isOutdated = true;
+  #state: "idle" | "scheduled" | "closed" = "idle";
+
+  constructor(options: RoutePublisherOptions) {
+    this.#options = options;
+    this.#watch = options.store.watch(({ events }) => {
+      const router = routerService(options.store.committed);
+      if (events.some(changesTable)) this.#isOutdated = true;
+      if (router === undefined) return;
+      const isOfRouter = ({ after, type }: StoreEvent): boolean =>
+        type === "task" && after?.serviceId === router.id;
+      if (this.#isOutdated || events.some(isOfRouter)) this.#schedule();
+    });
+  }
+
+  close(): void {
+    this.#state = "closed";
+    this.#watch.close();
+  }
+
+  sessionStarted(nodeId: NodeId): void {
+    this.#reports.delete(nodeId);
+    if (routerService(this.#options.store.committed) !== undefined) this.#schedule();
+  }
+
+  reported(nodeId: NodeId, report: RouterReport): void {
+    if (!this.#hasRouter(nodeId)) return;
+    this.#reports.set(nodeId, report);
+    this.#options.onTraffic?.(nodeId, report.traffic);
+  }
+
+  reportOf(nodeId: NodeId): RouterReport | undefined {
+    return this.#reports.get(nodeId);
+  }
+
+  publishedAt(address: string): number {
+    this.#refresh();
+    return this.#published.get(address)?.sequence ?? Infinity;
+  }
+
+  #schedule(): void {
+    if (this.#state !== "idle") return;
+    this.#state = "scheduled";
+    this.#options.clock.after(BATCH_DELAY_MS, () => {
+      if (this.#state === "closed") return;
+      this.#state = "idle";
+      this.#refresh();
+      for (const [nodeId, session] of this.#options.sessions)
+        if (this.#table !== undefined && this.#hasRouter(nodeId))
+          session.sendRoutes(this.#table.json);
+    });
+  }
+
+  #hasRouter(nodeId: NodeId): boolean {
+    const view = this.#options.store.committed;
+    const [node, router] = [view.node(nodeId), routerService(view)];
+    if (node === undefined || router === undefined || !canRunRouter(node)) return false;
+    return view
+      .tasksOfNode(nodeId)
+      .some((task) => task.serviceId === router.id && isPlaced(task) && shouldRun(task.desired));
+  }
+
+  #refresh(): void {
+    if (!this.#isOutdated) return;
+    this.#isOutdated = false;
+    const { clock, logger, store } = this.#options;
+    const { sequence, ...table } = routeTable(store.committed, clock.wallMs());
+    const content = JSON.stringify(table);
+    if (content === this.#table?.content) return;
+    if (content.length > TABLE_BYTES_MAX) {
+      logger.error(
+        { bytes: content.length },
+        "the routes and their files are too large for the routers",
+      );
+      return;
+    }
+    this.#table = { content, json: `{"sequence":${sequence},${content.slice(1)}` };
+    const former = this.#published;
+    this.#published = new Map(
+      table.routes.map((route) => {
+        const [address, json] = [routeAddress(route), JSON.stringify(route)];
+        const known = former.get(address);
+        return [address, known?.json === json ? known : { json, sequence }];
+      }),
+    );
+  }
+}
+
+function changesTable(event: StoreEvent): boolean {
+  return ["cluster", "config", "secret"].includes(event.type) || changesRoutes(event);
+}

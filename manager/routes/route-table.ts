@@ -1,0 +1,47 @@
+/** Makes the table that routers serve from the state. */
+import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
+import { canaryRevision, canarySettings } from "../../shared/model/canary.js";
+import type { RouteTable, ServedCertificate, ServedRoute } from "../../shared/model/route-table.js";
+import { routerSettings } from "../../shared/model/router.js";
+import type { Service } from "../../shared/model/service.js";
+import type { StoreView } from "../store/core/view.js";
+import { routeCertificates } from "./certificates/route-certificates.js";
+import { claimedRoutes } from "./core/claimed-routes.js";
+import { readRouteFiles } from "./route-files.js";
+
+export function routeTable(view: StoreView, wallMs: number): RouteTable {
+  const available = routeCertificates(view, wallMs);
+  const certificates = new Map<string, ServedCertificate>();
+  const routes = claimedRoutes(view).flatMap(({ owner, route, service }): ServedRoute[] => {
+    if (owner !== undefined) return [];
+    const { host, path, target, tls } = route;
+    const { chainPem = "", id, keyPem = "" } = available.of(route).served ?? {};
+    if (id !== undefined) certificates.set(id, { id, chainPem, keyPem });
+    const served = {
+      host,
+      path,
+      serviceId: service.id,
+      scheme: tls.kind === "off" ? "http" : "https",
+      ...(id !== undefined && { certificateId: id }),
+    } as const;
+    try {
+      return [{ ...served, target, ...readRouteFiles(view, route), ...canaryOf(service) }];
+    } catch (cause) {
+      if (!(cause instanceof InvalidArgumentError)) throw cause;
+      return [{ ...served, target: { kind: "closed" } }];
+    }
+  });
+  return {
+    sequence: view.sequence,
+    routes,
+    certificates: [...certificates.values()],
+    challengeSuffix: available.challengeSuffix,
+    trustedProxies: routerSettings(view.cluster()?.spec).trustedProxies,
+  };
+}
+
+function canaryOf(service: Service): Pick<ServedRoute, "canary"> {
+  if (canaryRevision(service) === undefined) return {};
+  const { header, share = 0 } = canarySettings(service.frame);
+  return { canary: { share, ...(header && { header }) } };
+}

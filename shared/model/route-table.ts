@@ -1,0 +1,51 @@
+/** What the leader sends to the nodes that run a router, and what these report back. */
+import type { CanarySettings } from "./canary.js";
+import type { ServiceId } from "./ids.js";
+import type { Route } from "./route.js";
+import type { RevisionTraffic } from "./traffic.js";
+
+/** It has private keys, so it must not reach a disk or a log line. */
+export interface RouteTable {
+  /** The sequence number of the state from which it was made. */
+  readonly sequence: number;
+  readonly routes: readonly ServedRoute[];
+  readonly certificates: readonly ServedCertificate[];
+  readonly challengeSuffix: string;
+  readonly trustedProxies: readonly string[];
+}
+
+export interface ServedRoute extends Pick<Route, "host" | "path"> {
+  readonly serviceId: ServiceId;
+  readonly scheme: "http" | "https";
+  /** `closed`: what should protect the route is missing, so it answers 503. */
+  readonly target: Route["target"] | { readonly kind: "closed" };
+  /** Absent until there is one. */
+  readonly certificateId?: string;
+  readonly accounts?: readonly Account[];
+  /** Lines of a Caddyfile. */
+  readonly directives?: string;
+  /** Set while an update of the service holds. */
+  readonly canary?: Pick<CanarySettings, "header" | "share">;
+}
+
+export interface Account {
+  readonly username: string;
+  /** A hash of bcrypt. */
+  readonly password: string;
+}
+
+export interface ServedCertificate {
+  readonly id: string;
+  readonly chainPem: string;
+  readonly keyPem: string;
+}
+
+export interface RouterReport {
+  /** Of the table that the router serves; 0 if it is not known. */
+  readonly sequence: number;
+  /** Why it does not serve a newer one; empty if there is no such problem. */
+  readonly problem: string;
+  /** The routes whose directives Caddy has refused, by `routeAddress`. */
+  readonly refused: readonly { readonly address: string; readonly problem: string }[];
+  readonly traffic: readonly RevisionTraffic[];
+}

@@ -1,0 +1,255 @@
+/**
+ * Translates the route table to Caddy's JSON configuration. The result depends on no task, and is the
+ * same for the same routes, so that Caddy reloads only when they change.
+ */
+import { DAY_MS } from "../../../shared/core/time.js";
+import type { RoutedTask } from "../../../shared/model/node-networks.js";
+import type { RouteTarget } from "../../../shared/model/route.js";
+import type { RouteTable, ServedRoute } from "../../../shared/model/route-table.js";
+import {
+  CHALLENGE_PATH,
+  HTTP_PORT,
+  HTTPS_PORT,
+  ROUTER_FOLDER,
+} from "../../../shared/model/router.js";
+import { poolName, ROUTER_RESOLVER } from "../../network/dns/core/router-names.js";
+
+export type Json = Readonly<Record<string, unknown>>;
+
+/** The handler that runs a route's own directives; undefined if Caddy has refused them. */
+export type DirectivesOf = (route: ServedRoute) => Json | undefined;
+
+/** For so long, Caddy keeps the addresses of a service's tasks. */
+export const REFRESH_MS = 250;
+
+/** Files in the router's folder. While `RELOADING` exists, clients are asked to reconnect. */
+export const REQUEST_LOG = "requests.log";
+export const RELOADING = "reloading";
+
+const TRAFFIC_LOGGER = "http.log.access.traffic";
+const UUID_PREFIXES = 0x10000;
+
+export function caddyConfig(table: RouteTable, directivesOf: DirectivesOf): Json {
+  const routes = table.routes.toSorted(mostSpecificFirst);
+  const secure = routes.filter(({ scheme }) => scheme === "https");
+  const served = (route: ServedRoute): Json => servedRoute(route, directivesOf);
+  const plain = [false, true].flatMap((wildcards) => {
+    const some = routes.filter((route) => isWildcard(route) === wildcards);
+    const own = some.filter(({ scheme }) => scheme === "http");
+    return [
+      ...own.map(served),
+      ...redirectToHttps(some.filter(({ scheme }) => scheme === "https")),
+    ];
+  });
+  const load_pem = table.certificates.map(({ chainPem, id, keyPem }) => ({
+    certificate: chainPem,
+    key: keyPem,
+    tags: [id],
+  }));
+  return {
+    admin: { config: { persist: false } },
+    logging: logging(table),
+    apps: {
+      tls: { certificates: { load_pem }, disable_ocsp_stapling: true, disable_storage_clean: true },
+      http: {
+        servers: {
+          http: server(HTTP_PORT, table, [challenge(table), ...plain]),
+          https: {
+            ...server(HTTPS_PORT, table, secure.map(served)),
+            tls_connection_policies: connectionPolicies(secure),
+          },
+        },
+      },
+    },
+  };
+}
+
+function isWildcard({ host }: ServedRoute): boolean {
+  return host.startsWith("*");
+}
+
+function mostSpecificFirst(a: ServedRoute, b: ServedRoute): number {
+  return Number(isWildcard(a)) - Number(isWildcard(b)) || b.path.length - a.path.length;
+}
+
+function server(port: number, { routes: all, trustedProxies }: RouteTable, routes: Json[]): Json {
+  const counted = all.filter(({ canary }) => canary !== undefined);
+  const proxyProtocol = {
+    wrapper: "proxy_protocol",
+    allow: trustedProxies,
+    fallback_policy: "SKIP",
+  };
+  return {
+    listen: [`:${port}`],
+    protocols: ["h1", "h2"],
+    automatic_https: { disable: true },
+    routes: [RECONNECT, ...routes, { handle: [answer(404, "No route leads here.")] }],
+    ...(trustedProxies.length > 0 && {
+      trusted_proxies: { source: "static", ranges: trustedProxies },
+      trusted_proxies_strict: 1,
+      listener_wrappers: [proxyProtocol, ...(port === HTTPS_PORT ? [{ wrapper: "tls" }] : [])],
+    }),
+    ...(counted.length > 0 && {
+      logs: {
+        logger_names: Object.fromEntries(counted.map(({ host }) => [host, ["traffic"]])),
+        skip_unmapped_hosts: true,
+      },
+    }),
+  };
+}
+
+/** A reload closes idle connections, and a client of HTTP/1.1 loses a request that it sends just then. */
+const RECONNECT: Json = {
+  match: [
+    {
+      protocol: "http/1.1",
+      header: { Upgrade: null },
+      file: { root: ROUTER_FOLDER, try_files: [`/${RELOADING}`] },
+    },
+  ],
+  handle: [{ handler: "headers", response: { set: { Connection: ["close"] } } }],
+};
+
+function challenge({ challengeSuffix }: RouteTable): Json {
+  const pattern = `^${CHALLENGE_PATH.replaceAll(".", "\\.")}([\\w-]+)$`;
+  const body = `{http.regexp.token.1}.${challengeSuffix}`;
+  return {
+    match: [{ path_regexp: { name: "token", pattern } }],
+    handle: [{ handler: "static_response", body }],
+  };
+}
+
+function redirectToHttps(routes: readonly ServedRoute[]): Json[] {
+  const host = [...new Set(routes.map((route) => route.host))];
+  const handle = [redirect("https://{http.request.host}")];
+  return host.length === 0 ? [] : [{ match: [{ host }], handle }];
+}
+
+/** Several certificates may cover a name. The last policy makes the port speak TLS before the first. */
+function connectionPolicies(routes: readonly ServedRoute[]): Json[] {
+  const byHost = new Map(routes.map(({ certificateId, host }) => [host, certificateId]));
+  const policies = new Map<string, { match: { sni: string[] }; certificate_selection: Json }>();
+  for (const [host, id] of byHost) {
+    if (id === undefined) continue;
+    const key = host.startsWith("*") ? host : id;
+    const policy = policies.get(key) ?? {
+      match: { sni: [] },
+      certificate_selection: { any_tag: [id] },
+    };
+    policy.match.sni.push(host);
+    policies.set(key, policy);
+  }
+  return [...policies.values(), {}];
+}
+
+function servedRoute(route: ServedRoute, directivesOf: DirectivesOf): Json {
+  const { host, path } = route;
+  return {
+    match: [{ host: [host], ...(path !== "" && { path: [path, `${path}/*`] }) }],
+    handle: handlers(route, directivesOf),
+  };
+}
+
+/** Directives may be rules of access, so a route is closed without them. */
+function handlers(route: ServedRoute, directivesOf: DirectivesOf): Json[] {
+  const { accounts, directives, path, target } = route;
+  const own = directives === undefined ? undefined : directivesOf(route);
+  if (target.kind === "closed" || (directives !== undefined && own === undefined))
+    return [answer(503, "The configuration of this route has an error.")];
+  const isStripped = path !== "" && (target.kind === "redirect" || target.prefix === "stripped");
+  const http_basic = { accounts, hash: { algorithm: "bcrypt" }, hash_cache: {} };
+  return [
+    ...(accounts === undefined ? [] : [{ handler: "authentication", providers: { http_basic } }]),
+    ...(own === undefined ? [] : [own]),
+    ...(isStripped ? [{ handler: "rewrite", strip_path_prefix: path }] : []),
+    ...(target.kind === "redirect" ? [redirect(target.url)] : toTasks(route, target)),
+  ];
+}
+
+type Tasks = Extract<RouteTarget, { kind: "tasks" }>;
+
+function toTasks(route: ServedRoute, target: Tasks): Json[] {
+  const main = proxy(route, target, "main");
+  if (route.canary === undefined) return [main];
+  const { header, share = 0 } = route.canary;
+  // The id of a request is random, and begins with four hexadecimal digits.
+  const below = Math.round((share / 100) * UUID_PREFIXES);
+  const bound = below === UUID_PREFIXES ? "g" : below.toString(16).padStart(4, "0");
+  const match = [
+    ...(header === undefined ? [] : [{ header: { [header.name]: [header.value] } }]),
+    ...(share === 0 ? [] : [{ expression: `string({http.request.uuid}) < "${bound}"` }]),
+  ];
+  const chosen = match.length === 0 ? [] : [{ match, handle: [proxy(route, target, "canary")] }];
+  return [
+    { handler: "log_append", key: "task", value: "{http.reverse_proxy.upstream.host}" },
+    { handler: "subroute", routes: [...chosen, { handle: [main] }] },
+  ];
+}
+
+function proxy({ path, serviceId }: ServedRoute, target: Tasks, pool: RoutedTask["pool"]): Json {
+  const prefix = target.prefix === "stripped" && { "X-Forwarded-Prefix": [path] };
+  return {
+    handler: "reverse_proxy",
+    dynamic_upstreams: {
+      source: "a",
+      name: `${poolName(serviceId, pool)}.`,
+      port: String(target.port),
+      refresh: `${REFRESH_MS}ms`,
+      resolver: { addresses: [ROUTER_RESOLVER] },
+      versions: { ipv4: true, ipv6: false },
+    },
+    // This outlasts the detection of a lost host. Caddy repeats only GET, and what it has not sent.
+    load_balancing: {
+      selection_policy: { policy: "round_robin" },
+      try_duration: "5s",
+      try_interval: "100ms",
+    },
+    transport: {
+      protocol: "http",
+      dial_timeout: "1s",
+      // Servers close idle connections after 2 s or more, and a request that meets that moment is lost.
+      keep_alive: { idle_timeout: "1500ms" },
+      ...(target.protocol === "h2c" && { versions: ["h2c", "2"] }),
+    },
+    headers: { request: { set: { "X-Real-Ip": ["{http.vars.client_ip}"], ...prefix } } },
+    // Otherwise a reload closes all WebSockets.
+    stream_close_delay: `${365 * DAY_MS}ms`,
+  };
+}
+
+function redirect(base: string): Json {
+  const headers = { Location: [`${base}{http.request.uri}`] };
+  return { handler: "static_response", status_code: 308, headers };
+}
+
+function answer(status: number, text: string): Json {
+  return { handler: "static_response", status_code: status, body: `${text}\n` };
+}
+
+/** Requests are logged only while canaries need them counted, and without anything about clients. */
+function logging({ routes }: RouteTable): Json {
+  const omitted = ["request", "resp_headers", "user_id", "bytes_read", "size"];
+  const traffic = {
+    include: [TRAFFIC_LOGGER],
+    // A file never blocks Caddy, as a socket would while `skepd` does not read.
+    writer: {
+      output: "file",
+      filename: `${ROUTER_FOLDER}/${REQUEST_LOG}`,
+      roll_size_mb: 8,
+      roll_keep: 1,
+      roll_gzip: false,
+    },
+    encoder: {
+      format: "filter",
+      wrap: { format: "json" },
+      fields: Object.fromEntries(omitted.map((name) => [name, { filter: "delete" }])),
+    },
+  };
+  const isCounting = routes.some(({ canary }) => canary !== undefined);
+  return {
+    logs: {
+      default: { exclude: ["admin.api", "http.log.access"] },
+      ...(isCounting && { traffic }),
+    },
+  };
+}

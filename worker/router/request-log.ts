@@ -1,0 +1,28 @@
+/** Follows the file in which Caddy logs requests, also when Caddy replaces it with a new one. */
+import { type FileHandle, open, stat } from "node:fs/promises";
+
+export class RequestLog {
+  readonly #path: string;
+  #file: FileHandle | undefined;
+  #unfinished = "";
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  /** The lines that were completed since the last call. */
+  async read(): Promise<string[]> {
+    const current = await stat(this.#path).catch(() => undefined);
+    this.#file ??= current && (await open(this.#path).catch(() => undefined));
+    if (this.#file === undefined) return [];
+    const lines = `${this.#unfinished}${await this.#file.readFile("latin1")}`.split("\n");
+    this.#unfinished = lines.pop() ?? "";
+    if ((await this.#file.stat()).ino !== current?.ino) await this.close();
+    return lines;
+  }
+
+  async close(): Promise<void> {
+    await this.#file?.close();
+    this.#file = undefined;
+  }
+}

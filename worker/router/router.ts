@@ -1,0 +1,201 @@
+/**
+ * Drives the Caddy of this host: gives it each route table, and reports what it serves and counts. There
+ * are two while an update of the router replaces it, and they share the ports.
+ *
+ * The table is kept in memory only. Without one, as after a restart without managers, Caddy is left alone
+ * and goes on serving.
+ */
+import { lstat, mkdir, readdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+
+import { Limiter } from "../../shared/async/limiter.js";
+import { Wakeup } from "../../shared/async/wakeup.js";
+import { backOffMs } from "../../shared/core/back-off.js";
+import { isBug } from "../../shared/errors/bugs.js";
+import type { NodeId, TaskId } from "../../shared/model/ids.js";
+import type { OverlayNetwork } from "../../shared/model/node-networks.js";
+import type { RouterReport, RouteTable } from "../../shared/model/route-table.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import type { Logger } from "../../shared/ports/logger.js";
+import type { Kernel } from "../network/kernel/kernel.js";
+import { Caddy } from "./caddy.js";
+import { REFRESH_MS } from "./core/caddy-config.js";
+import { TrafficCounter } from "./core/traffic-counter.js";
+import { RouterPorts } from "./router-ports.js";
+
+export interface RouterOptions {
+  readonly nodeId: NodeId;
+  readonly kernel: Pick<Kernel, "run">;
+  readonly networks: () => readonly OverlayNetwork[];
+  readonly report: (report: RouterReport) => void;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** As for secrets: it is in memory, and engines with mounts of their own see it too. */
+const ROOT = "/dev/shm";
+const RETRY = { firstMs: 500, limitMs: 30_000 };
+const COUNT_PERIOD_MS = 1_000;
+/** After its stop signal, Caddy closes its ports within this time. */
+const CLOSE_MS = 300;
+/** For the DNS server to read its new state, and for requests that have just chosen their task. */
+const DRAIN_MARGIN_MS = 100;
+const NEVER = new AbortController().signal;
+
+export class Router {
+  readonly #options: RouterOptions;
+  readonly #ports: RouterPorts;
+  readonly #prefix: string;
+  /** Those that were started and are not stopping. */
+  readonly #caddies = new Map<TaskId, Caddy>();
+  readonly #counter = new TrafficCounter();
+  /** One reload or stop at a time. */
+  readonly #changes = new Limiter(1);
+  readonly #wakeup = new Wakeup();
+  #table: RouteTable | undefined;
+  #problem = "";
+
+  constructor(options: RouterOptions) {
+    this.#options = options;
+    this.#ports = new RouterPorts(options.kernel, options.logger);
+    this.#prefix = `skep.router.${options.nodeId}.`;
+  }
+
+  /** The time in which a router here may still send requests to a task that the networks have lost. */
+  get drainMs(): number {
+    return this.#caddies.size === 0 ? 0 : REFRESH_MS + DRAIN_MARGIN_MS;
+  }
+
+  setTable(table: RouteTable): void {
+    this.#table = table;
+    const counted = table.routes.filter(({ canary }) => canary !== undefined);
+    this.#counter.countFor(new Set(counted.map(({ serviceId }) => serviceId)));
+    this.#wakeup.wake();
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#options;
+    let failures = 0;
+    let retryMs = 0;
+    for (let seen = this.#table; !signal.aborted;) {
+      const isDue = seen !== this.#table || (this.#problem !== "" && clock.nowMs() >= retryMs);
+      seen = this.#table;
+      if (isDue) {
+        await this.#serveAll();
+        failures = this.#problem === "" ? 0 : failures + 1;
+        retryMs = clock.nowMs() + backOffMs(RETRY, Math.max(1, failures));
+      }
+      if ((await this.#count()) > 0 || isDue) this.#report();
+      if (seen !== this.#table) continue;
+      if (this.#counter.isIdle && this.#problem === "") await this.#wakeup.wait(signal);
+      else await this.#wakeup.waitAtMost(clock, COUNT_PERIOD_MS, signal);
+    }
+    for (const { log } of this.#caddies.values()) await log.close();
+  }
+
+  /** @returns the folder to mount @throws TaskRefusedError */
+  async prepare(taskId: TaskId): Promise<string> {
+    await this.checkPorts();
+    await rm(this.#folderOf(taskId), { recursive: true, force: true });
+    await mkdir(this.#folderOf(taskId), { mode: 0o700 });
+    return this.#folderOf(taskId);
+  }
+
+  /** @throws TaskRefusedError */
+  async checkPorts(): Promise<void> {
+    if (this.#caddies.size === 0) await this.#ports.checkFree();
+  }
+
+  /** The tasks that have a folder. That of another user must never get the keys. */
+  async tasks(): Promise<TaskId[]> {
+    const names = (await readdir(ROOT)).filter((name) => name.startsWith(this.#prefix));
+    const own = await Promise.all(names.map((name) => isOwnFolder(join(ROOT, name))));
+    return names
+      .filter((_, at) => own[at])
+      .map((name) => name.slice(this.#prefix.length) as TaskId);
+  }
+
+  /** The task runs, and may have been started by an earlier `skepd`. */
+  adopt(taskId: TaskId): void {
+    if (this.#caddies.has(taskId)) return;
+    this.#caddies.set(taskId, new Caddy(this.#folderOf(taskId), this.#ports, this.#options.clock));
+    if (this.#table !== undefined) this.setTable({ ...this.#table });
+  }
+
+  /** @returns why the task does not serve the routes; undefined once it does */
+  async obstacleOf(taskId: TaskId): Promise<string | undefined> {
+    if (this.#table === undefined) return "the managers have not sent the routes";
+    await this.#serveAll();
+    return this.#caddies.get(taskId)?.table === undefined ? this.#problem : undefined;
+  }
+
+  /** Runs `stop` so that the other Caddy, if there is one, takes over without a lost request. */
+  async handOver<T>(taskId: TaskId, stop: () => Promise<T>): Promise<T> {
+    const caddy = this.#caddies.get(taskId);
+    if (caddy === undefined || this.#caddies.size === 1) return await stop();
+    const begin = async (): Promise<{ readonly stopped: Promise<T> }> => {
+      const stopped = stop();
+      await Promise.race([stopped, this.#options.clock.sleep(CLOSE_MS, NEVER)]);
+      return { stopped };
+    };
+    this.#caddies.delete(taskId);
+    await caddy.log.close();
+    return await (
+      await this.#changes.run(() => caddy.whileQuiet(begin), NEVER)
+    ).stopped;
+  }
+
+  async remove(taskId: TaskId): Promise<void> {
+    await this.#caddies.get(taskId)?.log.close();
+    this.#caddies.delete(taskId);
+    await rm(this.#folderOf(taskId), { recursive: true, force: true });
+    if (this.#table !== undefined) this.setTable({ ...this.#table });
+  }
+
+  #folderOf(taskId: TaskId): string {
+    return join(ROOT, `${this.#prefix}${taskId}`);
+  }
+
+  async #serveAll(): Promise<void> {
+    await this.#changes.run(async () => {
+      const table = this.#table;
+      let problem = "";
+      for (const caddy of this.#caddies.values())
+        try {
+          if (table !== undefined && caddy.table !== table) await caddy.serve(table);
+        } catch (error) {
+          problem = (error as Error).message;
+          // A Caddy that has just been started does not answer yet.
+          const level = isBug(error) || caddy.table !== undefined ? "warn" : "debug";
+          this.#options.logger[level]({ error }, "cannot configure the router");
+        }
+      this.#problem = problem;
+    }, NEVER);
+  }
+
+  /** @returns the number of new lines */
+  async #count(): Promise<number> {
+    if (this.#counter.isIdle) return 0;
+    const logs = await Promise.allSettled([...this.#caddies.values()].map(({ log }) => log.read()));
+    // Reading fails only for a log that is being closed.
+    const lines = logs.flatMap((one) => (one.status === "fulfilled" ? one.value : []));
+    if (lines.length > 0) this.#counter.add(lines, this.#options.networks());
+    return lines.length;
+  }
+
+  #report(): void {
+    const serving = [...this.#caddies.values()].filter(({ table }) => table !== undefined);
+    const sequences = serving.map(({ table }) => table?.sequence ?? 0);
+    this.#options.report({
+      sequence: sequences.length === 0 ? 0 : Math.min(...sequences),
+      problem: this.#problem,
+      refused: serving.at(-1)?.refused ?? [],
+      traffic: this.#counter.traffic,
+    });
+  }
+}
+
+async function isOwnFolder(path: string): Promise<boolean> {
+  const stats = await lstat(path).catch(() => undefined);
+  return stats?.isDirectory() === true && stats.uid === process.geteuid?.();
+}
