@@ -55,6 +55,8 @@ const ADDED = [
   "registry login",
   "registry logout",
   "registry ls",
+  "service abort",
+  "service promote",
   "service history",
   "service rebalance",
   "service stats",
@@ -77,7 +79,10 @@ const SETTINGS = [
 
 const OPTIONS = ["gpus", "ipc", "pid", "platform", "privileged", "pull", "runtime", "shm-size"];
 
+const CANARIES = ["canary", "canary-header", "canary-max-errors", "canary-share"];
+
 const ADDED_FLAGS = [
+  ...CANARIES.flatMap((name) => [`service create --${name}`, `service update --${name}`]),
   ...OPTIONS.flatMap((name) => [`service create --${name}`, `service update --${name}`]),
   ...["device", "security-opt", "tmpfs"].flatMap((name) => [
     `service create --${name}`,

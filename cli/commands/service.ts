@@ -1,4 +1,5 @@
 /** `skep service`: manages services. */
+import { abortCommand, promoteCommand } from "./service/canaries.js";
 import type { Subcommand } from "../command.js";
 import { createCommand } from "./service/create.js";
 import { explainCommand } from "./service/explain.js";
@@ -16,6 +17,7 @@ import { statsCommand } from "./service/stats.js";
 import { updateCommand } from "./service/update.js";
 
 export const SERVICE_COMMANDS: readonly Subcommand[] = [
+  abortCommand,
   createCommand,
   explainCommand,
   historyCommand,
@@ -23,6 +25,7 @@ export const SERVICE_COMMANDS: readonly Subcommand[] = [
   listCommand,
   logsCommand,
   PLAN_COMMANDS,
+  promoteCommand,
   psCommand,
   rebalanceCommand,
   removeCommand,

@@ -1,5 +1,7 @@
 /** Renders `service explain` and `task explain`. */
+import { CANARY_COLUMNS, verdictText } from "../../shared/docker-api/canary-columns.js";
 import type {
+  CanaryStatus,
   ExplainedTask,
   ServiceExplanation,
   TaskExplanation,
@@ -24,10 +26,19 @@ export function serviceExplanationPage(
     ...explained.Circumstances.map((one) => `  ${one}`),
     "",
     tasksText(explained.Tasks),
+    ...(explained.Canaries ? [...canaryLines(explained.Canaries), ""] : []),
     ...(failure.length === 0 ? [] : [...failure, ""]),
     ...explained.Waiting.flatMap((waiting) => [...waitingLines(waiting, "waits"), ""]),
     ...nextLines(explained, explained.Tasks),
   ]);
+}
+
+export function canaryLines(status: CanaryStatus | undefined): string[] {
+  if (status === undefined) return [];
+  const headings = Object.keys(CANARY_COLUMNS).map((heading) => heading.toUpperCase());
+  const rows = status.Revisions.map((row) => Object.values(CANARY_COLUMNS).map((of) => of(row)));
+  const table = renderTable([headings, ...rows], COMPACT_TABLE);
+  return [...table.trimEnd().split("\n"), verdictText(status)];
 }
 
 function tasksText(tasks: readonly ExplainedTask[]): string {

@@ -1,4 +1,6 @@
 /** Renders `skep service inspect --pretty`. */
+import type { CanaryStatus } from "../../shared/docker-api/plan-and-explain.js";
+import { canaryLines } from "./explanation-page.js";
 import { goDuration } from "../../shared/core/time.js";
 import type { ContainerSpec, HealthConfig } from "../../shared/docker-api/container-spec.js";
 import type { Service, ServiceMode, UpdateConfig } from "../../shared/docker-api/service-spec.js";
@@ -10,12 +12,13 @@ import { line, page, type PageLine, pairLines, section } from "./page.js";
 export interface ServicePageOptions {
   /** Names by network id. */
   readonly networkNames: ReadonlyMap<string, string>;
+  readonly canaries?: CanaryStatus | undefined;
   readonly wallMs: number;
 }
 
 export function servicePage(
   service: Service,
-  { networkNames, wallMs }: ServicePageOptions,
+  { networkNames, canaries, wallMs }: ServicePageOptions,
 ): string {
   const { Spec: spec, Endpoint: endpoint } = service;
   const { TaskTemplate: task = {} } = spec;
@@ -30,6 +33,10 @@ export function servicePage(
     section("Labels:", pairLines(" ", spec.Labels)),
     `Service Mode:${modeText(spec.Mode ?? {})}`,
     updateStatus(service, wallMs),
+    section(
+      "Canaries:",
+      canaryLines(canaries).map((text) => ` ${text}`),
+    ),
     rebalanceStatus(service),
     placementSection(task.Placement ?? {}),
     updateSection("UpdateConfig:", "Update order:     ", spec.UpdateConfig),

@@ -16,16 +16,33 @@ interface ServiceProps {
   readonly service: ServiceSummary;
 }
 
-export function ServiceActions({ service: { ID, Mode, Name } }: ServiceProps): VNode {
+export function ServiceActions({ service: summary }: ServiceProps): VNode {
+  const { ID, Mode, Name, Update } = summary;
   const action = (label: string, step: (service: Service) => Step | Promise<Step>): VNode => (
     <Action label={label} subject={Name} begin={() => get<Service>(`/services/${ID}`).then(step)} />
   );
   return (
     <>
+      {Update?.CanaryFrom !== undefined && <HoldActions service={summary} />}
       {Mode === "replicated" && action("Scale", scale)}
       {action("Update", update)}
       {action("Restart", restart)}
       {action("Roll back", (service) => planUpdate(service, {}, "&rollback=previous"))}
+    </>
+  );
+}
+
+function HoldActions({ service: { ID, Name, Revision, Version } }: ServiceProps): VNode {
+  const action = (label: string, effect: string): VNode => {
+    const path = `/skep/v1/services/${ID}/${label.toLowerCase()}?version=${Version}`;
+    const submit = (): Promise<undefined> => post(path).then(() => undefined);
+    const step = { content: <p>{effect}</p>, button: label, submit };
+    return <Action label={label} subject={Name} begin={() => Promise.resolve(step)} />;
+  };
+  return (
+    <>
+      {action("Promote", `The canaries stay, and revision ${Revision} replaces the other tasks.`)}
+      {action("Abort", "The canaries are removed, and the other tasks stay.")}
     </>
   );
 }

@@ -1,4 +1,5 @@
 /** One service. */
+import { Canaries } from "../parts/canaries.js";
 import type { VNode } from "preact";
 
 import type { ServiceSummary } from "../../shared/docker-api/overview.js";
@@ -101,6 +102,7 @@ function Explanation({ ID, Version }: ServiceSummary): VNode {
       {value?.Circumstances.map((text) => (
         <p>{text}</p>
       ))}
+      {value?.Canaries && <Canaries status={value.Canaries} />}
       {value?.Waiting.map((waiting) => (
         <Waiting {...waiting} />
       ))}

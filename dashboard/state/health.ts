@@ -16,6 +16,7 @@ export function nodeHealth({ Availability, State }: NodeSummary): Health {
 
 export function serviceHealth({ Desired, Mode, Running, Update }: ServiceSummary): Health {
   if (Update?.State.endsWith("paused") === true) return { tone: "bad", text: "update paused" };
+  if (Update?.CanaryFrom !== undefined) return { tone: "busy", text: "holds at canaries" };
   if (Update?.State === "updating") return { tone: "busy", text: "updating" };
   if (Update?.State === "rollback_started") return { tone: "busy", text: "rolling back" };
   if (Desired === 0) return { tone: "off", text: Mode === "job" ? "done" : "no tasks" };

@@ -9,7 +9,7 @@ import type { NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";
 import { shouldRun } from "../../shared/model/task-state.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
 import { Allocator, type AllocatorOptions } from "./allocator/allocator.js";
-import { TrafficTable } from "./canaries/traffic-table.js";
+import type { TrafficTable } from "./canaries/traffic-table.js";
 import { Orchestrator, type OrchestratorOptions } from "./orchestrator/orchestrator.js";
 import { Scheduler } from "./scheduler/scheduler.js";
 
@@ -31,7 +31,7 @@ export class TaskLoops {
     this.orchestrator = new Orchestrator(options);
     this.#allocator = new Allocator(options);
     this.scheduler = new Scheduler(options);
-    this.traffic = new TrafficTable(options.clock);
+    this.traffic = this.orchestrator.traffic;
   }
 
   get all(): readonly LeaderLoop[] {

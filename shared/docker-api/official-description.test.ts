@@ -163,6 +163,7 @@ const ADDED: Readonly<Record<string, string>> = {
   "SwarmSpec.Dispatcher.SessionLimit": "ours: skep swarm update --session-limit",
   "SwarmSpec.Dispatcher.EngineLimit": "ours: skep swarm update --engine-limit",
   "SwarmSpec.Orchestration.Rebalance": "ours: skep swarm update --rebalance",
+  "Service.UpdateStatus.Canaries": "ours: skep service update --canary",
   "Service.RebalanceStatus": "ours: skep service rebalance",
   "ResourceObject.Pids": "ours: the scheduler counts the processes that a node can have",
   "Service.PreviousSpec": "the target of a rollback",

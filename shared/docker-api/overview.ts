@@ -49,6 +49,8 @@ export interface UpdateSummary {
   readonly Message: string;
   readonly StartedAtMs: number;
   readonly CompletedAtMs?: number;
+  /** Set while the update holds: the first revision of its canaries. */
+  readonly CanaryFrom?: number;
 }
 
 export interface TaskSummary {

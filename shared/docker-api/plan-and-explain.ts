@@ -142,6 +142,30 @@ export const TaskFailure = reply(
 );
 export type TaskFailure = Static<typeof TaskFailure>;
 
+/** The requests are those that the routers have counted since the hold began. */
+const RevisionStatus = reply(
+  {
+    Revision: Int64,
+    Role: choice("stable", "canary"),
+    Running: Int64,
+    Requests: Int64,
+    Errors: Int64,
+  },
+  /** Quantiles of the latency, estimated from buckets. They are absent without requests. */
+  { P50: Nanoseconds, P95: Nanoseconds },
+);
+
+export const CanaryStatus = reply(
+  {
+    /** `none`: there is no limit of errors, or there are too few requests. */
+    Verdict: choice("none", "passing", "failing"),
+    Reason: Text,
+    Revisions: Type.Array(RevisionStatus),
+  },
+  {},
+);
+export type CanaryStatus = Static<typeof CanaryStatus>;
+
 export const ServiceExplanation = reply(
   {
     ID: Text,
@@ -169,6 +193,8 @@ export const ServiceExplanation = reply(
   {
     /** While its slot has not recovered, or if it was the cause of an automatic rollback. */
     Failure: TaskFailure,
+    /** While an update holds at its canaries. */
+    Canaries: CanaryStatus,
   },
 );
 export type ServiceExplanation = Static<typeof ServiceExplanation>;

@@ -72,6 +72,8 @@ export const UpdateStatus = struct({
   StartedAt: Timestamp,
   CompletedAt: Timestamp,
   Message: Text,
+  /** Extension: the number of canaries, while the update holds at them. */
+  Canaries: Uint64,
 });
 export type UpdateStatus = Static<typeof UpdateStatus>;
 

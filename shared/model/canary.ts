@@ -65,3 +65,13 @@ export function selectsCanaryRequests(service: Service | undefined): boolean {
   const { header, share } = canarySettings(service.frame);
   return header !== undefined || share !== undefined;
 }
+
+/** The number of canaries that an update to this spec holds at. */
+export function canaryCount(frame: ServiceFrame): number {
+  return Math.min(canarySettings(frame).count, frame.Mode?.Replicated?.Replicas ?? 0);
+}
+
+/** The revision that the other tasks keep, and that an abort returns to; undefined without a hold. */
+export function stableRevision(service: Service | undefined): number | undefined {
+  return canaryRevision(service) === undefined ? undefined : service?.previous?.revision;
+}

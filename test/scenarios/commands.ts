@@ -1,4 +1,6 @@
 /** The commands of the transcripts, and their output. */
+import { planPromotion } from "../../manager/api/services/core/canary-changes.js";
+import { sampleTraffic } from "../samples/traffic.js";
 import { planDrain } from "../../manager/api/nodes/core/node-changes.js";
 import { planRebalanceRequest } from "../../manager/api/services/core/rebalance-request.js";
 import type { Change } from "../../manager/store/core/change.js";
@@ -53,6 +55,21 @@ const COMMANDS: Readonly<Record<string, Command>> = {
    */
   rollback: async (world, { words: [name = ""], options: { to } }) => {
     await world.rollBack(name, to === undefined ? undefined : Number(to));
+    return undefined;
+  },
+  /** promote web; a rollback is what aborts canaries */
+  promote: async (world, { words: [name = ""] }) => {
+    const service = world.service(name);
+    await world.change(planPromotion(service, service.version, world.clock.wallMs()));
+    return undefined;
+  },
+  /** traffic web n1 1=0/90 2=3/10: this router's errors and requests so far, by revision */
+  traffic: async (world, { words: [name = "", router = ""], options }) => {
+    const counted = Object.entries(options).map(([revision, counts]) => {
+      const [errors = 0, requests = 0] = counts.split("/").map(Number);
+      return sampleTraffic(world.service(name).id, Number(revision), { errors, requests });
+    });
+    world.report(router as NodeId, counted);
     return undefined;
   },
   /** revisions web: as `skep service history` */

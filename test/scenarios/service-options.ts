@@ -2,6 +2,7 @@
  * Applies the options of `create` and `update` to a service's spec, with the names of Docker's
  * flags.
  */
+import { CANARY_LABELS } from "../../shared/model/canary.js";
 import { parseGenericResources } from "../../node/config/generic-resources.js";
 import type { HealthConfig } from "../../shared/docker-api/container-spec.js";
 import type { Mount } from "../../shared/docker-api/mount.js";
@@ -69,8 +70,15 @@ const EDITS: Readonly<Record<string, (spec: ServiceSpec, value: string) => Servi
   volume: (spec, value) => editContainer(spec, { Mounts: value === "" ? [] : [volume(value)] }),
   /** stay=false: tasks do not return to their volumes */
   stay: (spec, value) => ({ ...spec, Labels: { [VOLUMES_STAY_LABEL]: value } }),
+  canary: (spec, value) => withLabel(spec, CANARY_LABELS.count, value),
+  share: (spec, value) => withLabel(spec, CANARY_LABELS.share, value),
+  "max-errors": (spec, value) => withLabel(spec, CANARY_LABELS.maxErrors, value),
   order: (spec, value) => editUpdate(spec, { Order: value as NonNullable<UpdateConfig["Order"]> }),
 };
+
+function withLabel(spec: ServiceSpec, label: string, value: string): ServiceSpec {
+  return { ...spec, Labels: { ...spec.Labels, [label]: value } };
+}
 
 function volume(name: string): Mount {
   return { Type: "volume", Source: name, Target: "/data" };

@@ -2,6 +2,8 @@
  * The orchestrator, allocator and scheduler of a leader in simulated time, with a store in memory
  * and simulated hosts.
  */
+import { withCanaries } from "../../manager/api/services/core/canary-changes.js";
+import type { RevisionTraffic } from "../../shared/model/traffic.js";
 import {
   planRollbackToRevision,
   planServiceRollback,
@@ -21,7 +23,7 @@ import {
 import { Orchestrator } from "../../manager/orchestration/orchestrator/orchestrator.js";
 import { Scheduler } from "../../manager/orchestration/scheduler/scheduler.js";
 import type { MemoryLog } from "../../manager/raft/memory-log.js";
-import type { Change } from "../../manager/store/core/change.js";
+import type { Change, ChangeOf } from "../../manager/store/core/change.js";
 import type { StoreView } from "../../manager/store/core/view.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
 import type { StoreAccess } from "../../manager/store/store-access.js";
@@ -82,6 +84,11 @@ export class World {
   /** Timers that the leader has observed and the store does not hold. */
   get observations(): LeaderObservations {
     return this.#term?.orchestrator.observations ?? NO_OBSERVATIONS;
+  }
+
+  /** A router reports its counts to the leader. */
+  report(nodeId: NodeId, traffic: readonly RevisionTraffic[]): void {
+    this.#term?.orchestrator.traffic.report(nodeId, traffic);
   }
 
   /** Advances the simulated time. */
@@ -154,7 +161,7 @@ export class World {
     const number = hash === old?.hash ? oldNumber : newest + 1;
     const createdAtMs = this.clock.wallMs();
     const newRevision = { serviceId, number, createdAtMs, by: "docker", template, hash };
-    return {
+    const change: ChangeOf<"update-service"> = {
       kind: "update-service",
       serviceId,
       frame,
@@ -162,6 +169,7 @@ export class World {
       ...(number === oldNumber ? {} : { newRevision }),
       previous: { frame: oldFrame, revision: oldNumber },
     };
+    return withCanaries(this.view, service, change, createdAtMs);
   }
 
   /** @param to the revision; undefined: the previous one */

@@ -1,4 +1,5 @@
 /** `skep service create`: creates a service and shows its progress. */
+import { withCanaryFlags } from "./canary-flags.js";
 import type { ContainerSpec } from "../../../shared/docker-api/container-spec.js";
 import type {
   ServiceCreateResponse,
@@ -76,7 +77,7 @@ async function resolvedSpec(
   const files = (flags["env-file"] ?? []).map((path) => [path, context.readText(path)] as const);
   const variables = collectVariables(files, flags.env ?? [], context.env);
   const container = { image: withDefaultTag(image), args: command, variables };
-  const spec = specFromFlags(flags, container);
+  const spec = withCanaryFlags(specFromFlags(flags, container), flags);
   return {
     ...spec,
     TaskTemplate: await resolvedTask(context.client, spec.TaskTemplate ?? {}, flags),

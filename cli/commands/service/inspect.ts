@@ -1,4 +1,5 @@
 /** `skep service inspect`: services as JSON, through a template, or as a readable page. */
+import type { ServiceExplanation } from "../../../shared/docker-api/plan-and-explain.js";
 import type { Network } from "../../../shared/docker-api/network.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
@@ -23,7 +24,14 @@ export const inspectCommand = defineCommand({
         const { servicePage } = await import("../../output/service-page.js");
         const service = parseResponse(answer) as Service;
         const networkNames = await networkNamesOf(client, service);
-        return servicePage(service, { networkNames, wallMs: clock.wallMs() });
+        const { Canaries: canaries } =
+          service.UpdateStatus?.Canaries === undefined
+            ? {}
+            : await client.call<ServiceExplanation>(
+                "GET",
+                `/skep/v1/services/${service.ID}/explain`,
+              );
+        return servicePage(service, { networkNames, canaries, wallMs: clock.wallMs() });
       },
     });
   },

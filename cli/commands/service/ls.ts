@@ -70,7 +70,7 @@ function modeOf({ Spec: { Mode: mode = {} } }: Service): string {
   return mode.Replicated === undefined ? "" : "replicated";
 }
 
-function replicasOf({ Spec: spec, ServiceStatus: status }: Service): string {
+function replicasOf({ Spec: spec, ServiceStatus: status, UpdateStatus: update }: Service): string {
   const {
     RunningTasks: running = 0,
     DesiredTasks: desired = 0,
@@ -81,6 +81,9 @@ function replicasOf({ Spec: spec, ServiceStatus: status }: Service): string {
   if (job !== undefined) return `${ratio} (${completed}/${job.TotalCompletions ?? 0} completed)`;
   // For a global job, desired tasks are those not yet completed: the total is the sum of both.
   if (globalJob !== undefined) return `${ratio} (${completed}/${desired + completed} completed)`;
+  const canaries = update?.Canaries;
+  if (canaries !== undefined)
+    return `${ratio} (holds at ${canaries} ${canaries === 1 ? "canary" : "canaries"})`;
   const maxPerNode = spec.TaskTemplate?.Placement?.MaxReplicas ?? 0;
   return replicated !== undefined && maxPerNode > 0
     ? `${ratio} (max ${maxPerNode} per node)`

@@ -1,4 +1,5 @@
 /** The flags that `service create` and `service update` have in common. */
+import { CANARY_FLAGS } from "./canary-flags.js";
 import { bytes, cpus, duration, positiveDuration } from "../../flags/amounts.js";
 import { words } from "../../flags/completion-sources.js";
 import { parseCredentialSpec } from "../../flags/container-values.js";
@@ -83,6 +84,7 @@ export const SHARED_FLAGS = {
   ...RESOURCE_FLAGS,
   ...RESTART_FLAGS,
   ...UPDATE_FLAGS,
+  ...CANARY_FLAGS,
   ...ROLLBACK_FLAGS,
   ...HEALTH_FLAGS,
   "cap-add": list("Add Linux capabilities"),

@@ -1,4 +1,5 @@
 /** `skep service update`: updates a service and shows its progress. */
+import { withCanaryFlags } from "./canary-flags.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
@@ -70,7 +71,7 @@ async function updateFrom(
 ): Promise<ServiceUpdate> {
   const completeFlags =
     flags.image === undefined ? flags : { ...flags, image: withDefaultTag(flags.image) };
-  const spec = editedSpec(before.Spec, completeFlags);
+  const spec = withCanaryFlags(editedSpec(before.Spec, completeFlags), flags);
   const edited = await withOptionFlags(context, spec.TaskTemplate ?? {}, flags);
   const task = await withReferences(context.client, edited, flags);
   const registryAuth =

@@ -8,6 +8,7 @@ import type { RestartPolicy } from "../../../shared/docker-api/task-spec.js";
 import {
   checkConvergence,
   type Convergence,
+  describeHold,
   startConvergence,
 } from "../../output/progress/core/converge.js";
 import { countTasks, type Observation } from "../../output/progress/core/count-tasks.js";
@@ -96,7 +97,7 @@ export function observed(
     case "converged":
       return {
         kind: "converged",
-        progress: `${progress}, stable`,
+        progress: `${progress}, ${describeHold(observation.service) ?? "stable"}`,
         runningMax,
         met: observation.tasks.length === 0 ? ALL_CONDITIONS : met,
       };
@@ -213,7 +214,8 @@ function metConditions(observation: Observation): Condition[] {
 /** Whether a task of every slot, or of every node, is or was in one of `states`. */
 function haveReached({ service, tasks }: Observation, states: readonly TaskState[]): boolean {
   const placesOf = (some: readonly Task[]): number => new Set(some.map(placeOf)).size;
-  const wanted = service.Spec.Mode?.Replicated?.Replicas ?? placesOf(tasks);
+  const replicas = service.UpdateStatus?.Canaries ?? service.Spec.Mode?.Replicated?.Replicas;
+  const wanted = replicas ?? placesOf(tasks);
   const reached = placesOf(tasks.filter(({ Status: status }) => states.includes(status.State)));
   return reached > 0 && reached >= wanted;
 }

@@ -1,18 +1,32 @@
 /** The `deploy` section of a service. */
 import { listOf, struct } from "../core/collections.js";
-import { choice, composeOnly, count, integer, number, text } from "../core/shape.js";
+import {
+  choice,
+  composeOnly,
+  count,
+  integer,
+  number,
+  scalarOr,
+  text,
+  textOrNumber,
+} from "../core/shape.js";
 import { scalar, textOf } from "../core/yaml-tree.js";
 import { deviceRequests } from "./options.js";
 import { cpus, duration, labels, size, texts } from "./values.js";
 
-const updateConfig = struct({
+const UPDATE_FIELDS = {
   parallelism: count,
   delay: duration,
   failure_action: choice("pause", "continue", "rollback"),
   monitor: duration,
   max_failure_ratio: number,
   order: choice("stop-first", "start-first"),
-});
+};
+
+const canary = scalarOr(
+  count,
+  struct({ replicas: count, share: textOrNumber, header: text, max_errors: textOrNumber }),
+);
 
 const genericResource = struct({
   discrete_resource_spec: struct({ kind: text, value: count }),
@@ -39,8 +53,9 @@ export const deploy = struct({
   mode: choice("replicated", "global", "replicated-job", "global-job"),
   replicas: count,
   labels,
-  update_config: updateConfig,
-  rollback_config: updateConfig,
+  // Compose refuses `canary`, and skips `x-canary`.
+  update_config: struct({ ...UPDATE_FIELDS, canary, "x-canary": canary }),
+  rollback_config: struct(UPDATE_FIELDS),
   resources: struct({
     limits: struct({ cpus, memory: size, pids: integer }),
     reservations: struct({

@@ -1,4 +1,5 @@
 /** A service of a Compose file as the spec that the API takes. */
+import { canaryLabels } from "./canary.js";
 import type {
   ContainerSpec,
   HealthConfig,
@@ -59,6 +60,7 @@ export function serviceSpec(
     Name: scopedName(stack, name),
     Labels: {
       ...labels,
+      ...canaryLabels(service),
       ...addressLabel(service.ports ?? [], labels[BOUND_PORTS_LABEL]),
       [IMAGE_LABEL]: image,
     },

@@ -1,4 +1,5 @@
 /** Refuses operators the services whose tasks have access to their hosts. */
+import { stableRevision } from "../../../shared/model/canary.js";
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
 import { addedPorts } from "../../../shared/model/added-ports.js";
@@ -63,13 +64,12 @@ function checkNewPorts(
 }
 
 /** @throws PermissionDeniedError the client may not change this service. */
-export function checkService(
-  view: StoreView,
-  { frame, id, revision }: Service,
-  { role }: ClientWithRole,
-): void {
+export function checkService(view: StoreView, service: Service, { role }: ClientWithRole): void {
   if (role === "admin") return;
-  const access = hostAccessOf(view.revision(id, revision)?.template ?? {});
+  const { frame, id, revision } = service;
+  const accessOf = (number = revision) => hostAccessOf(view.revision(id, number)?.template ?? {});
+  // While an update holds at canaries, scaling creates tasks of the stable revision.
+  const access = accessOf() ?? accessOf(stableRevision(service));
   if (access === undefined) return;
   throw new PermissionDeniedError(
     `service ${serviceName(frame)} needs the role admin: its tasks ${access}`,

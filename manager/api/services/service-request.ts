@@ -2,6 +2,7 @@
  * Parses and validates requests that create or update a service. The routes that execute the change
  * and those that only plan it share this code, so both report the same errors.
  */
+import { withCanaries } from "./core/canary-changes.js";
 import type { FastifyRequest } from "fastify";
 
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
@@ -111,7 +112,8 @@ export function updateChange(
   checkEngines(view, spec.template, view.revision(service.id, service.revision)?.template);
   const { frame, template } = resolved(view, spec);
   const change = planServiceUpdate(view, service, { frame, template }, planned);
-  if (!isJob(frame) || change.newRevision === undefined) return change;
+  if (!isJob(frame)) return withCanaries(view, service, change, planned.atMs);
+  if (change.newRevision === undefined) return change;
   // A rotation leaves a job alone, until it runs again.
   const current = { frame, template: withCurrentFiles(view, template) };
   return planServiceUpdate(view, service, current, planned);

@@ -1,4 +1,5 @@
 /** `/services`: lists, creates, inspects, updates, rolls back, rebalances and removes services. */
+import { serveCanaries } from "./canary-routes.js";
 import type { FastifyInstance } from "fastify";
 
 import { completeUpdates } from "../../../shared/docker-api/defaults.js";
@@ -33,6 +34,7 @@ const NO_WARNINGS: { readonly Warnings: string[] | null } = { Warnings: null };
 export function serveServices(app: FastifyInstance, context: ApiContext): void {
   serveServiceHistory(app, context);
   serveServiceRebalance(app, context);
+  serveCanaries(app, context);
   const list = new ServiceList();
 
   app.get("/services", async (request, reply) => {

@@ -6,6 +6,8 @@
  * downtime), which restart with each term; everything else is read from the store, inside the
  * transaction that changes it.
  */
+import type { TrafficTable } from "../canaries/traffic-table.js";
+import { CanaryJudge } from "./canary-judge.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { Clock } from "../../../shared/ports/clock.js";
@@ -47,6 +49,7 @@ export class Orchestrator {
   readonly #options: OrchestratorOptions;
   readonly #services: ControlLoop<ServiceId>;
   readonly #nodes: NodeReconciler;
+  readonly #canaries: CanaryJudge;
   readonly #timers = new Map<ServiceId, ServiceTimers>();
   readonly #cooldownUntilMs = new Map<ServiceId, number>();
   readonly #readySince = new ReadyTimeTracker();
@@ -65,6 +68,11 @@ export class Orchestrator {
       ...options,
       enqueueService: (serviceId) => this.#enqueueService(serviceId),
     });
+    this.#canaries = new CanaryJudge(options);
+  }
+
+  get traffic(): TrafficTable {
+    return this.#canaries.traffic;
   }
 
   /** Timers of this term, which the store does not hold. */
@@ -73,6 +81,7 @@ export class Orchestrator {
       timersOf: (serviceId) => this.#timers.get(serviceId) ?? NO_TIMERS,
       readyTimesAt: (nowMs) => this.#readySince.at(nowMs),
       downForMs: (nodeId) => this.#nodes.downForMs(nodeId),
+      trafficOf: (serviceId) => this.traffic.of(serviceId),
     };
   }
 
@@ -82,13 +91,15 @@ export class Orchestrator {
     const watch = store.watch(({ events }) => {
       for (const event of events) {
         if (event.type === "node") this.#trackReadiness(event.before, event.after);
+        if (event.type === "service") this.#canaries.serviceChanged(event.before, event.after);
         this.#enqueue(affectedBy(event, store.committed, (id) => this.#isUpdating(id)));
       }
     });
     try {
       for (const node of store.committed.nodes()) this.#trackReadiness(undefined, node);
       this.#enqueue(allObjects(store.committed));
-      await Promise.all([this.#services.run({ signal }), this.#nodes.run({ signal })]);
+      const loops = [this.#services, this.#nodes, this.#canaries];
+      await Promise.all(loops.map((loop) => loop.run({ signal })));
     } finally {
       watch.close();
     }

@@ -1,5 +1,6 @@
 // Records the interface and the data of this checkout, and opens them as a later release will. The
 // recording is kept if SKEP_RECORD_RELEASE names the release (docs/data-format.md).
+import { recordCanaries } from "../../compat/record/canaries.js";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 
@@ -42,6 +43,7 @@ describe("recording", { timeout: patienceMs(600_000) }, () => {
     ["locked", recordAutolock],
     ["unseen-key", recordUnseenKey],
     ["images", recordImages],
+    ["canaries", recordCanaries],
   ])("%s", async (_part, record) => {
     const folder = temporaryFolder();
     await record(folder);

@@ -3,6 +3,7 @@
  * cannot, and the engines run exactly the tasks in the store. The expected state is computed
  * independently of the orchestrator.
  */
+import { CANARY_LABELS } from "../../../shared/model/canary.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import type { NetworkAddresses } from "../../../shared/model/network.js";
 import type { Node } from "../../../shared/model/node.js";
@@ -13,7 +14,7 @@ import { type CheckContext, newestBySlot, slotName } from "./check-context.js";
 import { hasGenericsFor } from "./generic-holdings.js";
 import { capacityOf, fitsInto, holdersOn, reservedBy } from "./holdings.js";
 import { isLongRunning } from "./images.js";
-import { endedForGood } from "./update-progress.js";
+import { endedForGood, isStable } from "./update-progress.js";
 
 /**
  * The previous task must stop, its address is in cooldown for a minute, and then allocation is
@@ -60,14 +61,25 @@ function checkService(context: CheckContext, service: Service): string[] {
   const wanted = tasks.filter(({ desired }) => shouldRun(desired));
   const deviations = wanted.flatMap((task) => checkTask(context, service, task));
   deviations.push(...duplicates(context, wanted));
-  if (replicated !== undefined) {
-    const held = new Set(tasks.filter(({ desired }) => desired !== "remove").map(slotName));
-    const count = replicated.Replicas ?? 1;
-    if (held.size !== count) deviations.push(`${service.id} has ${held.size} slots of ${count}`);
-  }
+  if (replicated !== undefined) deviations.push(...checkSlots(service, tasks));
   if (job !== undefined) deviations.push(...checkJob(service, wanted));
   if (global !== undefined) deviations.push(...checkGlobal(context, service, tasks));
   return [...deviations, ...checkUpdate(context, service, wanted)];
+}
+
+/** Canaries are additional to the replicas. */
+function checkSlots(service: Service, tasks: readonly Task[]): string[] {
+  const { frame, id, update } = service;
+  const held = tasks.filter(({ desired }) => desired !== "remove");
+  const count = (some: readonly Task[], wanted: number, what: string): string[] => {
+    const { size } = new Set(some.map(slotName));
+    return size === wanted ? [] : [`${id} has ${size} ${what} of ${wanted}`];
+  };
+  const replicas = frame.Mode?.Replicated?.Replicas ?? 1;
+  if (update?.canaryFrom === undefined) return count(held, replicas, "slots");
+  const wanted = Math.min(replicas, Number(frame.Labels?.[CANARY_LABELS.count]));
+  const canaries = held.filter((task) => !isStable(task, service));
+  return [...count(held, replicas + wanted, "slots"), ...count(canaries, wanted, "canaries")];
 }
 
 /** Start-first, the old task must stop once the new one runs. */
@@ -213,8 +225,9 @@ function checkUpdate(context: CheckContext, service: Service, wanted: readonly T
   });
   if (isBlocked) return [];
   const old = [...newestBySlot(context, wanted).values()].filter((task) => {
-    return !context.isCurrent(task);
+    return !context.isCurrent(task) && !isStable(task, service);
   });
   if (old.length > 0) return [`${service.id} still has ${old.map(({ id }) => id).join()}`];
+  if (service.update?.canaryFrom !== undefined) return [];
   return state.endsWith("completed") ? [] : [`the update of ${service.id} is ${state}`];
 }

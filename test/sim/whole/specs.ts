@@ -1,4 +1,5 @@
 /** Random service specs, with any combination of the settings that the orchestrator supports. */
+import { CANARY_LABELS } from "../../../shared/model/canary.js";
 import type { GenericResource } from "../../../shared/docker-api/resources.js";
 import type {
   ServiceMode,
@@ -39,11 +40,11 @@ export function newSpec(name: string, random: Random): ServiceSpec {
 
 /** Random changes by an update. */
 export const EDITS = {
-  image: (spec, random) => {
-    const job = spec.Mode?.ReplicatedJob ?? spec.Mode?.GlobalJob;
-    const { ContainerSpec: container } = spec.TaskTemplate ?? {};
-    const Image = imageOf(random, job !== undefined);
-    return withTemplate(spec, { ContainerSpec: { ...container, Image } });
+  image: withNewImage,
+  canaries: (spec, random) => {
+    if (spec.Mode?.Replicated === undefined) return spec;
+    const Labels = { ...spec.Labels, [CANARY_LABELS.count]: `${1 + random.below(4)}` };
+    return withNewImage({ ...spec, Labels }, random);
   },
   force: (spec, random) => withTemplate(spec, { ForceUpdate: 1 + random.below(1_000) }),
   policy: (spec, random) => withTemplate(spec, { RestartPolicy: policyOf(random) }),
@@ -68,6 +69,13 @@ export function workingSpec(spec: ServiceSpec): ServiceSpec {
   const isJob = mode?.ReplicatedJob !== undefined || mode?.GlobalJob !== undefined;
   const Image = isJob ? "once:sound" : "plain:sound";
   const { ContainerSpec: container } = spec.TaskTemplate ?? {};
+  return withTemplate(spec, { ContainerSpec: { ...container, Image } });
+}
+
+function withNewImage(spec: ServiceSpec, random: Random): ServiceSpec {
+  const job = spec.Mode?.ReplicatedJob ?? spec.Mode?.GlobalJob;
+  const { ContainerSpec: container } = spec.TaskTemplate ?? {};
+  const Image = imageOf(random, job !== undefined);
   return withTemplate(spec, { ContainerSpec: { ...container, Image } });
 }
 

@@ -17,6 +17,7 @@ import { capacityOf, fitsInto, holdersOn, reservedBy } from "./holdings.js";
 import {
   type CreationReason,
   hasFailed,
+  isStable,
   type UpdatedTask,
   UpdateTracker,
 } from "./update-progress.js";
@@ -63,6 +64,10 @@ export class UpdateCheck implements Check {
     if (service === undefined || service.frame.UpdateConfig === undefined) return;
     if (made.revision !== service.revision) return;
     const making = this.#progress.creationReasonOf(made, stopped);
+    if (making.kind !== "fills" && isStable(making.replaced, service)) {
+      const detail = `${made.id} is a canary in place of ${making.replaced.id}`;
+      this.#context.reportViolation("a canary replaces no stable task", detail);
+    }
     if (made.restartsAtMs !== undefined) {
       this.#checkRestart(made, making);
       return;
@@ -249,7 +254,7 @@ export class UpdateCheck implements Check {
     });
     if (failed.length === 0) return false;
     const tasks = this.#context.view.tasksOfService(service.id);
-    const held = tasks.filter(({ desired }) => desired !== "remove");
+    const held = tasks.filter((task) => task.desired !== "remove" && !isStable(task, service));
     const places = newestBySlot(this.#context, held);
     const counted = failed.filter(([place]) => {
       const latest = places.get(place);
@@ -294,7 +299,7 @@ export class UpdateCheck implements Check {
 
 /** An automatic rollback. */
 function isOwnRollback({ update }: Service): boolean {
-  return update?.state === "rollback_started" && !update.message.startsWith("manually");
+  return update?.state === "rollback_started" && !/^manually|by a user$/.test(update.message);
 }
 
 interface Settings {

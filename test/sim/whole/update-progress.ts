@@ -115,7 +115,7 @@ export class UpdateTracker {
       .filter(({ desired }) => desired !== "remove");
     let count = 0;
     for (const [place, task] of newestBySlot(this.#context, held)) {
-      if (!this.isRenewable(task, service)) continue;
+      if (!this.isRenewable(task, service) || isStable(task, service)) continue;
       if (firsts.has(place) || !this.#context.isCurrent(task, service)) count++;
     }
     return count;
@@ -131,6 +131,11 @@ export class UpdateTracker {
       service && this.#context.view.revision(task.serviceId, service.revision)?.template;
     return matchesNode(parseConstraints(template?.Placement?.Constraints ?? []), node);
   }
+}
+
+/** The update holds, and the task is not one of its canaries. */
+export function isStable({ revision }: Task, { update }: Service): boolean {
+  return revision < (update?.canaryFrom ?? 0);
 }
 
 /** The task ended by itself before it had run for the monitor period. */

@@ -3,6 +3,7 @@
  * request that does not fit (nothing to roll back to, a node that is not down) is refused, as in
  * the API.
  */
+import { planPromotion, withCanaries } from "../../../manager/api/services/core/canary-changes.js";
 import { planDrain } from "../../../manager/api/nodes/core/node-changes.js";
 import { planRebalanceRequest } from "../../../manager/api/services/core/rebalance-request.js";
 import {
@@ -52,6 +53,11 @@ export const USER_REQUESTS: Readonly<Record<string, UserRequest>> = {
   "new settings": edit("update-settings"),
   scale: edit("scale"),
   "scale again": edit("scale"),
+  "new image with canaries": edit("canaries"),
+  promote: (view, random, atMs) =>
+    ofOne(view.services(), random, holds, (service) => [
+      planPromotion(service, service.version, atMs),
+    ]),
   "roll back": (view, random, atMs) =>
     ofOne(view.services(), random, isUpdated, (service) =>
       service.previous === undefined
@@ -134,7 +140,8 @@ function update(
 ): Change {
   const template = view.revision(service.id, service.revision)?.template ?? {};
   const spec = completeServiceSpec(change({ ...service.frame, TaskTemplate: template }));
-  return planServiceUpdate(view, service, splitSpec(spec), read(service, atMs));
+  const planned = planServiceUpdate(view, service, splitSpec(spec), read(service, atMs));
+  return withCanaries(view, service, planned, atMs);
 }
 
 function read({ version }: Service, atMs: number) {
@@ -173,6 +180,10 @@ function ofOne<T>(
   const apt = all.filter(matters);
   const some = apt.length > 0 ? apt : all;
   return some.length === 0 ? [] : changes(pick(random, some));
+}
+
+function holds({ update }: Service): boolean {
+  return update?.canaryFrom !== undefined;
 }
 
 function isUpdated({ previous, revision }: Service): boolean {

@@ -170,10 +170,19 @@ function stable(
   }
   const name = service.Spec.Name ?? service.ID;
   return {
-    rows: [...rows, { id: "verify", text: `Service ${name} converged` }],
+    rows: [...rows, { id: "verify", text: describeHold(service) ?? `Service ${name} converged` }],
     verdict: { kind: "converged" },
     next,
   };
+}
+
+/** Says how to go on. @returns undefined unless the update holds at its canaries */
+export function describeHold({
+  Spec: { Name: name = "" },
+  UpdateStatus,
+}: Service): string | undefined {
+  if (UpdateStatus?.Canaries === undefined) return undefined;
+  return `the update holds: run \`skep service promote ${name}\` or \`skep service abort ${name}\``;
 }
 
 function countdown(leftMs: number): string {

@@ -49,7 +49,9 @@ export function countTasks(observation: Observation, direction: "forward" | "bac
     GlobalJob: globalJob,
   } = observation.service.Spec.Mode ?? {};
   if (replicated !== undefined) {
-    return countReplicated(observation, replicated.Replicas ?? 1, direction);
+    // While an update holds, only its canaries have the current revision.
+    const wanted = observation.service.UpdateStatus?.Canaries ?? replicated.Replicas ?? 1;
+    return countReplicated(observation, wanted, direction);
   }
   if (job !== undefined) {
     return countReplicatedJob(observation, job.TotalCompletions ?? 1, job.MaxConcurrent ?? 1);

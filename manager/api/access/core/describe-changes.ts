@@ -95,8 +95,10 @@ function objectChanges(view: StoreView, event: StoreEvent): readonly ObjectChang
   }
 }
 
-function specOf(view: StoreView, { id, revision, frame }: Service): object {
-  return { ...frame, TaskTemplate: view.revision(id, revision)?.template };
+function specOf(view: StoreView, { id, revision, frame, update }: Service): object {
+  // A promotion changes nothing else.
+  const Canaries = update?.canaryFrom;
+  return { ...frame, Canaries, TaskTemplate: view.revision(id, revision)?.template };
 }
 
 /** Undefined for a removed network, which stays until its last task has ended. */

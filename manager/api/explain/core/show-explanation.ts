@@ -41,6 +41,7 @@ export function showServiceExplanation(
     Next: showSteps(view, service.id, dryRun.steps),
     Outlook: dryRun.outlook,
     ...(explained.failure && { Failure: showFailure(view, explained.failure) }),
+    ...(explained.canaries && { Canaries: explained.canaries }),
     ...from,
   };
 }

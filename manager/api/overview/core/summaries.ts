@@ -105,6 +105,7 @@ function summarizePorts({ endpoint, frame }: Service): string[] {
 }
 
 function summarizeUpdate({
+  canaryFrom,
   completedAtMs,
   message,
   startedAtMs,
@@ -115,5 +116,6 @@ function summarizeUpdate({
     Message: message,
     StartedAtMs: startedAtMs,
     ...(completedAtMs !== undefined && { CompletedAtMs: completedAtMs }),
+    ...(canaryFrom !== undefined && { CanaryFrom: canaryFrom }),
   };
 }

@@ -3,6 +3,8 @@
  * whatever refers to the name gets the current version. Every step can be repeated: after an
  * interruption, the same request completes the rotation.
  */
+import { withCanaries } from "../../services/core/canary-changes.js";
+import { canaryRevision } from "../../../../shared/model/canary.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { SHIPPED_LABEL, VERSION_OF_LABEL } from "../../../../shared/model/secret.js";
@@ -105,7 +107,10 @@ export function planServiceRotation(
     ),
   };
   const planned = { ...authorship, expectedVersion: service.version };
-  return planServiceUpdate(view, service, { frame: service.frame, template }, planned);
+  const change = planServiceUpdate(view, service, { frame: service.frame, template }, planned);
+  // A rotation waits for no user, so it begins no hold. Nor does it promote the canaries of one.
+  if (canaryRevision(service) === undefined) return change;
+  return withCanaries(view, service, change, planned.atMs);
 }
 
 function currentTemplate(view: StoreView, { id, revision }: Service): TaskSpec {

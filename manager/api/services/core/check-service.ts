@@ -2,6 +2,7 @@
  * Validates a completed service spec. Its JSON shape was checked before; its name and ports are
  * checked against the store when the change is planned.
  */
+import { checkCanaries } from "./check-canaries.js";
 import type {
   ServiceMode,
   ServiceSpec,
@@ -46,6 +47,7 @@ export function checkService(spec: ServiceSpec): void {
     throw new InvalidArgumentError(
       `invalid label ${VOLUMES_STAY_LABEL}=${spec.Labels?.[VOLUMES_STAY_LABEL] ?? ""}: must be true or false`,
     );
+  checkCanaries(spec);
 }
 
 function checkName(name: string): void {

@@ -1,4 +1,6 @@
 /** Builds the store changes that create, update and roll back services, from validated specs. */
+import { ABORTED } from "../../../orchestration/canaries/core/verdict.js";
+import { canaryRevision } from "../../../../shared/model/canary.js";
 import type { EndpointPortConfig } from "../../../../shared/docker-api/endpoint.js";
 import type { ServiceFrame, ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
@@ -219,7 +221,8 @@ type PlannedChange = Extract<Change, { readonly kind: "update-service" }>;
 /** Jobs have no update status: a rollback only starts a new run. */
 function rollbackStarted(service: Service, startedAtMs: number): Pick<PlannedChange, "update"> {
   if (isJob(service.frame)) return {};
-  const message = "manually requested rollback";
+  const holds = canaryRevision(service) !== undefined;
+  const message = holds ? `${ABORTED} by a user` : "manually requested rollback";
   return { update: { state: "rollback_started", message, startedAtMs } };
 }
 

@@ -2,6 +2,7 @@
  * API representation of a service. The spec is assembled from the service's frame and the task
  * template of its revision.
  */
+import { canaryCount } from "../../../../shared/model/canary.js";
 import type { Endpoint, EndpointPortConfig } from "../../../../shared/docker-api/endpoint.js";
 import type {
   JobStatus,
@@ -31,7 +32,9 @@ export function showService(view: StoreView, service: Service): ShownService {
     Spec: wholeSpec(view, service, service),
     ...(previous === undefined ? {} : { PreviousSpec: wholeSpec(view, service, previous) }),
     Endpoint: endpointOf(view, service),
-    ...(service.update === undefined ? {} : { UpdateStatus: showUpdate(service.update) }),
+    ...(service.update === undefined
+      ? {}
+      : { UpdateStatus: showUpdate(service.update, service.frame) }),
     ...(service.rebalance === undefined
       ? {}
       : { RebalanceStatus: showRebalance(service.rebalance) }),
@@ -39,13 +42,14 @@ export function showService(view: StoreView, service: Service): ShownService {
   };
 }
 
-function showUpdate(update: UpdateProgress): UpdateStatus {
+function showUpdate(update: UpdateProgress, frame: ServiceFrame): UpdateStatus {
   const { state, message, startedAtMs, completedAtMs } = update;
   return {
     State: state,
     StartedAt: formatTime(startedAtMs),
     ...(completedAtMs === undefined ? {} : { CompletedAt: formatTime(completedAtMs) }),
     Message: message,
+    ...(update.canaryFrom !== undefined && { Canaries: canaryCount(frame) }),
   };
 }
 

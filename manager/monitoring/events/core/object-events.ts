@@ -64,6 +64,7 @@ export function serviceEvents(
     ...difference("image", imageOf(from, view), imageOf(to, view)),
     ...difference("replicas", replicasOf(from), replicasOf(to)),
     ...stateDifference("updatestate", from.update, to.update),
+    ...stateDifference("canaries", holdOf(from), holdOf(to)),
   });
   return objectEvents("service", change, serviceName(frame), differences, context);
 }
@@ -111,6 +112,11 @@ function stateDifference(
   const states = difference(name, before?.state, after?.state);
   const { message = "" } = after ?? {};
   return Object.keys(states).length === 0 || message === "" ? states : { ...states, message };
+}
+
+function holdOf({ update }: Service): ObjectState {
+  const state = update?.canaryFrom === undefined ? "none" : "holding";
+  return { state, message: update?.message ?? "" };
 }
 
 function nodeName(node: Node | undefined): string {

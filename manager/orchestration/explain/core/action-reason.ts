@@ -1,4 +1,5 @@
 /** Describes why the orchestrator takes an action. */
+import { isCanary } from "../../../../shared/model/canary.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { type Node, nodeAvailability, nodeHostname } from "../../../../shared/model/node.js";
 import { isJob } from "../../../../shared/model/service.js";
@@ -19,7 +20,9 @@ export function actionReason(action: Action, context: ServiceContext): string {
   const { view } = context;
   switch (action.kind) {
     case "create-task":
-      return createReason(action.task.slot, context);
+      return isCanary(context.service, action.task)
+        ? `canary of revision ${action.task.revision}; the update then holds`
+        : createReason(action.task.slot, context);
     case "replace-task": {
       const old = view.task(action.taskId);
       if (old === undefined) return "";
@@ -109,7 +112,19 @@ function stopReason(task: Task, context: ServiceContext): string {
   if (isJob(service.frame) && !context.isCurrent(task)) return "a new run of the job started";
   if (isTerminal(task.status.state))
     return `${describeTaskEnd(task)}; not restarted by its restart policy`;
-  return evictionReason(task, context) ?? ineligibleReason(task, context) ?? "scaled down";
+  return (
+    evictionReason(task, context) ?? ineligibleReason(task, context) ?? surplusReason(task, context)
+  );
+}
+
+/** The end of a hold at canaries leaves a surplus, although the number of replicas is the same. */
+function surplusReason(task: Task, context: ServiceContext): string {
+  const { service } = context;
+  const [now, before] = [service, service.previous].map(
+    (one) => one?.frame.Mode?.Replicated?.Replicas,
+  );
+  const followsHold = now === before && !context.stable() && !context.isCurrent(task);
+  return followsHold ? "outdated, and no longer needed" : "scaled down";
 }
 
 /** Two tasks in one slot: one replaces the other. */

@@ -3,6 +3,7 @@
  * a copy of the state, with agents that do what they are assigned and a clock that jumps to the
  * next timer. Each pass runs every component once, in the order in which store events reach them.
  */
+import { canaryRevision } from "../../../../shared/model/canary.js";
 import { DAY_MS } from "../../../../shared/core/time.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import type { Task } from "../../../../shared/model/task.js";
@@ -99,7 +100,8 @@ function executeActions(
 }
 
 function outlookOf(view: StoreView, serviceId: ServiceId): Outlook {
-  if (isUpdatePaused(view.service(serviceId)?.update)) return "waiting";
+  const service = view.service(serviceId);
+  if (isUpdatePaused(service?.update) || canaryRevision(service) !== undefined) return "waiting";
   const isUnfinished = ({ desired, status: { state } }: Task): boolean =>
     shouldRun(desired) && state !== "running" && !isTerminal(state);
   return view.tasksOfService(serviceId).some(isUnfinished) ? "waiting" : "rest";

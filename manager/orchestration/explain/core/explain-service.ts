@@ -2,6 +2,8 @@
  * Explains the state of a service: its tasks, the conditions that affect all of them, and the next
  * steps that the orchestrator and the scheduler will take.
  */
+import type { CanaryStatus } from "../../../../shared/docker-api/plan-and-explain.js";
+import { explainCanaries } from "./explain-canaries.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
@@ -28,6 +30,7 @@ export interface ServiceExplanation {
   /** The tasks that wait at the time of the request, not after the dry run. */
   readonly waiting: readonly WaitingTasks[];
   readonly failure: Task | undefined;
+  readonly canaries: CanaryStatus | undefined;
   readonly dryRun: DryRunResult;
 }
 
@@ -46,10 +49,11 @@ export function explainService(
   const simulation = new SimulatedState(explainContext.copyState(), time);
   const context = contextFor(simulation, service, observations);
   const tasks = simulation.view.tasksOfService(service.id);
+  const running = tasks.filter((task) => isRunning(task) && !isOnDownNode(simulation.view, task));
   return {
     service,
     modeDescription: describeMode(service),
-    running: tasks.filter((task) => isRunning(task) && !isOnDownNode(simulation.view, task)).length,
+    running: running.length,
     tasks: shownTasks(tasks).map((task) => ({
       task,
       standing: summarizeTask(task, context, observations),
@@ -57,6 +61,7 @@ export function explainService(
     conditions: serviceConditions(simulation, context),
     waiting: waitingTasks(simulation, service.id).filter(findsNoNode),
     failure: lastFailure(context),
+    canaries: explainCanaries(service, running, observations.trafficOf(service.id)),
     // The dry run changes `simulation`, so it comes last. One instance is used for both because
     // building the node loads is expensive.
     dryRun: dryRun(simulation, service.id, observations),

@@ -2,6 +2,7 @@
  * Conditions of a service that no single task shows: update and rebalance progress, and nodes that
  * are unavailable or avoided.
  */
+import { wasAborted } from "../../canaries/core/verdict.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { type LivenessLimits, livenessLimits } from "../../../../shared/model/liveness-limits.js";
 import {
@@ -37,6 +38,8 @@ export function serviceConditions(
 }
 
 function describeRollback(context: ServiceContext): string[] {
+  const { update } = context.service;
+  if (update !== undefined && wasAborted(update)) return [update.message];
   if (!wasRolledBack(context.service)) return [];
   const task = rollbackCause(context);
   if (task === undefined) return ["the last update was rolled back automatically: a task failed"];
@@ -50,6 +53,8 @@ function describeUpdate(context: ServiceContext): string[] {
   const tasks = context.view.tasksOfService(id).filter(({ desired }) => shouldRun(desired));
   const current = tasks.filter((task) => context.isCurrent(task)).length;
   const state = `${current} of ${tasks.length} tasks have revision ${context.service.revision}`;
+  if (update.canaryFrom !== undefined)
+    return [`${update.message}: ${state}; continue with \`service promote\` or \`service abort\``];
   if (isUpdatePaused(update)) {
     return [
       `${update.message}: ${state}; continue with \`service update\` or \`service rollback\``,

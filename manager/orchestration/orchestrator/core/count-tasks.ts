@@ -1,4 +1,5 @@
 /** Counts the running, desired and completed tasks of a service, as `service ls` shows them. */
+import { canaryCount, canaryRevision } from "../../../../shared/model/canary.js";
 import type { ServiceStatus } from "../../../../shared/docker-api/service-spec.js";
 import { isJob, type Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
@@ -18,9 +19,10 @@ export function countTasks(view: StoreView, service: Service): ServiceStatus {
     if (task.status.state === "running") running++;
     if (task.desired === "running") desired++;
   });
+  const canaries = canaryRevision(service) === undefined ? 0 : canaryCount(service.frame);
   return {
     RunningTasks: running,
-    DesiredTasks: replicated?.Replicas ?? desired,
+    DesiredTasks: (replicated?.Replicas ?? desired) + canaries,
     CompletedTasks: 0,
   };
 }

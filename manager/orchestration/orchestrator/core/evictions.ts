@@ -2,6 +2,7 @@
  * Evicts tasks from a node whose capacity shrank, for example after a hardware change: the newest
  * tasks go until the rest fits.
  */
+import { isCanary } from "../../../../shared/model/canary.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import type { Task } from "../../../../shared/model/task.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -38,7 +39,8 @@ function evict(task: Task, view: StoreView, time: PlanTime): Eviction[] {
   const isBeingReplaced = newest !== undefined && newest.id !== task.id;
   const actions = isBeingReplaced
     ? stopIfReplacementIsStuck(task, newest)
-    : moveAway(task, slot, new ServiceContext(view, service, time, new Map())).actions;
+    : moveAway(task, slot, contextOf(task, new ServiceContext(view, service, time, new Map())))
+        .actions;
   return actions.map((action) => ({ serviceId: service.id, action }));
 }
 
@@ -49,4 +51,8 @@ function evict(task: Task, view: StoreView, time: PlanTime): Eviction[] {
 function stopIfReplacementIsStuck(task: Task, successor: Task): readonly Action[] {
   const isStuck = successor.status.state === "pending" && successor.status.error !== undefined;
   return isStuck ? [{ kind: "stop-task", taskId: task.id }] : [];
+}
+
+function contextOf(task: Task, context: ServiceContext): ServiceContext {
+  return isCanary(context.service, task) ? context : (context.stable() ?? context);
 }

@@ -3,6 +3,7 @@
  * difference. Level-triggered: computed from the current store view alone, and empty once the
  * service has converged.
  */
+import { planCanarySlots, type SlotGroup } from "./canary-slots.js";
 import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import type { Task } from "../../../../shared/model/task.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -53,30 +54,39 @@ export function reconcileService(
   );
   const readySince = trackReady(tasks, timers, time);
   const context = new ServiceContext(view, service, time, readySince);
-  const slotPlan = planSlots(view, slots, context);
-  const update = planUpdate(
-    context.withoutAbsent(slotPlan.updatable),
-    context,
-    timers.settledTimes,
+  const { stable, canaries } = planGroups(slots, context);
+  const groups = canaries === undefined ? [stable] : [stable, canaries];
+  const { updatable } = (canaries ?? stable).plan;
+  const update = planUpdate(context.withoutAbsent(updatable), context, timers.settledTimes);
+  const rebalance = planRebalance(stable.plan.kept, stable.context, readyTimes);
+  const repairs = groups.flatMap((group) =>
+    group.plan.kept
+      .filter(({ key }) => !update.affectedSlots.has(key) && !rebalance.affectedSlots.has(key))
+      .map((slot) => repairSlot(slot, group.context))
+      .filter((repair) => repair !== NO_REPAIR),
   );
-  const rebalance = planRebalance(slotPlan.kept, context, readyTimes);
-  const repairs = slotPlan.kept
-    .filter(({ key }) => !update.affectedSlots.has(key) && !rebalance.affectedSlots.has(key))
-    .map((slot) => repairSlot(slot, context))
-    .filter((repair) => repair !== NO_REPAIR);
   const wakes = [update, rebalance, ...repairs].flatMap(({ wakeInMs }) => wakeInMs ?? []);
   return {
     actions: [
-      ...slotPlan.actions,
+      ...groups.flatMap(({ plan }) => plan.actions),
       ...update.actions,
       ...rebalance.actions,
       ...repairs.flatMap(({ actions }) => actions),
-      ...fillSlots(slotPlan, context),
+      ...groups.flatMap(fillSlots),
       ...deleted,
     ],
     ...(wakes.length === 0 ? {} : { wakeInMs: wakes.reduce((a, b) => Math.min(a, b)) }),
     timers: { readySince, settledTimes: update.settledTimes },
   };
+}
+
+function planGroups(
+  slots: readonly Slot[],
+  context: ServiceContext,
+): { readonly stable: SlotGroup; readonly canaries?: SlotGroup } {
+  const stable = context.stable();
+  if (stable !== undefined) return planCanarySlots(slots, context, stable);
+  return { stable: { plan: planSlots(context.view, slots, context), context } };
 }
 
 function planSlots(view: StoreView, slots: readonly Slot[], context: ServiceContext): SlotPlan {
@@ -85,7 +95,7 @@ function planSlots(view: StoreView, slots: readonly Slot[], context: ServiceCont
   if (globalJob !== undefined) return planGlobalJobSlots(view.nodes(), slots, context);
   const { Replicated: replicated, ReplicatedJob: job } = counted;
   if (job !== undefined) return planReplicatedJobSlots(job, slots, context);
-  return planReplicatedSlots(replicated?.Replicas ?? 1, slots);
+  return planReplicatedSlots(replicated?.Replicas ?? 1, slots, context);
 }
 
 /** The service was removed: its tasks are stopped, then deleted. */
@@ -94,7 +104,7 @@ function removeService(slots: readonly Slot[], limit: number): ServicePlan {
   return { actions: [...slots.flatMap(removeSlot), ...deleted], timers: NO_TIMERS };
 }
 
-function fillSlots({ vacant, slots }: SlotPlan, context: ServiceContext): readonly Action[] {
+function fillSlots({ plan: { vacant, slots }, context }: SlotGroup): readonly Action[] {
   if (vacant.length === 0) return [];
   const slotsByKey = new Map(slots.map((slot) => [slot.key, slot]));
   const { revision } = context.service;

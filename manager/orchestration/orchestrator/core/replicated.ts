@@ -2,14 +2,20 @@
  * Replicated mode: which slots are missing, and which are surplus. Restarts and replacements within
  * a slot are handled by `repair-slot.ts`.
  */
+import type { ServiceContext } from "./service-context.js";
+import { isOutdated } from "./updater/slot-progress.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { compareSlots, isHeld, latestTask, type Slot } from "./slot.js";
 import { removeSlot, type SlotPlan, vacantNumbers } from "./slot-plan.js";
 
 /** @param slots all slots of the service, ordered by number */
-export function planReplicatedSlots(replicas: number, slots: readonly Slot[]): SlotPlan {
+export function planReplicatedSlots(
+  replicas: number,
+  slots: readonly Slot[],
+  context: ServiceContext,
+): SlotPlan {
   const held = slots.filter(isHeld);
-  const surplus = held.length <= replicas ? [] : byPriority(held).slice(replicas);
+  const surplus = held.length <= replicas ? [] : byPriority(held, context).slice(replicas);
   const surplusKeys = new Set(surplus.map((slot) => slot.key));
   const kept = surplus.length === 0 ? held : held.filter((slot) => !surplusKeys.has(slot.key));
   return {
@@ -22,26 +28,30 @@ export function planReplicatedSlots(replicas: number, slots: readonly Slot[]): S
 }
 
 /**
- * Orders slots by priority to keep: running slots first, then those whose node has the fewest
- * copies of the service (so that the remaining tasks stay balanced), then low numbers.
+ * Orders slots by priority to keep: running slots first, then those that are up to date (so that
+ * promoted canaries stay), then those whose node has the fewest copies of the service (so that the
+ * remaining tasks stay balanced), then low numbers. The revisions that a rollback takes back come
+ * last, even if they run: an aborted canary must not take the place of a task that is restarting.
  */
-function byPriority(held: readonly Slot[]): Slot[] {
-  const runningFirst = [...held].sort((a, b) => Number(isRunning(b)) - Number(isRunning(a)));
-  const copiesOn = new Map<NodeId, number>();
-  const ranked = runningFirst.map((slot) => {
-    const nodeId = latestTask(slot)?.nodeId;
-    if (nodeId === undefined) return { slot, copy: Number.MAX_SAFE_INTEGER };
-    const copy = (copiesOn.get(nodeId) ?? 0) + 1;
-    copiesOn.set(nodeId, copy);
-    return { slot, copy };
+function byPriority(held: readonly Slot[], context: ServiceContext): Slot[] {
+  const { service, view } = context;
+  const restored = view.revision(service.id, service.revision)?.rollbackOf ?? Infinity;
+  const graded = held.map((slot) => {
+    const outdated = isOutdated(slot, context);
+    const { revision = 0 } = latestTask(slot) ?? {};
+    const takenBack = outdated && revision > restored ? revision : 0;
+    return { slot, takenBack, grade: (isRunning(slot) ? 0 : 2) + Number(outdated), copy: 0 };
   });
-  return ranked
-    .sort(
-      (a, b) =>
-        Number(isRunning(b.slot)) - Number(isRunning(a.slot)) ||
-        a.copy - b.copy ||
-        compareSlots(a.slot, b.slot),
-    )
+  type Graded = (typeof graded)[number];
+  const byGrade = (a: Graded, b: Graded): number => a.takenBack - b.takenBack || a.grade - b.grade;
+  const copiesOn = new Map<NodeId, number>();
+  for (const one of graded.sort(byGrade)) {
+    const nodeId = latestTask(one.slot)?.nodeId;
+    one.copy = nodeId === undefined ? Number.MAX_SAFE_INTEGER : (copiesOn.get(nodeId) ?? 0) + 1;
+    if (nodeId !== undefined) copiesOn.set(nodeId, one.copy);
+  }
+  return graded
+    .sort((a, b) => byGrade(a, b) || a.copy - b.copy || compareSlots(a.slot, b.slot))
     .map(({ slot }) => slot);
 }
 

@@ -2,6 +2,7 @@
  * The input of a plan for one service: the store view, the service, the time, and the times that
  * this leader has observed. Templates are parsed once per revision, not once per task.
  */
+import { isCanary, stableRevision } from "../../../../shared/model/canary.js";
 import { NS_PER_MS } from "../../../../shared/core/time.js";
 import type { Platform } from "../../../../shared/docker-api/platform.js";
 import type { UpdateConfig } from "../../../../shared/docker-api/service-spec.js";
@@ -75,6 +76,8 @@ export class ServiceContext {
   isCurrent(task: Task): boolean {
     if (task.revision === this.service.revision) return true;
     if (this.#isJob) return false;
+    // An unfinished earlier update may have left stable tasks with the canaries' template.
+    if (isCanary(this.service, this.service) && !isCanary(this.service, task)) return false;
     const difference = this.#differenceOf(task.revision);
     if (difference !== "placement") return difference === "none";
     // A waiting task may be bound to a node that its own revision excludes.
@@ -91,6 +94,14 @@ export class ServiceContext {
   revisionAfter(task: Task): number {
     const isMoved = this.isCurrent(task) && this.#differenceOf(task.revision) === "placement";
     return isMoved ? this.service.revision : task.revision;
+  }
+
+  /** While an update holds at canaries: the context of the other tasks. */
+  stable(): ServiceContext | undefined {
+    const { service, time, view } = this;
+    const revision = stableRevision(service);
+    if (revision === undefined) return undefined;
+    return new ServiceContext(view, { ...service, revision }, time, this.#readySince);
   }
 
   /** The desired state of the service's tasks. */

@@ -2,6 +2,7 @@
  * Decides on a rolling update as a whole: start, complete, pause or roll back. Status messages are
  * Docker's, because users and tools rely on them.
  */
+import { wasAborted } from "../../../canaries/core/verdict.js";
 import type { Service, UpdateProgress } from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
 import type { SlotProgress } from "./slot-progress.js";
@@ -38,7 +39,8 @@ export function evaluateUpdate(
   }
   const failedTask = excessFailure(progress, rules);
   if (failedTask !== undefined) return afterFailure(failedTask, service, rules, findObstacle);
-  return completion(progress, rules);
+  // Only a user ends a hold at canaries that run.
+  return update.canaryFrom === undefined ? completion(progress, rules) : { kind: "continue" };
 }
 
 /** The latest failure, if failures exceed the allowed ratio. */
@@ -104,7 +106,8 @@ export function progressAfter(
       return rollback
         ? {
             state: "rollback_completed",
-            message: "rollback completed",
+            // The counts that led to an abort are stored nowhere else.
+            message: (wasAborted(update) ? update?.message : undefined) ?? "rollback completed",
             startedAtMs,
             completedAtMs: atMs,
           }
@@ -114,6 +117,7 @@ export function progressAfter(
         state: rollback ? "rollback_paused" : "paused",
         message: decision.message,
         startedAtMs,
+        ...(update?.canaryFrom !== undefined && { canaryFrom: update.canaryFrom }),
       };
     case "roll-back":
       return { state: "rollback_started", message: decision.message, startedAtMs };

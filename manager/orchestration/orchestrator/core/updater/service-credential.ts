@@ -2,6 +2,7 @@
  * The registry credential of a service belongs to its spec, as in Docker: an update keeps the
  * current one unless it brings another, and a rollback restores that of the previous spec.
  */
+import { canaryRevision } from "../../../../../shared/model/canary.js";
 import type { ServiceId } from "../../../../../shared/model/ids.js";
 import type { Change } from "../../../../store/core/change.js";
 import type { StoreView } from "../../../../store/core/view.js";
@@ -18,8 +19,11 @@ export function planServiceCredential(
   const before = view.registryCredential(id);
   const { auth: current = "", previousAuth: previous = "" } = before ?? {};
   const auth = typeof next === "object" ? next.auth : next === "current" ? current : previous;
-  if (auth === current && current === previous) return [];
-  if (auth === "" && current === "") {
+  // While an update holds at canaries, the previous spec stays the stable one.
+  const holds = next !== "previous" && canaryRevision(view.service(id)) !== undefined;
+  const previousAuth = holds ? previous : current;
+  if (auth === current && previousAuth === previous) return [];
+  if (auth === "" && previousAuth === "") {
     return [{ kind: "remove-registry-credential", credentialId: id }];
   }
   const registryCredential = {
@@ -28,7 +32,7 @@ export function planServiceCredential(
     createdAtMs: 0,
     updatedAtMs: 0,
     auth,
-    ...(current !== "" && { previousAuth: current }),
+    ...(previousAuth !== "" && { previousAuth }),
   };
   return [{ kind: "put-registry-credential", registryCredential }];
 }

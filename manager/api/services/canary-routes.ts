@@ -1,0 +1,34 @@
+/** `POST /skep/v1/services/{id}/promote` and `…/abort`: end the hold of an update at its canaries. */
+import type { FastifyInstance } from "fastify";
+
+import { planServiceCredential } from "../../orchestration/orchestrator/core/updater/service-credential.js";
+import { writerFor } from "../access/client-writer.js";
+import type { ApiContext } from "../api-context.js";
+import { findService } from "../core/find-object.js";
+import { idempotent, pathId, queryText, queryVersion, userAgentOf } from "../request-input.js";
+import { checkHolds, planPromotion } from "./core/canary-changes.js";
+import { planServiceRollback } from "./core/service-changes.js";
+
+export function serveCanaries(app: FastifyInstance, context: ApiContext): void {
+  for (const verb of ["promote", "abort"]) {
+    app.post(`/skep/v1/services/:id/${verb}`, async (request, reply) => {
+      // With a version, a client cannot promote canaries that have replaced those that it has seen.
+      const seen = queryText(request, "version") ? queryVersion(request, "service") : undefined;
+      await writerFor(request, context).update(
+        (tx) => {
+          const { atMs, view } = tx;
+          const service = findService(view, pathId(request));
+          const expectedVersion = seen ?? service.version;
+          if (verb === "promote") return tx.apply(planPromotion(service, expectedVersion, atMs));
+          checkHolds(service);
+          const by = userAgentOf(request);
+          tx.apply(planServiceRollback(view, service, { expectedVersion, atMs, by }));
+          for (const change of planServiceCredential(view, service.id, "previous"))
+            tx.apply(change);
+        },
+        idempotent(request, `${verb}-service`, () => undefined),
+      );
+      return await reply.code(200).send();
+    });
+  }
+}

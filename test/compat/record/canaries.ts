@@ -1,0 +1,22 @@
+/** Records a manager with a routed service whose update holds at a canary. */
+import { join } from "node:path";
+
+import { startHost } from "../open-sample.js";
+import { skep } from "../skep-line.js";
+import { createService, nodeIdOf, saveSample, settledState, writeMany } from "./recording.js";
+
+/** The hold is in a snapshot, and the change of its share is in the log. */
+export async function recordCanaries(folder: string): Promise<void> {
+  const skepd = await startHost("manager", []);
+  await skep(skepd, "swarm init --advertise-addr 127.0.0.1");
+  await skep(skepd, "swarm update --snapshot-interval 100 --log-entries-for-slow-followers 20");
+  const route = "--label skep.route=shop.test:3000";
+  await createService(skepd, "web", `--replicas 2 ${route} --canary 1 --canary-max-errors 5`);
+  await skep(skepd, "service update --quiet --env-add VERSION=2 web");
+  await writeMany(skepd, 100);
+  await skep(skepd, "service update --quiet --canary-share 10 web");
+  const manager = { skepd, name: "manager", args: [], nodeId: await nodeIdOf(skepd) };
+  const state = await settledState(skepd);
+  await skepd.kill();
+  await saveSample(join(folder, "canaries"), [manager], { state });
+}
