@@ -1,11 +1,19 @@
 /** The loops that a manager starts in each term in which it leads. */
+import { fileURLToPath } from "node:url";
+
 import type { Consensus, ConsensusOptions } from "./consensus/consensus.js";
 import { MembershipReconciler } from "./consensus/membership/membership-reconciler.js";
 import { NodeReplacer } from "./consensus/node-replacement/node-replacer.js";
 import type { LeaderLoop } from "./loops/leader-loops.js";
 import { TaskStartMeter } from "./monitoring/metrics/task-start-meter.js";
 import { KeyRotator } from "./networks/keys/key-rotator.js";
+import { CertificateKeeper } from "./routes/certificates/certificate-keeper.js";
 import { RootRotator } from "./trust/ca/root-rotator.js";
+
+/** This file is as deep in the sources as its chunk is in the bundle. */
+const acmeProgram = fileURLToPath(
+  new URL("../manager/routes/certificates/acme-main.js", import.meta.url),
+);
 
 /** @param ofTasks the dispatcher and the loops of tasks, which other parts of the manager use, too */
 export function loopsOfLeader(
@@ -30,6 +38,13 @@ export function loopsOfLeader(
     new NodeReplacer({ store, managers, clock, logger }),
     new KeyRotator({ store, clock, random: random.fork("network keys"), logger }),
     new RootRotator({ store, clock, random: random.fork("join tokens"), logger }),
+    new CertificateKeeper({
+      store,
+      clock,
+      random: random.fork("certificates"),
+      logger,
+      acmeProgram,
+    }),
     ...(measurements ? [new TaskStartMeter(store, measurements.taskStarts, clock)] : []),
   ];
 }

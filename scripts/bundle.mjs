@@ -43,7 +43,9 @@ const FOR_AWS = /[\\/](deploy[\\/]aws|node_modules[\\/](@aws-sdk|@aws|@smithy|bo
  * `skep`, `skepd`, what `skepd` starts, and `skep-aws`. They keep their relative paths, by which `skepd`
  * finds these.
  */
-const PROGRAMS = ["cli", "node", "worker", AWS_FOLDER].flatMap((folder) => programsIn(folder));
+const PROGRAMS = ["cli", "manager", "node", "worker", AWS_FOLDER].flatMap((folder) =>
+  programsIn(folder),
+);
 
 /**
  * Libraries of libraries, for what Skep does not use: gRPC's channelz, schemas of fastify's routes and

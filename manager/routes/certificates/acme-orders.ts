@@ -1,0 +1,278 @@
+/**
+ * Gets and renews the certificates of an ACME directory. Each pass for a name checks the name, takes one
+ * step and stores its result, so the next leader continues where this one stopped. The key of an order
+ * is stored before the order exists.
+ */
+import { generateKeyPairSync } from "node:crypto";
+
+import { Limiter } from "../../../shared/async/limiter.js";
+import { HOUR_MS } from "../../../shared/core/time.js";
+import { assert } from "../../../shared/errors/assert.js";
+import { ROUTER_SERVICE } from "../../../shared/model/router.js";
+import type { Logger } from "../../../shared/ports/logger.js";
+import type { Random } from "../../../shared/ports/random.js";
+import { ControlLoop } from "../../loops/control-loop.js";
+import type { StoreAccess, Transaction } from "../../store/store-access.js";
+import {
+  type AcmeFailure,
+  type AcmeReply,
+  type AcmeRequests,
+  type AcmeStep,
+  callAcme,
+} from "./acme-program.js";
+import { type NameState, nextCheck, nextFailure, nextStep, recentOrders } from "./core/attempts.js";
+import type { Verdict } from "./core/check-verdict.js";
+import type { FactsOf } from "./core/records.js";
+import { covers, readKeyPair } from "./key-pair.js";
+import { checkName, type NameCheckOptions } from "./name-check.js";
+import { acmeState } from "./name-state.js";
+import { findRecord, putRecord, removeRecord, textOf } from "./record-store.js";
+
+export interface AcmeOrdersOptions extends NameCheckOptions {
+  readonly store: StoreAccess;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** The path of the built `acme-main.ts`. */
+  readonly acmeProgram: string;
+}
+
+/** Checks mostly wait. Each program is a process of Node. */
+const NAMES_AT_ONCE = 16;
+const PROGRAMS_AT_ONCE = 3;
+
+/** One step for one name, with the records and settings that it began with. */
+interface Attempt extends NameState {
+  readonly host: string;
+  readonly email: string;
+  readonly roots: string;
+  readonly binding: string;
+  readonly signal: AbortSignal;
+}
+
+export class AcmeOrders {
+  readonly #options: AcmeOrdersOptions;
+  readonly #loop: ControlLoop<string>;
+  readonly #programs = new Limiter(PROGRAMS_AT_ONCE);
+  /** All names share one account. */
+  readonly #registrations = new Limiter(1);
+  #hosts: ReadonlySet<string> = new Set();
+  #settings = "";
+
+  constructor(options: AcmeOrdersOptions) {
+    this.#options = options;
+    this.#loop = new ControlLoop({
+      name: "ACME orders",
+      clock: options.clock,
+      logger: options.logger,
+      concurrency: NAMES_AT_ONCE,
+      reconcile: async (host, signal) => {
+        if (!this.#hosts.has(host)) return;
+        // Node warns of more than ten listeners of one signal.
+        const delayMs = await this.#advance(host, AbortSignal.any([signal]));
+        if (delayMs === 0) this.#loop.enqueue(host);
+        // Timers do not follow the wall clock.
+        else this.#loop.enqueueAfter(host, Math.min(delayMs, HOUR_MS));
+      },
+    });
+  }
+
+  run(signal: AbortSignal): Promise<void> {
+    return this.#loop.run({ signal });
+  }
+
+  /** Sets the names. Known ones keep their schedule, unless the settings have changed. */
+  keep(hosts: readonly string[]): void {
+    const { check, directory, settings } = acmeState(this.#options.store.committed).of("");
+    const all = [check, directory, settings].join();
+    for (const host of hosts)
+      if (all !== this.#settings || !this.#hosts.has(host)) this.#loop.enqueue(host);
+    this.#hosts = new Set(hosts);
+    this.#settings = all;
+  }
+
+  /** @returns the time until the next pass */
+  async #advance(host: string, signal: AbortSignal): Promise<number> {
+    const { clock, store } = this.#options;
+    const before = acmeState(store.committed);
+    const state = before.of(host);
+    const step = nextStep(state, clock.wallMs());
+    if (step.kind === "wait") {
+      if (state.name?.check) await store.update((tx) => this.#note(tx, host, { check: undefined }));
+      return Math.max(1, step.untilMs - clock.wallMs());
+    }
+    const verdict =
+      state.check === "on"
+        ? await checkName(host, before.suffix, this.#options, signal)
+        : this.#checkRouters();
+    if ("problem" in verdict) {
+      const { check, delayMs } = nextCheck(state.name?.check, verdict, clock.wallMs());
+      if (JSON.stringify(check) !== JSON.stringify(state.name?.check))
+        await store.update((tx) => this.#note(tx, host, { check }));
+      return delayMs;
+    }
+    if (state.name?.check) await store.update((tx) => this.#note(tx, host, { check: undefined }));
+    await (step.kind === "register" ? this.#registrations : this.#programs).run(async () => {
+      const now = acmeState(store.committed);
+      const { acmeEmail: email, acmeRoots: roots, acmeBinding: binding } = now.settings;
+      const attempt = { ...now.of(host), host, email, roots, binding, signal };
+      // Another name may have created the account, or used up the orders.
+      const isSame =
+        now.suffix === before.suffix && nextStep(attempt, clock.wallMs()).kind === step.kind;
+      if (!isSame || !this.#hosts.has(host)) return;
+      const failure = await this.#take(step.kind, attempt);
+      if (failure) await this.#fail(step.kind, attempt, { ...failure, ...verdict });
+    }, signal);
+    return 0;
+  }
+
+  /** Without the check of names, at least no validation is spent while the routers start. */
+  #checkRouters(): Verdict {
+    const view = this.#options.store.committed;
+    const router = view.serviceByName(ROUTER_SERVICE);
+    const isUp =
+      router && view.tasksOfService(router.id).some(({ status }) => status.state === "running");
+    return isUp ? { dead: [] } : { problem: "no router is running" };
+  }
+
+  #take(step: AcmeStep, attempt: Attempt): Promise<AcmeFailure | undefined> {
+    if (step === "register") return this.#register(attempt);
+    return step === "order" ? this.#order(attempt) : this.#complete(attempt);
+  }
+
+  async #register(attempt: Attempt): Promise<AcmeFailure | undefined> {
+    const { random, store } = this.#options;
+    const { binding: name, directory: key, email } = attempt;
+    const secret = store.committed.secretByName(name);
+    const [, kid, hmacKey] = /^(\S+):([\w-]+)=*$/.exec(secret ? textOf(secret).trim() : "") ?? [];
+    const binding = kid && hmacKey ? { kid, hmacKey } : undefined;
+    if (name !== "" && !binding)
+      return {
+        kind: "refused",
+        problem: `the secret ${name} ${secret ? "does not have the form KEY-ID:HMAC-KEY" : "does not exist"}`,
+      };
+    const reply = await this.#call("register", attempt, { email, ...(binding && { binding }) });
+    if ("problem" in reply) return reply;
+    await store.update((tx) => {
+      const { keyPem, suffix, url } = reply;
+      putRecord(tx, random, { kind: "account", key, url, suffix, email }, keyPem);
+      putRecord(tx, random, {
+        ...findRecord(tx.view, "directory", key),
+        kind: "directory",
+        key,
+        failure: undefined,
+      });
+    });
+    // They may be waiting because an earlier registration failed.
+    for (const host of this.#hosts) this.#loop.enqueue(host);
+    return undefined;
+  }
+
+  async #order(attempt: Attempt): Promise<AcmeFailure | undefined> {
+    const { random, store } = this.#options;
+    const { directory: key, email, host } = attempt;
+    const account = accountOf(attempt);
+    const order = { kind: "order", key: host, account: account.url } as const;
+    const isRepeated = attempt.order?.account === account.url;
+    if (!isRepeated) {
+      const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+      const pem = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
+      await store.update((tx) => putRecord(tx, random, order, pem));
+    }
+    const contact = email === attempt.account?.email ? {} : { email };
+    const reply = await this.#call("order", attempt, { account, host, isRepeated, ...contact });
+    if ("problem" in reply) return reply;
+    await store.update((tx) => {
+      // The record is gone if the route was removed meanwhile.
+      if (findRecord(tx.view, "order", host)) putRecord(tx, random, { ...order, url: reply.url });
+      const usage = findRecord(tx.view, "directory", key);
+      putRecord(tx, random, {
+        ...usage,
+        kind: "directory",
+        key,
+        ordersMs: [...recentOrders(usage, tx.atMs), tx.atMs],
+      });
+      const stored = findRecord(tx.view, "account", key);
+      if (stored?.url === account.url) putRecord(tx, random, { ...stored, email });
+    });
+    return undefined;
+  }
+
+  async #complete(attempt: Attempt): Promise<AcmeFailure | undefined> {
+    const { clock, logger, random, store } = this.#options;
+    const { directory, host, order } = attempt;
+    assert(order?.url !== undefined, "an order is stored before it is completed");
+    const keyPem = textOf(order.secret);
+    const reply = await this.#call("complete", attempt, {
+      account: accountOf(attempt),
+      host,
+      url: order.url,
+      keyPem,
+    });
+    if ("problem" in reply) return reply;
+    const pair = readKeyPair(reply.chainPem + keyPem);
+    if (typeof pair === "string" || !covers(pair, host) || pair.notAfterMs <= clock.wallMs()) {
+      const what = typeof pair === "string" ? pair : "is expired, or for another name";
+      return { kind: "invalid", lost: "order", problem: `what ${directory} has issued ${what}` };
+    }
+    const { chainPem, notAfterMs } = pair;
+    await store.update((tx) => {
+      putRecord(tx, random, { kind: "acme", key: host, directory, notAfterMs }, chainPem + keyPem);
+      removeRecord(tx, "order", host);
+      removeRecord(tx, "name", host);
+    });
+    logger.info({ host, directory }, "certificate issued");
+    return undefined;
+  }
+
+  async #fail(step: AcmeStep, attempt: Attempt, failed: AcmeFailure): Promise<void> {
+    const { logger, random, store } = this.#options;
+    const { directory: key, host } = attempt;
+    logger.warn({ host, step, problem: failed.problem }, "no certificate was issued");
+    await store.update((tx) => {
+      if (failed.lost === "order") removeRecord(tx, "order", host);
+      // Another name may have replaced the account already.
+      if (
+        failed.lost === "account" &&
+        findRecord(tx.view, "account", key)?.url === attempt.account?.url
+      )
+        removeRecord(tx, "account", key);
+      // Without an account, all names wait.
+      const record =
+        step === "register"
+          ? ({ kind: "directory", key } as const)
+          : ({ kind: "name", key: host } as const);
+      const before = findRecord(tx.view, record.kind, record.key);
+      putRecord(tx, random, {
+        ...before,
+        ...record,
+        failure: nextFailure(before?.failure, failed, attempt, tx.atMs),
+      });
+    });
+  }
+
+  #note(tx: Transaction, key: string, facts: Pick<FactsOf<"name">, "check">): void {
+    if (this.#hosts.has(key))
+      putRecord(tx, this.#options.random, {
+        ...findRecord(tx.view, "name", key),
+        kind: "name",
+        key,
+        ...facts,
+      });
+  }
+
+  #call<Step extends AcmeStep>(
+    step: Step,
+    { directory, roots, signal }: Attempt,
+    request: AcmeRequests[Step],
+  ): Promise<AcmeReply<Step>> {
+    return callAcme<Step>(
+      { ...request, step, directory },
+      { program: this.#options.acmeProgram, roots, signal },
+    );
+  }
+}
+
+function accountOf({ account }: NameState): { url: string; keyPem: string } {
+  assert(account !== undefined, "orders follow the registration");
+  return { url: account.url, keyPem: textOf(account.secret) };
+}

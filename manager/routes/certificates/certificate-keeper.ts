@@ -1,0 +1,153 @@
+/**
+ * The leader's loop that keeps a certificate for every route: it issues those of the local authority,
+ * has `AcmeOrders` get the public ones, records which ones are expiring, and removes unused records.
+ * Without routes and records it has no timer, and it reads nothing but the events.
+ */
+import { runConcurrently } from "../../../shared/async/run-concurrently.js";
+import { HOUR_MS } from "../../../shared/core/time.js";
+import { assert } from "../../../shared/errors/assert.js";
+import { newId, type SecretId } from "../../../shared/model/ids.js";
+import { type Route, ROUTE_LABEL } from "../../../shared/model/route.js";
+import { ControlLoop } from "../../loops/control-loop.js";
+import type { LeaderLoop } from "../../loops/leader-loops.js";
+import type { StoreEvent } from "../../store/core/change.js";
+import { AcmeOrders, type AcmeOrdersOptions } from "./acme-orders.js";
+import { planHousekeeping, securedRoutes } from "./core/housekeeping.js";
+import { warningMs } from "./core/lifetime.js";
+import { allRecords, recordOf, type Stored } from "./core/records.js";
+import { keyPairOf } from "./key-pair.js";
+import { createLocalRoot, issueLocally } from "./local-authority.js";
+import { findRecord, putRecord, removeRecord } from "./record-store.js";
+import { routeCertificates } from "./route-certificates.js";
+
+/** The store searches all services for each secret that is removed, so commands stay small. */
+const CHANGES_PER_PASS = 100;
+
+export class CertificateKeeper implements LeaderLoop {
+  readonly name = "certificate keeper";
+  readonly #options: AcmeOrdersOptions;
+  readonly #orders: AcmeOrders;
+  readonly #loop: ControlLoop<"all">;
+  #routes: ReadonlyMap<string, Route> = new Map();
+
+  constructor(options: AcmeOrdersOptions) {
+    const logger = options.logger.child({ part: this.name });
+    this.#options = { ...options, logger };
+    this.#orders = new AcmeOrders(this.#options);
+    this.#loop = new ControlLoop({
+      name: this.name,
+      clock: options.clock,
+      logger,
+      reconcile: () => this.#reconcile(),
+    });
+  }
+
+  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
+    const watch = this.#options.store.watch(({ events }) => {
+      if (events.some((event) => this.#isAffectedBy(event))) this.#loop.enqueue("all");
+    });
+    try {
+      this.#loop.enqueue("all");
+      await runConcurrently(signal, [
+        (running) => this.#loop.run({ signal: running }),
+        (running) => this.#orders.run(running),
+      ]);
+    } finally {
+      watch.close();
+    }
+  }
+
+  #isAffectedBy(event: StoreEvent): boolean {
+    if (event.type === "service")
+      return event.before?.frame.Labels?.[ROUTE_LABEL] !== event.after?.frame.Labels?.[ROUTE_LABEL];
+    if (event.type !== "secret") return event.type === "cluster" && this.#routes.size > 0;
+    const kind = recordOf(event.after ?? event.before)?.kind;
+    // The steps of an order change nothing here. A user's secret may be a certificate or a binding.
+    return kind === undefined ? this.#routes.size > 0 : kind === "local" || kind === "acme";
+  }
+
+  async #reconcile(): Promise<void> {
+    const { clock, store } = this.#options;
+    const routes = securedRoutes(store.committed);
+    const records = allRecords(store.committed);
+    this.#routes = routes;
+    this.#orders.keep(
+      [...routes.values()].filter(({ tls }) => tls.kind === "acme").map(({ host }) => host),
+    );
+    if (
+      routes.size === 0 &&
+      records.every(({ kind }) => ["root", "account", "directory"].includes(kind))
+    )
+      return;
+    const { issue, remove } = planHousekeeping(routes, records, clock.wallMs());
+    // Timers do not follow the wall clock, and an hour is little of a local certificate's lifetime.
+    this.#loop.enqueueAfter("all", HOUR_MS);
+    if (issue.length > 0) await this.#issue(issue.slice(0, CHANGES_PER_PASS / 10));
+    else if (remove.length > 0) await this.#remove(remove.slice(0, CHANGES_PER_PASS));
+    else await this.#recordExpiring();
+  }
+
+  /** All in one command, so that routers load their configuration once. */
+  async #issue(groups: readonly (readonly string[])[]): Promise<void> {
+    const { clock, random, store } = this.#options;
+    const root = keyPairOf((await this.#root()).secret);
+    assert(typeof root !== "string", "the root of the local authority can be read");
+    const issued = await Promise.all(
+      groups.map(async (hosts) => ({
+        hosts,
+        ...(await issueLocally(root, hosts, clock.wallMs())),
+      })),
+    );
+    await store.update((tx) => {
+      for (const { pem, ...facts } of issued)
+        putRecord(tx, random, { kind: "local", key: newId<SecretId>(random), ...facts }, pem);
+    });
+  }
+
+  async #root(): Promise<Stored<"root">> {
+    const { clock, random, store } = this.#options;
+    const stored = findRecord(store.committed, "root", "");
+    if (stored !== undefined) return stored;
+    const cluster = store.committed.cluster();
+    assert(cluster !== undefined, "services belong to a cluster");
+    const pem = await createLocalRoot(cluster.id, clock.wallMs());
+    await store.update((tx) => {
+      if (!findRecord(tx.view, "root", "")) putRecord(tx, random, { kind: "root", key: "" }, pem);
+    });
+    return await this.#root();
+  }
+
+  async #remove(records: readonly Stored[]): Promise<void> {
+    await this.#options.store.update((tx) => {
+      for (const { kind, key, secret } of records)
+        if (tx.view.secret(secret.id)?.version === secret.version) removeRecord(tx, kind, key);
+    });
+    this.#loop.enqueue("all");
+  }
+
+  /** The change of the record is the event, so each certificate has one, whichever manager leads. */
+  async #recordExpiring(): Promise<void> {
+    const { clock, random, store } = this.#options;
+    const nowMs = clock.wallMs();
+    const certificates = routeCertificates(store.committed, nowMs);
+    const expiring: { key: string; expiringMs: number }[] = [];
+    for (const [key, route] of this.#routes) {
+      const { served } = certificates.of(route);
+      if (served === undefined) continue;
+      const leftMs = warningMs(served) - nowMs;
+      if (leftMs > 0) this.#loop.enqueueAfter("all", Math.min(leftMs, HOUR_MS));
+      else if (findRecord(store.committed, "name", key)?.expiringMs !== served.notAfterMs)
+        expiring.push({ key, expiringMs: served.notAfterMs });
+    }
+    if (expiring.length === 0) return;
+    await store.update((tx) => {
+      for (const facts of expiring.slice(0, CHANGES_PER_PASS))
+        putRecord(tx, random, {
+          ...findRecord(tx.view, "name", facts.key),
+          kind: "name",
+          ...facts,
+        });
+    });
+    this.#loop.enqueue("all");
+  }
+}

@@ -1,0 +1,113 @@
+/**
+ * When the leader may contact an ACME directory, within the limits of Let's Encrypt
+ * (https://letsencrypt.org/docs/rate-limits/). All of it follows from records, so it survives elections.
+ */
+import { backOffMs } from "../../../../shared/core/back-off.js";
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
+import { renewalMs } from "./lifetime.js";
+import type { FailedCheck, Failure, FailureKind, Stored } from "./records.js";
+
+/** Attempts at 0, 5, 15, 35 and 75 minutes: four in an hour, where five may fail. */
+const AFTER_FAILURE = { firstMs: 5 * MINUTE_MS, limitMs: DAY_MS };
+/** The authority may have picked the dead one of several addresses, and may pick another next time. */
+const WITH_DEAD_ADDRESS = { ...AFTER_FAILURE, limitMs: HOUR_MS };
+const AFTER_OUTAGE = { firstMs: 10 * SECOND_MS, limitMs: 10 * MINUTE_MS };
+/** The longest limit of Let's Encrypt is that of a week. */
+const RETRY_AFTER_MAX_MS = 7 * DAY_MS;
+
+/** The limit is 300. Orders count once they are stored, so the rest is for those under way. */
+const ORDERS_MAX = 250;
+const ORDERS_WINDOW_MS = 3 * HOUR_MS;
+
+/** Routers pull their image and start within this time, or get a new suffix. */
+const ROUTER_START_MS = MINUTE_MS;
+/** Without the check, nothing shows when the routers have the suffix of a new account. */
+const SUFFIX_SPREAD_MS = 10 * SECOND_MS;
+
+/** What is stored for one name and the present directory. */
+export interface NameState {
+  readonly directory: string;
+  /** See `Failure.settings`. */
+  readonly settings: string;
+  readonly check: "on" | "off";
+  readonly certificate: Stored<"acme"> | undefined;
+  readonly account: Stored<"account"> | undefined;
+  readonly usage: Stored<"directory"> | undefined;
+  readonly order: Stored<"order"> | undefined;
+  readonly name: Stored<"name"> | undefined;
+}
+
+export type Step =
+  | { readonly kind: "register" | "order" | "complete" }
+  | { readonly kind: "wait"; readonly untilMs: number; readonly reason?: "orders" };
+
+export function nextStep(state: NameState, nowMs: number): Step {
+  const { account, certificate, order, usage } = state;
+  const untilMs = Math.max(
+    certificate?.directory === state.directory ? renewalMs(certificate) : 0,
+    retryMs(state.name?.failure, state),
+    retryMs(usage?.failure, state),
+    account && state.check === "off" ? account.secret.createdAtMs + SUFFIX_SPREAD_MS : 0,
+  );
+  if (untilMs > nowMs) return { kind: "wait", untilMs };
+  if (account === undefined) return { kind: "register" };
+  if (order?.account === account.url && order.url !== undefined) return { kind: "complete" };
+  const oldestMs = recentOrders(usage, nowMs).at(-ORDERS_MAX);
+  if (oldestMs === undefined) return { kind: "order" };
+  return { kind: "wait", untilMs: oldestMs + ORDERS_WINDOW_MS, reason: "orders" };
+}
+
+export function recentOrders(usage: NameState["usage"], nowMs: number): number[] {
+  return (usage?.ordersMs ?? []).filter((atMs) => Math.abs(nowMs - atMs) < ORDERS_WINDOW_MS);
+}
+
+export interface FailedAttempt {
+  readonly kind: FailureKind;
+  readonly problem: string;
+  readonly retryAfterMs?: number;
+  /** The addresses of the name that did not answer the check. */
+  readonly dead?: readonly string[];
+}
+
+export function nextFailure(
+  previous: Failure | undefined,
+  { kind, problem, retryAfterMs = 0, dead = [] }: FailedAttempt,
+  { directory, settings }: Pick<NameState, "directory" | "settings">,
+  atMs: number,
+): Failure {
+  const before = previous?.directory === directory ? previous : { spent: 0, outages: 0 };
+  const isOutage = kind === "unavailable";
+  const spent = before.spent + (isOutage ? 0 : 1);
+  const outages = isOutage ? before.outages + 1 : 0;
+  const isUnlucky = kind === "invalid" && dead.length > 0;
+  const ownMs = isOutage
+    ? backOffMs(AFTER_OUTAGE, outages)
+    : backOffMs(isUnlucky ? WITH_DEAD_ADDRESS : AFTER_FAILURE, spent);
+  const retryAtMs = atMs + Math.max(ownMs, Math.min(retryAfterMs, RETRY_AFTER_MAX_MS));
+  const hint = isUnlucky ? `; remove ${dead.join(", ")} from DNS, where no router answers` : "";
+  return { kind, problem: problem + hint, directory, settings, spent, outages, atMs, retryAtMs };
+}
+
+/** The failure of a name without a route is kept until then, so that a new route cannot evade a limit. */
+export function forgottenMs({ kind, atMs, retryAtMs }: Failure): number {
+  return kind === "rate-limited" ? Math.max(retryAtMs, atMs + HOUR_MS) : atMs + HOUR_MS;
+}
+
+/** @param found `isFinal`: no router that starts can end the problem */
+export function nextCheck(
+  previous: FailedCheck | undefined,
+  found: { readonly problem: string; readonly isFinal?: boolean },
+  nowMs: number,
+): { readonly check: FailedCheck; readonly delayMs: number } {
+  const sinceMs = Math.min(nowMs, previous?.sinceMs ?? nowMs);
+  const isLasting = found.isFinal === true || nowMs - sinceMs >= ROUTER_START_MS;
+  const delayMs = Math.min(MINUTE_MS, Math.max(SECOND_MS, (nowMs - sinceMs) / 10));
+  return { check: { problem: found.problem, sinceMs, isLasting }, delayMs };
+}
+
+/** Other settings may end a refusal or an outage, but they do not reset the authority's limits. */
+function retryMs(failure: Failure | undefined, { directory, settings }: NameState): number {
+  if (failure?.directory !== directory) return 0;
+  const isLimited = failure.kind === "invalid" || failure.kind === "rate-limited";
+  return isLimited || failure.settings === settings ? failure.retryAtMs : 0;
+}

@@ -1,0 +1,38 @@
+/** Collects the records that decide about the ACME certificate of a name. */
+import { type RouterSettings, routerSettings } from "../../../shared/model/router.js";
+import { formatHash, stableHash } from "../../../shared/model/stable-hash.js";
+import type { StoreView } from "../../store/core/view.js";
+import type { NameState } from "./core/attempts.js";
+import { findRecord } from "./record-store.js";
+
+export interface AcmeState {
+  readonly settings: RouterSettings;
+  /** What routers append to the token of a challenge. */
+  readonly suffix: string;
+  /** Valid as long as the view is. */
+  of(host: string): NameState;
+}
+
+export function acmeState(view: StoreView): AcmeState {
+  const settings = routerSettings(view.cluster()?.spec);
+  const { acmeBinding, acmeDirectory: directory, acmeEmail, acmeRoots } = settings;
+  const shared = {
+    directory,
+    settings: formatHash(
+      stableHash([acmeEmail, acmeRoots, acmeBinding, view.secretByName(acmeBinding)?.id]),
+    ),
+    check: settings.acmeCheck,
+    account: findRecord(view, "account", directory),
+    usage: findRecord(view, "directory", directory),
+  };
+  return {
+    settings,
+    suffix: shared.account?.suffix ?? view.cluster()?.id ?? "",
+    of: (host) => ({
+      ...shared,
+      certificate: findRecord(view, "acme", host),
+      order: findRecord(view, "order", host),
+      name: findRecord(view, "name", host),
+    }),
+  };
+}

@@ -1,0 +1,137 @@
+/** The certificate of each route and what is wrong with it, for the routers and the API. It only reads. */
+import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import type { Route } from "../../../shared/model/route.js";
+import { ROUTER_SECRET_PREFIX } from "../../../shared/model/router.js";
+import type { Secret } from "../../../shared/model/secret.js";
+import type { StoreView } from "../../store/core/view.js";
+import { type NameState, nextStep } from "./core/attempts.js";
+import { warningMs } from "./core/lifetime.js";
+import { allRecords, localCertificates, type Stored } from "./core/records.js";
+import { covers, keyPairOf } from "./key-pair.js";
+import { acmeState } from "./name-state.js";
+import { findRecord } from "./record-store.js";
+
+export interface ServedCertificate {
+  /** Of the secret. It changes with the certificate, and routes that share a certificate share it. */
+  readonly id: string;
+  readonly chainPem: string;
+  readonly keyPem: string;
+  readonly issuer: string;
+  readonly notBeforeMs: number;
+  readonly notAfterMs: number;
+}
+
+export interface CertificateStatus {
+  /** An expired certificate is still served: a browser then names the cause. */
+  readonly served?: ServedCertificate;
+  readonly state: "ready" | "pending" | "failing";
+  /** That of a ready certificate is a warning. */
+  readonly problem?: string;
+}
+
+export interface RouteCertificates {
+  /** Valid as long as the view is. A route with `tls=off` is ready. */
+  of(route: Route): CertificateStatus;
+  /** Routers answer a challenge with `TOKEN.SUFFIX`. */
+  readonly challengeSuffix: string;
+  /** The root of the local authority as PEM, once a route has needed it. */
+  readonly localRoot: string | undefined;
+}
+
+export function routeCertificates(view: StoreView, wallMs: number): RouteCertificates {
+  const acme = acmeState(view);
+  let local: ReadonlyMap<string, Stored<"local">> | undefined;
+  return {
+    challengeSuffix: acme.suffix,
+    localRoot: servedOf(findRecord(view, "root", "")?.secret)?.chainPem,
+    of({ host, tls }) {
+      if (tls.kind === "own") return ownStatus(view, host, tls.secret, wallMs);
+      if (tls.kind === "acme") return acmeStatus(acme.of(host), wallMs);
+      if (tls.kind === "off") return { state: "ready" };
+      local ??= localCertificates(allRecords(view));
+      const served = servedOf(local.get(host)?.secret);
+      return served ? statusOf(served, wallMs) : { state: "pending" };
+    },
+  };
+}
+
+/** Accepts every route without `cert`. @throws InvalidArgumentError */
+export function checkOwnCertificate(view: StoreView, { host, tls }: Route, wallMs: number): void {
+  if (tls.kind !== "own") return;
+  const { state, problem = "" } = ownStatus(view, host, tls.secret, wallMs);
+  if (state === "failing") throw new InvalidArgumentError(`cannot serve ${host}: ${problem}`);
+}
+
+function ownStatus(view: StoreView, host: string, name: string, wallMs: number): CertificateStatus {
+  const failing = (what: string): CertificateStatus => ({
+    state: "failing",
+    problem: `the secret ${name} ${what}`,
+  });
+  if (name.toLowerCase().startsWith(ROUTER_SECRET_PREFIX)) return failing("belongs to the router");
+  const secret = view.secretByName(name);
+  if (secret === undefined) return failing("does not exist");
+  const pair = keyPairOf(secret);
+  if (typeof pair === "string") return failing(pair);
+  if (!covers(pair, host))
+    return failing(
+      `has a certificate for ${pair.names.join(", ") || "no DNS name"}, not for ${host}`,
+    );
+  const status = statusOf({ ...pair, id: secret.id }, wallMs);
+  if (status.problem === undefined) return status;
+  return {
+    ...status,
+    problem: `${status.problem}; replace it with \`skep secret rotate ${name}\``,
+  };
+}
+
+function acmeStatus(state: NameState, wallMs: number): CertificateStatus {
+  const obstacle = obstacleOf(state, wallMs);
+  const served = servedOf(state.certificate?.secret);
+  if (served === undefined) return obstacle;
+  const status = statusOf(served, wallMs);
+  if (obstacle.state === "pending") return status;
+  if (status.problem === undefined)
+    return { ...status, problem: `the certificate cannot be renewed: ${obstacle.problem}` };
+  return { served, state: "failing", problem: `${status.problem}: ${obstacle.problem}` };
+}
+
+/** Why there is no new certificate yet. */
+function obstacleOf(
+  state: NameState,
+  wallMs: number,
+): { state: "pending" | "failing"; problem: string } {
+  const { directory, name, usage } = state;
+  if (name?.check)
+    return { state: name.check.isLasting ? "failing" : "pending", problem: name.check.problem };
+  const step = nextStep(state, wallMs);
+  const failure = [usage?.failure, name?.failure].find((one) => one?.directory === directory);
+  // After a change of the settings, the failure says nothing about the attempt that is under way.
+  if (failure && (step.kind === "wait" || failure.settings === state.settings))
+    return {
+      state: "failing",
+      problem: `${failure.problem}; the next attempt is at ${dateOf(failure.retryAtMs)}`,
+    };
+  const problem =
+    step.kind === "wait" && step.reason === "orders"
+      ? `the limit of orders is reached until ${dateOf(step.untilMs)}`
+      : "the certificate is being ordered";
+  return { state: "pending", problem };
+}
+
+function statusOf(served: ServedCertificate, wallMs: number): CertificateStatus {
+  if (wallMs < warningMs(served)) return { served, state: "ready" };
+  const end = dateOf(served.notAfterMs);
+  return wallMs < served.notAfterMs
+    ? { served, state: "ready", problem: `the certificate expires at ${end}` }
+    : { served, state: "failing", problem: `the certificate expired at ${end}` };
+}
+
+function servedOf(secret: Secret | undefined): ServedCertificate | undefined {
+  if (secret === undefined) return undefined;
+  const pair = keyPairOf(secret);
+  return typeof pair === "string" ? undefined : { ...pair, id: secret.id };
+}
+
+function dateOf(wallMs: number): string {
+  return new Date(wallMs).toISOString().replace(/\.\d+/, "");
+}
