@@ -130,6 +130,18 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
   },
   {
     kind: "group",
+    name: "route",
+    summary: "Show the HTTPS addresses of services",
+    load: async () => (await import("./commands/route.js")).ROUTE_COMMANDS,
+  },
+  {
+    kind: "group",
+    name: "router",
+    summary: "Manage the routers that serve the routes",
+    load: async () => (await import("./commands/router.js")).ROUTER_COMMANDS,
+  },
+  {
+    kind: "group",
     name: "secret",
     summary: "Manage secrets",
     load: async () => (await import("./commands/secret.js")).SECRET_COMMANDS,

@@ -129,7 +129,7 @@ function composePage(): string[] {
   const top = rowsOf(composeFile, "").filter(([key]) => !key!.includes("."));
   return [
     "# Keys of a Compose file",
-    "[`skep deploy` and `skep stack`](../stacks.md) read these keys, and skip those that begin with `x-`. They warn of a key that is ignored, and refuse any other.",
+    "[`skep deploy` and `skep stack`](../stacks.md) read these keys, and skip other keys that begin with `x-`. They warn of a key that is ignored, and refuse any other.",
     table(header, top),
     ...sections.map(([key, shape]) => `## ${key}\n\n${table(header, rowsOf(shape, ""))}`),
   ];

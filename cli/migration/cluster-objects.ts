@@ -9,6 +9,7 @@ import type { Secret } from "../../shared/docker-api/secret.js";
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { SystemInfo } from "../../shared/docker-api/system.js";
 import type { Task } from "../../shared/docker-api/task.js";
+import { ROUTER_SECRET_PREFIX, ROUTER_SERVICE } from "../../shared/model/router.js";
 import type { Client } from "../daemon/client.js";
 import { DaemonResponseError } from "../errors.js";
 import { filterQuery } from "../flags/filter.js";
@@ -50,7 +51,9 @@ export async function readCluster(client: Client): Promise<ClusterObjects> {
     configs: namesById(configs),
   };
   return {
+    // The leader makes the router and its secrets again from the routes.
     services: services
+      .filter(({ Spec: spec }) => spec.Name !== ROUTER_SERVICE)
       .map((service) => ({ service, spec: withNamedReferences(service.Spec, names) }))
       .toSorted((a, b) => compare(a.spec.Name, b.spec.Name)),
     networks: networks
@@ -58,7 +61,9 @@ export async function readCluster(client: Client): Promise<ClusterObjects> {
       .filter(({ Name: name }) => !PREDEFINED.includes(name))
       .map((network) => networkSettings(network, { tasks, swarm: info.Swarm?.Cluster }))
       .toSorted((a, b) => compare(a.Name, b.Name)),
-    secrets: secrets.toSorted((a, b) => compare(a.Spec.Name, b.Spec.Name)),
+    secrets: secrets
+      .filter(({ Spec: { Name: name = "" } }) => !name.startsWith(ROUTER_SECRET_PREFIX))
+      .toSorted((a, b) => compare(a.Spec.Name, b.Spec.Name)),
     configs: configs.toSorted((a, b) => compare(a.Spec.Name, b.Spec.Name)),
     nodes: nodes.toSorted((a, b) => compare(a.Description.Hostname, b.Description.Hostname)),
     tasks,

@@ -4,6 +4,7 @@ import type { ContainerSpec, HealthConfig } from "../../shared/docker-api/contai
 import type { Service, ServiceMode, UpdateConfig } from "../../shared/docker-api/service-spec.js";
 import type { Placement, ResourceRequirements } from "../../shared/docker-api/task-spec.js";
 import { NANO_CPUS_PER_CPU } from "../../shared/model/resources.js";
+import { type Route, routesOf, routeUrl } from "../../shared/model/route.js";
 import { humanDuration, humanSize } from "./human.js";
 import { line, page, type PageLine, pairLines, section } from "./page.js";
 
@@ -52,9 +53,15 @@ export function servicePage(
         ].join("\n"),
       ),
     ),
+    section("Routes:", routesOf(spec).map(routeLine)),
     healthSection(container.Healthcheck),
     "",
   ]);
+}
+
+function routeLine(route: Route): string {
+  const { target } = route;
+  return ` ${routeUrl(route)} -> ${target.kind === "tasks" ? `:${target.port}` : target.url}`;
 }
 
 function modeText(mode: ServiceMode): string {

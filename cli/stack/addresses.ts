@@ -1,7 +1,9 @@
 /** Says where the ports of a stack are published. */
 import type { Node } from "../../shared/docker-api/node-spec.js";
+import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
 import { boundPorts } from "../../shared/model/bound-ports.js";
+import { routesOf, routeUrl } from "../../shared/model/route.js";
 import { formatHostPort } from "../../shared/rpc/host-port.js";
 import { type CommandContext, printLine } from "../context.js";
 import { findStackObjects } from "./stack-objects.js";
@@ -41,5 +43,13 @@ export async function printAddresses(
       const where = `${shown.join(", ")}${more}${hosts === bound ? " of the nodes" : ""}`;
       printLine(stdout, `${Spec.Name ?? ID} is published on ${where} (${Protocol})`);
     }
+  }
+}
+
+/** For a deployment that does not wait for its routes. */
+export function printRoutes({ stdout }: CommandContext, specs: readonly ServiceSpec[]): void {
+  for (const spec of specs) {
+    for (const route of routesOf(spec))
+      printLine(stdout, `${spec.Name ?? ""} is routed at ${routeUrl(route)}`);
   }
 }

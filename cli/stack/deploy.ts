@@ -5,7 +5,8 @@ import type { SystemInfo } from "../../shared/docker-api/system.js";
 import { type CommandContext, printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { idsIn } from "../operations/resolve-references.js";
-import { printAddresses } from "./addresses.js";
+import { waitForRoutes } from "../operations/routes.js";
+import { printAddresses, printRoutes } from "./addresses.js";
 import { commitOf, createsRevision, withCommit, withFormerCommit } from "./builds/commits.js";
 import { planBuilds, type PlannedBuild } from "./builds/plan-builds.js";
 import type { BuiltImages } from "./builds/ship-builds.js";
@@ -48,9 +49,17 @@ export async function deploy(
   const images = await provideImages(context, builds, flags);
   const commit = dialect === "compose" ? await commitOf(context, project.folder) : undefined;
   await deployStack(context, stack, { flags, dialect, images, commit });
-  if (dialect !== "compose" || flags.plan === true) return;
-  await removeUnusedFiles(context, name);
-  await printAddresses(context, name);
+  if (flags.plan === true) return;
+  if (dialect === "compose") {
+    await removeUnusedFiles(context, name);
+    await printAddresses(context, name);
+  }
+  const specs = stack.services.map(({ spec }) => spec);
+  const services = specs.map(({ Name }) => Name);
+  // Like its addresses, the URLs of `skep deploy` are a result and not progress.
+  const isQuiet = flags.quiet === true && dialect !== "compose";
+  if (flags.detach !== true) await waitForRoutes(context, { specs, services, isQuiet });
+  else if (dialect === "compose") printRoutes(context, specs);
 }
 
 async function provideImages(

@@ -4,6 +4,7 @@ import { useMemo } from "preact/hooks";
 
 import type { NodeSummary, TaskSummary } from "../../shared/docker-api/overview.js";
 import { nodeLink } from "../parts/object-lists.js";
+import { Routes } from "../parts/route-list.js";
 import { ServiceList } from "../parts/service-list.js";
 import { Status } from "../parts/status.js";
 import { UsagePlots } from "../parts/usage-plots.js";
@@ -58,6 +59,7 @@ export function MapPage({ cluster }: ClusterProps): VNode {
           </section>
         )}
       </div>
+      <Routes />
       {troubled.length > 0 && (
         <>
           <h2>Needs attention</h2>

@@ -9,6 +9,7 @@ import { FailedCheck, Failure } from "../parts/failure.js";
 import { Logs } from "../parts/logs.js";
 import { TaskList } from "../parts/object-lists.js";
 import { Waiting } from "../parts/plan.js";
+import { Routes } from "../parts/route-list.js";
 import { stackLink } from "../parts/service-list.js";
 import { Problem, Status } from "../parts/status.js";
 import { Tabs } from "../parts/tabs.js";
@@ -49,6 +50,7 @@ export function ServicePage({ cluster, service, tab }: ServicePageProps): VNode 
         <UsagePlots query={`service=${ID}`} />
       </div>
       <Facts {...service} />
+      <Routes serviceId={ID} />
       <Tabs label="Views of the service" base={["services", Name]} tabs={TABS} current={tab} />
       {tab === "" && needsExplanation && <Explanation {...service} />}
       {tab === "" && <TaskList cluster={cluster} tasks={cluster.tasksOf(ID)} />}

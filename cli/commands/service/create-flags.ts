@@ -20,6 +20,7 @@ import {
 import { parseLabel, parseVariable } from "../../flags/key-values.js";
 import { parseMount } from "../../flags/mount.js";
 import { parsePublish } from "../../flags/publish.js";
+import { routeFlag } from "../../flags/routes.js";
 import { CREATE_OPTION_FLAGS } from "./option-flags.js";
 import { SHARED_FLAGS } from "./shared-flags.js";
 
@@ -71,6 +72,7 @@ export const CREATE_FLAGS = {
   }),
   "placement-pref": repeatable("pref", "Add a placement preference", parsePlacementPreference),
   publish: ports("Publish a port as a node port", "p"),
+  route: routeFlag("Serve the service over HTTPS (HOST[/PATH]:PORT[,OPTION]...)"),
   secret: repeatable("secret", "Specify secrets to expose to the service", parseFileReference, {
     completion: namesOf("secret"),
   }),

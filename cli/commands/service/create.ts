@@ -18,6 +18,7 @@ import {
   resolveSecrets,
   withCredentialSpec,
 } from "../../operations/resolve-references.js";
+import { waitForRoutes } from "../../operations/routes.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
 import { CREATE_FLAGS, type CreateFlags } from "./create-flags.js";
 import { withOptionFlags } from "./option-flags.js";
@@ -47,6 +48,11 @@ export const createCommand = defineCommand({
       before: undefined,
       progress: flags.quiet === true ? "quiet" : "shown",
     });
+    await waitForRoutes(context, {
+      specs: [call.body],
+      services: [created.ID],
+      isQuiet: flags.quiet === true,
+    });
   },
 });
 
@@ -55,7 +61,7 @@ export async function createRequest(
   context: CommandContext,
   flags: CreateFlags,
   args: readonly string[],
-): Promise<Pick<CallOptions, "body" | "headers">> {
+): Promise<Pick<CallOptions, "headers"> & { readonly body: ServiceSpec }> {
   const spec = await resolvedSpec(context, flags, args);
   const image = spec.TaskTemplate?.ContainerSpec?.Image ?? "";
   const auth = flags["with-registry-auth"] === true ? registryAuthFor(image, context) : undefined;

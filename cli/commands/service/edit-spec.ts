@@ -10,6 +10,7 @@ import type {
 } from "../../../shared/docker-api/task-spec.js";
 import { portKey } from "../../../shared/model/port-key.js";
 import { UsageError } from "../../errors.js";
+import { withRoutes } from "../../flags/routes.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
 import { editedContainer } from "./edit-container.js";
 import { editByKey, editMap, editSet, ifEdited } from "./edit-lists.js";
@@ -26,7 +27,7 @@ export function editedSpec(before: ServiceSpec, flags: UpdateFlags): ServiceSpec
   return {
     ...before,
     ...omitUndefined({
-      Labels: editMap(before.Labels, labels),
+      Labels: withRoutes(editMap(before.Labels, labels), flags["route-add"], flags["route-rm"]),
       TaskTemplate: editedTask(before.TaskTemplate ?? {}, flags),
       Mode: editedMode(before.Mode ?? {}, flags),
       UpdateConfig: updateConfigFrom(flags, before.UpdateConfig),

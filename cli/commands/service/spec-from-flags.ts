@@ -17,6 +17,7 @@ import { UsageError } from "../../errors.js";
 import { capabilities } from "../../flags/container-values.js";
 import type { FlagValues } from "../../flags/flag.js";
 import { toMap } from "../../flags/key-values.js";
+import { withRoutes } from "../../flags/routes.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
 import type { CreateFlags } from "./create-flags.js";
 import type { HEALTH_FLAGS, SHARED_FLAGS } from "./shared-flags.js";
@@ -41,7 +42,10 @@ export function specFromFlags(flags: CreateFlags, command: ContainerCommand): Se
     throw new UsageError("update and rollback configuration is not supported for jobs");
   }
   return {
-    ...omitUndefined({ Name: flags.name, Labels: flags.label && toMap(flags.label) }),
+    ...omitUndefined({
+      Name: flags.name,
+      Labels: withRoutes(flags.label && toMap(flags.label), flags.route),
+    }),
     TaskTemplate: taskSpec(flags, command),
     Mode: mode,
     ...updates,

@@ -12,6 +12,7 @@ import { type FlagSet, type FlagValues, list, repeatable, single, text } from ".
 import { parseLabel, parseVariable } from "../../flags/key-values.js";
 import { parseMount } from "../../flags/mount.js";
 import { toggle } from "../../flags/numbers.js";
+import { routeFlag } from "../../flags/routes.js";
 import { shellWords } from "../../flags/shell-words.js";
 import { ports } from "./create-flags.js";
 import { UPDATE_OPTION_FLAGS } from "./option-flags.js";
@@ -69,6 +70,8 @@ export const UPDATE_COMMAND_FLAGS = {
   "publish-add": ports("Add or update a published port"),
   "publish-rm": ports("Remove a published port by its target port"),
   rollback: toggle("Rollback to previous specification"),
+  "route-add": routeFlag("Add a route, or replace the one with the same host and path"),
+  "route-rm": list("Remove a route by its HOST[/PATH]"),
   "secret-add": repeatable("secret", "Add or update a secret on a service", parseFileReference, {
     completion: namesOf("secret"),
   }),

@@ -17,6 +17,7 @@ import {
   resolveSecrets,
   withCredentialSpec,
 } from "../../operations/resolve-references.js";
+import { waitForRoutes } from "../../operations/routes.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
 import { editedSpec } from "./edit-spec.js";
 import { withOptionFlags } from "./option-flags.js";
@@ -44,6 +45,11 @@ export const updateCommand = defineCommand({
       requestedChange: update.rollback === undefined ? "forward" : "rollback",
       before: update.before,
       progress: flags.quiet === true ? "quiet" : "shown",
+    });
+    await waitForRoutes(context, {
+      specs: [update.rollback === undefined ? update.spec : update.before.PreviousSpec],
+      services: [update.before.ID],
+      isQuiet: flags.quiet === true,
     });
   },
 });

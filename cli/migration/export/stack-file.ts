@@ -11,6 +11,7 @@ import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
 import { yamlText } from "../../stack/print-yaml.js";
 import { scopedName } from "../../stack/specs/stack-names.js";
 import type { ClusterObjects } from "../cluster-objects.js";
+import { routeFiles } from "../route-files.js";
 import { composeService } from "./compose-service.js";
 import { type ComposeSection, composeVolumes } from "./compose-volumes.js";
 import { type StackKeys, stackKeys } from "./object-keys.js";
@@ -95,10 +96,11 @@ function usedObjects(specs: readonly CompleteServiceSpec[]): ExternalObjects {
   const networks = specs.flatMap(({ TaskTemplate: task }) => task.Networks ?? []);
   const secrets = containers.flatMap(({ Secrets: references = [] }) => references);
   const configs = containers.flatMap(({ Configs: references = [] }) => references);
+  const routed = routeFiles(specs);
   return {
     networks: unique(networks.map(({ Target: name = "" }) => name)),
-    secrets: unique(secrets.map(({ SecretName: name = "" }) => name)),
-    configs: unique(configs.map(({ ConfigName: name = "" }) => name)),
+    secrets: unique([...secrets.map(({ SecretName: name = "" }) => name), ...routed.secrets]),
+    configs: unique([...configs.map(({ ConfigName: name = "" }) => name), ...routed.configs]),
   };
 }
 

@@ -2,12 +2,14 @@
 import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { isJob } from "../../../shared/model/service.js";
+import { ROUTE_LABEL } from "../../../shared/model/route.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError, PartialFailureError, UsageError } from "../../errors.js";
 import { renderTable } from "../../output/table.js";
 import { type ClusterObjects, readCluster } from "../cluster-objects.js";
+import { routeFiles } from "../route-files.js";
 import { applyImport } from "./apply-import.js";
 import { handOver, type HandOverOptions, planHandOvers } from "./hand-over.js";
 import { isHandedOver, waiting } from "./hand-over-marks.js";
@@ -153,8 +155,11 @@ async function refusedServices(
 function withoutReferences(spec: ServiceSpec): ServiceSpec {
   const { Networks: _, ...task } = spec.TaskTemplate ?? {};
   const { Secrets: _secrets, Configs: _configs, ...container } = task.ContainerSpec ?? {};
+  const { configs, secrets } = routeFiles([spec]);
+  const { [ROUTE_LABEL]: _routes, ...Labels } = spec.Labels ?? {};
   return {
     ...spec,
+    ...(configs.length + secrets.length > 0 && { Labels }),
     TaskTemplate: { ...task, ...(task.ContainerSpec && { ContainerSpec: container }) },
   };
 }

@@ -13,6 +13,7 @@ import { comparableSpec } from "../../../shared/model/comparable-spec.js";
 import { isJob } from "../../../shared/model/service.js";
 import { withChosenSubnets, withoutChosenSubnets } from "../chosen-subnets.js";
 import type { ClusterObjects, NamedService } from "../cluster-objects.js";
+import { routeFiles } from "../route-files.js";
 import { isHandedOver, isRunning, isWaiting, replicasOf, waiting } from "./hand-over-marks.js";
 import { type HostPorts, importedSpec, matchingNode } from "./imported-spec.js";
 
@@ -220,12 +221,16 @@ function foreignNodes({ TaskTemplate: task }: ServiceSpec, nodes: readonly Node[
 }
 
 /** Lists what the service refers to, in the form `secret password`. */
-export function referencesOf({ TaskTemplate: task = {} }: ServiceSpec): string[] {
+export function referencesOf(spec: ServiceSpec): string[] {
+  const { TaskTemplate: task = {} } = spec;
+  const routed = routeFiles([spec]);
   const { Secrets: secrets = [], Configs: configs = [] } = task.ContainerSpec ?? {};
   return [
     ...(task.Networks ?? []).map(({ Target: name = "" }) => `network ${name}`),
     ...secrets.map(({ SecretName: name = "" }) => `secret ${name}`),
     ...configs.map(({ ConfigName: name = "" }) => `config ${name}`),
+    ...routed.secrets.map((name) => `secret ${name}`),
+    ...routed.configs.map((name) => `config ${name}`),
   ];
 }
 

@@ -45,6 +45,7 @@ import {
   tmpfs,
 } from "./options.js";
 import { ports } from "./ports.js";
+import { routes } from "./routes.js";
 import {
   command,
   cpus,
@@ -257,6 +258,7 @@ export const serviceFields = struct({
   volumes,
   volumes_from: ignored("mount the same named volume in both services", anything),
   working_dir: text,
+  "x-route": routes,
 });
 
 export type ComposeService = ValueOf<typeof serviceFields>;

@@ -26,6 +26,7 @@ import { mountOf } from "./mounts.js";
 import { attachments } from "./networks.js";
 import { withComposeOptions } from "./options.js";
 import { addressLabel, publishedPorts } from "./ports.js";
+import { routeLabel } from "./routes.js";
 import { IMAGE_LABEL, scopedName, stackLabels } from "./stack-names.js";
 
 type Deploy = NonNullable<ComposeService["deploy"]>;
@@ -59,6 +60,7 @@ export function serviceSpec(
     Name: scopedName(stack, name),
     Labels: {
       ...labels,
+      ...routeLabel(stack, service, context.model),
       ...addressLabel(service.ports ?? [], labels[BOUND_PORTS_LABEL]),
       [IMAGE_LABEL]: image,
     },

@@ -2,9 +2,10 @@
 import type { CredentialSpec } from "../../../shared/docker-api/container-spec.js";
 import type { SecretSpec } from "../../../shared/docker-api/secret.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { localVolumes } from "../../../shared/model/local-volumes.js";
+import { parseRoute, ROUTE_LABEL } from "../../../shared/model/route.js";
 import { decodeText } from "../../../shared/text-file.js";
-import { BadValueError } from "../../errors.js";
 import type { FileReference } from "../../flags/attachments.js";
 import { omitUndefined } from "../../omit-undefined.js";
 import { type Dependency, type Dependent, inStartOrder } from "../core/dependencies.js";
@@ -15,6 +16,7 @@ import type { ComposeFile } from "../schema/compose-file.js";
 import type { ComposeService } from "../schema/service.js";
 import { type DataSources, fileObjectSpec, fileReferences, objectName } from "./file-objects.js";
 import { isDefined, networksOf, type StackNetworks, stackNetworks } from "./networks.js";
+import { labelledRoutes } from "./routes.js";
 import { serviceSpec } from "./service-spec.js";
 
 export interface ServiceRequest extends Dependent {
@@ -45,7 +47,7 @@ export function stackSpec(stack: string, project: Project, sources: DataSources)
     try {
       return [build()];
     } catch (error) {
-      if (!(error instanceof ComposeFileError || error instanceof BadValueError)) throw error;
+      if (!(error instanceof InvalidArgumentError)) throw error;
       const key = error instanceof ComposeFileError ? error.key : undefined;
       const exact = key === undefined ? path : [...path, key];
       problems.error(positionOf(project.root, exact), `${exact.join(".")}: ${error.message}`);
@@ -93,6 +95,9 @@ function stackServices(
       report([...path, section], () => fileReferences(stack, service[section], model[section])),
     );
     const [secrets = [], configs = []] = references.map((found) => found.flat());
+    report([...path, "deploy", "labels", ROUTE_LABEL], () =>
+      labelledRoutes(service).map(parseRoute),
+    );
     const credentials = report([...path, "credential_spec"], () =>
       credentialSpec(stack, service, model.configs),
     );

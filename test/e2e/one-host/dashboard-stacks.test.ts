@@ -118,6 +118,27 @@ describeIf("the dashboard's stacks", chromiumObstacle(), () => {
     await see("long-name:2026.12.1 Ports");
   });
 
+  test("a service has its own routes, and the map has all", async () => {
+    const { ID } = (await manager.request("/services/shop_web")) as { ID: string };
+    const common = { Target: ":80", Tasks: ["a", "b"], Certificate: { Source: "acme" } };
+    const Routes = [
+      { URL: "https://shop.test", ServiceID: ID, ServiceName: "shop_web", State: "ready" },
+      { URL: "https://*.other.test", ServiceID: "other", ServiceName: "agent", State: "failing" },
+    ].map((route) => ({
+      ...common,
+      ...route,
+      Problems: route.State === "ready" ? [] : ["no DNS"],
+    }));
+    await page.route("**/skep/v1/routes", (route) => route.fulfill({ json: { Routes } }));
+    await page.goto(`${url}#/`);
+    await see(
+      "https://shop.test shop_web 2 acme ready https://*.other.test agent 2 acme failing no DNS",
+    );
+    await reviewPage(page, "routes");
+    await page.getByRole("group", { name: "routes" }).getByText("shop_web").click();
+    await see(/^shop_web .* https:..shop.test shop_web 2 acme ready Tasks/);
+  });
+
   test("many stacks are in natural order, and one that continues on the next page keeps its heading", async () => {
     const stacks = Array.from({ length: STACKS }, (_, index) => `app${index + 1}`);
     await Promise.all(

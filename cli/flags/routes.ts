@@ -1,0 +1,49 @@
+/** Routes as the values of flags, and the label that stores them. */
+import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
+import { parseRoute, ROUTE_LABEL, routeAddress, routeTexts } from "../../shared/model/route.js";
+import { BadValueError, UsageError } from "../errors.js";
+import { type Flag, repeatable } from "./flag.js";
+
+type Labels = Record<string, string>;
+
+export function routeFlag(summary: string): Flag<string[]> {
+  return repeatable("route", summary, (text) => {
+    try {
+      parseRoute(text);
+      return text;
+    } catch (cause) {
+      if (!(cause instanceof InvalidArgumentError)) throw cause;
+      throw new BadValueError(cause.message.replace(/^invalid route ".*?": /s, ""), { cause });
+    }
+  });
+}
+
+/** `HOST[/PATH]` of a route or of its URL. It also reads invalid routes, so that they can be removed. */
+export function addressOf(text: string): string {
+  const address = text.replace(/^https?:\/\/|,.*/gis, "").replaceAll(/:[^/]*/g, "");
+  const [host = "", path = ""] = address.replace(/\/$/, "").split(/(\/.*)/s);
+  return routeAddress({ host: host.toLowerCase(), path });
+}
+
+/**
+ * An added route replaces the one with the same host and path.
+ * @throws UsageError
+ */
+export function withRoutes(
+  labels: Labels | undefined,
+  added: readonly string[] = [],
+  removed: readonly string[] = [],
+): Labels | undefined {
+  if (added.length + removed.length === 0) return labels;
+  const routes = new Map(routeTexts(labels).map((text) => [addressOf(text), text]));
+  const known = [...routes.keys()].join(", ") || "none";
+  for (const address of new Set(removed.map(addressOf))) {
+    if (!routes.delete(address))
+      throw new UsageError(`the service has no route ${address} (it has ${known})`);
+  }
+  const twice = added.map(addressOf).find((address, at, all) => all.indexOf(address) !== at);
+  if (twice !== undefined) throw new UsageError(`there are two routes for ${twice}`);
+  for (const text of added) routes.set(addressOf(text), text);
+  const { [ROUTE_LABEL]: _, ...others } = labels ?? {};
+  return routes.size === 0 ? others : { ...others, [ROUTE_LABEL]: [...routes.values()].join(" ") };
+}

@@ -1,0 +1,13 @@
+/** The secrets and configs that routes name. No task mounts them. */
+import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import { routesOf } from "../../shared/model/route.js";
+
+export function routeFiles(specs: readonly ServiceSpec[]): Record<"configs" | "secrets", string[]> {
+  const routes = specs.flatMap((spec) => routesOf(spec));
+  return {
+    secrets: routes.flatMap(({ auth, tls }) =>
+      [auth ?? [], tls.kind === "own" ? tls.secret : []].flat(),
+    ),
+    configs: routes.flatMap(({ caddy }) => caddy ?? []),
+  };
+}

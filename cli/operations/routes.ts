@@ -1,0 +1,84 @@
+/** Reads the routes of the cluster, and waits for those of services. */
+import { MINUTE_MS } from "../../shared/core/time.js";
+import type { RouteList } from "../../shared/docker-api/routes.js";
+import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import { routesOf } from "../../shared/model/route.js";
+import { printable } from "../../shared/printable-text.js";
+import { type CommandContext, printLine } from "../context.js";
+import type { Client } from "../daemon/client.js";
+import { PartialFailureError, UsageError } from "../errors.js";
+import { unless } from "../optional-answer.js";
+import { Poller } from "../output/progress/poller.js";
+
+/** Enough to pull the router's image and to order a certificate. */
+const WAIT_MS = MINUTE_MS;
+
+/** @throws UsageError if the daemon is of a release without routes */
+export async function listRoutes(client: Client): Promise<RouteList> {
+  const list = await unless("missing", client.call<RouteList>("GET", "/skep/v1/routes"));
+  if (list === undefined) throw new UsageError("this manager has no routes yet: update its skepd");
+  return list;
+}
+
+export function routerProblems({ Routers }: RouteList): string[] {
+  return Routers.flatMap(({ Hostname, Problem }) =>
+    Problem ? printable(`router on ${Hostname}: ${Problem}`) : [],
+  );
+}
+
+/** Only the routes of these specs are awaited; without any, no request is made. */
+export interface RouteWait {
+  readonly specs: readonly (ServiceSpec | undefined)[];
+  /** The ids or names of their services. */
+  readonly services: readonly (string | undefined)[];
+  readonly isQuiet: boolean;
+}
+
+/**
+ * Prints the URLs, and warns of the routes that are not ready: their DNS records may come later.
+ * @throws PartialFailureError if no router serves because of a failure
+ */
+export async function waitForRoutes(context: CommandContext, wait: RouteWait): Promise<void> {
+  const { interrupted, stderr, stdout } = context;
+  if (wait.specs.every((spec) => routesOf(spec).length === 0)) return;
+  const list = await settledRoutes(context, wait).catch((error: unknown) => {
+    if (!interrupted.aborted) throw error;
+  });
+  if (list === undefined) return;
+  if (hasRouter(list, "failing") && !hasRouter(list, "ready"))
+    throw new PartialFailureError(["no router is ready", ...routerProblems(list)]);
+  const warnings = routerProblems(list);
+  for (const { Problems, ServiceName, State, URL } of list.Routes) {
+    if (!wait.isQuiet) printLine(stdout, `${ServiceName} is routed at ${URL}`);
+    const subject = State === "ready" ? URL : `${URL} is ${State}`;
+    if (State !== "ready" || Problems.length > 0)
+      warnings.push(printable(`${subject}: ${Problems.join("; ") || "see `skep route ls`"}`));
+  }
+  for (const warning of warnings) printLine(stderr, `WARNING: ${warning}`);
+}
+
+async function settledRoutes(context: CommandContext, wait: RouteWait): Promise<RouteList> {
+  const { client, clock, stdout } = context;
+  const poller = new Poller(context);
+  const deadlineMs = clock.nowMs() + WAIT_MS;
+  for (let isAnnounced = wait.isQuiet; ; isAnnounced = true) {
+    const all = await poller.observe(() => listRoutes(client));
+    const Routes = all?.Routes.filter(({ ServiceID, ServiceName }) =>
+      wait.services.some((one) => one === ServiceID || one === ServiceName),
+    );
+    const list = all && Routes && { ...all, Routes };
+    if (list && (isSettled(list) || clock.nowMs() >= deadlineMs)) return list;
+    if (!isAnnounced) printLine(stdout, "Waiting for routers and certificates");
+    poller.adjustInterval("same");
+    await poller.wait();
+  }
+}
+
+function isSettled(list: RouteList): boolean {
+  if (!hasRouter(list, "ready") && list.Routers.length > 0) return !hasRouter(list, "pending");
+  return list.Routes.every(({ State }) => State !== "pending");
+}
+
+function hasRouter({ Routers }: RouteList, state: "failing" | "pending" | "ready"): boolean {
+  return Routers.some(({ State }) => State === state);
+}

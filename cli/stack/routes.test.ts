@@ -1,0 +1,133 @@
+// Routes in Compose files, exports and imports, with the real API.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { afterEach, beforeEach, expect, test } from "vitest";
+
+import { ProjectFolder } from "../../test/project-folder.js";
+import { FakeDaemon } from "../../test/setup/fake-daemon.js";
+import { runSkep } from "../../test/setup/run-skep.js";
+import { SimulatedSwarm } from "../../test/setup/simulated-swarm.js";
+
+const USERS = `me:$2a$04$${"a".repeat(53)}\n`;
+const WITH_FILES = `
+services:
+  web:
+    image: web
+    x-route: a.test:80,auth=users,caddy=extra
+    deploy: { labels: { skep.route: "b.test:80,auth=users c.test:80,auth=others" } }
+secrets: { users: { file: ./users } }
+configs: { extra: { name: headers, content: "encode gzip" } }
+`;
+const NAMED =
+  "b.test:80,auth=shop_users c.test:80,auth=others a.test:80,auth=shop_users,caddy=headers";
+
+let swarm: SimulatedSwarm;
+beforeEach(async () => {
+  swarm = await SimulatedSwarm.start();
+});
+afterEach(() => swarm[Symbol.asyncDispose]());
+
+function web(keys: string): string {
+  return `services:\n  web:\n    image: web\n    ${keys}\n`;
+}
+
+async function routesOf(cluster = swarm): Promise<string | undefined> {
+  return (await cluster.service("shop_web")).Spec.Labels?.["skep.route"];
+}
+
+async function deployWithFiles(users = USERS): Promise<string> {
+  await swarm.api.post("/secrets/create", { Name: "others", Data: btoa(USERS) });
+  const { stderr, stdout } = await swarm.deploy(WITH_FILES, "--detach", { "/app/users": users });
+  return stderr + stdout;
+}
+
+test.each([
+  ["x-route: a.test:80", "a.test:80"],
+  ["x-route: [a.test:80, '*.a.test/x:81,strip']", "a.test:80 *.a.test/x:81,strip"],
+  ["x-route: >\n      a.test:80\n      b.test:80", "a.test:80 b.test:80"],
+  ["x-route: ${UNSET:-}", undefined],
+  [
+    "x-route: a.test:2\n    deploy: { labels: [skep.route=a.test:1 b.test:1] }",
+    "a.test:2 b.test:1",
+  ],
+])("%j becomes the label %s", async (keys, label) => {
+  await swarm.deploy(web(keys), "--detach");
+  expect(await routesOf()).toBe(label);
+});
+
+test.each([
+  ["x-route:\n      - a.test:80\n      - b.test", /yml:6: services.web.x-route .* needs the port/],
+  ["x-route: { a.test: 80 }", /yml:4: services.web.x-route must be a list/],
+  ["x-route: [a.test:1, a.test:2]", /yml:\d: services.web: there are two routes for a.test/],
+  ["deploy:\n      labels:\n        skep.route: a.test", /yml:6: .*skep.route: invalid route/],
+])("%j is refused with its line", async (keys, message) => {
+  const { status, stderr } = await swarm.deploy(web(keys), "--detach");
+  expect([status, stderr]).toEqual([1, expect.stringMatching(message)]);
+});
+
+test("a later file replaces the route with the same host and path", async () => {
+  const files = {
+    "/a.yml": web("x-route: [a.test:1, b.test:1]"),
+    "/b.yml": web("x-route: a.test:2"),
+  };
+  const { stdout } = await swarm.skep("stack config -c /a.yml -c /b.yml", { files });
+  expect(stdout).toMatch(/x-route:\n +- a.test:2\n +- b.test:1\n$/);
+});
+
+test("secrets and configs of the file are created, named in the routes, and rotated", async () => {
+  expect(await deployWithFiles()).toContain("Creating secret shop_users\nCreating config headers");
+  expect(await routesOf()).toBe(NAMED);
+  expect(await deployWithFiles(`you${USERS}`)).toContain("Rotating secret shop_users");
+  const { data } = swarm.api.store.committed.secretByName("shop_users")!;
+  expect([atob(data), await routesOf()]).toEqual([`you${USERS}`, NAMED]);
+});
+
+test("`skep deploy --detach` lists the URLs", async () => {
+  using folder = new ProjectFolder({ "compose.yaml": web("x-route: a.test:80") });
+  const words = ["deploy", "-d", "--resolve-image=never", "-c", folder.composeFile];
+  const { stdout } = await runSkep(words, {
+    socketPath: swarm.api.socketPath,
+    files: folder.files,
+  });
+  expect(stdout).toContain("myshop_web is routed at https://a.test\n");
+});
+
+test("an export has the routes and asks for their secrets", async () => {
+  await deployWithFiles();
+  using folder = new ProjectFolder({});
+  const output = join(folder.path, "out");
+  const run = await runSkep(["export", "-o", output], { socketPath: swarm.api.socketPath });
+  expect(run).toMatchObject({ status: 0, stderr: "" });
+  const text = readFileSync(join(output, "shop.yaml"), "utf8");
+  expect(text.replaceAll(/\s+/g, " ")).toContain(NAMED);
+  expect(readFileSync(join(output, "prepare.sh"), "utf8")).toMatch(/others.*shop_users/s);
+});
+
+test("an import needs the secrets of routes, and keeps the routes", async () => {
+  await deployWithFiles();
+  await using target = await SimulatedSwarm.start();
+  const line = `import --from ${swarm.api.socketPath}`;
+  expect((await target.skep(`${line} --dry-run`)).stdout).toMatch(/shop_web .* secret shop_users/);
+  const secrets = "--secret shop_users=/users --secret others=/users";
+  await target.skep(`${line} --yes ${secrets}`, { files: { "/users": USERS } });
+  expect(await routesOf(target)).toBe(NAMED);
+});
+
+test("an import leaves out the router and its secrets", async () => {
+  const named =
+    (...names: string[]) =>
+    (): object[] =>
+      names.map((Name) => ({ ID: Name, Spec: { Name, TaskTemplate: {} }, Endpoint: {} }));
+  await using source = await FakeDaemon.start({
+    ...Object.fromEntries(
+      ["networks", "configs", "nodes", "tasks"].map((path) => [`GET /${path}`, named()]),
+    ),
+    "GET /info": () => ({ Swarm: { ControlAvailable: true } }),
+    "GET /services": named("skep-router"),
+    "GET /secrets": named("skep.router.account", "own"),
+  });
+  const { stdout } = await swarm.skep(`import --from ${source.socketPath} --dry-run`);
+  expect(stdout).toContain("own");
+  expect(stdout).not.toContain("router");
+});

@@ -1,0 +1,48 @@
+/** The routes of the cluster, or of one service. Without routes it shows nothing. */
+import type { VNode } from "preact";
+
+import type { RouteList, RouteStatus } from "../../shared/docker-api/routes.js";
+import { usePolled } from "../api/use-api.js";
+import { linkTo } from "../state/route.js";
+import { formatTime } from "./format.js";
+import { Problem, Status } from "./status.js";
+import { Table } from "./table.js";
+
+const PERIOD_MS = 5_000;
+const TONES = { ready: "good", pending: "busy", failing: "bad" } as const;
+
+export function Routes({ serviceId }: { readonly serviceId?: string }): VNode | null {
+  const { error, value } = usePolled<RouteList>("/skep/v1/routes", PERIOD_MS);
+  const rows = value?.Routes.filter(({ ServiceID }) => ServiceID === (serviceId ?? ServiceID));
+  if (!rows?.length) return null;
+  return (
+    <>
+      <h2>Routes</h2>
+      <Problem text={error} />
+      <Table
+        label="routes"
+        rows={rows}
+        columns={{
+          URL: urlLink,
+          Service: ({ ServiceName }) => <a href={linkTo("services", ServiceName)}>{ServiceName}</a>,
+          Tasks: ({ Tasks }) => Tasks.length,
+          Certificate: ({ Certificate: { NotAfter, Source } }) =>
+            NotAfter ? `${Source}, until ${formatTime(Date.parse(NotAfter))}` : Source,
+          State: ({ State }) => <Status text={State} tone={TONES[State]} />,
+          Problem: ({ Problems }) => Problems.join("; "),
+        }}
+      />
+    </>
+  );
+}
+
+/** The dashboard's own address may have a secret prefix, which no referrer must pass on. */
+function urlLink({ URL }: RouteStatus): VNode | string {
+  return URL.includes("*") ? (
+    URL
+  ) : (
+    <a href={URL} rel="noreferrer">
+      {URL}
+    </a>
+  );
+}
