@@ -16,6 +16,7 @@ import { benchNetwork } from "./network.js";
 import { benchRaft } from "./raft.js";
 import { benchRecover } from "./recover.js";
 import { jsonReport, type Progress, type Report, type Storage, textReport } from "./report.js";
+import { benchRoutes } from "./routes.js";
 import { benchSchedule } from "./schedule.js";
 import { benchShells } from "./shells.js";
 import { benchSteady } from "./steady.js";
@@ -40,6 +41,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   network: benchNetwork,
   raft: benchRaft,
   recover: benchRecover,
+  routes: benchRoutes,
   shells: benchShells,
   steady: benchSteady,
   update: (progress) => benchUpdate(progress, "installed"),

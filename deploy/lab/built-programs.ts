@@ -16,4 +16,5 @@ export const SKEP = join(BUNDLE, "cli", "main.js");
 export const SKEP_AWS = join(BUNDLE, "aws", "main.js");
 /** See `worker/network/dns/dns-main.ts`. */
 export const DNS_SERVER = join(BUNDLE, "worker", "network", "dns", "dns-main.js");
+export const ROUTE_CLIENTS = join(DIST, "test", "routes", "clients-main.js");
 export const LAB = join(DIST, "deploy", "lab", "main.js");

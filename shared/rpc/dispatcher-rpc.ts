@@ -12,6 +12,7 @@ import type { EngineHealth } from "../model/engine-health.js";
 import type { Fence } from "../model/fence.js";
 import { NODE_ROLES, type NodeRole } from "../model/node.js";
 import type { Probe } from "../model/probe.js";
+import type { RouterReport } from "../model/route-table.js";
 import { assignmentSetConverter, dependenciesConverter } from "./assignment-codec.js";
 import type { AgentMessage, ManagerMessage } from "./dispatcher-messages.js";
 import { isPort, parseHostPort } from "./host-port.js";
@@ -122,7 +123,8 @@ function agentMessageFromWire(wire: Decoded<"skep.dispatcher.v1.AgentMessage">):
     const { daemonAnswers, hostAnswers, nodeId, probeId } = wire.probeResult;
     return { kind: "probe-result", probeId, nodeId, hostAnswers, daemonAnswers };
   }
-  if (isSet(wire.routerReport)) return { kind: "router-report", report: wire.routerReport };
+  if (isSet(wire.routerReport))
+    return { kind: "router-report", report: wire.routerReport as RouterReport };
   if (isSet(wire.resend)) return { kind: "resend-assignments" };
   if (isSet(wire.descriptionJson)) {
     return { kind: "description", description: descriptionFromWire(wire.descriptionJson) };

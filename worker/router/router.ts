@@ -54,6 +54,9 @@ export class Router {
   readonly #wakeup = new Wakeup();
   #table: RouteTable | undefined;
   #problem = "";
+  #failures = 0;
+  /** When the Caddies have to be given the table next (monotonic clock). */
+  #dueMs = Infinity;
 
   constructor(options: RouterOptions) {
     this.#options = options;
@@ -70,25 +73,20 @@ export class Router {
     this.#table = table;
     const counted = table.routes.filter(({ canary }) => canary !== undefined);
     this.#counter.countFor(new Set(counted.map(({ serviceId }) => serviceId)));
-    this.#wakeup.wake();
+    this.#serveAfter(0);
   }
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
-    let failures = 0;
-    let retryMs = 0;
-    for (let seen = this.#table; !signal.aborted;) {
-      const isDue = seen !== this.#table || (this.#problem !== "" && clock.nowMs() >= retryMs);
-      seen = this.#table;
-      if (isDue) {
-        await this.#serveAll();
-        failures = this.#problem === "" ? 0 : failures + 1;
-        retryMs = clock.nowMs() + backOffMs(RETRY, Math.max(1, failures));
-      }
-      if ((await this.#count()) > 0 || isDue) this.#report();
-      if (seen !== this.#table) continue;
-      if (this.#counter.isIdle && this.#problem === "") await this.#wakeup.wait(signal);
-      else await this.#wakeup.waitAtMost(clock, COUNT_PERIOD_MS, signal);
+    while (!signal.aborted) {
+      if (clock.nowMs() >= this.#dueMs) await this.#serveAll();
+      if ((await this.#count()) > 0) this.#report();
+      const waitMs = Math.min(
+        this.#dueMs - clock.nowMs(),
+        this.#counter.isIdle ? Infinity : COUNT_PERIOD_MS,
+      );
+      if (waitMs === Infinity) await this.#wakeup.wait(signal);
+      else await this.#wakeup.waitAtMost(clock, waitMs, signal);
     }
     for (const { log } of this.#caddies.values()) await log.close();
   }
@@ -119,7 +117,7 @@ export class Router {
   adopt(taskId: TaskId): void {
     if (this.#caddies.has(taskId)) return;
     this.#caddies.set(taskId, new Caddy(this.#folderOf(taskId), this.#ports, this.#options.clock));
-    if (this.#table !== undefined) this.setTable({ ...this.#table });
+    this.#serveAfter(0);
   }
 
   /** @returns why the task does not serve the routes; undefined once it does */
@@ -149,15 +147,21 @@ export class Router {
     await this.#caddies.get(taskId)?.log.close();
     this.#caddies.delete(taskId);
     await rm(this.#folderOf(taskId), { recursive: true, force: true });
-    if (this.#table !== undefined) this.setTable({ ...this.#table });
+    this.#serveAfter(0);
   }
 
   #folderOf(taskId: TaskId): string {
     return join(ROOT, `${this.#prefix}${taskId}`);
   }
 
+  #serveAfter(delayMs: number): void {
+    this.#dueMs = Math.min(this.#dueMs, this.#options.clock.nowMs() + delayMs);
+    this.#wakeup.wake();
+  }
+
   async #serveAll(): Promise<void> {
     await this.#changes.run(async () => {
+      this.#dueMs = Infinity;
       const table = this.#table;
       let problem = "";
       for (const caddy of this.#caddies.values())
@@ -170,6 +174,9 @@ export class Router {
           this.#options.logger[level]({ error }, "cannot configure the router");
         }
       this.#problem = problem;
+      this.#failures = problem === "" ? 0 : this.#failures + 1;
+      if (problem !== "") this.#serveAfter(backOffMs(RETRY, this.#failures));
+      this.#report();
     }, NEVER);
   }
 

@@ -1,5 +1,4 @@
 /** Refuses operators the services whose tasks have access to their hosts. */
-import { stableRevision } from "../../../shared/model/canary.js";
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
 import { addedPorts } from "../../../shared/model/added-ports.js";

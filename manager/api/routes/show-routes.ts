@@ -5,9 +5,10 @@ import { matchesNode, parseConstraints } from "../../../shared/model/constraint.
 import { isRouteNetwork, type Network, networkName } from "../../../shared/model/network.js";
 import { type Node, nodeAvailability, nodeHostname } from "../../../shared/model/node.js";
 import { type Route, routeAddress, routeUrl } from "../../../shared/model/route.js";
+import { ROUTER_SERVICE } from "../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
-import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import type { Task } from "../../../shared/model/task.js";
+import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import { isServing } from "../../networks/state/core/service-endpoints.js";
 import {
   type CertificateStatus,
@@ -117,7 +118,10 @@ function routerFinding(
   const ended = tasks.filter(
     ({ revision, status }) => revision === service.revision && isTerminal(status.state),
   );
-  const { error } = ended.toSorted((a, b) => a.version - b.version).at(-1)?.status ?? {};
+  const { error: cause, container } =
+    ended.toSorted((a, b) => a.version - b.version).at(-1)?.status ?? {};
+  const error =
+    cause && (container?.exitCode ? `${cause}; see skep service logs ${ROUTER_SERVICE}` : cause);
   const running = tasks.filter(isServing);
   if (running.length === 0)
     return error === undefined ? ["pending", "it is starting"] : ["failing", error];

@@ -1,0 +1,300 @@
+/**
+ * Routes on three managers, with real Caddy and clients on a fourth host: throughput against a Caddy that
+ * is configured by hand, failed requests during changes, the loss of a host, and many routes at once.
+ */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import { Laboratory } from "../deploy/lab/laboratory.js";
+import { runProgram } from "../deploy/lab/run-program.js";
+import { installMissing } from "../deploy/provision/packages.mjs";
+import { DEFAULT_ROUTER_IMAGE } from "../shared/model/router.js";
+import { systemClock } from "../shared/ports/system-clock.js";
+import { type ClientsResult, withClients } from "../test/routes/clients.js";
+import { createApp } from "../test/routes/routed-app.js";
+import { importRouterImage } from "../test/routes/router-image.js";
+import { type Figure, median, type Progress, type Report } from "./report.js";
+import { waitUntil } from "./wait-until.js";
+
+const HOSTS = ["host1", "host2", "host3"];
+const CLIENT = "host4";
+const ROUNDS = 7;
+const ROUND_S = 4;
+const ROUTE_CHANGES = 20;
+const MANY_ROUTES = 1_000;
+const LOSS_MS = 8_000;
+const LIMIT_MS = 120_000;
+const NEVER = new AbortController().signal;
+
+export async function benchRoutes(progress: Progress): Promise<Report> {
+  await installMissing([{ name: "wrk", files: ["/usr/bin/wrk"] }], progress);
+  const folder = mkdtempSync(join(tmpdir(), "skep-routes-"));
+  try {
+    await using lab = await Laboratory.up({ dir: join(folder, "lab"), hosts: 4, log: progress });
+    const site = new Site(lab, folder, progress);
+    await site.open();
+    const figures = [
+      await throughput(site),
+      ...(await changes(site)),
+      await manyRoutes(site),
+      await lostHosts(site),
+    ];
+    return { bench: "routes", figures };
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+/** The tasks are Caddy too, because a slower server would hide the cost of the router. */
+async function throughput(site: Site): Promise<Figure> {
+  const respond = [DEFAULT_ROUTER_IMAGE, "caddy", "respond", "--listen=:3000", "hello"];
+  const flags = ["--quiet", "--no-resolve-image", "--name=fast", "--network=app", "--replicas=3"];
+  await site.skep("service", "create", ...flags, "--route=fast.test:3000", ...respond);
+  const tasks = (await site.skep("service", "ps", "--quiet", "fast")).trim().split("\n");
+  const format = "--format={{index (index .NetworksAttachments 0).Addresses 0}}";
+  const upstreams = (
+    await site.run("host1", "docker", "-H", `unix://${site.socket}`, "inspect", format, ...tasks)
+  ).replace(/\/\d+\n/g, ":3000 ");
+  const caddyfile = join(site.folder, "Caddyfile");
+  const options = "{\nadmin off\nauto_https disable_redirects\nskip_install_trust\n}";
+  writeFileSync(
+    caddyfile,
+    `${options}\nfast.test:8443 {\ntls internal\nreverse_proxy ${upstreams}\n}\n`,
+  );
+  const container = [
+    "--detach",
+    "--name=by-hand",
+    "--network=host",
+    `--volume=${caddyfile}:/Caddyfile`,
+  ];
+  await site.run("host1", "docker", "run", ...container, DEFAULT_ROUTER_IMAGE, "caddy", "run");
+  await site.run(
+    CLIENT,
+    "sh",
+    "-c",
+    `echo ${site.lab.host("host1").address} fast.test >>/etc/hosts`,
+  );
+  await systemClock.sleep(2_000, NEVER);
+  const rate = async (port: number): Promise<number> => {
+    const printed = await site.run(
+      CLIENT,
+      "wrk",
+      "-t1",
+      "-c32",
+      `-d${ROUND_S}s`,
+      `https://fast.test:${port}/`,
+    );
+    if (/Non-2xx|Socket errors/.test(printed)) throw new Error(`wrk said: ${printed}`);
+    return Number(/Requests\/sec:\s*([\d.]+)/.exec(printed)?.[1]);
+  };
+  const rounds: (readonly [own: number, byHand: number])[] = [];
+  for (let round = 0; round < ROUNDS; round++) {
+    rounds.push([await rate(443), await rate(8443)]);
+    site.progress(`requests/s, router and by hand: ${String(rounds.at(-1))}`);
+  }
+  await site.run("host1", "docker", "rm", "--force", "by-hand");
+  await site.skep("service", "rm", "fast");
+  const [own, byHand] = [0, 1].map((at) => Math.round(median(rounds.map((one) => one[at] ?? 0))));
+  const note = `${String(own)} requests/s, by hand ${String(byHand)}`;
+  return {
+    name: "router_ratio",
+    value: median(rounds.map(([a, b]) => a / b)),
+    unit: "x",
+    target: 0.9,
+    note,
+  };
+}
+
+async function changes(site: Site): Promise<Figure[]> {
+  const update = (...flags: string[]): Promise<string> =>
+    site.skep("service", "update", "--quiet", ...flags, "web");
+  const updates = [
+    await site.during("rolling update", () => update("--env-add=VERSION=2")),
+    await site.during("promotion", async () => {
+      await update("--canary=1", "--canary-share=25", "--env-add=VERSION=3");
+      await site.skep("service", "promote", "--quiet", "web");
+    }),
+    await site.during("upgrade of the router", () =>
+      site.skep("router", "update", "--image=caddy:next"),
+    ),
+  ];
+  await site.skep(...createApp("other", ["--network=app"]));
+  const others = await site.during("changes of routes", async () => {
+    for (let count = 0; count < ROUTE_CHANGES; count++)
+      await site.skep(
+        "service",
+        "update",
+        "--quiet",
+        `--route-add=other${count}.test:3000`,
+        "other",
+      );
+  });
+  const closed = HOSTS.length - others.openSockets;
+  return [
+    failedRequests("update_failed_requests", updates),
+    failedRequests("route_change_failed_requests", [others]),
+    {
+      name: "closed_websockets",
+      value: closed,
+      unit: "count",
+      target: 0,
+      note: `of ${HOSTS.length}, in ${ROUTE_CHANGES} changes of other routes`,
+    },
+  ];
+}
+
+function failedRequests(name: string, results: readonly ClientsResult[]): Figure {
+  const sent = results.reduce((sum, one) => sum + one.sent, 0);
+  const slowestMs = Math.round(Math.max(...results.map((one) => one.slowestMs)));
+  const value = results.flatMap(({ failures }) => failures).length;
+  return {
+    name,
+    value,
+    unit: "count",
+    target: 0,
+    note: `of ${sent}; the slowest took ${slowestMs} ms`,
+  };
+}
+
+/** From the command until every router answers the last name, with a certificate for it. */
+async function manyRoutes(site: Site): Promise<Figure> {
+  const names = Array.from(
+    { length: MANY_ROUTES },
+    (_, at) => `n${String(at).padStart(4, "0")}.test`,
+  );
+  const label = `--label-add=skep.route=${names.map((name) => `${name}:3000`).join(" ")}`;
+  const beganMs = performance.now();
+  await site.skep("service", "update", "--detach", label, "other");
+  for (const host of HOSTS)
+    await waitUntil(() => site.answers(names.at(-1) ?? "", host), LIMIT_MS, 50);
+  const value = (performance.now() - beganMs) / 1_000;
+  await site.skep("service", "rm", "other");
+  return { name: "many_routes_s", value, unit: "s", target: 2, note: `${MANY_ROUTES} routes` };
+}
+
+/** The clients send POST, which no router may repeat. */
+async function lostHosts(site: Site): Promise<Figure> {
+  const seconds = new Map<string, number>();
+  for (const role of ["Reachable", "Leader"]) {
+    await site.skep("service", "update", "--quiet", "--canary=0", "--force", "web");
+    const nodes = await site.skep("node", "ls", "--format={{.ManagerStatus}} {{.Hostname}}");
+    const [, lost = ""] = new RegExp(`${role} (\\S+)`).exec(nodes) ?? [];
+    let lostMs = 0;
+    const { failures } = await site.during(
+      `loss of ${lost}`,
+      async () => {
+        await site.lab.cut(lost);
+        lostMs = systemClock.wallMs();
+        await systemClock.sleep(LOSS_MS, NEVER);
+      },
+      HOSTS.filter((host) => host !== lost),
+    );
+    seconds.set(role, Math.max(0, ...failures.map(({ atMs }) => atMs - lostMs)) / 1_000);
+    await site.lab.mend(lost);
+    await waitUntil(
+      async () => !/Down|Unreachable/.test(await site.skep("node", "ls")),
+      LIMIT_MS,
+      500,
+    );
+  }
+  const note = `a follower's host ${String(seconds.get("Reachable"))} s, the leader's ${String(seconds.get("Leader"))} s`;
+  return { name: "host_lost_s", value: Math.max(...seconds.values()), unit: "s", target: 3, note };
+}
+
+class Site {
+  readonly lab: Laboratory;
+  readonly folder: string;
+  readonly progress: Progress;
+  readonly #rootFile: string;
+
+  constructor(lab: Laboratory, folder: string, progress: Progress) {
+    this.lab = lab;
+    this.folder = folder;
+    this.progress = progress;
+    this.#rootFile = join(folder, "root.pem");
+  }
+
+  get socket(): string {
+    return this.lab.host("host1").skepSocket;
+  }
+
+  async open(): Promise<void> {
+    await this.skep("swarm", "init");
+    const token = (await this.skep("swarm", "join-token", "--quiet", "manager")).trim();
+    for (const host of HOSTS) {
+      await importRouterImage(this.lab.host(host).dockerSocket);
+      await this.run(host, "docker", "tag", DEFAULT_ROUTER_IMAGE, "caddy:next");
+      if (host !== "host1")
+        await this.run(
+          host,
+          "skep",
+          "swarm",
+          "join",
+          "--token",
+          token,
+          this.lab.host("host1").address,
+        );
+    }
+    await this.skep("network", "create", "--driver=overlay", "app");
+    const check = [
+      "--health-cmd=nc -w 1 127.0.0.1 3000 </dev/null",
+      "--health-interval=1s",
+      "--health-start-period=30s",
+    ];
+    const flags = [
+      "--network=app",
+      "--replicas=3",
+      "--update-order=start-first",
+      "--route=web.test:3000",
+    ];
+    await this.skep(...createApp("web", [...flags, ...check]));
+    writeFileSync(this.#rootFile, await this.skep("route", "ca"));
+  }
+
+  async during(
+    what: string,
+    change: () => Promise<unknown>,
+    routers = HOSTS,
+  ): Promise<ClientsResult> {
+    const clients = {
+      lab: this.lab,
+      from: CLIENT,
+      routers,
+      name: "web.test",
+      rootFile: this.#rootFile,
+    };
+    const result = await withClients(clients, change);
+    const kinds = [...new Set(result.failures.map((one) => one.what))].join("; ");
+    this.progress(`${what}: ${result.failures.length} of ${result.sent} failed ${kinds}`);
+    return result;
+  }
+
+  async answers(name: string, host: string): Promise<boolean> {
+    const way = [
+      "--cacert",
+      this.#rootFile,
+      "--noproxy",
+      "*",
+      "--connect-to",
+      `::${this.lab.host(host).address}:`,
+    ];
+    const curl = [
+      "curl",
+      "--fail",
+      "--connect-timeout",
+      "0.1",
+      ...way,
+      `https://${name}/`,
+    ] as const;
+    return (await this.lab.exec(CLIENT, curl)).status === 0;
+  }
+
+  skep(...words: string[]): Promise<string> {
+    return this.run("host1", "skep", ...words);
+  }
+
+  run(host: string, program: string, ...words: string[]): Promise<string> {
+    return runProgram(this.lab.commandFor(host, [program, ...words]));
+  }
+}

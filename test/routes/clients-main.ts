@@ -1,0 +1,111 @@
+/**
+ * Clients of a route, in a host of a laboratory. For each router, they send POST requests at a steady rate
+ * over HTTP/2, over HTTP/1.1 with kept connections, and with a new connection each; and hold a WebSocket.
+ * The only request that is sent again is one that HTTP/2 has refused unread (RFC 9113, 8.7).
+ *
+ * Usage: `clients-main NAME ROOT-FILE ADDRESS…`. It prints a line once all have had an answer, and a
+ * `ClientsResult` when its input ends.
+ */
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { type ClientHttp2Session, connect as connectHttp2 } from "node:http2";
+import { Agent, request } from "node:https";
+import type { Duplex } from "node:stream";
+import { text } from "node:stream/consumers";
+import { connect } from "node:tls";
+
+import { systemClock } from "../../shared/ports/system-clock.js";
+import type { ClientsResult, Failure } from "./clients.js";
+
+const PERIOD_MS = 100;
+const LIMIT_MS = 15_000;
+const [name = "", rootFile = "", ...addresses] = process.argv.slice(2);
+const tls = { servername: name, ca: readFileSync(rootFile), port: 443 };
+
+type Send = () => Promise<readonly [status: number, body: string]>;
+
+function overHttp1(host: string, agent: Agent | false): Send {
+  return () =>
+    new Promise((resolve, reject) => {
+      const signal = AbortSignal.timeout(LIMIT_MS);
+      request(
+        { ...tls, host, agent, signal, method: "POST", headers: { host: name } },
+        (response) => {
+          text(response).then((body) => resolve([response.statusCode ?? 0, body]), reject);
+        },
+      )
+        .on("error", reject)
+        .end("order");
+    });
+}
+
+function overHttp2(host: string): Send {
+  let session: ClientHttp2Session | undefined;
+  const createConnection = (): Duplex => connect({ ...tls, host, ALPNProtocols: ["h2"] });
+  const send: Send = async () => {
+    if (session === undefined || session.closed || session.destroyed)
+      session = connectHttp2(`https://${name}`, { createConnection }).on("error", () => undefined);
+    const stream = session.request(
+      { ":method": "POST" },
+      { signal: AbortSignal.timeout(LIMIT_MS) },
+    );
+    try {
+      const [headers] = (await once(stream.end("order"), "response")) as [{ ":status": number }];
+      return [headers[":status"], await text(stream)];
+    } catch (error) {
+      if (String(error).includes("REFUSED_STREAM")) return await send();
+      throw error;
+    }
+  };
+  return send;
+}
+
+async function openWebSocket(host: string): Promise<Duplex> {
+  const headers = { host: name, connection: "Upgrade", upgrade: "websocket" };
+  const upgrade = request({ ...tls, host, headers, agent: false }).end();
+  const [, socket] = (await once(upgrade, "upgrade")) as [unknown, Duplex];
+  return socket.on("error", () => undefined);
+}
+
+function echoes(socket: Duplex): Promise<boolean> {
+  return new Promise((resolve) => {
+    socket.on("data", (data) => resolve(String(data) === "ping")).on("close", () => resolve(false));
+    if (socket.destroyed) resolve(false);
+    else socket.write("ping");
+    systemClock.after(LIMIT_MS, () => resolve(false));
+  });
+}
+
+const senders = addresses.flatMap((host) => [
+  { kind: "HTTP/2", send: overHttp2(host) },
+  { kind: "kept connection", send: overHttp1(host, new Agent({ keepAlive: true })) },
+  { kind: "new connection", send: overHttp1(host, false) },
+]);
+const failures: Failure[] = [];
+const versions: Record<string, number> = {};
+const rounds: Promise<unknown>[] = [];
+let slowestMs = 0;
+
+async function sendOne({ kind, send }: (typeof senders)[number]): Promise<void> {
+  const beganMs = systemClock.nowMs();
+  const [status, body] = await send().catch((error: unknown) => [0, String(error)] as const);
+  slowestMs = Math.max(slowestMs, systemClock.nowMs() - beganMs);
+  const [, version] = /^\{"version":"([^"]*)"/.exec(body) ?? [];
+  if (status === 200 && version !== undefined) versions[version] = (versions[version] ?? 0) + 1;
+  else failures.push({ atMs: systemClock.wallMs(), what: `${kind}: ${status} ${body}` });
+}
+
+const sockets = await Promise.all(addresses.map(openWebSocket));
+await Promise.all(senders.map(sendOne));
+console.log("started");
+const ended = new AbortController();
+process.stdin.resume().on("end", () => ended.abort());
+while (!ended.signal.aborted) {
+  rounds.push(Promise.all(senders.map(sendOne)));
+  await systemClock.sleep(PERIOD_MS, new AbortController().signal);
+}
+await Promise.all(rounds);
+const openSockets = (await Promise.all(sockets.map(echoes))).filter(Boolean).length;
+const sent = (rounds.length + 1) * senders.length;
+const result: ClientsResult = { sent, failures, versions, slowestMs, openSockets };
+process.stdout.write(`${JSON.stringify(result)}\n`, () => process.exit(0));
