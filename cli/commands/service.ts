@@ -1,6 +1,6 @@
 /** `skep service`: manages services. */
-import { abortCommand, promoteCommand } from "./service/canaries.js";
 import type { Subcommand } from "../command.js";
+import { abortCommand, promoteCommand } from "./service/canaries.js";
 import { createCommand } from "./service/create.js";
 import { explainCommand } from "./service/explain.js";
 import { historyCommand } from "./service/history.js";

@@ -1,11 +1,11 @@
 /** Renders `skep service inspect --pretty`. */
-import type { CanaryStatus } from "../../shared/docker-api/plan-and-explain.js";
-import { canaryLines } from "./explanation-page.js";
 import { goDuration } from "../../shared/core/time.js";
 import type { ContainerSpec, HealthConfig } from "../../shared/docker-api/container-spec.js";
+import type { CanaryStatus } from "../../shared/docker-api/plan-and-explain.js";
 import type { Service, ServiceMode, UpdateConfig } from "../../shared/docker-api/service-spec.js";
 import type { Placement, ResourceRequirements } from "../../shared/docker-api/task-spec.js";
 import { NANO_CPUS_PER_CPU } from "../../shared/model/resources.js";
+import { canaryLines } from "./explanation-page.js";
 import { humanDuration, humanSize } from "./human.js";
 import { line, page, type PageLine, pairLines, section } from "./page.js";
 

@@ -1,11 +1,11 @@
 /** One service. */
-import { Canaries } from "../parts/canaries.js";
 import type { VNode } from "preact";
 
 import type { ServiceSummary } from "../../shared/docker-api/overview.js";
 import type { ServiceExplanation } from "../../shared/docker-api/plan-and-explain.js";
 import { ServiceActions } from "../actions/service-actions.js";
 import { usePolled } from "../api/use-api.js";
+import { Canaries } from "../parts/canaries.js";
 import { FailedCheck, Failure } from "../parts/failure.js";
 import { Logs } from "../parts/logs.js";
 import { TaskList } from "../parts/object-lists.js";

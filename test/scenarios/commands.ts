@@ -1,7 +1,6 @@
 /** The commands of the transcripts, and their output. */
-import { planPromotion } from "../../manager/api/services/core/canary-changes.js";
-import { sampleTraffic } from "../samples/traffic.js";
 import { planDrain } from "../../manager/api/nodes/core/node-changes.js";
+import { planPromotion } from "../../manager/api/services/core/canary-changes.js";
 import { planRebalanceRequest } from "../../manager/api/services/core/rebalance-request.js";
 import type { Change } from "../../manager/store/core/change.js";
 import { parseGenericResources } from "../../node/config/generic-resources.js";
@@ -9,6 +8,7 @@ import type { RebalanceConfig, SwarmSpec } from "../../shared/docker-api/swarm-s
 import type { NodeId, ServiceId } from "../../shared/model/ids.js";
 import type { Availability, NodeState } from "../../shared/model/node.js";
 import { sampleNode } from "../samples/objects.js";
+import { sampleTraffic } from "../samples/traffic.js";
 import { editCluster } from "./cluster-options.js";
 import { describePlan, explainServiceOf, explainTaskOf } from "./describe-dry-run.js";
 import {

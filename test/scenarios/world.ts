@@ -3,7 +3,6 @@
  * and simulated hosts.
  */
 import { withCanaries } from "../../manager/api/services/core/canary-changes.js";
-import type { RevisionTraffic } from "../../shared/model/traffic.js";
 import {
   planRollbackToRevision,
   planServiceRollback,
@@ -35,6 +34,7 @@ import { revisionHash } from "../../shared/model/revision.js";
 import { type Service, serviceName } from "../../shared/model/service.js";
 import type { Task } from "../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
+import type { RevisionTraffic } from "../../shared/model/traffic.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { type Random, seededRandom } from "../../shared/ports/random.js";
 import { sampleCluster } from "../samples/objects.js";

@@ -3,6 +3,7 @@
  * a direct test with a mutant, because the run of a seed changes with the code.
  */
 import { FIRST_SMALL_NETWORK_SEED } from "./whole/networks.js";
+import { FIRST_CANARY_SEED } from "./whole/user-requests.js";
 
 export interface SuiteSeeds {
   /** Of `npm test`. */
@@ -21,8 +22,16 @@ export const RAFT_SEEDS: SuiteSeeds = {
 
 export const CLUSTER_SEEDS: SuiteSeeds = {
   main: seedRange(1, 2),
-  gate: [...seedRange(1, 45), ...seedRange(FIRST_SMALL_NETWORK_SEED, 5)],
-  release: [...seedRange(1, 300), ...seedRange(FIRST_SMALL_NETWORK_SEED, 50)],
+  gate: [
+    ...seedRange(1, 45),
+    ...seedRange(FIRST_SMALL_NETWORK_SEED, 5),
+    ...seedRange(FIRST_CANARY_SEED, 5),
+  ],
+  release: [
+    ...seedRange(1, 300),
+    ...seedRange(FIRST_SMALL_NETWORK_SEED, 50),
+    ...seedRange(FIRST_CANARY_SEED, 50),
+  ],
 };
 
 /** For each kind of faults in the simulation of agents. */

@@ -1,5 +1,4 @@
 /** `skep service create`: creates a service and shows its progress. */
-import { withCanaryFlags } from "./canary-flags.js";
 import type { ContainerSpec } from "../../../shared/docker-api/container-spec.js";
 import type {
   ServiceCreateResponse,
@@ -20,6 +19,7 @@ import {
   withCredentialSpec,
 } from "../../operations/resolve-references.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
+import { withCanaryFlags } from "./canary-flags.js";
 import { CREATE_FLAGS, type CreateFlags } from "./create-flags.js";
 import { withOptionFlags } from "./option-flags.js";
 import { specFromFlags } from "./spec-from-flags.js";

@@ -1,6 +1,6 @@
 /** `skep service inspect`: services as JSON, through a template, or as a readable page. */
-import type { ServiceExplanation } from "../../../shared/docker-api/plan-and-explain.js";
 import type { Network } from "../../../shared/docker-api/network.js";
+import type { ServiceExplanation } from "../../../shared/docker-api/plan-and-explain.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { type Client, parseResponse } from "../../daemon/client.js";

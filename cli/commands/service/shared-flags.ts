@@ -1,5 +1,4 @@
 /** The flags that `service create` and `service update` have in common. */
-import { CANARY_FLAGS } from "./canary-flags.js";
 import { bytes, cpus, duration, positiveDuration } from "../../flags/amounts.js";
 import { words } from "../../flags/completion-sources.js";
 import { parseCredentialSpec } from "../../flags/container-values.js";
@@ -8,6 +7,7 @@ import { parseVariable } from "../../flags/key-values.js";
 import { float, int, toggle, uint } from "../../flags/numbers.js";
 import { shellWords } from "../../flags/shell-words.js";
 import { WAIT_FLAGS } from "../../operations/apply-update.js";
+import { CANARY_FLAGS } from "./canary-flags.js";
 
 const ORDERS = words("start-first", "stop-first");
 

@@ -1,5 +1,4 @@
 /** `skep service update`: updates a service and shows its progress. */
-import { withCanaryFlags } from "./canary-flags.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
@@ -19,6 +18,7 @@ import {
   withCredentialSpec,
 } from "../../operations/resolve-references.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
+import { withCanaryFlags } from "./canary-flags.js";
 import { editedSpec } from "./edit-spec.js";
 import { withOptionFlags } from "./option-flags.js";
 import { UPDATE_COMMAND_FLAGS, type UpdateFlags } from "./update-flags.js";

@@ -1,5 +1,4 @@
 /** A service of a Compose file as the spec that the API takes. */
-import { canaryLabels } from "./canary.js";
 import type {
   ContainerSpec,
   HealthConfig,
@@ -22,6 +21,7 @@ import { ComposeFileError } from "../core/problems.js";
 import type { Dialect } from "../core/shape.js";
 import type { ComposeFile } from "../schema/compose-file.js";
 import type { ComposeService } from "../schema/service.js";
+import { canaryLabels } from "./canary.js";
 import { type Lifetime, serviceMode, updateConfig } from "./deploy-settings.js";
 import { mountOf } from "./mounts.js";
 import { attachments } from "./networks.js";

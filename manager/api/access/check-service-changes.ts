@@ -1,8 +1,8 @@
 /** Refuses operators the services whose tasks have access to their hosts. */
-import { stableRevision } from "../../../shared/model/canary.js";
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
 import { addedPorts } from "../../../shared/model/added-ports.js";
+import { stableRevision } from "../../../shared/model/canary.js";
 import { nodeHostname } from "../../../shared/model/node.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { StoreEvent } from "../../store/core/change.js";

@@ -2,7 +2,6 @@
  * Parses and validates requests that create or update a service. The routes that execute the change
  * and those that only plan it share this code, so both report the same errors.
  */
-import { withCanaries } from "./core/canary-changes.js";
 import type { FastifyRequest } from "fastify";
 
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
@@ -23,6 +22,7 @@ import { MalformedRequestError } from "../core/malformed-request.js";
 import { withNetworkIds } from "../networks/core/network-changes.js";
 import { readRegistryAuth } from "../registries/registry-auth.js";
 import { pathId, queryText, queryVersion, readJson, userAgentOf } from "../request-input.js";
+import { withCanaries } from "./core/canary-changes.js";
 import { checkEngines } from "./core/check-engines.js";
 import { checkService } from "./core/check-service.js";
 import { randomServiceName } from "./core/random-service-name.js";

@@ -1,5 +1,4 @@
 /** `/services`: lists, creates, inspects, updates, rolls back, rebalances and removes services. */
-import { serveCanaries } from "./canary-routes.js";
 import type { FastifyInstance } from "fastify";
 
 import { completeUpdates } from "../../../shared/docker-api/defaults.js";
@@ -13,6 +12,7 @@ import { parseFilters } from "../core/filters.js";
 import { findService } from "../core/find-object.js";
 import { selectServices, SERVICE_FILTERS } from "../core/select-objects.js";
 import { idempotent, pathId, queryBoolean, queryText } from "../request-input.js";
+import { serveCanaries } from "./canary-routes.js";
 import { planRebalanceRequest } from "./core/rebalance-request.js";
 import { serializeServices } from "./core/serialize-services.js";
 import { changedService } from "./core/service-changes.js";

@@ -6,8 +6,6 @@
  * downtime), which restart with each term; everything else is read from the store, inside the
  * transaction that changes it.
  */
-import type { TrafficTable } from "../canaries/traffic-table.js";
-import { CanaryJudge } from "./canary-judge.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { Clock } from "../../../shared/ports/clock.js";
@@ -16,6 +14,8 @@ import type { Random } from "../../../shared/ports/random.js";
 import { ControlLoop } from "../../loops/control-loop.js";
 import { updateInBatches } from "../../store/batches.js";
 import type { StoreAccess, Transaction } from "../../store/store-access.js";
+import type { TrafficTable } from "../canaries/traffic-table.js";
+import { CanaryJudge } from "./canary-judge.js";
 import type { Action } from "./core/action.js";
 import { affectedBy, type AffectedObjects, allObjects } from "./core/affected-objects.js";
 import type { LeaderObservations } from "./core/leader-observations.js";

@@ -1,6 +1,5 @@
 // Records the interface and the data of this checkout, and opens them as a later release will. The
 // recording is kept if SKEP_RECORD_RELEASE names the release (docs/data-format.md).
-import { recordCanaries } from "../../compat/record/canaries.js";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 
@@ -9,6 +8,7 @@ import { describe, expect, test } from "vitest";
 import { breakingChanges } from "../../compat/interface/breaking-changes.js";
 import { currentInterface } from "../../compat/interface/current-interface.js";
 import { expectSampleOpens, temporaryFolder } from "../../compat/open-sample.js";
+import { recordCanaries } from "../../compat/record/canaries.js";
 import {
   recordAutolock,
   recordSecrets,

@@ -9,7 +9,7 @@ import { pick } from "../pick.js";
 import { type ConsensusPlan, consensusPlanOf } from "./consensus-plan.js";
 import { ELECTION_FAULTS, FAULTS } from "./faults.js";
 import { MANAGER_FAULTS } from "./manager-faults.js";
-import { USER_REQUESTS } from "./user-requests.js";
+import { CANARY_REQUESTS, FIRST_CANARY_SEED, USER_REQUESTS } from "./user-requests.js";
 
 export interface PlannedEvent {
   /** Index in the plan, for `--only`. */
@@ -57,6 +57,7 @@ export function planOf(seed: number): Plan {
   const managers = agreement?.managers ?? atOnce;
   const forMs = 15_000 + random.below(30_000);
   const hosts = hostsOf(random, forMs);
+  const always = seed < FIRST_CANARY_SEED ? [] : Object.keys(CANARY_REQUESTS);
   return {
     seed,
     managers,
@@ -64,7 +65,7 @@ export function planOf(seed: number): Plan {
     ownWorkers: random.below(Math.min(managers, FIRST_HOSTS) + 1),
     hosts,
     services: 1 + random.below(3),
-    events: eventsOf(random.fork("happenings"), forMs, faultsFor(agreement)),
+    events: eventsOf(random.fork("happenings"), forMs, faultsFor(agreement), always),
     untilMs: forMs,
   };
 }
@@ -102,8 +103,14 @@ function faultsFor(agreement: ConsensusPlan | undefined): readonly string[] {
   return [...forAll, ...Object.keys(MANAGER_FAULTS)];
 }
 
-function eventsOf(random: Random, forMs: number, possible: readonly string[]): PlannedEvent[] {
-  const requests = chosen(random, Object.keys(USER_REQUESTS));
+/** @param always further kinds of requests, which are twice as frequent as the chosen ones */
+function eventsOf(
+  random: Random,
+  forMs: number,
+  possible: readonly string[],
+  always: readonly string[],
+): PlannedEvent[] {
+  const requests = [...chosen(random, Object.keys(USER_REQUESTS)), ...always, ...always];
   const isPeaceful = random.below(PEACEFUL) === 0;
   const faults = isPeaceful ? [] : chosen(random, possible);
   const everyMs = 500 + random.below(2_500);

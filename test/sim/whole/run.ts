@@ -18,7 +18,13 @@ import { behaviourOf } from "./images.js";
 import { MANAGER_FAULTS } from "./manager-faults.js";
 import { networkRequests } from "./networks.js";
 import type { Plan, PlannedEvent } from "./plan.js";
-import { create, finalRequests, USER_REQUESTS, type UserRequest } from "./user-requests.js";
+import {
+  CANARY_REQUESTS,
+  create,
+  finalRequests,
+  USER_REQUESTS,
+  type UserRequest,
+} from "./user-requests.js";
 
 export interface RunReport {
   readonly seed: number;
@@ -208,7 +214,8 @@ class Run {
 
   #runEvent({ kind, number }: PlannedEvent): void {
     const random = seededRandom(`whole ${this.#plan.seed}/happening ${number}`);
-    const [fault, request] = [FAULTS[kind] ?? MANAGER_FAULTS[kind], USER_REQUESTS[kind]];
+    const fault = FAULTS[kind] ?? MANAGER_FAULTS[kind];
+    const request = USER_REQUESTS[kind] ?? CANARY_REQUESTS[kind];
     if (request !== undefined) this.#request(request, `${number} ${kind}`);
     if (fault === undefined) return;
     const { lastsMs, begin } = fault;

@@ -1,5 +1,4 @@
 /** Random service specs, with any combination of the settings that the orchestrator supports. */
-import { CANARY_LABELS } from "../../../shared/model/canary.js";
 import type { GenericResource } from "../../../shared/docker-api/resources.js";
 import type {
   ServiceMode,
@@ -7,6 +6,7 @@ import type {
   UpdateConfig,
 } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import { CANARY_LABELS } from "../../../shared/model/canary.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { pick } from "../pick.js";
 import { ENDING_IMAGES, LONG_RUNNING_IMAGES } from "./images.js";

@@ -99,9 +99,12 @@ export class UpdateTracker {
       .filter((task) => task.id !== made.id && task.desired === "shutdown")
       .filter((task) => slotName(task) === place);
     const last = newestBySlot(this.#context, past).get(place);
-    return last !== undefined && (last.slot !== 0 || endedForGood(this.#context, last))
-      ? last
-      : undefined;
+    if (last === undefined || last.slot !== 0) return last;
+    // An older task outlives its failed start-first replacement, until a drain stops it.
+    const isOutlived = past.some(
+      (task) => task.version > last.version && !endedForGood(this.#context, task),
+    );
+    return endedForGood(this.#context, last) && !isOutlived ? last : undefined;
   }
 
   /**

@@ -3,8 +3,8 @@
  * request that does not fit (nothing to roll back to, a node that is not down) is refused, as in
  * the API.
  */
-import { planPromotion, withCanaries } from "../../../manager/api/services/core/canary-changes.js";
 import { planDrain } from "../../../manager/api/nodes/core/node-changes.js";
+import { planPromotion, withCanaries } from "../../../manager/api/services/core/canary-changes.js";
 import { planRebalanceRequest } from "../../../manager/api/services/core/rebalance-request.js";
 import {
   planRollbackToRevision,
@@ -53,11 +53,6 @@ export const USER_REQUESTS: Readonly<Record<string, UserRequest>> = {
   "new settings": edit("update-settings"),
   scale: edit("scale"),
   "scale again": edit("scale"),
-  "new image with canaries": edit("canaries"),
-  promote: (view, random, atMs) =>
-    ofOne(view.services(), random, holds, (service) => [
-      planPromotion(service, service.version, atMs),
-    ]),
   "roll back": (view, random, atMs) =>
     ofOne(view.services(), random, isUpdated, (service) =>
       service.previous === undefined
@@ -107,6 +102,17 @@ export const USER_REQUESTS: Readonly<Record<string, UserRequest>> = {
       spec: { Orchestration: { TaskHistoryRetentionLimit: random.below(4) } },
     },
   ],
+};
+
+/** From this seed on, updates have canaries. A range of its own leaves the earlier seeds unchanged. */
+export const FIRST_CANARY_SEED = 200_000;
+
+export const CANARY_REQUESTS: Readonly<Record<string, UserRequest>> = {
+  "new image with canaries": edit("canaries"),
+  promote: (view, random, atMs) =>
+    ofOne(view.services(), random, holds, (service) => [
+      planPromotion(service, service.version, atMs),
+    ]),
 };
 
 /** The final requests of a run: every template works, and every node is active. */

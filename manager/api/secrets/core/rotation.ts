@@ -3,9 +3,8 @@
  * whatever refers to the name gets the current version. Every step can be repeated: after an
  * interruption, the same request completes the rotation.
  */
-import { withCanaries } from "../../services/core/canary-changes.js";
-import { canaryRevision } from "../../../../shared/model/canary.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { canaryRevision } from "../../../../shared/model/canary.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { SHIPPED_LABEL, VERSION_OF_LABEL } from "../../../../shared/model/secret.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
@@ -13,6 +12,7 @@ import { isTerminal } from "../../../../shared/model/task-state.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { FileKind, FileReference, StoredFile } from "../../core/file-kind.js";
+import { withCanaries } from "../../services/core/canary-changes.js";
 import { type PlannedUpdate, planServiceUpdate } from "../../services/core/service-changes.js";
 
 /** @returns no changes if the current version has this data */

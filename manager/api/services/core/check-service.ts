@@ -2,7 +2,6 @@
  * Validates a completed service spec. Its JSON shape was checked before; its name and ports are
  * checked against the store when the change is planned.
  */
-import { checkCanaries } from "./check-canaries.js";
 import type {
   ServiceMode,
   ServiceSpec,
@@ -15,6 +14,7 @@ import { VOLUMES_STAY_LABEL, volumesStay } from "../../../../shared/model/local-
 import { isJob } from "../../../../shared/model/service.js";
 import { serviceNameProblem } from "../../../../shared/model/service-name.js";
 import { MalformedRequestError } from "../../core/malformed-request.js";
+import { checkCanaries } from "./check-canaries.js";
 import { checkEndpoint } from "./check-endpoint.js";
 import { checkPlaceholders } from "./check-placeholders.js";
 import { checkTaskTemplate } from "./check-task-template.js";

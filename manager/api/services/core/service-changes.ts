@@ -1,6 +1,4 @@
 /** Builds the store changes that create, update and roll back services, from validated specs. */
-import { ABORTED } from "../../../orchestration/canaries/core/verdict.js";
-import { canaryRevision } from "../../../../shared/model/canary.js";
 import type { EndpointPortConfig } from "../../../../shared/docker-api/endpoint.js";
 import type { ServiceFrame, ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
@@ -13,6 +11,7 @@ import {
   UnimplementedError,
 } from "../../../../shared/errors/cluster-error.js";
 import { BOUND_PORTS_LABEL, boundPort, boundPorts } from "../../../../shared/model/bound-ports.js";
+import { canaryRevision } from "../../../../shared/model/canary.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import {
   compareRevisions,
@@ -26,6 +25,7 @@ import {
   type Service,
   serviceName,
 } from "../../../../shared/model/service.js";
+import { ABORTED } from "../../../orchestration/canaries/core/verdict.js";
 import {
   nextRevision,
   restoreRevision,

@@ -2,7 +2,6 @@
  * API representation of a service. The spec is assembled from the service's frame and the task
  * template of its revision.
  */
-import { canaryCount } from "../../../../shared/model/canary.js";
 import type { Endpoint, EndpointPortConfig } from "../../../../shared/docker-api/endpoint.js";
 import type {
   JobStatus,
@@ -12,6 +11,7 @@ import type {
   ServiceSpec,
   UpdateStatus,
 } from "../../../../shared/docker-api/service-spec.js";
+import { canaryCount } from "../../../../shared/model/canary.js";
 import {
   isJob,
   type RebalanceProgress,

@@ -3,8 +3,8 @@
  * a copy of the state, with agents that do what they are assigned and a clock that jumps to the
  * next timer. Each pass runs every component once, in the order in which store events reach them.
  */
-import { canaryRevision } from "../../../../shared/model/canary.js";
 import { DAY_MS } from "../../../../shared/core/time.js";
+import { canaryRevision } from "../../../../shared/model/canary.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";

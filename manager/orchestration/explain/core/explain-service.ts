@@ -3,7 +3,6 @@
  * steps that the orchestrator and the scheduler will take.
  */
 import type { CanaryStatus } from "../../../../shared/docker-api/plan-and-explain.js";
-import { explainCanaries } from "./explain-canaries.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
@@ -14,6 +13,7 @@ import { isOnDownNode } from "../../orchestrator/core/node-eligibility.js";
 import { type PlanTime, ServiceContext } from "../../orchestrator/core/service-context.js";
 import { groupBySlot } from "../../orchestrator/core/slot.js";
 import { dryRun, type DryRunResult } from "./dry-run.js";
+import { explainCanaries } from "./explain-canaries.js";
 import { lastFailure } from "./last-failure.js";
 import { serviceConditions } from "./service-conditions.js";
 import { SimulatedState } from "./simulated-state.js";

@@ -2,7 +2,6 @@
  * Conditions of a service that no single task shows: update and rebalance progress, and nodes that
  * are unavailable or avoided.
  */
-import { wasAborted } from "../../canaries/core/verdict.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { type LivenessLimits, livenessLimits } from "../../../../shared/model/liveness-limits.js";
 import {
@@ -12,6 +11,7 @@ import {
   nodeHostname,
 } from "../../../../shared/model/node.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import { wasAborted } from "../../canaries/core/verdict.js";
 import type { ServiceContext } from "../../orchestrator/core/service-context.js";
 import {
   isRollback,

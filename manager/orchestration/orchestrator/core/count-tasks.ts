@@ -1,6 +1,6 @@
 /** Counts the running, desired and completed tasks of a service, as `service ls` shows them. */
-import { canaryCount, canaryRevision } from "../../../../shared/model/canary.js";
 import type { ServiceStatus } from "../../../../shared/docker-api/service-spec.js";
+import { canaryCount, canaryRevision } from "../../../../shared/model/canary.js";
 import { isJob, type Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";

@@ -2,8 +2,8 @@
  * Times that only the leader has observed and the store does not hold. Other managers answer
  * without them: their timers start now, as under a new leader.
  */
-import type { ServiceTraffic } from "../../canaries/core/sum-traffic.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
+import type { ServiceTraffic } from "../../canaries/core/sum-traffic.js";
 import { NO_READY_TIMES, type ReadyTimes } from "./rebalancer/ready-times.js";
 import { NO_TIMERS, type ServiceTimers } from "./reconcile-service.js";
 

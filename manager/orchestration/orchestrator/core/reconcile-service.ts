@@ -3,11 +3,11 @@
  * difference. Level-triggered: computed from the current store view alone, and empty once the
  * service has converged.
  */
-import { planCanarySlots, type SlotGroup } from "./canary-slots.js";
 import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import type { Task } from "../../../../shared/model/task.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { type Action, NO_RESTART_HISTORY } from "./action.js";
+import { planCanarySlots, type SlotGroup } from "./canary-slots.js";
 import { planGlobalSlots } from "./global.js";
 import { planGlobalJobSlots, planReplicatedJobSlots } from "./job.js";
 import { historyLimit, reapSlot } from "./reap.js";

@@ -1,16 +1,16 @@
 import fc from "fast-check";
-import { State } from "../../../store/core/state.js";
-import { ServiceContext } from "./service-context.js";
 import { describe, expect, test } from "vitest";
 
 import { sampleService, sampleTask, type TaskSketch } from "../../../../test/samples/objects.js";
+import { Tables } from "../../../store/core/tables.js";
 import { planReplicatedSlots } from "./replicated.js";
+import { ServiceContext } from "./service-context.js";
 import { groupBySlot } from "./slot.js";
 
 function plan(replicas: number, tasks: readonly TaskSketch[]) {
   const slots = groupBySlot(tasks.map((sketch, i) => sampleTask({ id: `t${i}`, ...sketch })));
   const { service } = sampleService();
-  const context = new ServiceContext(new State(), service, { nowMs: 0, atMs: 0 }, new Map());
+  const context = new ServiceContext(new Tables(), service, { nowMs: 0, atMs: 0 }, new Map());
   const { vacant, actions, kept } = planReplicatedSlots(replicas, slots, context);
   const removed = new Set(actions.map((action) => "taskId" in action && action.taskId));
   const surplus = slots.filter(({ active, past }) =>

@@ -2,11 +2,11 @@
  * Replicated mode: which slots are missing, and which are surplus. Restarts and replacements within
  * a slot are handled by `repair-slot.ts`.
  */
-import type { ServiceContext } from "./service-context.js";
-import { isOutdated } from "./updater/slot-progress.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
+import type { ServiceContext } from "./service-context.js";
 import { compareSlots, isHeld, latestTask, type Slot } from "./slot.js";
 import { removeSlot, type SlotPlan, vacantNumbers } from "./slot-plan.js";
+import { isOutdated } from "./updater/slot-progress.js";
 
 /** @param slots all slots of the service, ordered by number */
 export function planReplicatedSlots(

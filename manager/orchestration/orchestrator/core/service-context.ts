@@ -2,11 +2,11 @@
  * The input of a plan for one service: the store view, the service, the time, and the times that
  * this leader has observed. Templates are parsed once per revision, not once per task.
  */
-import { isCanary, stableRevision } from "../../../../shared/model/canary.js";
 import { NS_PER_MS } from "../../../../shared/core/time.js";
 import type { Platform } from "../../../../shared/docker-api/platform.js";
 import type { UpdateConfig } from "../../../../shared/docker-api/service-spec.js";
 import type { RestartPolicy, TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { isCanary, stableRevision } from "../../../../shared/model/canary.js";
 import {
   type Constraint,
   matchesNode,

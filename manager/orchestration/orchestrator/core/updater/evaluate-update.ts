@@ -2,9 +2,9 @@
  * Decides on a rolling update as a whole: start, complete, pause or roll back. Status messages are
  * Docker's, because users and tools rely on them.
  */
-import { wasAborted } from "../../../canaries/core/verdict.js";
 import type { Service, UpdateProgress } from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
+import { wasAborted } from "../../../canaries/core/verdict.js";
 import type { SlotProgress } from "./slot-progress.js";
 import {
   isRollback,
