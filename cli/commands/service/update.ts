@@ -1,5 +1,4 @@
 /** `skep service update`: updates a service and shows its progress. */
-import { withCanaryFlags } from "./canary-flags.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
@@ -20,6 +19,7 @@ import {
 } from "../../operations/resolve-references.js";
 import { waitForRoutes } from "../../operations/routes.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
+import { withCanaryFlags } from "./canary-flags.js";
 import { editedSpec } from "./edit-spec.js";
 import { withOptionFlags } from "./option-flags.js";
 import { UPDATE_COMMAND_FLAGS, type UpdateFlags } from "./update-flags.js";
