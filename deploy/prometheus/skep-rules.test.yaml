@@ -15,6 +15,8 @@ tests:
       - { series: 'skep_nodes{state="down"}', values: "0x60" }
       - { series: "skep_network_programming_failures_total", values: "3x60" }
       - { series: "skep_bugs_total", values: "0x60" }
+      - { series: "skep_route_certificate_expiry_timestamp_seconds", values: "0x5 7776000x55" }
+      - { series: "skep_route_certificate_expiring", values: "0x60" }
     promql_expr_test:
       - { eval_time: 30m, expr: ALERTS, exp_samples: [] }
 
@@ -164,6 +166,30 @@ tests:
         expr: ALERTS{alertname="SkepUpdatePaused", alertstate="firing"}
         exp_samples:
           - labels: ALERTS{alertname="SkepUpdatePaused", alertstate="firing", service="web", severity="warning"}
+            value: 1
+
+  - name: SkepCertificateMissing
+    interval: 1m
+    input_series:
+      - series: 'skep_route_certificate_expiry_timestamp_seconds{name="a.example.com", source="acme"}'
+        values: "0x60"
+    promql_expr_test:
+      - eval_time: 30m
+        expr: ALERTS{alertname="SkepCertificateMissing", alertstate="firing"}
+        exp_samples:
+          - labels: ALERTS{alertname="SkepCertificateMissing", alertstate="firing", name="a.example.com", severity="warning"}
+            value: 1
+
+  - name: SkepCertificateExpiring
+    interval: 1m
+    input_series:
+      - series: 'skep_route_certificate_expiring{name="a.example.com", source="acme"}'
+        values: "1x60"
+    promql_expr_test:
+      - eval_time: 30m
+        expr: ALERTS{alertname="SkepCertificateExpiring", alertstate="firing"}
+        exp_samples:
+          - labels: ALERTS{alertname="SkepCertificateExpiring", alertstate="firing", name="a.example.com", severity="critical"}
             value: 1
 
   - name: SkepNetworkFailing

@@ -82,6 +82,20 @@ groups:
         annotations:
           summary: "The update of service {{ $labels.service }} is paused after failures"
 
+      - alert: SkepCertificateMissing
+        expr: max by (name) (skep_route_certificate_expiry_timestamp_seconds) == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.name }} has no certificate"
+
+      - alert: SkepCertificateExpiring
+        expr: max by (name) (skep_route_certificate_expiring) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The certificate of {{ $labels.name }} expires soon, or has expired"
+
       - alert: SkepNetworkFailing
         expr: increase(skep_network_programming_failures_total[10m]) > 3
         for: 5m

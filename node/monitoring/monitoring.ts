@@ -6,6 +6,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 
 import type { MonitoringHandler } from "../../manager/api/api-host.js";
+import { certificateMetrics } from "../../manager/monitoring/metrics/certificate-metrics.js";
 import { clusterMetrics } from "../../manager/monitoring/metrics/core/cluster-metrics.js";
 import { raftMetrics } from "../../manager/monitoring/metrics/core/raft-metrics.js";
 import { gauge, type Metric } from "../../shared/metrics/core/metric.js";
@@ -82,6 +83,7 @@ export class Monitoring implements MonitoringHandler {
     const manager = membership.node?.manager;
     const signal = AbortSignal.timeout(READ_TIMEOUT_MS);
     const worker = await membership.node?.worker?.readFigures(signal);
+    const figures = manager?.leaderFigures;
     return [
       gauge("skep_build_info", "The release that runs, as a label.", [
         { value: 1, labels: { version: SKEP_VERSION } },
@@ -93,7 +95,8 @@ export class Monitoring implements MonitoringHandler {
         { value: Number(membership.status().state === "locked") },
       ]),
       ...raftMetrics(manager?.raftStatus()),
-      ...clusterMetrics(manager?.leaderFigures),
+      ...clusterMetrics(figures),
+      ...certificateMetrics(figures?.view, this.#options.clock.wallMs()),
       ...workerMetrics(worker),
     ];
   }

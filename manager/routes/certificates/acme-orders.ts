@@ -4,6 +4,7 @@
  * is stored before the order exists.
  */
 import { generateKeyPairSync } from "node:crypto";
+import { setMaxListeners } from "node:events";
 
 import { Limiter } from "../../../shared/async/limiter.js";
 import { HOUR_MS } from "../../../shared/core/time.js";
@@ -29,7 +30,7 @@ import { acmeState } from "./name-state.js";
 import { findRecord, putRecord, removeRecord, textOf } from "./record-store.js";
 
 export interface AcmeOrdersOptions extends NameCheckOptions {
-  readonly store: StoreAccess;
+  readonly store: Pick<StoreAccess, "committed" | "update" | "watch">;
   readonly random: Random;
   readonly logger: Logger;
   /** The path of the built `acme-main.ts`. */
@@ -67,8 +68,7 @@ export class AcmeOrders {
       concurrency: NAMES_AT_ONCE,
       reconcile: async (host, signal) => {
         if (!this.#hosts.has(host)) return;
-        // Node warns of more than ten listeners of one signal.
-        const delayMs = await this.#advance(host, AbortSignal.any([signal]));
+        const delayMs = await this.#advance(host, signal);
         if (delayMs === 0) this.#loop.enqueue(host);
         // Timers do not follow the wall clock.
         else this.#loop.enqueueAfter(host, Math.min(delayMs, HOUR_MS));
@@ -77,6 +77,7 @@ export class AcmeOrders {
   }
 
   run(signal: AbortSignal): Promise<void> {
+    setMaxListeners(2 * NAMES_AT_ONCE, signal);
     return this.#loop.run({ signal });
   }
 

@@ -4,6 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { lookup } from "node:dns/promises";
+import { setMaxListeners } from "node:events";
 import { get } from "node:http";
 import { BlockList, isIPv6 } from "node:net";
 
@@ -58,6 +59,7 @@ export async function checkName(
     addresses = [];
   }
   using deadline = childController(signal);
+  setMaxListeners(ADDRESSES_MAX, deadline.signal);
   const timer = options.clock.after(TIMEOUT_MS, () => deadline.abort());
   const asked = [...new Set(addresses)].sort().slice(0, ADDRESSES_MAX);
   const answers = await Promise.all(
@@ -74,14 +76,12 @@ async function resolveBySystem(host: string): Promise<string[]> {
 
 function ask(
   { address, port, host, suffix }: { address: string; port: number; host: string; suffix: string },
-  deadline: AbortSignal,
+  signal: AbortSignal,
 ): Promise<Answer> {
   if (isForbidden(address))
     return Promise.resolve({ address, kind: "wrong", detail: "link-local, not contacted" });
   const token = randomBytes(32).toString("base64url");
   const expected = `${token}.${suffix}`;
-  // Each request has a signal of its own, because Node warns of more than ten listeners.
-  const signal = AbortSignal.any([deadline]);
   return new Promise((resolve) => {
     const end = (kind: Answer["kind"], detail: string): void => {
       resolve({ address, kind, detail });

@@ -4,7 +4,15 @@ import type { ServiceId } from "../../../../shared/model/ids.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { StoreView } from "../../../store/core/view.js";
 
-export type EventType = "node" | "service" | "network" | "secret" | "config" | "task" | "audit";
+export type EventType =
+  | "node"
+  | "service"
+  | "network"
+  | "secret"
+  | "config"
+  | "task"
+  | "certificate"
+  | "audit";
 
 export interface ClusterEvent {
   readonly type: EventType;

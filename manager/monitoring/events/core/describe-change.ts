@@ -1,6 +1,7 @@
 /** Translates the changes of the store into events, by type of object. */
 import { isRemoved, type Network } from "../../../../shared/model/network.js";
 import type { ObjectType, StoreEvent } from "../../../store/core/change.js";
+import { certificateEvents } from "./certificate-events.js";
 import type { ClusterEvent, EventContext } from "./cluster-event.js";
 import { nodeEvents, serviceEvents, specEvents } from "./object-events.js";
 import { taskEvents } from "./task-events.js";
@@ -21,7 +22,7 @@ const DESCRIBE: { readonly [Type in ObjectType]: Describe<Type> } = {
   cluster: NONE,
   revision: NONE,
   attachment: NONE,
-  secret: (change, context) => specEvents("secret", change, context),
+  secret: (change, context) => certificateEvents(change) ?? specEvents("secret", change, context),
   config: (change, context) => specEvents("config", change, context),
   registryCredential: NONE,
   image: NONE,
