@@ -100,6 +100,7 @@ function timeOf({ timeNano }: ClusterEvent): number {
 function toneOf({ Action, Actor }: ClusterEvent): Health["tone"] {
   const outcome = Actor.Attributes["state.new"] ?? Action;
   if (["down", "failed", "orphaned", "unhealthy"].includes(outcome)) return "bad";
-  if (["disconnected", "empty-volume", "moved", "pending"].includes(outcome)) return "busy";
+  if (["disconnected", "empty-volume", "expiring", "moved", "pending"].includes(outcome))
+    return "busy";
   return ["healthy", "ready", "started"].includes(outcome) ? "good" : "off";
 }

@@ -16,4 +16,6 @@ export const SKEP = join(BUNDLE, "cli", "main.js");
 export const SKEP_AWS = join(BUNDLE, "aws", "main.js");
 /** See `worker/network/dns/dns-main.ts`. */
 export const DNS_SERVER = join(BUNDLE, "worker", "network", "dns", "dns-main.js");
+/** See `manager/routes/certificates/acme-main.ts`. */
+export const ACME_CLIENT = join(BUNDLE, "manager", "routes", "certificates", "acme-main.js");
 export const LAB = join(DIST, "deploy", "lab", "main.js");

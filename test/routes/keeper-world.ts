@@ -2,9 +2,8 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { join } from "node:path";
 
-import { BUNDLE } from "../../deploy/lab/built-programs.js";
+import { ACME_CLIENT } from "../../deploy/lab/built-programs.js";
 import type { ClusterEvent } from "../../manager/monitoring/events/core/cluster-event.js";
 import { describeChange } from "../../manager/monitoring/events/core/describe-change.js";
 import { CertificateKeeper } from "../../manager/routes/certificates/certificate-keeper.js";
@@ -104,7 +103,7 @@ export class KeeperWorld implements AsyncDisposable {
       clock: this.#clock,
       random: this.#random,
       logger,
-      acmeProgram: join(BUNDLE, "manager/routes/certificates/acme-main.js"),
+      acmeProgram: ACME_CLIENT,
       httpPort: this.port,
       resolve: () => {
         this.lookups++;

@@ -77,6 +77,8 @@ function ownStatus(view: StoreView, host: string, name: string, wallMs: number):
       `has a certificate for ${pair.names.join(", ") || "no DNS name"}, not for ${host}`,
     );
   const status = statusOf({ ...pair, id: secret.id }, wallMs);
+  if (wallMs < pair.notBeforeMs)
+    return { ...status, problem: `the certificate is not valid until ${dateOf(pair.notBeforeMs)}` };
   if (status.problem === undefined) return status;
   return {
     ...status,
