@@ -52,6 +52,13 @@ Parameters:
       - "2"
       - "3"
     Description: Number of availability zones; 2 in a region that has no more, such as us-west-1
+  Routes:
+    Type: String
+    Default: "no"
+    AllowedValues:
+      - "yes"
+      - "no"
+    Description: Whether the load balancer passes 80 and 443 to the routers, instead of to PublishedPort
   ListenerPort:
     Type: Number
     Default: 80
@@ -309,7 +316,10 @@ Resources:
     Properties:
       Description: Published port
       FromPort:
-        Ref: PublishedPort
+        Fn::If:
+          - HasRoutes
+          - 80
+          - Ref: PublishedPort
       GroupId:
         Fn::GetAtt:
           - Hosts3EBB0FED
@@ -320,7 +330,10 @@ Resources:
           - Clients67031123
           - GroupId
       ToPort:
-        Ref: PublishedPort
+        Fn::If:
+          - HasRoutes
+          - 80
+          - Ref: PublishedPort
   ManagerHosts2EA8E1F5:
     Type: AWS::EC2::SecurityGroup
     Properties:
@@ -360,14 +373,20 @@ Resources:
       CidrIp: 0.0.0.0/0
       Description: Clients
       FromPort:
-        Ref: ListenerPort
+        Fn::If:
+          - HasRoutes
+          - 80
+          - Ref: ListenerPort
       GroupId:
         Fn::GetAtt:
           - Clients67031123
           - GroupId
       IpProtocol: tcp
       ToPort:
-        Ref: ListenerPort
+        Fn::If:
+          - HasRoutes
+          - 80
+          - Ref: ListenerPort
   ClientstoskepHosts46853F82IndirectPortCB74A123:
     Type: AWS::EC2::SecurityGroupEgress
     Properties:
@@ -377,14 +396,20 @@ Resources:
           - Hosts3EBB0FED
           - GroupId
       FromPort:
-        Ref: PublishedPort
+        Fn::If:
+          - HasRoutes
+          - 80
+          - Ref: PublishedPort
       GroupId:
         Fn::GetAtt:
           - Clients67031123
           - GroupId
       IpProtocol: tcp
       ToPort:
-        Ref: PublishedPort
+        Fn::If:
+          - HasRoutes
+          - 80
+          - Ref: PublishedPort
   EncryptedOverlay:
     Type: AWS::EC2::SecurityGroupIngress
     Properties:
@@ -399,6 +424,48 @@ Resources:
           - Hosts3EBB0FED
           - GroupId
     Condition: AllowsEncryptedNetworks
+  HttpsFromClients:
+    Type: AWS::EC2::SecurityGroupIngress
+    Properties:
+      CidrIp: 0.0.0.0/0
+      FromPort: 443
+      GroupId:
+        Fn::GetAtt:
+          - Clients67031123
+          - GroupId
+      IpProtocol: tcp
+      ToPort: 443
+    Condition: HasRoutes
+  HttpsToHosts:
+    Type: AWS::EC2::SecurityGroupEgress
+    Properties:
+      DestinationSecurityGroupId:
+        Fn::GetAtt:
+          - Hosts3EBB0FED
+          - GroupId
+      FromPort: 443
+      GroupId:
+        Fn::GetAtt:
+          - Clients67031123
+          - GroupId
+      IpProtocol: tcp
+      ToPort: 443
+    Condition: HasRoutes
+  HttpsFromBalancer:
+    Type: AWS::EC2::SecurityGroupIngress
+    Properties:
+      FromPort: 443
+      GroupId:
+        Fn::GetAtt:
+          - Hosts3EBB0FED
+          - GroupId
+      IpProtocol: tcp
+      SourceSecurityGroupId:
+        Fn::GetAtt:
+          - Clients67031123
+          - GroupId
+      ToPort: 443
+    Condition: HasRoutes
   Backups9A29A52D:
     Type: AWS::S3::Bucket
     Properties:
@@ -492,6 +559,52 @@ Resources:
       UnhealthyThresholdCount: 2
       VpcId:
         Ref: Vpc8378EB38
+  HttpRouters:
+    Type: AWS::ElasticLoadBalancingV2::TargetGroup
+    Properties:
+      HealthCheckIntervalSeconds: 5
+      HealthCheckPath: /.well-known/acme-challenge/health
+      HealthCheckPort: "80"
+      HealthCheckProtocol: HTTP
+      HealthCheckTimeoutSeconds: 4
+      HealthyThresholdCount: 2
+      Port: 80
+      Protocol: TCP
+      TargetGroupAttributes:
+        - Key: deregistration_delay.timeout_seconds
+          Value: "30"
+        - Key: preserve_client_ip.enabled
+          Value: "false"
+        - Key: proxy_protocol_v2.enabled
+          Value: "true"
+      TargetType: instance
+      UnhealthyThresholdCount: 2
+      VpcId:
+        Ref: Vpc8378EB38
+    Condition: HasRoutes
+  HttpsRouters:
+    Type: AWS::ElasticLoadBalancingV2::TargetGroup
+    Properties:
+      HealthCheckIntervalSeconds: 5
+      HealthCheckPath: /.well-known/acme-challenge/health
+      HealthCheckPort: "80"
+      HealthCheckProtocol: HTTP
+      HealthCheckTimeoutSeconds: 4
+      HealthyThresholdCount: 2
+      Port: 443
+      Protocol: TCP
+      TargetGroupAttributes:
+        - Key: deregistration_delay.timeout_seconds
+          Value: "30"
+        - Key: preserve_client_ip.enabled
+          Value: "false"
+        - Key: proxy_protocol_v2.enabled
+          Value: "true"
+      TargetType: instance
+      UnhealthyThresholdCount: 2
+      VpcId:
+        Ref: Vpc8378EB38
+    Condition: HasRoutes
   Listener:
     Type: AWS::ElasticLoadBalancingV2::Listener
     Properties:
@@ -503,12 +616,18 @@ Resources:
           - Ref: AWS::NoValue
       DefaultActions:
         - TargetGroupArn:
-            Ref: PublishedHosts
+            Fn::If:
+              - HasRoutes
+              - Ref: HttpRouters
+              - Ref: PublishedHosts
           Type: forward
       LoadBalancerArn:
         Ref: LoadBalancer
       Port:
-        Ref: ListenerPort
+        Fn::If:
+          - HasRoutes
+          - 80
+          - Ref: ListenerPort
       Protocol:
         Fn::If:
           - CertificateGiven
@@ -519,6 +638,18 @@ Resources:
           - CertificateGiven
           - ELBSecurityPolicy-TLS13-1-2-Res-2021-06
           - Ref: AWS::NoValue
+  HttpsListener:
+    Type: AWS::ElasticLoadBalancingV2::Listener
+    Properties:
+      DefaultActions:
+        - TargetGroupArn:
+            Ref: HttpsRouters
+          Type: forward
+      LoadBalancerArn:
+        Ref: LoadBalancer
+      Port: 443
+      Protocol: TCP
+    Condition: HasRoutes
   ManagerRole08FB5B64:
     Type: AWS::IAM::Role
     Properties:
@@ -763,6 +894,8 @@ Resources:
                       PartOf=skepd.service
 
                       [Service]
+                      # Earlier releases would refuse it in aws.yaml.
+                      Environment="SKEP_TRUSTED_PROXIES=${TrustedProxies}"
                       ExecStart=/usr/bin/skep-aws run
                       Restart=always
                       RestartSec=10s
@@ -903,6 +1036,11 @@ Resources:
                       - /backup-key
                 BackupBucket:
                   Ref: Backups9A29A52D
+                TrustedProxies:
+                  Fn::If:
+                    - HasRoutes
+                    - 10.0.0.0/18 10.0.64.0/18 10.0.128.0/18
+                    - ""
                 Stack:
                   Ref: AWS::StackName
                 StackResource: Managers
@@ -942,7 +1080,11 @@ Resources:
       MaxSize: "4"
       MinSize: "3"
       TargetGroupARNs:
-        - Ref: PublishedHosts
+        Fn::If:
+          - HasRoutes
+          - - Ref: HttpRouters
+            - Ref: HttpsRouters
+          - - Ref: PublishedHosts
       VPCZoneIdentifier:
         Fn::If:
           - HasTwoZones
@@ -1139,6 +1281,8 @@ Resources:
                       PartOf=skepd.service
 
                       [Service]
+                      # Earlier releases would refuse it in aws.yaml.
+                      Environment="SKEP_TRUSTED_PROXIES=${TrustedProxies}"
                       ExecStart=/usr/bin/skep-aws run
                       Restart=always
                       RestartSec=10s
@@ -1279,6 +1423,11 @@ Resources:
                       - /backup-key
                 BackupBucket:
                   Ref: Backups9A29A52D
+                TrustedProxies:
+                  Fn::If:
+                    - HasRoutes
+                    - 10.0.0.0/18 10.0.64.0/18 10.0.128.0/18
+                    - ""
                 Stack:
                   Ref: AWS::StackName
                 StackResource: WorkerGroup
@@ -1320,7 +1469,11 @@ Resources:
       MinSize:
         Ref: Workers
       TargetGroupARNs:
-        - Ref: PublishedHosts
+        Fn::If:
+          - HasRoutes
+          - - Ref: HttpRouters
+            - Ref: HttpsRouters
+          - - Ref: PublishedHosts
       VPCZoneIdentifier:
         Fn::If:
           - HasTwoZones
@@ -1362,6 +1515,10 @@ Conditions:
     Fn::Equals:
       - Ref: Zones
       - "2"
+  HasRoutes:
+    Fn::Equals:
+      - Ref: Routes
+      - "yes"
   AllowsEncryptedNetworks:
     Fn::Or:
       - Fn::Equals:
@@ -1372,9 +1529,11 @@ Conditions:
           - "true"
   CertificateGiven:
     Fn::Not:
-      - Fn::Equals:
-          - Ref: Certificate
-          - ""
+      - Fn::Or:
+          - Fn::Equals:
+              - Ref: Certificate
+              - ""
+          - Condition: HasRoutes
   RestoreBucketGiven:
     Fn::Not:
       - Fn::Equals:

@@ -29,6 +29,8 @@ write_files:
       PartOf=skepd.service
 
       [Service]
+      # Earlier releases would refuse it in aws.yaml.
+      Environment="SKEP_TRUSTED_PROXIES=${TrustedProxies}"
       ExecStart=/usr/bin/skep-aws run
       Restart=always
       RestartSec=10s

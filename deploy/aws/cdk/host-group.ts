@@ -29,7 +29,7 @@ export interface HostGroupProps {
   readonly subnets: Subnets;
   readonly securityGroups: readonly SecurityGroup[];
   readonly instanceRole: Role;
-  readonly targetGroup: string;
+  readonly targetGroups: string[];
   /** Values for the user-data. */
   readonly values: Readonly<Record<string, string>>;
 }
@@ -39,7 +39,7 @@ export class HostGroup extends Construct {
 
   constructor(scope: Construct, id: string, props: HostGroupProps) {
     super(scope, id);
-    const { maxSize, minInService, role, size, subnets, targetGroup } = props;
+    const { maxSize, minInService, role, size, subnets, targetGroups } = props;
     const template = this.#createLaunchTemplate(props);
     this.group = new CfnAutoScalingGroup(this, "Group", {
       // The launch template needs the name, and cannot refer to a group that needs the template.
@@ -51,7 +51,7 @@ export class HostGroup extends Construct {
       minSize: String(size),
       maxSize: String(maxSize),
       vpcZoneIdentifier: subnets.ids,
-      targetGroupArns: [targetGroup],
+      targetGroupArns: targetGroups,
       // The leader abandons the termination of an instance whose volumes it cannot move.
       instanceLifecyclePolicy: { retentionTriggers: { terminateHookAbandon: "retain" } },
       lifecycleHookSpecificationList: [

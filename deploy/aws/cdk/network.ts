@@ -1,6 +1,7 @@
 /** The network of the hosts: two or three availability zones, and only the ports that Skep needs. */
-import { CfnCondition, Fn, Token } from "aws-cdk-lib";
+import { CfnCondition, type CfnParameter, Fn, Token } from "aws-cdk-lib";
 import {
+  CfnSecurityGroupEgress,
   CfnSecurityGroupIngress,
   type IVpc,
   Peer,
@@ -13,6 +14,7 @@ import {
 } from "aws-cdk-lib/aws-ec2";
 import type { Construct, IDependable } from "constructs";
 
+import { HTTP_PORT, HTTPS_PORT } from "../../../shared/model/router.js";
 import type { Parameters } from "./parameters.js";
 
 /** docs/networking.md lists them. */
@@ -28,6 +30,8 @@ export type SubnetChoice = "public" | "private";
 /** One subnet for each zone in use. */
 export interface Subnets {
   readonly ids: string[];
+  /** The ranges of all zones, also of an unused one. */
+  readonly ranges: readonly string[];
   /** Their routes to the internet, which in turn depend on the attachment of the gateway. */
   readonly routes: IDependable;
 }
@@ -41,6 +45,8 @@ export interface Network {
   /** Managers have this security group in addition. */
   readonly managers: SecurityGroup;
   readonly loadBalancer: SecurityGroup;
+  /** Whether the load balancer leads to the routers, and not to the published port. */
+  readonly hasRoutes: CfnCondition;
 }
 
 const PUBLIC: SubnetConfiguration = { name: "Public", subnetType: SubnetType.PUBLIC };
@@ -71,8 +77,11 @@ export function createNetwork(
     description: "Load balancer of the cluster",
     allowAllOutbound: false,
   });
+  const hasRoutes = new CfnCondition(scope, "HasRoutes", {
+    expression: Fn.conditionEquals(parameters.Routes.valueAsString, "yes"),
+  });
   const [listener, published] = [parameters.ListenerPort, parameters.PublishedPort].map((port) =>
-    Port.tcp(port.valueAsNumber),
+    Port.tcp(httpPortOr(port, hasRoutes)),
   ) as [Port, Port];
   managers.addIngressRule(hosts, Port.tcp(CONTROL_PORT), "Control");
   hosts.addIngressRule(hosts, Port.tcp(CONTROL_PORT), "Probes of hosts");
@@ -82,8 +91,51 @@ export function createNetwork(
   loadBalancer.addIngressRule(Peer.anyIpv4(), listener, "Clients");
   loadBalancer.addEgressRule(hosts, published, "Published port");
   allowEncryptedNetworks(scope, parameters, hosts);
+  allowHttps(scope, { hasRoutes, hosts, loadBalancer });
   const hostSubnets = subnetsOf(subnets === "private" ? PRIVATE : PUBLIC);
-  return { vpc, hostSubnets, publicSubnets: subnetsOf(PUBLIC), hosts, managers, loadBalancer };
+  return {
+    vpc,
+    hostSubnets,
+    publicSubnets: subnetsOf(PUBLIC),
+    hosts,
+    managers,
+    loadBalancer,
+    hasRoutes,
+  };
+}
+
+/**
+ * With routes, the listener and its rules serve port 80. New ones could not be created, because an update
+ * deletes the former ones last, and those have port 80 by default.
+ */
+export function httpPortOr(port: CfnParameter, hasRoutes: CfnCondition): number {
+  return Token.asNumber(Fn.conditionIf(hasRoutes.logicalId, HTTP_PORT, port.valueAsNumber));
+}
+
+function allowHttps(
+  scope: Construct,
+  { hasRoutes, hosts, loadBalancer }: Pick<Network, "hasRoutes" | "hosts" | "loadBalancer">,
+): void {
+  const https = { ipProtocol: Protocol.TCP, fromPort: HTTPS_PORT, toPort: HTTPS_PORT };
+  const [ofHosts, ofBalancer] = [hosts.securityGroupId, loadBalancer.securityGroupId];
+  const rules = [
+    new CfnSecurityGroupIngress(scope, "HttpsFromClients", {
+      ...https,
+      groupId: ofBalancer,
+      cidrIp: "0.0.0.0/0",
+    }),
+    new CfnSecurityGroupEgress(scope, "HttpsToHosts", {
+      ...https,
+      groupId: ofBalancer,
+      destinationSecurityGroupId: ofHosts,
+    }),
+    new CfnSecurityGroupIngress(scope, "HttpsFromBalancer", {
+      ...https,
+      groupId: ofHosts,
+      sourceSecurityGroupId: ofBalancer,
+    }),
+  ];
+  for (const rule of rules) rule.cfnOptions.condition = hasRoutes;
 }
 
 /** A condition cannot count the zones of a region, so the user states their number. */
@@ -96,9 +148,15 @@ function subnetsInUse(
     expression: Fn.conditionEquals(Zones.valueAsString, "2"),
   });
   return ({ subnetType }) => {
-    const { internetConnectivityEstablished, subnetIds } = vpc.selectSubnets({ subnetType });
+    const { internetConnectivityEstablished, subnetIds, subnets } = vpc.selectSubnets({
+      subnetType,
+    });
     const ids = Fn.conditionIf(HAS_TWO_ZONES, subnetIds.slice(0, 2), subnetIds);
-    return { ids: Token.asList(ids), routes: internetConnectivityEstablished };
+    return {
+      ids: Token.asList(ids),
+      ranges: subnets.map(({ ipv4CidrBlock }) => ipv4CidrBlock),
+      routes: internetConnectivityEstablished,
+    };
   };
 }
 

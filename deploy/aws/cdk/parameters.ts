@@ -29,6 +29,12 @@ const DEFINITIONS = {
     allowedValues: ["2", "3"],
     default: "3",
   },
+  Routes: {
+    description:
+      "Whether the load balancer passes 80 and 443 to the routers, instead of to PublishedPort",
+    allowedValues: ["yes", "no"],
+    default: "no",
+  },
   ListenerPort: { description: "Port of the load balancer", default: 80, ...PORT },
   PublishedPort: { description: "Port that your service publishes", default: 8080, ...PORT },
   Certificate: { description: "ARN of an ACM certificate, for TLS; empty: plain TCP", default: "" },

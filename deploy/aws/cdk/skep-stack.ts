@@ -16,7 +16,7 @@ import type { Construct } from "constructs";
 
 import { groupName, HostGroup } from "./host-group.js";
 import { createLoadBalancer } from "./load-balancer.js";
-import { createNetwork, type SubnetChoice, threeZones } from "./network.js";
+import { createNetwork, type Network, type SubnetChoice, threeZones } from "./network.js";
 import { defineParameters, type Parameters } from "./parameters.js";
 import { createManagerRole, createWorkerRole, parameterPaths } from "./roles.js";
 
@@ -45,12 +45,13 @@ export class SkepStack extends Stack {
     const common = {
       parameters,
       subnets: network.hostSubnets,
-      targetGroup: createLoadBalancer(this, network, parameters),
+      targetGroups: createLoadBalancer(this, network, parameters),
       values: {
         ...userDataValues(parameters),
         JoinParameters: paths.join,
         BackupKey: paths.backupKey,
         BackupBucket: backups.bucketName,
+        TrustedProxies: trustedProxies(network),
       },
     };
     const managers = new HostGroup(this, "ManagerGroup", {
@@ -96,6 +97,11 @@ function workersInService(scope: Construct, { MaxWorkers, Workers }: Parameters)
     reason: "the check compares the defaults of Workers and MaxWorkers",
   });
   return Token.asNumber(Fn.conditionIf(isFull.logicalId, 0, Workers.valueAsNumber));
+}
+
+/** The load balancer's addresses change, so routers trust its subnets. */
+function trustedProxies({ hasRoutes, publicSubnets }: Network): string {
+  return Fn.conditionIf(hasRoutes.logicalId, publicSubnets.ranges.join(" "), "").toString();
 }
 
 function createBackupBucket(scope: Construct): Bucket {

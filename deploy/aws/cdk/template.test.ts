@@ -42,6 +42,11 @@ function only(type: string): { Properties: Record<string, unknown>; DependsOn?: 
   return Object.values(template.findResources(type))[0] as ReturnType<typeof only>;
 }
 
+function propertiesOf(id: string): Readonly<Record<string, unknown>> {
+  const { Resources } = template.toJSON() as { Resources: Record<string, TemplateResource> };
+  return Resources[id]?.Properties ?? {};
+}
+
 function roleText(name: string): string {
   const roles = Object.entries(resources("AWS::IAM::Role"));
   return JSON.stringify(roles.find(([id]) => id.startsWith(name)));
@@ -109,11 +114,13 @@ test("hosts are open only on the ports of the cluster", () => {
       return [IpProtocol, port, CidrIp ?? "group"].join(" ");
     },
   );
-  // The only rule for everyone is that of the load balancer.
+  // The only rules for everyone are those of the load balancer.
   expect(rules.sort()).toEqual([
     "50  group",
     "tcp 2377 group",
     "tcp 2377 group",
+    "tcp 443 0.0.0.0/0",
+    "tcp 443 group",
     "tcp parameter 0.0.0.0/0",
     "tcp parameter group",
     "udp 2377 group",
@@ -197,7 +204,7 @@ describe("the load balancer", () => {
   });
 
   test("needs two checks, 5 s apart, to leave out a host, and hides the addresses of clients", () => {
-    expect(only("AWS::ElasticLoadBalancingV2::TargetGroup").Properties).toMatchObject({
+    expect(propertiesOf("PublishedHosts")).toMatchObject({
       HealthCheckIntervalSeconds: 5,
       UnhealthyThresholdCount: 2,
       TargetGroupAttributes: expect.arrayContaining([
@@ -207,13 +214,71 @@ describe("the load balancer", () => {
   });
 
   test("refuses TLS before 1.2", () => {
-    expect(only("AWS::ElasticLoadBalancingV2::Listener").Properties["SslPolicy"]).toEqual({
+    expect(propertiesOf("Listener")["SslPolicy"]).toEqual({
       "Fn::If": [
         "CertificateGiven",
         expect.stringContaining("-TLS13-1-2-"),
         { Ref: "AWS::NoValue" },
       ],
     });
+  });
+});
+
+describe("with routes", () => {
+  const choice = (...values: unknown[]): object => ({ "Fn::If": ["HasRoutes", ...values] });
+
+  test.each([
+    ["HttpRouters", 80],
+    ["HttpsRouters", 443],
+  ])("%s get the addresses of clients, and are checked by a request", (id, Port) => {
+    expect(propertiesOf(id)).toMatchObject({
+      Port,
+      HealthCheckProtocol: "HTTP",
+      HealthCheckPort: "80",
+      HealthCheckPath: "/.well-known/acme-challenge/health",
+      HealthCheckIntervalSeconds: 5,
+      UnhealthyThresholdCount: 2,
+      TargetGroupAttributes: expect.arrayContaining([
+        { Key: "proxy_protocol_v2.enabled", Value: "true" },
+        { Key: "preserve_client_ip.enabled", Value: "false" },
+      ]) as unknown,
+    });
+  });
+
+  test("both ports lead to all hosts", () => {
+    const [http, https, published] = ["HttpRouters", "HttpsRouters", "PublishedHosts"].map(
+      (Ref) => ({ Ref }),
+    );
+    expect(propertiesOf("Listener")).toMatchObject({
+      Port: choice(80, { Ref: "ListenerPort" }),
+      DefaultActions: [{ TargetGroupArn: choice(http, published) }],
+    });
+    expect(propertiesOf("HttpsListener")).toMatchObject({
+      Port: 443,
+      Protocol: "TCP",
+      DefaultActions: [{ TargetGroupArn: https }],
+    });
+    template.allResourcesProperties("AWS::AutoScaling::AutoScalingGroup", {
+      TargetGroupARNs: choice([http, https], [published]),
+    });
+  });
+
+  test("only the subnets of the load balancer are trusted", () => {
+    const ranges = Object.values(resources("AWS::EC2::Subnet")).map(
+      ({ Properties }) => Properties?.["CidrBlock"],
+    );
+    expect(JSON.stringify(resources("AWS::EC2::LaunchTemplate"))).toContain(
+      `"TrustedProxies":${JSON.stringify(choice(ranges.join(" "), ""))}`,
+    );
+  });
+
+  test("is a choice, without which nothing is added", () => {
+    template.hasParameter("Routes", { Default: "no" });
+    const { Resources } = template.toJSON() as {
+      Resources: Record<string, { Condition?: string }>;
+    };
+    const added = Object.entries(Resources).filter(([id]) => id.startsWith("Http"));
+    expect(added.map(([, { Condition }]) => Condition)).toEqual(Array(6).fill("HasRoutes"));
   });
 });
 

@@ -8,9 +8,11 @@ import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { RaftReport } from "../../../shared/docker-api/raft-report.js";
 import type { RegistryLogin } from "../../../shared/docker-api/registry.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
+import type { Swarm } from "../../../shared/docker-api/swarm-spec.js";
 import type { SystemInfo } from "../../../shared/docker-api/system.js";
 import type { Task } from "../../../shared/docker-api/task.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
+import { ROUTER_LABELS } from "../../../shared/model/router.js";
 import { isTerminal, observedRank, type ObservedState } from "../../../shared/model/task-state.js";
 import { DRAIN_DEADLINE_MINUTES } from "../core/shared-settings.js";
 import { isDisposable } from "./core/handover.js";
@@ -123,6 +125,16 @@ export class Cluster {
 
   async remove({ id }: ClusterNode): Promise<void> {
     await this.client.call("DELETE", `/nodes/${id}`, { query: { force: true } });
+  }
+
+  /** Ranges that a user has set stay as they are. */
+  async trustProxiesByDefault(ranges: readonly string[]): Promise<void> {
+    if (ranges.length === 0) return;
+    const { Spec, Version } = await this.client.call<Swarm>("GET", "/swarm");
+    const label = ROUTER_LABELS.trustedProxies;
+    if (Spec.Labels?.[label] !== undefined) return;
+    const body = { ...Spec, Labels: { ...Spec.Labels, [label]: ranges.join("\n") } };
+    await this.client.call("POST", "/swarm/update", { query: { version: Version.Index }, body });
   }
 
   async registryLogins(): Promise<readonly RegistryLogin[]> {

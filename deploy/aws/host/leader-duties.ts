@@ -20,6 +20,7 @@ import type { Settings } from "./settings.js";
 const FLEET_PERIOD_MS = 10_000;
 /** While a host leaves, the steps follow each other. */
 const LEAVING_PERIOD_MS = 2_000;
+const ROUTER_PERIOD_MS = 60_000;
 const REGISTRY_PERIOD_MS = 60_000;
 /** Half of the validity of a token, so that there is time for retries. */
 const LOGIN_AGE_MS = 6 * 3600_000;
@@ -33,6 +34,8 @@ export interface LeaderDutiesOptions {
   readonly groups: InstanceGroups;
   /** Absent without a bucket. */
   readonly backups?: Backups;
+  /** The ranges of the load balancer in front of the routers. */
+  readonly trustedProxies: readonly string[];
   readonly instanceId: string;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -55,6 +58,7 @@ export class LeaderDuties {
       this.#repeat("drain hosts", () => this.#attendFleet(), signal),
       this.#repeat("renew logins", () => this.#renewLogins(), signal),
       this.#repeat("back up", () => this.#backUp(), signal),
+      this.#repeat("trust the load balancer", () => this.#trustLoadBalancer(), signal),
     ]);
   }
 
@@ -85,6 +89,12 @@ export class LeaderDuties {
 
   async #attendFleet(): Promise<number> {
     return (await this.#fleet.attend()) === "busy" ? LEAVING_PERIOD_MS : FLEET_PERIOD_MS;
+  }
+
+  async #trustLoadBalancer(): Promise<number> {
+    const { cluster, trustedProxies } = this.#options;
+    await cluster.trustProxiesByDefault(trustedProxies);
+    return ROUTER_PERIOD_MS;
   }
 
   async #renewLogins(): Promise<number> {

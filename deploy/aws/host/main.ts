@@ -81,6 +81,7 @@ async function run(): Promise<void> {
     ...host,
     groups: new InstanceGroups(host.access, host.settings.autoScalingGroups),
     ...(backups === undefined ? {} : { backups }),
+    trustedProxies: process.env["SKEP_TRUSTED_PROXIES"]?.match(/[^\s,]+/g) ?? [],
     clock: systemClock,
     logger: pinoLogger("info"),
   });

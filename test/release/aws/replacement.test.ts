@@ -49,6 +49,7 @@ class Managers {
     const userData = fillUserData({
       ...{ Role: "manager", AutoScalingGroups: "managers", LaunchGroup: "managers" },
       ...{ BackupBucket: "", RestoreBucket: "", EcrRegistries: "", SessionAgent: "" },
+      TrustedProxies: "",
       ...{ JoinParameters: "/skep/shop/1", Package: "s3://packages/skep.deb" },
       PackageSha256:
         checksum ?? createHash("sha256").update(readFileSync(packagePath)).digest("hex"),

@@ -248,6 +248,7 @@ async function launch(
   const userData = fillUserData({
     ...{ Role: ROLES[index]!, JoinParameters: "/skep/shop/1", AutoScalingGroups: "shop" },
     ...{ BackupBucket: "", RestoreBucket: "", EcrRegistries: "", SessionAgent: "" },
+    TrustedProxies: "",
     LaunchGroup: "shop",
     Package: "s3://packages/skep.deb",
     PackageSha256: createHash("sha256").update(readFileSync(packagePath)).digest("hex"),
