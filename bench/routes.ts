@@ -295,6 +295,8 @@ class Site {
   }
 
   run(host: string, program: string, ...words: string[]): Promise<string> {
-    return runProgram(this.lab.commandFor(host, [program, ...words]));
+    return runProgram(this.lab.commandFor(host, [program, ...words]), {
+      env: this.lab.environment(),
+    });
   }
 }

@@ -175,6 +175,11 @@ export class PrivateSystem implements AsyncDisposable {
     await this.program("sh").output(["-c", CONFIGURE, "sh", address]);
   }
 
+  /** Runs the command after it with this machine's files, in the system's network. */
+  get inNetwork(): string[] {
+    return ["nsenter", "--target", this.#init, "--net", "--"];
+  }
+
   /** The path on this machine. */
   get dockerSocket(): string {
     return `/proc/${this.#init}/root/run/docker.sock`;

@@ -27,6 +27,7 @@ import { parseEventQuery } from "../../manager/api/events/core/event-query.js";
 import { readRegistryAuth } from "../../manager/api/registries/registry-auth.js";
 import { scanSegment } from "../../manager/raft/log/core/scan-segment.js";
 import { decodeSnapshotHeader } from "../../manager/raft/snapshots/core/snapshot-format.js";
+import { parseAccounts } from "../../manager/routes/core/claimed-routes.js";
 import { parseJoinToken } from "../../manager/trust/ca/core/join-token.js";
 import { splitPort } from "../../node/addresses/addresses.js";
 import { parseJoinDocument } from "../../node/automatic-join/sources/join-document.js";
@@ -39,6 +40,7 @@ import { containerOptions, containerOptionsProblem } from "../../shared/model/co
 import { parseImageReference } from "../../shared/model/image-reference.js";
 import { parseRange } from "../../shared/model/ip-address.js";
 import { localVolumes } from "../../shared/model/local-volumes.js";
+import { parseRoute } from "../../shared/model/route.js";
 import { serviceNameProblem } from "../../shared/model/service-name.js";
 import { parseTimestamp } from "../../shared/model/timestamp.js";
 import { parseHostPort } from "../../shared/rpc/host-port.js";
@@ -91,6 +93,16 @@ export const PARSERS: readonly ParserCase[] = [
     name: "environment files",
     parts: `A= B # ⏎ ␣ = " $`,
     parse: (text) => collectVariables([["env", text]], [], {}),
+  },
+  {
+    name: "routes",
+    parts: `a.test *. . / .. : 80 , = strip tls= off cert= auth= redirect= https:// { " ⏎`,
+    parse: parseRoute,
+  },
+  {
+    name: "users of a route",
+    parts: `ann : $2y$05$ ${"a".repeat(53)} # { ⏎ ␣`,
+    parse: (text) => parseAccounts("users", text),
   },
   { name: "CSV", parts: `" "" , a= = ⏎ ␣`, parse: csvFields },
   { name: "words of a shell", parts: `' " \\ ␣ a # ⏎ $`, parse: shellWords },

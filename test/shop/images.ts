@@ -8,7 +8,9 @@ import type { CommandLine } from "../setup/command-line.js";
 import { provideArchives, RECIPE_ID, SHOP_FOLDER } from "./archives.js";
 import { type ImageKind, RECIPES } from "./recipes.js";
 
-export const COMPOSE_FILE = join(SHOP_FOLDER, "compose.yaml");
+const FILES = ["compose.yaml", "traefik.yaml"].map((name) => join(SHOP_FOLDER, name));
+/** The flags that deploy the shop with Traefik and published ports. */
+export const BEHIND_TRAEFIK = FILES.flatMap((file) => ["-c", file]);
 
 const APP_FOLDER = join(SHOP_FOLDER, "app");
 const LABEL = `skep.recipe=${RECIPE_ID}`;
@@ -40,5 +42,6 @@ export function publicName(kind: ImageKind): string {
   if (kind === "node")
     return /^FROM (\S+)/.exec(readFileSync(join(APP_FOLDER, "Dockerfile"), "utf8"))![1]!;
   type ComposeFile = { services: Record<typeof kind, { image: string }> };
-  return (parse(readFileSync(COMPOSE_FILE, "utf8")) as ComposeFile).services[kind].image;
+  const text = readFileSync(FILES[kind === "proxy" ? 1 : 0]!, "utf8");
+  return (parse(text, { logLevel: "error" }) as ComposeFile).services[kind].image;
 }

@@ -10,7 +10,7 @@ import { eventuallyPasses } from "../e2e/eventually.js";
 import { skepOn } from "../e2e/skep-on.js";
 import type { CommandResult } from "../setup/command-line.js";
 import { patienceMs } from "../setup/patience.js";
-import { appImage, buildApp, COMPOSE_FILE, importImages } from "./images.js";
+import { appImage, BEHIND_TRAEFIK, buildApp, importImages } from "./images.js";
 
 /** The large images are imported only where they run. Traefik runs on the manager. */
 const IMAGES = { host1: "proxy", host2: "db", host3: "cache" } as const;
@@ -54,7 +54,7 @@ export function deploy(
   const skep = skepOn(lab.host("host1"), { APP_IMAGE: appImage(version) });
   const services = { ...PLACEMENT, ...(config && { web: { configs: ["site"] } }) };
   const override = { services, ...(config && { configs: { site: { content: config } } }) };
-  const line = ["stack", "deploy", "--resolve-image=never", "-c", COMPOSE_FILE, "-c", "-"];
+  const line = ["stack", "deploy", "--resolve-image=never", ...BEHIND_TRAEFIK, "-c", "-"];
   return skep.run([...line, ...flags], JSON.stringify(override));
 }
 

@@ -49,7 +49,7 @@ export function checkRouterObjects(
       if (file !== undefined) names.add(`${type} ${file.spec.Name ?? ""}`.toLowerCase());
   }
   for (const name of names) if (name.startsWith(`secret ${ROUTER_SECRET_PREFIX}`)) refuseSecret();
-  if (names.size === 0 || routerService(view) === undefined) return;
+  if (names.size === 0) return;
   for (const { route, service } of claimedRoutes(view))
     if (filesOf(route).some((name) => names.has(name))) checkFiles(view, route, service, wallMs);
 }

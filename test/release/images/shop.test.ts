@@ -6,7 +6,7 @@ import { developerOn } from "../../e2e/developer.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
 import { archivesObstacle } from "../../shop/archives.js";
-import { COMPOSE_FILE, importImages, publicName } from "../../shop/images.js";
+import { BEHIND_TRAEFIK, importImages, publicName } from "../../shop/images.js";
 import { expectSuccess, SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 
 const PUBLIC = ["etcd", "proxy", "db", "cache"] as const;
@@ -43,7 +43,7 @@ describeIf("the shop", archivesObstacle(), () => {
           web: { build: { network: "none" } },
           migrate: { build: { network: "none" } },
         };
-        const line = ["deploy", "-c", COMPOSE_FILE, "-c", "-"];
+        const line = ["deploy", ...BEHIND_TRAEFIK, "-c", "-"];
         expectSuccess(await developer.run(line, JSON.stringify({ services })));
         const running = async (): Promise<string> =>
           await skep("service", "ps", "--format", "{{.Node}} {{.CurrentState}}", "shop_web");

@@ -24,7 +24,7 @@ const DEPLOY = `cd /mnt/shop
 off='{ healthcheck: !override { disable: true } }'
 echo "services: { etcd: $off, migrate: $off }" >old.yaml
 echo secret | skep secret create shop_db_password -
-APP_IMAGE=${appImage("1")} skep stack deploy --resolve-image never -c compose.yaml -c old.yaml shop`;
+APP_IMAGE=${appImage("1")} skep stack deploy --resolve-image never -c compose.yaml -c traefik.yaml -c old.yaml shop`;
 /** With it, the new daemon ends at its start. */
 const BREAK = "echo 'no-such-key: 1' >>/etc/skep/skepd.yaml";
 

@@ -1,86 +1,122 @@
-// Runs the commands of `docs/tutorial.md` on three hosts. The hosts reach no registry, so they get the
-// public images from packages. Only the installation of Skep is left to the tests of the package.
-import { readFileSync } from "node:fs";
+// Runs the commands of `docs/tutorial.md` on a laptop, with three fresh hosts that have only Docker. They
+// reach no registry, so they get the public images from packages, and Pebble stands in for Let's Encrypt.
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 
-import { beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 
-import { useOwnLab } from "../../e2e/cluster/labs.js";
-import { HOSTS } from "../../e2e/cluster/test-cluster.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
-import { describeIf, describeWithLab } from "../../setup/requirements.js";
+import { PrivateSystem } from "../../e2e/private-system.js";
+import { SshHosts } from "../../e2e/ssh-hosts.js";
+import { Pebble } from "../../routes/pebble.js";
+import { CADDY, importRouterImage } from "../../routes/router-image.js";
+import { commandLine } from "../../setup/command-line.js";
+import { condaObstacle } from "../../setup/conda.mjs";
+import { describeIf } from "../../setup/requirements.js";
 import { archivesObstacle, SHOP_FOLDER } from "../../shop/archives.js";
 import { importImages } from "../../shop/images.js";
 import { SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 
 const PAGE = readFileSync(new URL("../../../docs/tutorial.md", import.meta.url), "utf8");
-
-/** By the number of their section. The first line of a block says where it runs. */
+/** By the number of their section. */
 const STEPS = PAGE.split(/^## (?=\d)/m).map((section) =>
-  [...section.matchAll(/^```sh\n(# on (.*)\n[^`]*)```$/gm)].map(([, script, where]) => ({
-    script: script!,
-    hosts: HOSTS.filter((host) => where === "each host" || where!.includes(host)),
-  })),
+  [...section.matchAll(/^```sh\n([^`]*)```$/gm)].map(([, script]) => script!).join(""),
 );
 
-describeWithLab("the tutorial", () => {
-  describeIf("with images made from packages", archivesObstacle(), () => {
-    const cluster = useOwnLab({ hosts: 3, managers: 0 });
-    let token = "";
+const NAMES = ["host1", "host2", "host3"];
+const NAME = "shop.example.com";
+const addressOf = (host: string): string => `192.0.2.${host.slice(-1)}`;
+const DNS = `printf '%s ${NAME}\\n' ${NAMES.map(addressOf).join(" ")} >>/etc/hosts; echo 'multi on' >/etc/host.conf`;
+/** A user types the password, and the laptop cannot download Node.js. */
+const SHELL = `cd /mnt/shop; export CURL_CA_BUNDLE=/mnt/issuer.pem
+skep() {
+  [ "$1" != cluster ] || set -- "$@" --sudo-password-file /mnt/password --node own
+  ${process.execPath} /mnt/bundle/cli/main.js "$@"
+}`;
 
-    beforeAll(async () => {
-      for (const host of HOSTS)
-        await importImages(cluster.engineOn(host), ["node", "etcd", "proxy", "db", "cache"]);
-    }, SET_UP_TIMEOUT_MS);
+const obstacle =
+  PrivateSystem.obstacle ??
+  PrivateSystem.dockerObstacle ??
+  archivesObstacle() ??
+  condaObstacle(CADDY);
 
-    /** @returns what the commands of this section have printed */
-    async function follow(step: number): Promise<string> {
-      let printed = "";
-      for (const { hosts, script } of STEPS[step]!) {
-        expect(hosts).not.toEqual([]);
-        for (const host of hosts) {
-          const line = `cd "$0"; ${script.replace("TOKEN", token)}`;
-          const result = await cluster.lab.exec(host, [
-            "bash",
-            "-eo",
-            "pipefail",
-            "-c",
-            line,
-            SHOP_FOLDER,
-          ]);
-          expect(result.status, script + result.stdout + result.stderr).toBe(0);
-          token = /SWMTKN-\S+/.exec(result.stdout)?.[0] ?? token;
-          printed += result.stdout;
-        }
-      }
-      return printed;
+describeIf("the tutorial", obstacle, () => {
+  let hosts: SshHosts;
+  let pebble: Pebble;
+  const engineOf = ({ dockerSocket }: PrivateSystem) =>
+    commandLine(["docker", "--host", `unix://${dockerSocket}`], process.env);
+  const run = (script: string): Promise<string> =>
+    hosts.program("bash").output(["-eo", "pipefail", "-c", `${SHELL}\n${script}`]);
+  const follow = (step: number): Promise<string> => run(STEPS[step]!);
+
+  beforeAll(async () => {
+    hosts = await SshHosts.start(3);
+    const { laptop } = hosts;
+    for (const name of NAMES) {
+      await hosts.on(name, `${DNS}; systemctl start docker`);
+      await importImages(engineOf(hosts.host(name)), ["etcd", "db", "cache"]);
+      await importRouterImage(hosts.host(name).dockerSocket);
     }
+    await laptop.startDocker();
+    await importImages(engineOf(laptop), ["node"]);
+    cpSync(SHOP_FOLDER, join(laptop.share, "shop"), { recursive: true });
+    await run(DNS);
+    const dns = { all: addressOf("host2") };
+    pebble = await Pebble.start({
+      prefix: laptop.inNetwork,
+      address: "192.0.2.254",
+      validationPort: 80,
+      dns,
+    });
+    writeFileSync(join(laptop.share, "roots.pem"), pebble.rootsPem);
+    writeFileSync(join(laptop.share, "issuer.pem"), pebble.issuingRootPem);
+  }, SET_UP_TIMEOUT_MS);
 
-    test(
-      "leads from three empty hosts to a shop that survives one of them",
-      async () => {
-        expect(STEPS).toHaveLength(8);
-        expect((await follow(1)).match(/Ready +Active +(Leader|Reachable)/g)).toHaveLength(3);
-        await follow(2);
-        expect(await follow(3)).toContain('{"version":"1","order":1,');
-        expect(await follow(4)).toContain('"version":"2"');
-
-        const database = await cluster.docker(["service", "ps", "--format={{.Node}}", "shop_db"]);
-        const lost = database.includes("host3") ? "host2" : "host3";
-        await cluster.lab.off(lost);
-        await eventuallyPasses(async () => {
-          const printed = await follow(5);
-          expect(printed).toMatch(new RegExp(`${lost} +Down`));
-          expect(printed).toMatch(/shop_web +replicated +3\/3/);
-          expect(printed).toContain('"version":"2"');
-        });
-
-        await cluster.lab.on(lost);
-        await cluster.converged();
-        expect(await follow(6)).toMatch(new RegExp(`shop_web.\\d .* ${lost} +Running +Running`));
-        await follow(7);
-        expect(await cluster.docker(["service", "ls", "--quiet"])).toBe("");
-      },
-      SET_UP_TIMEOUT_MS,
-    );
+  afterAll(async () => {
+    await pebble[Symbol.asyncDispose]();
+    await hosts[Symbol.asyncDispose]();
   });
+
+  test(
+    "leads from three empty hosts to a shop that survives one of them",
+    { timeout: SET_UP_TIMEOUT_MS },
+    async () => {
+      expect(STEPS).toHaveLength(7);
+      expect((await follow(1)).match(/Ready +Active +(Leader|Reachable)/g)).toHaveLength(3);
+      await run(
+        `skep router update --acme-directory ${pebble.directory} --acme-roots /mnt/roots.pem`,
+      );
+      const deployed = await follow(2);
+      console.log(deployed);
+      expect(deployed).toContain('{"version":"1","order":1,');
+      for (const name of NAMES)
+        expect(await run(`curl --connect-to ::${addressOf(name)}: https://${NAME}/health`)).toBe(
+          '{"version":"1"}',
+        );
+      expect(await follow(3)).toContain('"version":"2"');
+
+      const lost = (await run("skep service ps --format={{.Node}} shop_db")).includes("host1")
+        ? "host2"
+        : "host1";
+      await hosts.on(
+        lost,
+        "nft 'table inet off { chain in { type filter hook prerouting priority -400; iifname eth0 drop; }; }'",
+      );
+      await eventuallyPasses(async () => {
+        const printed = await follow(4);
+        expect(printed).toMatch(new RegExp(`${lost} +Down`));
+        expect(printed).toMatch(/shop_web +replicated +3\/3/);
+        expect(printed).toContain('"version":"2"');
+      });
+
+      await hosts.on(lost, "nft delete table inet off");
+      await eventuallyPasses(async () =>
+        expect(await run("skep node ls")).not.toMatch(/Down|Unreachable/),
+      );
+      expect(await follow(5)).toMatch(new RegExp(`shop_web.\\d .* ${lost} +Running +Running`));
+      await follow(6);
+      await eventuallyPasses(async () => expect(await run("skep service ls --quiet")).toBe(""));
+      expect(pebble.orders()).toEqual({ [NAME]: 1 });
+    },
+  );
 });

@@ -14,28 +14,27 @@ import { macOf } from "../../../../shared/model/mac-address.js";
 import {
   isIngress,
   isRemoved,
-  isRouteNetwork,
   type Network,
   overlayTargets,
 } from "../../../../shared/model/network.js";
+import { nodeHostname } from "../../../../shared/model/node.js";
 import type {
   Endpoint,
   IngressPort,
   NetworkService,
   RoutedTask,
 } from "../../../../shared/model/node-networks.js";
-import { nodeHostname } from "../../../../shared/model/node.js";
-import { isRouted } from "../../../../shared/model/route.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
-import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
+import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import {
   fillPlaceholders,
   placeholderValues,
 } from "../../../../shared/template/core/placeholders.js";
 import { taskName } from "../../../store/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { routedTasks } from "./routed-tasks.js";
 
 export interface ServiceEndpoints {
   readonly networks: ReadonlyMap<NetworkId, ServiceNetworkEndpoints>;
@@ -61,12 +60,17 @@ export function endpointsOfService(view: StoreView, serviceId: ServiceId): Servi
     ...placed.flatMap(({ task }) => (task.addresses ?? []).map(({ networkId }) => networkId)),
     ...specNetworks(view, serviceId),
   ]);
+  const routedOn = routedTasks(
+    view,
+    serviceId,
+    placed.flatMap(({ state, task }) => (state === "serving" ? task : [])),
+  );
   const networks = new Map<NetworkId, ServiceNetworkEndpoints>();
   for (const networkId of networkIds) {
     const network = view.network(networkId);
     if (network === undefined) continue;
     const endpoints = placed.flatMap((one) =>
-      endpointOn(networkId, one, routedOn(view, network, one.task)),
+      endpointOn(networkId, one, routedOn(network, one.task)),
     );
     if (isIngress(network)) {
       networks.set(networkId, { endpoints: endpoints.map((one) => ({ ...one, names: [] })) });
@@ -138,15 +142,6 @@ export function hostnameOf(view: StoreView, task: Task): string | undefined {
     if (cause instanceof InvalidArgumentError) return undefined; // refused by the task's engine
     throw cause;
   }
-}
-
-function routedOn(view: StoreView, network: Network, task: Task): RoutedTask | undefined {
-  const { revision, serviceId } = task;
-  const service = view.service(serviceId);
-  const stored = isRouted(service?.frame) ? view.revision(serviceId, revision) : undefined;
-  if (stored === undefined || !isRouteNetwork(stored, network)) return undefined;
-  const isSetApart = isCanary(service, task) && selectsCanaryRequests(service);
-  return { serviceId, revision, pool: isSetApart ? "canary" : "main" };
 }
 
 function endpointOn(

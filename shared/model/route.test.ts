@@ -1,0 +1,75 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+
+import { InvalidArgumentError } from "../errors/cluster-error.js";
+import { parseRoute, routesOf } from "./route.js";
+
+test.each([
+  [
+    "Shop.Example.com:3000",
+    { host: "shop.example.com", path: "", target: { port: 3000 }, tls: { kind: "acme" } },
+  ],
+  [
+    "shop.test/api/:80,strip",
+    { path: "/api", target: { port: 80, prefix: "stripped" }, tls: { kind: "local" } },
+  ],
+  ["shop.test:80/api,h2c", { path: "/api", target: { port: 80, protocol: "h2c" } }],
+  ["localhost:80", { tls: { kind: "local" } }],
+  ["latest.com:80", { tls: { kind: "acme" } }],
+  ["*.example.com:80,cert=star", { host: "*.example.com", tls: { kind: "own", secret: "star" } }],
+  [
+    "a.com:80,tls=off,auth=users,caddy=extra",
+    { tls: { kind: "off" }, auth: "users", caddy: "extra" },
+  ],
+  ["www.a.com,redirect=https://a.com/", { target: { kind: "redirect", url: "https://a.com" } }],
+])("%s is a route", (text, route) => {
+  expect(parseRoute(text)).toMatchObject(route);
+});
+
+test.each([
+  ["shop.test", "needs the port"],
+  ["shop.test:65536", "needs the port"],
+  ["shop.test:1/a:2", "two ports"],
+  ["https://shop.test:80", "leave out the scheme"],
+  ["10.0.0.1:80", "not an address"],
+  ["bücher.test:80", "in ASCII"],
+  ["a.*.test:80", "host name"],
+  ["{env.HOME}.test:80", "host name"],
+  ['a".test:80', "host name"],
+  ["a.test\n:80", "host name"],
+  ["a.test:80\n", "needs the port"],
+  ["a.test/{http.request.host}:80", "a path is"],
+  ["a.test/a*:80", "a path is"],
+  ["a.test/../a:80", "a path is"],
+  ["a.test//a:80", "a path is"],
+  ["*.a.com:80", "no wildcard certificate"],
+  ["a.com:80,tls=off,cert=a", "either cert or tls"],
+  ["a.com:80,auth", "name of a secret"],
+  ["a.com:80,auth=a,auth=b", "twice"],
+  ["a.com:80,stripp", "not one of the options"],
+  ["a.com:80,redirect=https://b.com", "takes no port"],
+  ["a.com,redirect=https://b.com/{file./etc/passwd}", "needs a URL"],
+  ["a.com,redirect=https://b.com\r\nSet-Cookie: a", "needs a URL"],
+])("%j is refused: %s", (text, problem) => {
+  expect(() => parseRoute(text)).toThrow(problem);
+});
+
+test("a route with a quote, a brace or white space anywhere is refused", () => {
+  const texts = ["a.test/b:80,auth=c,caddy=d,cert=e", "a.test/b,redirect=https://c.test/d,tls=off"];
+  for (const text of texts) parseRoute(text);
+  const marks = fc.constantFrom('"', "'", "`", "{", "}", "\\", "\n", "\r", " ", "\0");
+  fc.assert(
+    fc.property(fc.constantFrom(...texts), fc.nat(50), marks, (text, at, mark) => {
+      expect(() => parseRoute(text.slice(0, at) + mark + text.slice(at))).toThrow(
+        InvalidArgumentError,
+      );
+    }),
+    { numRuns: 2_000 },
+  );
+});
+
+test("an invalid route that an earlier release has stored leaves the others in effect", () => {
+  expect(routesOf({ Labels: { "skep.route": "{ a.test:80\n" } })).toMatchObject([
+    { host: "a.test" },
+  ]);
+});

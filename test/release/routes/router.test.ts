@@ -1,0 +1,254 @@
+// The router on bad days. Each test goes on from the one before.
+import { randomUUID } from "node:crypto";
+
+import { beforeAll, expect, test } from "vitest";
+
+import { DEFAULT_ROUTER_IMAGE } from "../../../shared/model/router.js";
+import { useOwnLab } from "../../e2e/cluster/labs.js";
+import { ADDRESS_OF, type Host, HOSTS } from "../../e2e/cluster/test-cluster.js";
+import { eventuallyPasses } from "../../e2e/eventually.js";
+import { withClients } from "../../routes/clients.js";
+import { RouteClient } from "../../routes/requests.js";
+import { createApp } from "../../routes/routed-app.js";
+import { CADDY, importRouterImage } from "../../routes/router-image.js";
+import { selfSigned } from "../../routes/self-signed.js";
+import { condaObstacle } from "../../setup/conda.mjs";
+import { describeIf, describeWithLab } from "../../setup/requirements.js";
+
+const LONG = { timeout: 5 * 60_000 };
+const HEALTH = [
+  "--health-cmd=nc -w 1 127.0.0.1 3000 </dev/null",
+  "--health-interval=1s",
+  "--health-start-period=30s",
+];
+
+describeIf("the router", condaObstacle(CADDY), () => {
+  describeWithLab("on hosts with mixed engines behind firewalls", () => {
+    const cluster = useOwnLab({ hosts: 3, managers: 1, engine: "mixed", firewall: "ufw" });
+    const client = new RouteClient(cluster);
+    const skep = (...words: string[]) => cluster.skepOn("host1").output(words);
+    const sh = (host: Host, script: string) => cluster.run(host, ["sh", "-ec", script]);
+    const update = (...words: string[]) => skep("service", "update", "--quiet", ...words);
+    const store = async (kind: string, name: string, text: string) =>
+      expect(await cluster.skepOn("host1").run([kind, "create", name, "-"], text)).toMatchObject({
+        code: 0,
+      });
+    const versions = async (count: number) =>
+      (await client.described(`https://shop.test/?[1-${count}]`)).map(({ version }) => version);
+    const during = (change: () => Promise<unknown>, routers: readonly string[] = HOSTS) =>
+      withClients(
+        { lab: cluster.lab, from: "host1", routers, name: "shop.test", rootFile: client.rootFile },
+        change,
+      );
+
+    beforeAll(async () => {
+      for (const host of HOSTS) {
+        await importRouterImage(cluster.lab.host(host).dockerSocket);
+        await sh(host, "iptables -I INPUT -i eth0 -p tcp -m multiport --dports 80,443 -j ACCEPT");
+      }
+      for (const name of ["shop", "other"])
+        await skep("network", "create", "--driver=overlay", "--internal", name);
+    }, LONG.timeout);
+
+    test(
+      "the command names the program that has a port, and the router starts once it is free",
+      LONG,
+      async () => {
+        const listen = `${process.execPath} -e 'net.createServer().listen(443)' >/dev/null 2>&1 & echo $!`;
+        const pids = await Promise.all(HOSTS.map((host) => sh(host, listen)));
+        const flags = [
+          "--network=shop",
+          "--replicas=2",
+          "--update-order=start-first",
+          "--constraint=node.role==worker",
+        ];
+        expect(
+          await cluster
+            .skepOn("host1")
+            .run(createApp("web", [...flags, ...HEALTH, "--route=shop.test:3000"])),
+        ).toMatchObject({
+          code: 1,
+          stderr: expect.stringMatching(/port 443 is in use by node \(pid \d+\)/),
+        });
+        await Promise.all(HOSTS.map((host, at) => sh(host, `kill ${pids[at]!}`)));
+        await eventuallyPasses(async () =>
+          expect((await client.list()).Routes).toMatchObject([{ State: "ready", Problems: [] }]),
+        );
+        await client.trust();
+        expect(await client.get("https://shop.test/", { to: ADDRESS_OF.host1 })).toMatchObject({
+          status: 200,
+        });
+      },
+    );
+
+    test("a routed task reaches neither another stack nor the administration", LONG, async () => {
+      await skep(
+        ...createApp("other", ["--network=other", "--mode=global", "--route=other.test:3000"]),
+      );
+      const [web] = await cluster.containersOf("web", "shop");
+      const others = await cluster.containersOf("other", "other");
+      const reaches = (address: string) =>
+        cluster.within(web!, `nc -w 1 ${address} 3000 </dev/null && echo yes || echo no`);
+      expect(await reaches("web")).toBe("yes");
+      for (const { address } of others) expect(await reaches(address), address).toBe("no");
+      const sockets = await sh("host2", "ss -Hlntup | grep caddy");
+      expect(sockets.match(/:\d+ /g)?.toSorted()).toEqual([":443 ", ":80 "]);
+      expect(await sh("host2", "stat -c '%a %U' /dev/shm/skep.router.*")).toBe("700 root");
+    });
+
+    test("no request and no WebSocket is lost to 20 changes of other routes", LONG, async () => {
+      const result = await during(async () => {
+        for (let count = 0; count < 20; count++)
+          await update(`--route-add=other${count}.test:3000`, "other");
+      });
+      expect(result).toMatchObject({ failures: [], openSockets: HOSTS.length });
+    });
+
+    test("no request is lost to an update, or to an upgrade of the router", LONG, async () => {
+      for (const host of HOSTS)
+        await cluster.engineOn(host).output(["tag", DEFAULT_ROUTER_IMAGE, "caddy:next"]);
+      const result = await during(async () => {
+        await update("--env-add=VERSION=2", "web");
+        await skep("router", "update", "--image=caddy:next");
+      });
+      expect(result).toMatchObject({
+        failures: [],
+        versions: { 1: expect.any(Number), 2: expect.any(Number) },
+      });
+      for (const host of HOSTS)
+        expect(await sh(host, "docker ps --format '{{.Image}}' | grep caddy")).toBe("caddy:next");
+    });
+
+    test("an image without Caddy leaves the routers serving", LONG, async () => {
+      const result = await during(async () => {
+        expect(
+          await cluster.skepOn("host1").run(["router", "update", "--image=skep/busybox:1"]),
+        ).toMatchObject({ code: 1 });
+        expect(await skep("route", "ls")).toMatch(/ready .*its update fails/);
+        await skep("router", "update", "--image=caddy:next");
+      });
+      expect(result).toMatchObject({ failures: [], openSockets: HOSTS.length });
+    });
+
+    test("canaries get their share, and a blue-green switch loses no request", LONG, async () => {
+      await update(
+        "--canary=2",
+        "--canary-share=0",
+        "--canary-max-errors=1",
+        "--env-add=VERSION=3",
+        "web",
+      );
+      expect(await versions(100)).not.toContain("3");
+      await update("--canary-share=25", "web");
+      const share = (await versions(1_000)).filter((version) => version === "3").length;
+      // Five standard deviations.
+      expect(Math.abs(share - 250)).toBeLessThan(69);
+      await eventuallyPasses(async () =>
+        expect(await skep("service", "explain", "web")).toMatch(new RegExp(`\\b${share}\\b`)),
+      );
+      await update("--canary-share=0", "web");
+      expect(await during(() => skep("service", "promote", "--quiet", "web"))).toMatchObject({
+        failures: [],
+      });
+      expect(new Set(await versions(20))).toEqual(new Set(["3"]));
+    });
+
+    test(
+      "directives that fail only when they are loaded close their own route alone",
+      LONG,
+      async () => {
+        await store("config", "good", "respond /teapot 418");
+        await store("config", "bad", "@a path_regexp (\nrespond @a 403");
+        await update(
+          "--route-add=good.test:3000,caddy=good",
+          "--route-add=bad.test:3000,caddy=bad",
+          "other",
+        );
+        expect(await skep("route", "ls")).toMatch(
+          /bad.test .*failing .*Caddy refuses the config bad: .*missing closing \)/,
+        );
+        expect(await client.get("https://good.test/teapot")).toMatchObject({ status: 418 });
+        expect(await client.get("https://bad.test/")).toMatchObject({ status: 503 });
+      },
+    );
+
+    test(
+      "a certificate of one's own replaces the local one, and reaches no disk of a worker",
+      LONG,
+      async () => {
+        const { certificatePem, keyPem } = await selfSigned(["other.test"]);
+        await store("secret", "own", certificatePem + keyPem);
+        await update("--route-add=other.test:3000,cert=own", "other");
+        expect(await client.get("https://other.test/")).toMatchObject({ status: 0 });
+        await client.trust(certificatePem);
+        expect(await client.get("https://other.test/")).toMatchObject({ status: 200 });
+        const holders = (host: Host) =>
+          sh(
+            host,
+            `grep -rlF -- '${keyPem.split("\n")[2]!}' ${cluster.dir}/${host}/skep* /dev/shm || true`,
+          );
+        expect(await holders("host2")).toBe("");
+        await sh("host2", `echo '${keyPem}' >/dev/shm/${randomUUID()}`);
+        expect(await holders("host2")).not.toBe("");
+      },
+    );
+
+    test("the client's address is believed only from a trusted load balancer", LONG, async () => {
+      const seen = async (from: Host, ...flags: string[]) =>
+        (await client.described("https://shop.test/", { from, flags }))[0]?.headers["x-real-ip"];
+      const forwarded = ["--header", "X-Forwarded-For: 192.0.2.7"];
+      await skep("router", "update", `--trusted-proxy-add=${ADDRESS_OF.host3}/32`);
+      await eventuallyPasses(async () =>
+        expect(await seen("host3", ...forwarded)).toBe("192.0.2.7"),
+      );
+      expect(await seen("host1", ...forwarded)).toBe(ADDRESS_OF.host1);
+      const proxied = `const socket = net.connect(443, "${ADDRESS_OF.host2}");
+        socket.write("PROXY TCP4 192.0.2.8 192.0.2.1 1234 443\\r\\n", () => {
+          const createConnection = () => tls.connect({ socket, servername: "shop.test", rejectUnauthorized: false });
+          https.get("https://shop.test/", { createConnection }, (r) => r.pipe(process.stdout)).on("error", () => console.log("refused"));
+        });`;
+      expect(await cluster.run("host3", [process.execPath, "-e", proxied])).toContain(
+        '"x-forwarded-for":"192.0.2.8"',
+      );
+      expect(await cluster.run("host1", [process.execPath, "-e", proxied])).toBe("refused");
+    });
+
+    test(
+      "it serves without managers and without skepd, and does not reload when they return",
+      LONG,
+      async () => {
+        const reloads = () =>
+          sh(
+            "host2",
+            "docker logs $(docker ps -qf name=skep-router) 2>&1 | grep -c 'server running'",
+          );
+        const before = await reloads();
+        const result = await during(async () => {
+          for (const host of HOSTS) await cluster.lab.kill(host, "skepd");
+          expect(await versions(5)).toHaveLength(5);
+          for (const host of HOSTS.toReversed()) await cluster.lab.start(host, "skepd");
+          await cluster.converged();
+          await eventuallyPasses(async () =>
+            expect((await client.list()).Routes.at(-1)).toMatchObject({ State: "ready" }),
+          );
+        });
+        expect(result).toMatchObject({ failures: [], openSockets: HOSTS.length });
+        expect(await reloads()).toBe(before);
+      },
+    );
+
+    test("it runs on chosen nodes only, and returns after a power cut", LONG, async () => {
+      await skep("router", "update", "--constraint-add=node.hostname==host2");
+      await eventuallyPasses(async () =>
+        expect(await sh("host3", "ss -Hlnt sport 443; ls /dev/shm")).not.toMatch(/443|router/),
+      );
+      await cluster.lab.off("host2");
+      await cluster.lab.on("host2");
+      await eventuallyPasses(async () =>
+        expect(await client.get("https://shop.test/", { from: "host2" })).toMatchObject({
+          status: 200,
+        }),
+      );
+    });
+  });
+});

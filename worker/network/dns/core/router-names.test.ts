@@ -1,0 +1,34 @@
+import { expect, test } from "vitest";
+
+import type { NodeNetworks } from "../../../../shared/model/node-networks.js";
+import { NameIndex } from "./dns-answers.js";
+import { withRouterNames } from "./router-names.js";
+
+const task = (address: string, pool: string, state = "serving") => ({
+  addresses: [address, "fd00::1"],
+  state,
+  routed: { serviceId: "web", revision: 1, pool },
+});
+
+function resolve(name: string, endpoints: object[], from = "127.0.0.1"): unknown {
+  const node = { networks: [{ endpoints }] } as unknown as NodeNetworks;
+  const index = new NameIndex(withRouterNames({ listen: [], networks: [], clients: [] }, node));
+  const answer = index.answer(from, { name, type: "A" }, 0);
+  return answer.kind === "addresses" ? answer.addresses : answer.kind;
+}
+
+test("the router finds the tasks that serve, and canaries only by their own name", () => {
+  const tasks = [
+    task("10.0.0.1", "main"),
+    task("10.0.0.2", "main", "silent"),
+    task("10.0.0.3", "canary"),
+  ];
+  expect(resolve("main.web.routes", tasks)).toEqual(["10.0.0.1"]);
+  expect(resolve("canary.web.routes", tasks)).toEqual(["10.0.0.3"]);
+  expect(resolve("main.web.routes", tasks, "10.0.0.1")).toBe("wait");
+});
+
+test("other tasks stand in for missing canaries, and canaries for none", () => {
+  expect(resolve("canary.web.routes", [task("10.0.0.1", "main")])).toEqual(["10.0.0.1"]);
+  expect(resolve("main.web.routes", [task("10.0.0.3", "canary")])).toEqual(["255.255.255.255"]);
+});
