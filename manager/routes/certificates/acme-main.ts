@@ -2,7 +2,7 @@
  * The ACME client (RFC 8555): it reads one request as JSON, takes that step and prints the reply.
  * `acme-program.ts` starts it. It keeps no state, and each step can be repeated.
  */
-import { createHash, KeyObject } from "node:crypto";
+import { createHash, KeyObject, type webcrypto } from "node:crypto";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -11,8 +11,14 @@ import { importKeyPairFromPemPrivateKey } from "@fishballpkg/acme/CryptoKeyUtils
 import { generateCSR } from "@fishballpkg/acme/generateCSR";
 
 import { SECOND_MS } from "../../../shared/core/time.js";
+import { systemClock } from "../../../shared/ports/system-clock.js";
 import type { AcmeReply, AcmeRequest, AcmeResults, AcmeStep } from "./acme-program.js";
 import { type AcmeProblem, failureOf } from "./core/acme-problem.js";
+
+declare global {
+  /** The library uses this name, which the types of Node 20 lack. */
+  type CryptoKeyPair = webcrypto.CryptoKeyPair;
+}
 
 type Request = { [Step in AcmeStep]: AcmeRequest<Step> }[AcmeStep];
 
@@ -99,9 +105,7 @@ async function register(
     emails: email === "" ? [] : [email],
     ...(binding && { externalAccountBinding: binding }),
   });
-  const key = KeyObject.from(
-    (keyPair as { privateKey: Parameters<typeof KeyObject.from>[0] }).privateKey,
-  );
+  const key = KeyObject.from(keyPair.privateKey);
   const { crv, kty, x, y } = key.export({ format: "jwk" });
   // The thumbprint of RFC 7638.
   const suffix = createHash("sha256")
@@ -200,7 +204,7 @@ async function explain({ directory, step }: Request, error: Error): Promise<Acme
   const after = headers.get("retry-after") ?? "";
   const retryAfterMs = /^\d+$/.test(after)
     ? Number(after) * SECOND_MS
-    : Date.parse(after) - Date.now();
+    : Date.parse(after) - systemClock.wallMs();
   const problem = `${directory} answered: ${printable(body.detail ?? `status ${status}`)}`;
   return { ...failure, problem, ...(retryAfterMs > 0 && { retryAfterMs }) };
 }

@@ -5,13 +5,13 @@ import { expect, test, vi } from "vitest";
 
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../../shared/core/time.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
+import { seededRandom } from "../../../shared/ports/random.js";
 import { KeeperWorld } from "../../../test/routes/keeper-world.js";
 import { selfSigned } from "../../../test/routes/self-signed.js";
 import { waitFor } from "../../../test/setup/wait-for.js";
 import { createService, sampleSecret } from "../../../test/store/samples.js";
 import { change } from "../../../test/store/writes.js";
 import { certificateMetrics } from "../../monitoring/metrics/certificate-metrics.js";
-import { seededRandom } from "../../../shared/ports/random.js";
 import { nextFailure } from "./core/attempts.js";
 import { putRecord } from "./record-store.js";
 

@@ -92,12 +92,10 @@ export class CertificateKeeper implements LeaderLoop {
     const { clock, random, store } = this.#options;
     const root = keyPairOf((await this.#root()).secret);
     assert(typeof root !== "string", "the root of the local authority can be read");
-    const issued = await Promise.all(
-      groups.map(async (hosts) => ({
-        hosts,
-        ...(await issueLocally(root, hosts, clock.wallMs())),
-      })),
-    );
+    const issued: { hosts: readonly string[]; pem: string; notAfterMs: number }[] = [];
+    // One after the other, so that the manager answers its peers in between.
+    for (const hosts of groups)
+      issued.push({ hosts, ...(await issueLocally(root, hosts, clock.wallMs())) });
     await store.update((tx) => {
       for (const { pem, ...facts } of issued)
         putRecord(tx, random, { kind: "local", key: newId<SecretId>(random), ...facts }, pem);

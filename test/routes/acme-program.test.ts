@@ -5,9 +5,9 @@ import type { AddressInfo } from "node:net";
 
 import { expect, onTestFinished, test } from "vitest";
 
-import { ACME_CLIENT } from "../../../deploy/lab/built-programs.js";
-import { closedAddress } from "../../../test/setup/closed-address.js";
-import { callAcme } from "./acme-program.js";
+import { ACME_CLIENT } from "../../deploy/lab/built-programs.js";
+import { callAcme } from "../../manager/routes/certificates/acme-program.js";
+import { closedAddress } from "../setup/closed-address.js";
 
 function register(
   directory: string,
