@@ -33,6 +33,8 @@ describeWithEngine("clients on other hosts", () => {
     manager = await SkepdProcess.init({ engine: "process", hostname: "host1", flags });
     for (const role of ["admin", "operator", "viewer"])
       await manager.skep.output(["client-cert", role, "--role", role, "-o", join(folder, role)]);
+    // The listener gets its own certificate up to a second after the cluster is created.
+    await eventuallyPasses(() => as("skep", "viewer").output(["node", "ls"]));
   });
   afterAll(async () => {
     await manager[Symbol.asyncDispose]();
