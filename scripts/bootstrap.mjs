@@ -24,6 +24,8 @@ const BUILD_INPUTS = [
   "scripts/build-dashboard.mjs",
   "scripts/bundle.mjs",
   "scripts/load-program.cjs",
+  "scripts/omitted-parts.mjs",
+  "scripts/pack-chunks.mjs",
   "scripts/store-bytecode.mjs",
   "deploy/config/skepd.yaml",
   ...readdirSync(join(ROOT, "deploy", "debian")).map((name) => join("deploy", "debian", name)),

@@ -23,6 +23,8 @@ import { rolldown } from "rolldown";
 import { readProtoFiles } from "../shared/rpc/proto-files.mjs";
 import { ROOT } from "./bootstrap.mjs";
 import { buildDashboard } from "./build-dashboard.mjs";
+import { OMIT_UNUSED_PARTS } from "./omitted-parts.mjs";
+import { packChunks } from "./pack-chunks.mjs";
 import { storeBytecode } from "./store-bytecode.mjs";
 
 const OUTPUT = join(ROOT, "dist", "bundle");
@@ -38,37 +40,14 @@ const PARSED = JSON.stringify(readProtoFiles());
 const AWS_FOLDER = "deploy/aws/host";
 
 const FOR_AWS = /[\\/](deploy[\\/]aws|node_modules[\\/](@aws-sdk|@aws|@smithy|bowser))[\\/]/;
+const FOR_DAEMON = /^(manager|node|worker)[\\/]/;
+const FREQUENT_COMMANDS = /cli.commands.(node|service)\.ts$/;
 
 /**
  * `skep`, `skepd`, what `skepd` starts, and `skep-aws`. They keep their relative paths, by which `skepd`
  * finds these.
  */
 const PROGRAMS = ["cli", "node", "worker", AWS_FOLDER].flatMap((folder) => programsIn(folder));
-
-/**
- * Libraries of libraries, for what Skep does not use: gRPC's channelz, schemas of fastify's routes and
- * versions of its plugins, cookies of forwarded requests, traces and summaries in metrics, and pino's
- * transports and redaction, and dockerode's modem and what it builds images with.
- */
-const OMITTED = [
-  "@grpc/proto-loader",
-  "@opentelemetry/api",
-  "@fastify/ajv-compiler",
-  "@fastify/fast-json-stringify-compiler",
-  "semver",
-  "tdigest",
-  "@pinojs/redact",
-  "cookie",
-  "set-cookie-parser",
-  "thread-stream",
-  "docker-modem",
-  "@balena/dockerignore",
-  "tar-fs",
-];
-/** gRPC's load balancers other than the default one: a client has one address. */
-const OMITTED_BALANCERS = /grpc-js.*load-balancer-(outlier-detection|(weighted-)?round-robin)\.js$/;
-
-const OMITTED_BUILDKIT = /dockerode.lib.(session|buildkit)\.js$/;
 
 const bundle = await rolldown({
   cwd: ROOT,
@@ -78,29 +57,14 @@ const bundle = await rolldown({
   platform: "node",
   transform: { target: "node20" }, // which lacks `using`
   // Of ES modules, only the parts that are used are bundled.
-  resolve: { mainFields: ["module", "main"] },
+  resolve: {
+    mainFields: ["module", "main"],
+    alias: { yaml: join(ROOT, "node_modules", "yaml", "browser", "index.js") },
+  },
   // Optional native addons of ws, which does without them.
   external: ["bufferutil", "utf-8-validate"],
   plugins: [
-    {
-      name: "omit",
-      resolveId: (id, importer) =>
-        OMITTED.includes(id) && importer?.includes("node_modules") ? `\0${id}` : undefined,
-      load: (id) => (OMITTED.includes(id.slice(1)) ? "module.exports = {};" : undefined),
-    },
-    {
-      // It checks the regular expressions of routes, and ours have none.
-      name: "omit safe-regex2",
-      load: (id) => (id.includes("safe-regex2") ? "module.exports = () => true;" : undefined),
-    },
-    {
-      name: "omit balancers",
-      load: (id) => (OMITTED_BALANCERS.test(id) ? "exports.setup = () => {};" : undefined),
-    },
-    {
-      name: "omit BuildKit",
-      load: (id) => (OMITTED_BUILDKIT.test(id) ? "module.exports = {};" : undefined),
-    },
+    OMIT_UNUSED_PARTS,
     {
       name: "parsed protocol files",
       load: (id) =>
@@ -116,8 +80,7 @@ const { output } = await bundle.write({
   entryFileNames: "[name].code.js",
   // As deep as the programs, because paths of other files are relative to the chunk. What only
   // `skep-aws` needs is not in the npm package.
-  chunkFileNames: ({ moduleIds }) =>
-    `${moduleIds.some((id) => FOR_AWS.test(id)) ? "aws" : "chunks"}/[hash].js`,
+  chunkFileNames: ({ moduleIds }) => `${folderOf(moduleIds)}/[hash].js`,
   comments: false, // the notices are in LICENSES.txt
   minify: {
     compress: true,
@@ -136,15 +99,55 @@ copyFileSync(join(ROOT, "scripts", LOADER), join(OUTPUT, LOADER));
 // `skep cluster` makes the package for hosts from these and the bundle itself.
 cpSync(join(ROOT, "deploy", "debian"), join(OUTPUT, "system"), { recursive: true });
 copyFileSync(join(ROOT, "deploy", "config", "skepd.yaml"), join(OUTPUT, "system", "skepd.yaml"));
-for (const file of output) {
-  if (file.type !== "chunk") continue;
+const chunks = output.filter((file) => file.type === "chunk");
+const packed = packedChunks(chunks);
+// The chunks of neighbouring sources are alike.
+packChunks(
+  OUTPUT,
+  packed.toSorted((a, b) => ((a.moduleIds.at(-1) ?? "") < (b.moduleIds.at(-1) ?? "") ? -1 : 1)),
+);
+for (const file of chunks) {
   if (file.isEntry) writeProgram(file.fileName);
-  else if (!file.fileName.startsWith("aws/")) writeCode(join(OUTPUT, file.fileName), file.code);
+  else if (!file.fileName.startsWith("aws/") && !packed.includes(file))
+    writeCode(join(OUTPUT, file.fileName), file.code);
 }
 if (PROGRAMS.includes(join("node", "main.ts"))) {
   await storeBytecode(OUTPUT).catch((/** @type {unknown} */ error) => {
     console.error("The programs will start more slowly, because bytecode is missing:", error);
   });
+}
+
+/** @param {readonly string[]} moduleIds of a chunk */
+function folderOf(moduleIds) {
+  if (moduleIds.some((id) => FOR_AWS.test(id))) return "aws";
+  return moduleIds.some((id) => FOR_DAEMON.test(relative(ROOT, id))) ? "daemon" : "chunks";
+}
+
+/**
+ * Reading a pack takes some milliseconds, so no pack has what the frequent commands and the helpers of
+ * `skepd` need. Nor has it the large libraries, which few commands need.
+ * @param {readonly import("rolldown").OutputChunk[]} all
+ */
+function packedChunks(all) {
+  const early = new Set(
+    all.filter(({ fileName, isEntry, moduleIds }) =>
+      isEntry
+        ? !/^(aws|node)\//.test(fileName)
+        : moduleIds.some((id) => FREQUENT_COMMANDS.test(id)),
+    ),
+  );
+  for (const { imports } of early) {
+    for (const chunk of all) if (imports.includes(chunk.fileName)) early.add(chunk);
+  }
+  const isLibrary = (/** @type {import("rolldown").OutputChunk} */ { code, moduleIds }) =>
+    code.length > COMPRESSED_ABOVE && moduleIds.some((id) => id.includes("node_modules"));
+  return all
+    .filter((chunk) => !early.has(chunk))
+    .filter(
+      (chunk) =>
+        chunk.fileName.startsWith("daemon/") ||
+        (chunk.fileName.startsWith("chunks/") && !isLibrary(chunk)),
+    );
 }
 
 /**
@@ -204,8 +207,10 @@ function licensesOf(paths) {
     license.libraries.push([relative(join(ROOT, "node_modules"), folder), ...holders].join("\n  "));
     licenses.set(words, license);
   }
-  return [...licenses.values()]
-    .map(({ libraries, text }) => `${libraries.join("\n")}\n\n${text}\n`)
+  // Similar texts compress better next to each other.
+  return [...licenses]
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, { libraries, text }]) => `${libraries.join("\n")}\n\n${text}\n`)
     .join(`\n${"-".repeat(80)}\n\n`);
 }
 

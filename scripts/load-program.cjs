@@ -26,6 +26,8 @@ const PARAMETERS = "exports, require, module, __filename, __dirname";
 const loaded = new Map();
 /** @type {Map<string, Script>} by path */
 const scripts = new Map();
+/** @type {Map<string, WeakRef<Buffer>>} by path; weak, so that a daemon does not keep them in memory */
+const packs = new Map();
 
 /** @param {string} file the program's code */
 exports.loadProgram = (file) => void load(file);
@@ -42,8 +44,6 @@ exports.storeBytecode = () => {
 function load(file) {
   const known = loaded.get(file);
   if (known !== undefined) return known.exports;
-  if (!existsSync(file) && !existsSync(`${file}.br`))
-    throw new Error(`${file} is missing: after an upgrade, restart the program`);
   const module = { exports: {} };
   loaded.set(file, module); // first: files may require each other
   try {
@@ -93,7 +93,28 @@ function bytecodeOf(file) {
  */
 function codeOf(file) {
   if (existsSync(file)) return readFileSync(file, "utf8");
-  return require("node:zlib")
-    .brotliDecompressSync(readFileSync(`${file}.br`))
-    .toString();
+  const code = existsSync(`${file}.br`) ? decompressed(`${file}.br`) : packedCode(file);
+  if (code === undefined)
+    throw new Error(`${file} is missing: after an upgrade, restart the program`);
+  return code.toString();
+}
+
+/**
+ * A pack has names and code in turn, with the byte 255 around each (`pack-chunks.mjs`).
+ * @param {string} file
+ */
+function packedCode(file) {
+  const packFile = path.join(path.dirname(file), "pack.br");
+  const pack =
+    packs.get(packFile)?.deref() ?? (existsSync(packFile) ? decompressed(packFile) : undefined);
+  if (pack === undefined) return undefined;
+  packs.set(packFile, new WeakRef(pack));
+  const name = Buffer.from(`\xff${path.basename(file)}\xff`, "latin1");
+  const at = pack.indexOf(name);
+  return at < 0 ? undefined : pack.subarray(at + name.length, pack.indexOf(0xff, at + name.length));
+}
+
+/** @param {string} file */
+function decompressed(file) {
+  return require("node:zlib").brotliDecompressSync(readFileSync(file));
 }

@@ -1,10 +1,12 @@
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { afterAll, expect, test } from "vitest";
+
+import { packChunks } from "./pack-chunks.mjs";
 
 const LOADER = fileURLToPath(new URL("load-program.cjs", import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), "skep-program-"));
@@ -48,4 +50,29 @@ test("a program whose files were replaced while it runs asks for a restart, each
   const lines = run([], `loader.loadProgram(${JSON.stringify(late)});`).split("\n");
   const message = `${join(folder, "gone.js")} is missing: after an upgrade, restart the program`;
   expect(lines.slice(1)).toEqual([message, message, ""]);
+});
+
+test("a program finds its chunks in the pack, and misses those that are not there", () => {
+  mkdirSync(join(folder, "chunks"));
+  const chunks = Object.entries({ "ab.js": "1", "b.js": "`ÿ\0…`", "c.js": "3" }).map(
+    ([name, value]) => ({ fileName: `chunks/${name}`, code: `exports.value = ${value};` }),
+  );
+  for (const { code, fileName } of chunks) writeFileSync(join(folder, fileName), code);
+  packChunks(folder, chunks);
+  expect(readdirSync(join(folder, "chunks"))).toEqual(["pack.br"]);
+  const packed = join(folder, "packed.code.js");
+  writeFileSync(
+    packed,
+    `for (const name of ["c", "b", "ab", "a"]) {
+  try { console.log(require("./chunks/" + name + ".js").value); } catch (error) { console.log(error.message); }
+}`,
+  );
+  const lines = run([], `loader.loadProgram(${JSON.stringify(packed)});`).split("\n");
+  expect(lines.slice(1)).toEqual([
+    "3",
+    "ÿ\0…",
+    "1",
+    expect.stringContaining("a.js is missing"),
+    "",
+  ]);
 });
