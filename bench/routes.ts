@@ -146,6 +146,7 @@ async function changes(site: Site): Promise<Figure[]> {
 
 function failedRequests(name: string, results: readonly ClientsResult[]): Figure {
   const sent = results.reduce((sum, one) => sum + one.sent, 0);
+  const repeated = results.reduce((sum, one) => sum + one.repeated, 0);
   const slowestMs = Math.round(Math.max(...results.map((one) => one.slowestMs)));
   const value = results.flatMap(({ failures }) => failures).length;
   return {
@@ -153,7 +154,7 @@ function failedRequests(name: string, results: readonly ClientsResult[]): Figure
     value,
     unit: "count",
     target: 0,
-    note: `of ${sent}; the slowest took ${slowestMs} ms`,
+    note: `of ${sent}; ${repeated} were repeated as browsers do; the slowest took ${slowestMs} ms`,
   };
 }
 

@@ -1,7 +1,8 @@
 /**
- * Clients of a route, in a host of a laboratory. For each router, they send POST requests at a steady rate
- * over HTTP/2, over HTTP/1.1 with kept connections, and with a new connection each; and hold a WebSocket.
- * The only request that is sent again is one that HTTP/2 has refused unread (RFC 9113, 8.7).
+ * Clients of a route, in a host of a laboratory. For each router, they hold a WebSocket and send POST
+ * requests at a steady rate: over HTTP/2, on a new connection each, on one kept connection, and on a pool.
+ * A request is sent again, and counted as repeated, only where browsers do so: if HTTP/2 has refused it
+ * unread (RFC 9113, 8.7), and if an idle connection of the pool was closed just then (RFC 9112, 9.5).
  *
  * Usage: `clients-main NAME ROOT-FILE ADDRESS…`. It prints a line once all have had an answer, and a
  * `ClientsResult` when its input ends.
@@ -24,19 +25,36 @@ const tls = { servername: name, ca: readFileSync(rootFile), port: 443 };
 
 type Send = () => Promise<readonly [status: number, body: string]>;
 
+class ReusedConnectionError extends Error {}
+
+let repeated = 0;
+
 function overHttp1(host: string, agent: Agent | false): Send {
   return () =>
     new Promise((resolve, reject) => {
       const signal = AbortSignal.timeout(LIMIT_MS);
-      request(
+      const sent = request(
         { ...tls, host, agent, signal, method: "POST", headers: { host: name } },
         (response) => {
           text(response).then((body) => resolve([response.statusCode ?? 0, body]), reject);
         },
-      )
-        .on("error", reject)
-        .end("order");
+      );
+      sent.end("order").on("error", (error: NodeJS.ErrnoException) => {
+        const isClosed = sent.reusedSocket && ["ECONNRESET", "EPIPE"].includes(error.code ?? "");
+        reject(isClosed ? new ReusedConnectionError(error.message) : error);
+      });
     });
+}
+
+function overPool(host: string): Send {
+  const attempt = overHttp1(host, new Agent({ keepAlive: true }));
+  const send: Send = () =>
+    attempt().catch((error: unknown) => {
+      if (!(error instanceof ReusedConnectionError)) throw error;
+      repeated++;
+      return send();
+    });
+  return send;
 }
 
 function overHttp2(host: string): Send {
@@ -53,8 +71,9 @@ function overHttp2(host: string): Send {
       const [headers] = (await once(stream.end("order"), "response")) as [{ ":status": number }];
       return [headers[":status"], await text(stream)];
     } catch (error) {
-      if (String(error).includes("REFUSED_STREAM")) return await send();
-      throw error;
+      if (!String(error).includes("REFUSED_STREAM")) throw error;
+      repeated++;
+      return await send();
     }
   };
   return send;
@@ -78,7 +97,8 @@ function echoes(socket: Duplex): Promise<boolean> {
 
 const senders = addresses.flatMap((host) => [
   { kind: "HTTP/2", send: overHttp2(host) },
-  { kind: "kept connection", send: overHttp1(host, new Agent({ keepAlive: true })) },
+  { kind: "kept connection", send: overHttp1(host, new Agent({ keepAlive: true, maxSockets: 1 })) },
+  { kind: "pool", send: overPool(host) },
   { kind: "new connection", send: overHttp1(host, false) },
 ]);
 const failures: Failure[] = [];
@@ -107,5 +127,5 @@ while (!ended.signal.aborted) {
 await Promise.all(rounds);
 const openSockets = (await Promise.all(sockets.map(echoes))).filter(Boolean).length;
 const sent = (rounds.length + 1) * senders.length;
-const result: ClientsResult = { sent, failures, versions, slowestMs, openSockets };
+const result: ClientsResult = { sent, repeated, failures, versions, slowestMs, openSockets };
 process.stdout.write(`${JSON.stringify(result)}\n`, () => process.exit(0));

@@ -13,6 +13,8 @@ export interface Failure {
 
 export interface ClientsResult {
   readonly sent: number;
+  /** As a browser would. */
+  readonly repeated: number;
   readonly failures: readonly Failure[];
   /** The number of answers from each version of the application. */
   readonly versions: Readonly<Record<string, number>>;

@@ -5,9 +5,10 @@ import { request } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 
+import { replaceFile } from "../../shared/durable-file.js";
 import { InvalidArgumentError, UnavailableError } from "../../shared/errors/cluster-error.js";
+import type { RouterReport, RouteTable } from "../../shared/model/route-table.js";
 import { routeAddress } from "../../shared/model/route.js";
-import type { RouterReport, RouteTable, ServedRoute } from "../../shared/model/route-table.js";
 import { ADMIN_SOCKET } from "../../shared/model/router.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { caddyConfig, type Json, RELOADING, REQUEST_LOG } from "./core/caddy-config.js";
@@ -17,13 +18,18 @@ import type { RouterPorts } from "./router-ports.js";
 
 /** In the folder: the hash of the configuration that Caddy has, for the next `skepd`. */
 const LOADED = "loaded";
+/** In the folder: the directives that each route has, for the next `skepd` and the next Caddy. */
+export const SERVED = "directives.json";
 /** A handshake and its first request take three round trips. */
 const HANDSHAKE_MS = 300;
 const REQUEST_LIMIT_MS = 30_000;
 const PROBLEM_LENGTH_MAX = 500;
 const NEVER = new AbortController().signal;
 
-type Adapted = { readonly handler: Json; isProven: boolean } | { readonly problem: string };
+interface Directives {
+  readonly text: string;
+  readonly handler: Json;
+}
 
 export class Caddy {
   readonly log: RequestLog;
@@ -32,10 +38,10 @@ export class Caddy {
   readonly #folder: string;
   readonly #ports: Pick<RouterPorts, "holding">;
   readonly #clock: Clock;
-  /** By the text of the directives. */
-  #adapted = new Map<string, Adapted>();
-  /** By the address of the route. They stay in use while newer directives are refused. */
-  #served = new Map<string, Json | undefined>();
+  /** By the address of the route. They stay in use while newer ones are refused. */
+  #served: ReadonlyMap<string, Directives> | undefined;
+  /** The problems of directives, by their text. */
+  readonly #refused = new Map<string, string>();
 
   constructor(folder: string, ports: Pick<RouterPorts, "holding">, clock: Clock) {
     this.log = new RequestLog(join(folder, REQUEST_LOG));
@@ -46,8 +52,9 @@ export class Caddy {
 
   get refused(): RouterReport["refused"] {
     return (this.table?.routes ?? []).flatMap((route) => {
-      const adapted = this.#adaptedOf(route);
-      return adapted && "problem" in adapted ? [{ address: routeAddress(route), ...adapted }] : [];
+      const problem =
+        route.directives === undefined ? undefined : this.#refused.get(route.directives);
+      return problem === undefined ? [] : [{ address: routeAddress(route), problem }];
     });
   }
 
@@ -56,22 +63,23 @@ export class Caddy {
    * @throws UnavailableError Caddy does not answer; InvalidArgumentError it refuses the whole table
    */
   async serve(table: RouteTable): Promise<void> {
-    const adapted = new Map<string, Adapted>();
-    for (const text of new Set(table.routes.flatMap(({ directives }) => directives ?? [])))
-      adapted.set(text, this.#adapted.get(text) ?? (await this.#adapt(text)));
-    this.#adapted = adapted;
-    const untried = [...adapted].filter(([, one]) => "isProven" in one && !one.isProven);
+    const stored = (): Promise<string> =>
+      readFile(join(this.#folder, SERVED), "utf8").catch(() => "[]");
+    this.#served ??= new Map(JSON.parse(await stored()) as [string, Directives][]);
+    const texts = new Set(table.routes.flatMap(({ directives }) => directives ?? []));
+    for (const text of this.#refused.keys()) if (!texts.delete(text)) this.#refused.delete(text);
+    for (const { text } of this.#served.values()) texts.delete(text);
+    const untried: Directives[] = [];
+    for (const text of texts)
+      await this.#unlessRefused(text, async () => untried.push(await this.#adapt(text)));
     try {
-      await this.#load(
-        table,
-        untried.map(([text]) => text),
-      );
+      await this.#load(table, untried);
     } catch (error) {
       if (!(error instanceof InvalidArgumentError) || untried.length === 0) throw error;
       // Some errors, such as those in regular expressions, appear only when Caddy loads them.
       await this.#load(table, []);
-      for (const [text] of untried)
-        await this.#load(table, [text]).catch((cause: unknown) => this.#refuse(text, cause));
+      for (const one of untried)
+        await this.#unlessRefused(one.text, () => this.#load(table, [one]));
     }
     this.table = table;
   }
@@ -93,44 +101,33 @@ export class Caddy {
     });
   }
 
-  #adaptedOf({ directives }: ServedRoute): Adapted | undefined {
-    return directives === undefined ? undefined : this.#adapted.get(directives);
+  async #adapt(text: string): Promise<Directives> {
+    const answer = await this.#post("/adapt", "text/caddyfile", asCaddyfile(text));
+    return { text, handler: handlerOf((JSON.parse(answer) as { result: Json }).result) };
   }
 
-  async #adapt(directives: string): Promise<Adapted> {
+  async #unlessRefused(text: string, act: () => Promise<unknown>): Promise<void> {
     try {
-      const answer = await this.#post("/adapt", "text/caddyfile", asCaddyfile(directives));
-      return {
-        handler: handlerOf((JSON.parse(answer) as { result: Json }).result),
-        isProven: false,
-      };
+      await act();
     } catch (cause) {
       if (!(cause instanceof InvalidArgumentError)) throw cause;
-      return { problem: withOwnLines(cause.message) };
+      this.#refused.set(text, withOwnLines(cause.message));
     }
   }
 
-  #refuse(directives: string, cause: unknown): void {
-    if (!(cause instanceof InvalidArgumentError)) throw cause;
-    this.#adapted.set(directives, { problem: cause.message });
-  }
-
   /** @param untried the directives to include although Caddy has never loaded them */
-  async #load(table: RouteTable, untried: readonly string[]): Promise<void> {
-    const served = new Map<string, Json | undefined>();
+  async #load(table: RouteTable, untried: readonly Directives[]): Promise<void> {
+    const former = this.#served ?? new Map<string, Directives>();
+    const usable = new Map([...former.values(), ...untried].map((one) => [one.text, one]));
+    const served = new Map<string, Directives>();
     const config = caddyConfig(table, (route) => {
-      const [adapted, address] = [this.#adaptedOf(route), routeAddress(route)];
-      const isUsable =
-        adapted &&
-        "handler" in adapted &&
-        (adapted.isProven || untried.includes(route.directives ?? ""));
-      served.set(address, isUsable ? adapted.handler : this.#served.get(address));
-      return served.get(address);
+      const directives = usable.get(route.directives ?? "") ?? former.get(routeAddress(route));
+      if (directives !== undefined) served.set(routeAddress(route), directives);
+      return directives?.handler;
     });
     await this.#loadIfChanged(JSON.stringify(config));
     this.#served = served;
-    for (const adapted of untried.map((text) => this.#adapted.get(text)))
-      if (adapted && "handler" in adapted) adapted.isProven = true;
+    await replaceFile(join(this.#folder, SERVED), JSON.stringify([...served]), "soon");
   }
 
   async #loadIfChanged(config: string): Promise<void> {

@@ -5,7 +5,7 @@
  * The table is kept in memory only. Without one, as after a restart without managers, Caddy is left alone
  * and goes on serving.
  */
-import { lstat, mkdir, readdir, rm } from "node:fs/promises";
+import { copyFile, lstat, mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 
 import { Limiter } from "../../shared/async/limiter.js";
@@ -18,7 +18,7 @@ import type { RouterReport, RouteTable } from "../../shared/model/route-table.js
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Kernel } from "../network/kernel/kernel.js";
-import { Caddy } from "./caddy.js";
+import { Caddy, SERVED } from "./caddy.js";
 import { REFRESH_MS } from "./core/caddy-config.js";
 import { TrafficCounter } from "./core/traffic-counter.js";
 import { RouterPorts } from "./router-ports.js";
@@ -96,6 +96,13 @@ export class Router {
     await this.checkPorts();
     await rm(this.#folderOf(taskId), { recursive: true, force: true });
     await mkdir(this.#folderOf(taskId), { mode: 0o700 });
+    for (const former of this.#caddies.keys())
+      await copyFile(
+        join(this.#folderOf(former), SERVED),
+        join(this.#folderOf(taskId), SERVED),
+      ).catch(
+        () => undefined, // it has served nothing
+      );
     return this.#folderOf(taskId);
   }
 

@@ -34,7 +34,7 @@ describeWithEngine("clients on other hosts", () => {
     for (const role of ["admin", "operator", "viewer"])
       await manager.skep.output(["client-cert", role, "--role", role, "-o", join(folder, role)]);
     // The listener gets its own certificate up to a second after the cluster is created.
-    await eventuallyPasses(() => as("skep", "viewer").output(["node", "ls"]));
+    await eventuallyPasses(async () => void (await as("skep", "viewer").output(["node", "ls"])));
   });
   afterAll(async () => {
     await manager[Symbol.asyncDispose]();
