@@ -1,8 +1,8 @@
 /** Imports a Docker Swarm: shows a plan, creates what is missing, and hands services over. */
 import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import { isJob } from "../../../shared/model/service.js";
 import { ROUTE_LABEL } from "../../../shared/model/route.js";
+import { isJob } from "../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";

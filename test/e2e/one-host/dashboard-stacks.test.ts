@@ -119,7 +119,7 @@ describeIf("the dashboard's stacks", chromiumObstacle(), () => {
   });
 
   test("a service has its own routes, and the map has all", async () => {
-    const { ID } = (await manager.request("/services/shop_web")) as { ID: string };
+    const { ID } = await manager.request<{ ID: string }>("/services/shop_web");
     const common = { Target: ":80", Tasks: ["a", "b"], Certificate: { Source: "acme" } };
     const Routes = [
       { URL: "https://shop.test", ServiceID: ID, ServiceName: "shop_web", State: "ready" },

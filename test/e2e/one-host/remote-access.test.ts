@@ -34,7 +34,9 @@ describeWithEngine("clients on other hosts", () => {
     for (const role of ["admin", "operator", "viewer"])
       await manager.skep.output(["client-cert", role, "--role", role, "-o", join(folder, role)]);
     // The listener gets its own certificate up to a second after the cluster is created.
-    await eventuallyPasses(() => as("skep", "viewer").output(["node", "ls"]));
+    await eventuallyPasses(async () =>
+      expect((await as("skep", "viewer").run(["node", "ls"])).code).toBe(0),
+    );
   });
   afterAll(async () => {
     await manager[Symbol.asyncDispose]();
