@@ -19,8 +19,8 @@ import { waitUntil } from "./wait-until.js";
 
 const HOSTS = ["host1", "host2", "host3"];
 const CLIENT = "host4";
-const ROUNDS = 7;
-const ROUND_S = 4;
+const ROUNDS = 15;
+const ROUND_S = 2;
 const ROUTE_CHANGES = 20;
 const MANY_ROUTES = 1_000;
 const LOSS_MS = 8_000;

@@ -40,7 +40,7 @@ async function world() {
   });
   const apply = async (...changes: Change[]): Promise<void> => {
     await store.update((tx) => changes.forEach((change) => tx.apply(change)));
-    await clock.advance(1_000);
+    await clock.advance(2_000);
   };
   const node = (id: string, StateFormat: number): Change => ({
     kind: "create-node",

@@ -17,8 +17,9 @@ import type { StoreReader, StoreWatcher, Watch } from "../store/store-access.js"
 import { changesRoutes, routerService } from "./core/claimed-routes.js";
 import { routeTable } from "./route-table.js";
 
-/** Each table costs a reload, so a new route and its local certificate should be in the same one. */
-const BATCH_DELAY_MS = 100;
+const BATCH_DELAY_MS = 50;
+/** Each table costs a reload, so a new route waits this long for its local certificate. */
+const CERTIFICATE_WAIT_MS = 1_000;
 /** Below the limit of a message. */
 const TABLE_BYTES_MAX = 24 * MIB;
 
@@ -46,6 +47,7 @@ export class RoutePublisher implements RouterObservations {
   /** `content` is the table without its sequence number. */
   #table: { readonly json: string; readonly content: string } | undefined;
   #isOutdated = true;
+  #lacksLocalCertificate = false;
   #state: "idle" | "scheduled" | "closed" = "idle";
 
   constructor(options: RoutePublisherOptions) {
@@ -85,13 +87,17 @@ export class RoutePublisher implements RouterObservations {
     return this.#published.get(address)?.sequence ?? Infinity;
   }
 
-  #schedule(): void {
+  #schedule(waitedMs = 0): void {
     if (this.#state !== "idle") return;
     this.#state = "scheduled";
     this.#options.clock.after(BATCH_DELAY_MS, () => {
       if (this.#state === "closed") return;
       this.#state = "idle";
       this.#refresh();
+      if (this.#lacksLocalCertificate && waitedMs < CERTIFICATE_WAIT_MS) {
+        this.#schedule(waitedMs + BATCH_DELAY_MS);
+        return;
+      }
       for (const [nodeId, session] of this.#options.sessions)
         if (this.#table !== undefined && this.#hasRouter(nodeId))
           session.sendRoutes(this.#table.json);
@@ -111,7 +117,11 @@ export class RoutePublisher implements RouterObservations {
     if (!this.#isOutdated) return;
     this.#isOutdated = false;
     const { clock, logger, store } = this.#options;
-    const { sequence, ...table } = routeTable(store.committed, clock.wallMs());
+    const { lacksLocalCertificate, sequence, ...table } = routeTable(
+      store.committed,
+      clock.wallMs(),
+    );
+    this.#lacksLocalCertificate = lacksLocalCertificate;
     const content = JSON.stringify(table);
     if (content === this.#table?.content) return;
     if (content.length > TABLE_BYTES_MAX) {

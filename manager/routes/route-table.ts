@@ -9,10 +9,14 @@ import { routeCertificates } from "./certificates/route-certificates.js";
 import { claimedRoutes } from "./core/claimed-routes.js";
 import { readRouteFiles } from "./route-files.js";
 
-export function routeTable(view: StoreView, wallMs: number): RouteTable {
+export function routeTable(
+  view: StoreView,
+  wallMs: number,
+): RouteTable & { readonly lacksLocalCertificate: boolean } {
   const available = routeCertificates(view, wallMs);
   const certificates = new Map<string, ServedCertificate>();
-  const routes = claimedRoutes(view).flatMap(({ owner, route, service }): ServedRoute[] => {
+  const claimed = claimedRoutes(view);
+  const routes = claimed.flatMap(({ owner, route, service }): ServedRoute[] => {
     if (owner !== undefined) return [];
     const { host, path, target, tls } = route;
     const { chainPem = "", id, keyPem = "" } = available.of(route).served ?? {};
@@ -32,6 +36,9 @@ export function routeTable(view: StoreView, wallMs: number): RouteTable {
     }
   });
   return {
+    lacksLocalCertificate: claimed.some(
+      ({ route }) => route.tls.kind === "local" && available.of(route).served === undefined,
+    ),
     sequence: view.sequence,
     routes,
     certificates: [...certificates.values()],

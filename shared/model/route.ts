@@ -168,3 +168,7 @@ function parseIfValid(text: string): readonly Route[] {
     throw cause;
   }
 }
+
+export function tlsOption({ tls }: Route): string {
+  return tls.kind === "own" ? `cert=${tls.secret}` : `tls=${tls.kind}`;
+}

@@ -1,6 +1,7 @@
 /** The ports 80 and 443 of the host: which program has them, and holding back new connections. */
 import { TaskRefusedError } from "../../shared/errors/engine-errors.js";
 import { HTTP_PORT, HTTPS_PORT } from "../../shared/model/router.js";
+import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Kernel } from "../network/kernel/kernel.js";
 
@@ -18,13 +19,20 @@ table ${TABLE} {
 }
 `;
 
+/** Between two holds, so that a client's repeated packet gets through however often routes change. */
+const OPEN_MS = 1_200;
+const NEVER = new AbortController().signal;
+
 const LISTENER = /:(?<port>\d+) +\S+(?: +users:\(\("(?<name>[^"]*)",pid=(?<pid>\d+))?/;
 
 export class RouterPorts {
   readonly #kernel: Pick<Kernel, "run">;
+  readonly #clock: Clock;
   readonly #logger: Logger;
+  #openUntilMs = 0;
 
-  constructor(kernel: Pick<Kernel, "run">, logger: Logger) {
+  constructor(kernel: Pick<Kernel, "run">, clock: Clock, logger: Logger) {
+    this.#clock = clock;
     this.#kernel = kernel;
     this.#logger = logger;
   }
@@ -45,12 +53,14 @@ export class RouterPorts {
 
   /** Drops the first packet of new connections during `act`. Clients repeat it after a second. */
   async holding<T>(act: () => Promise<T>): Promise<T> {
+    await this.#clock.sleep(Math.max(0, this.#openUntilMs - this.#clock.nowMs()), NEVER);
     const { status, stderr } = await this.#kernel.run(["nft", "-f", "-"], { input: HOLD });
     if (status !== 0) this.#logger.warn({ reason: stderr }, "cannot hold back new connections");
     try {
       return await act();
     } finally {
       await this.#kernel.run(["nft", `delete table ${TABLE}`]);
+      this.#openUntilMs = this.#clock.nowMs() + OPEN_MS;
     }
   }
 }

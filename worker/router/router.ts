@@ -60,7 +60,7 @@ export class Router {
 
   constructor(options: RouterOptions) {
     this.#options = options;
-    this.#ports = new RouterPorts(options.kernel, options.logger);
+    this.#ports = new RouterPorts(options.kernel, options.clock, options.logger);
     this.#prefix = `skep.router.${options.nodeId}.`;
   }
 

@@ -30,15 +30,16 @@ export function checkServiceChanges(
       checkServiceChange(view, change.after, change.before, client);
 }
 
-/** @throws PermissionDeniedError */
+/** @param unread see `checkServiceRoutes` @throws PermissionDeniedError, InvalidArgumentError */
 export function checkServiceChange(
   view: StoreView,
   after: Service,
   before: Service | undefined,
   client: ClientWithRole,
+  unread: ReadonlySet<string> = new Set(),
 ): void {
   checkService(view, after, client);
-  checkServiceRoutes(view, after, before);
+  checkServiceRoutes(view, after, before, unread);
   checkNewPorts(view, after, before, client);
 }
 

@@ -7,9 +7,9 @@ import {
   isRouted,
   parseRoute,
   type Route,
-  ROUTE_LABEL,
   routeAddress,
   routeTexts,
+  tlsOption,
 } from "../../../shared/model/route.js";
 import {
   HTTP_PORT,
@@ -54,11 +54,16 @@ export function checkRouterObjects(
     if (filesOf(route).some((name) => names.has(name))) checkFiles(view, route, service, wallMs);
 }
 
-/** What a service has already is not checked again, so that it can still be scaled. @throws ClusterError */
+/**
+ * What a service has already is not checked again, so that it can still be scaled.
+ * @param unread the ids of the secrets and configs whose data a dry run does not have
+ * @throws ClusterError
+ */
 export function checkServiceRoutes(
   view: StoreView,
   after: Service,
   before: Service | undefined,
+  unread: ReadonlySet<string>,
 ): void {
   const { frame } = after;
   if (isRouter(frame) || (before === undefined && frame.Name?.toLowerCase() === ROUTER_SERVICE))
@@ -80,16 +85,23 @@ export function checkServiceRoutes(
     refuse(
       `a service on the network ${network} cannot have a route: routers reach tasks on overlay networks`,
     );
-  if (frame.Labels?.[ROUTE_LABEL] !== before?.frame.Labels?.[ROUTE_LABEL])
-    checkNewRoutes(view, after, before);
-}
-
-function checkNewRoutes(view: StoreView, service: Service, before: Service | undefined): void {
   const known = new Set(routeTexts(before?.frame.Labels));
-  const added = routeTexts(service.frame.Labels)
+  const added = routeTexts(frame.Labels)
     .filter((text) => !known.has(text))
     .map(parseRoute);
-  if (added.length === 0) return;
+  if (added.length > 0) checkClaims(view, added, after, before);
+  for (const route of added)
+    checkFiles(view, withoutUnread(view, route, unread), after, after.updatedAtMs);
+}
+
+/** Services that share a host name change its certificate one after the other, so they may differ then. */
+function checkClaims(
+  view: StoreView,
+  added: readonly Route[],
+  service: Service,
+  before: Service | undefined,
+): void {
+  const hosts = new Set(routesOf(before?.frame).map(({ host }) => host));
   checkReadableByManagers(view, ROUTES_FORMAT);
   checkRouterCanStart(view);
   const all = claimedRoutes(view);
@@ -107,12 +119,13 @@ function checkNewRoutes(view: StoreView, service: Service, before: Service | und
         `the route ${routeAddress(route)} is already in use by service ${serviceName(other.frame)}`,
       );
     if (same.length > 1) refuse(`the route ${routeAddress(route)} is given twice`);
-    const differing = neighbours.find((one) => tlsOption(one.route) !== tlsOption(route));
+    const differing = neighbours
+      .filter((one) => one.service.id === service.id || !hosts.has(route.host))
+      .find((one) => tlsOption(one.route) !== tlsOption(route));
     if (differing !== undefined)
       refuse(
         `the routes of ${route.host} share one certificate, but ${routeAddress(route)} has ${tlsOption(route)}, and ${routeAddress(differing.route)} of service ${serviceName(differing.service.frame)} has ${tlsOption(differing.route)}`,
       );
-    checkFiles(view, route, service, service.updatedAtMs);
   }
 }
 
@@ -153,16 +166,24 @@ function checkFiles(view: StoreView, route: Route, { frame }: Service, wallMs: n
   }
 }
 
+function withoutUnread(view: StoreView, route: Route, unread: ReadonlySet<string>): Route {
+  const { auth, caddy, tls, ...rest } = route;
+  const isRead = (file: { readonly id: string } | undefined): boolean =>
+    !unread.has(file?.id ?? "");
+  return {
+    ...rest,
+    tls: tls.kind !== "own" || isRead(view.secretByName(tls.secret)) ? tls : { kind: "off" },
+    ...(auth !== undefined && isRead(view.secretByName(auth)) && { auth }),
+    ...(caddy !== undefined && isRead(view.configByName(caddy)) && { caddy }),
+  };
+}
+
 function filesOf({ auth, caddy, tls }: Route): string[] {
   return [
     ...(auth === undefined ? [] : [`secret ${auth}`]),
     ...(tls.kind === "own" ? [`secret ${tls.secret}`] : []),
     ...(caddy === undefined ? [] : [`config ${caddy}`]),
   ].map((name) => name.toLowerCase());
-}
-
-function tlsOption({ tls }: Route): string {
-  return tls.kind === "own" ? `cert=${tls.secret}` : `tls=${tls.kind}`;
 }
 
 function refuseRouter(): never {

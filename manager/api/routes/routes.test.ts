@@ -68,6 +68,31 @@ test("a route has one service, and a host name one kind of certificate", async (
   ).toContain("in use by service web");
 });
 
+test("services that share a host name can change its certificate one after the other", async () => {
+  await create("web", "shop.test:80");
+  await create("api", "shop.test/api:80");
+  expect(await change("/services/web", { Labels: { "skep.route": "shop.test:80,tls=off" } })).toBe(
+    "accepted",
+  );
+  expect((await list()).Routes[0]?.Problems).toContain(
+    "shop.test/api has tls=local, and a host name has one certificate",
+  );
+});
+
+test("the plan of a stack accepts a route whose secret is yet to be created", async () => {
+  const Spec = {
+    Name: "web",
+    TaskTemplate: TASK_TEMPLATE,
+    Labels: { "skep.route": "shop.test:80,auth=users" },
+  };
+  const plan = (Secrets: object[]) =>
+    messageOf(api.post("/skep/v1/stacks/plan", { Secrets, Services: [{ Spec }] }));
+  expect(await plan([])).toContain("the secret users does not exist");
+  expect(await plan([{ Spec: { Name: "users" }, Sha256: "0".repeat(64), Bytes: 64 }])).toBe(
+    "accepted",
+  );
+});
+
 test("routes and published ports name each other as the user of 80 and 443", async () => {
   await api.create("proxy", publishing(443));
   expect(await create("web", "shop.test:80")).toContain(

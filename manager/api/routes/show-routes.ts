@@ -4,7 +4,7 @@ import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import { isRouteNetwork, type Network, networkName } from "../../../shared/model/network.js";
 import { type Node, nodeAvailability, nodeHostname } from "../../../shared/model/node.js";
-import { type Route, routeAddress, routeUrl } from "../../../shared/model/route.js";
+import { type Route, routeAddress, routeUrl, tlsOption } from "../../../shared/model/route.js";
 import { ROUTER_SERVICE } from "../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
@@ -46,7 +46,9 @@ export function showRoutes(
   const serving = routers.filter((router) => router.isServing).map(({ node }) => node);
   const ofRouters = routerFindings(view, routers);
   const services = new Map<Service, ReturnType<typeof servingTasks>>();
-  const Routes = claimedRoutes(view).map((claimed) => {
+  const all = claimedRoutes(view);
+  const lastOfHost = new Map(all.map(({ route }) => [route.host, route]));
+  const Routes = all.map((claimed) => {
     const { route, service } = claimed;
     const tasks = services.get(service) ?? servingTasks(view, service, serving);
     services.set(service, tasks);
@@ -54,6 +56,7 @@ export function showRoutes(
     const hasTasks = route.target.kind === "tasks";
     return showRoute(claimed, certificate, hasTasks ? tasks.names : [], [
       ...ownFindings(view, claimed),
+      ...tlsFindings(route, lastOfHost.get(route.host) ?? route),
       ...ofRouters,
       ...(claimed.owner === undefined ? deliveryFindings(route, serving, observed) : []),
       ...(hasTasks ? tasks.findings : []),
@@ -170,6 +173,11 @@ function ownFindings(view: StoreView, { owner, route }: ClaimedRoute): Finding[]
     if (!(cause instanceof InvalidArgumentError)) throw cause;
     return [["failing", cause.message]];
   }
+}
+
+function tlsFindings(route: Route, other: Route): Finding[] {
+  const problem = `${routeAddress(other)} has ${tlsOption(other)}, and a host name has one certificate`;
+  return tlsOption(route) === tlsOption(other) ? [] : [["failing", problem]];
 }
 
 function deliveryFindings(

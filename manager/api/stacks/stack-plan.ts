@@ -63,6 +63,8 @@ class StackDryRun {
   readonly #state: SimulatedState;
   /** Names of the services that get new tasks in place of their old ones. */
   readonly #replaced = new Set<string>();
+  /** The ids of the new secrets and configs. */
+  readonly #unread = new Set<string>();
 
   constructor(input: ExplainContext, random: Random, client: ApiClient) {
     this.#input = input;
@@ -110,6 +112,7 @@ class StackDryRun {
     const { Name = "" } = spec;
     // The digest stands for the data, which no dry run reads.
     const next = { id: newId<SecretId>(this.#random), data: btoa(digest) };
+    this.#unread.add(next.id);
     const current = kind.byName(view, Name);
     if (current === undefined) {
       const times = { createdAtMs: time.atMs, updatedAtMs: time.atMs };
@@ -156,7 +159,7 @@ class StackDryRun {
     const old = before && namedSpec(view, before);
     const Plan = dryRunChange(this.#input, () => change, this.#state);
     const after = findService(view, id);
-    checkServiceChange(view, after, before, this.#client);
+    checkServiceChange(view, after, before, this.#client, this.#unread);
     if (before === undefined) return { Do: "create", Changes: [], Forced, Plan };
     const isNewRevision = after.revision !== before.revision;
     if (isNewRevision && Plan.Totals.Created > 0) this.#replaced.add(Plan.Name);

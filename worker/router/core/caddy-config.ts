@@ -162,11 +162,22 @@ function handlers(route: ServedRoute, directivesOf: DirectivesOf): Json[] {
     ...(accounts === undefined ? [] : [{ handler: "authentication", providers: { http_basic } }]),
     ...(own === undefined ? [] : [own]),
     ...(isStripped ? [{ handler: "rewrite", strip_path_prefix: path }] : []),
-    ...(target.kind === "redirect" ? [redirect(target.url)] : toTasks(route, target)),
+    ...(target.kind === "redirect"
+      ? [redirect(target.url)]
+      : [forwardedHeaders(route, target), ...toTasks(route, target)]),
   ];
 }
 
 type Tasks = Extract<RouteTarget, { kind: "tasks" }>;
+
+/** The proxy can set headers too, but copies all of them to do so. */
+function forwardedHeaders({ path }: ServedRoute, { prefix }: Tasks): Json {
+  const stripped = prefix === "stripped" && { "X-Forwarded-Prefix": [path] };
+  return {
+    handler: "headers",
+    request: { set: { "X-Real-Ip": ["{http.vars.client_ip}"], ...stripped } },
+  };
+}
 
 function toTasks(route: ServedRoute, target: Tasks): Json[] {
   const main = proxy(route, target, "main");
@@ -186,8 +197,7 @@ function toTasks(route: ServedRoute, target: Tasks): Json[] {
   ];
 }
 
-function proxy({ path, serviceId }: ServedRoute, target: Tasks, pool: RoutedTask["pool"]): Json {
-  const prefix = target.prefix === "stripped" && { "X-Forwarded-Prefix": [path] };
+function proxy({ serviceId }: ServedRoute, target: Tasks, pool: RoutedTask["pool"]): Json {
   return {
     handler: "reverse_proxy",
     dynamic_upstreams: {
@@ -211,7 +221,6 @@ function proxy({ path, serviceId }: ServedRoute, target: Tasks, pool: RoutedTask
       keep_alive: { idle_timeout: "1500ms" },
       ...(target.protocol === "h2c" && { versions: ["h2c", "2"] }),
     },
-    headers: { request: { set: { "X-Real-Ip": ["{http.vars.client_ip}"], ...prefix } } },
     // Otherwise a reload closes all WebSockets.
     stream_close_delay: `${365 * DAY_MS}ms`,
   };
