@@ -12,8 +12,8 @@ import {
 import { testLogger } from "../../test/setup/bug-watch.js";
 import type { Change } from "../store/core/change.js";
 import { createMemoryStore } from "../store/memory-store.js";
-import { planRouter } from "./core/router-service.js";
 import { RoutePublisher } from "./route-publisher.js";
+import { planRouter } from "./router-service.js";
 
 function routed(id: string, routes: string): Change {
   const { service, revision } = sampleService({ id, name: id });

@@ -7,7 +7,7 @@ import { ControlLoop } from "../loops/control-loop.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
 import type { StoreAccess } from "../store/store-access.js";
 import { changesRoutes } from "./core/claimed-routes.js";
-import { planRouter } from "./core/router-service.js";
+import { planRouter } from "./router-service.js";
 
 export interface RouterKeeperOptions {
   readonly store: StoreAccess;

@@ -8,6 +8,7 @@ import {
   parseRoute,
   type Route,
   routeAddress,
+  routesOf,
   routeTexts,
   tlsOption,
 } from "../../../shared/model/route.js";

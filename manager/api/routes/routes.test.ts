@@ -6,7 +6,7 @@ import type { SecretId, ServiceId } from "../../../shared/model/ids.js";
 import { sampleNode } from "../../../test/samples/objects.js";
 import { type ApiAnswer, callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
-import { planRouter } from "../../routes/core/router-service.js";
+import { planRouter } from "../../routes/router-service.js";
 
 const HASH = `$2y$05$${"a".repeat(53)}`;
 

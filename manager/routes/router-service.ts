@@ -1,10 +1,10 @@
 /** The service of the router as the cluster's settings define it, and the change that makes it so. */
-import { SECOND_NS } from "../../../shared/core/time.js";
-import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
-import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import type { ServiceId } from "../../../shared/model/ids.js";
-import { compareRevisions, revisionHash } from "../../../shared/model/revision.js";
-import { routesOf } from "../../../shared/model/route.js";
+import { SECOND_NS } from "../../shared/core/time.js";
+import { completeServiceSpec } from "../../shared/docker-api/defaults.js";
+import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import type { ServiceId } from "../../shared/model/ids.js";
+import { compareRevisions, revisionHash } from "../../shared/model/revision.js";
+import { routesOf } from "../../shared/model/route.js";
 import {
   ADMIN_SOCKET,
   ROUTER_FOLDER,
@@ -12,11 +12,11 @@ import {
   ROUTER_SERVICE,
   type RouterSettings,
   routerSettings,
-} from "../../../shared/model/router.js";
-import { nextRevision } from "../../orchestration/orchestrator/core/updater/restore-revision.js";
-import type { Change } from "../../store/core/change.js";
-import type { StoreView } from "../../store/core/view.js";
-import { routerService } from "./claimed-routes.js";
+} from "../../shared/model/router.js";
+import { nextRevision } from "../orchestration/orchestrator/core/updater/restore-revision.js";
+import type { Change } from "../store/core/change.js";
+import type { StoreView } from "../store/core/view.js";
+import { routerService } from "./core/claimed-routes.js";
 
 /** @param newId for the service, if it is created @returns undefined if nothing has to change */
 export function planRouter(view: StoreView, newId: ServiceId, atMs: number): Change | undefined {
