@@ -7,8 +7,8 @@ import { NodeReplacer } from "./consensus/node-replacement/node-replacer.js";
 import type { LeaderLoop } from "./loops/leader-loops.js";
 import { TaskStartMeter } from "./monitoring/metrics/task-start-meter.js";
 import { KeyRotator } from "./networks/keys/key-rotator.js";
-import { RouterKeeper } from "./routes/router-keeper.js";
 import { CertificateKeeper } from "./routes/certificates/certificate-keeper.js";
+import { RouterKeeper } from "./routes/router-keeper.js";
 import { RootRotator } from "./trust/ca/root-rotator.js";
 
 /** This file is as deep in the sources as its chunk is in the bundle. */

@@ -125,6 +125,7 @@ export class DispatcherStub {
         return;
       case "networks-applied":
       case "probe-result":
+      case "router-report":
         return;
     }
   }

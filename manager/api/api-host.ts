@@ -10,8 +10,8 @@ import type { SwarmInitRequest, SwarmJoinRequest } from "../../shared/docker-api
 import type { ClusterError } from "../../shared/errors/cluster-error.js";
 import type { AttachRequest } from "../../shared/model/attachment.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
-import type { OverlayNetwork } from "../../shared/model/node-networks.js";
 import type { Node } from "../../shared/model/node.js";
+import type { OverlayNetwork } from "../../shared/model/node-networks.js";
 import type { Backup } from "../consensus/force-new-cluster.js";
 import type { ManagerReachability } from "../consensus/membership/manager-list.js";
 import type { HttpAnswer, HttpRequest } from "../forward/forward-rpc.js";

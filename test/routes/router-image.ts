@@ -15,7 +15,7 @@ export async function provideCaddy(): Promise<string> {
 }
 
 /** For `docker import`. The program has no libraries, but is started by the dynamic linker. */
-export async function provideRouterArchive(): Promise<string> {
+async function provideRouterArchive(): Promise<string> {
   const packages = await provideConda(CADDY);
   const folder = await provideCached(`${CADDY.name}-image`, async (scratch) => {
     const kept = join(scratch, "archive");

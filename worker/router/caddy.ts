@@ -7,8 +7,8 @@ import { text } from "node:stream/consumers";
 
 import { replaceFile } from "../../shared/durable-file.js";
 import { InvalidArgumentError, UnavailableError } from "../../shared/errors/cluster-error.js";
-import type { RouterReport, RouteTable } from "../../shared/model/route-table.js";
 import { routeAddress } from "../../shared/model/route.js";
+import type { RouterReport, RouteTable } from "../../shared/model/route-table.js";
 import { ADMIN_SOCKET } from "../../shared/model/router.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { caddyConfig, type Json, RELOADING, REQUEST_LOG } from "./core/caddy-config.js";

@@ -27,6 +27,8 @@ export const REQUEST_LOG = "requests.log";
 export const RELOADING = "reloading";
 
 const TRAFFIC_LOGGER = "http.log.access.traffic";
+/** A proxy with a logger encodes every request for it. Its failures are logged as `http.log.error` too. */
+const UNLOGGED = ["admin.api", "http.handlers.reverse_proxy", "http.log.access"];
 const UUID_PREFIXES = 0x10000;
 
 export function caddyConfig(table: RouteTable, directivesOf: DirectivesOf): Json {
@@ -257,7 +259,7 @@ function logging({ routes }: RouteTable): Json {
   const isCounting = routes.some(({ canary }) => canary !== undefined);
   return {
     logs: {
-      default: { exclude: ["admin.api", "http.log.access"] },
+      default: { exclude: UNLOGGED },
       ...(isCounting && { traffic }),
     },
   };
