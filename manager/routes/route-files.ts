@@ -1,4 +1,6 @@
-/** Reads the secret and the config that a route names. */
+/** Reads the secret and the config that a route names, and checks what the grammar of routes cannot. */
+import { domainToASCII, domainToUnicode } from "node:url";
+
 import { KIB } from "../../shared/core/bytes.js";
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import type { Route } from "../../shared/model/route.js";
@@ -21,6 +23,16 @@ export function readRouteFiles(
     }),
     ...(caddy !== undefined && { directives: textOf(`config ${caddy}`, view.configByName(caddy)) }),
   };
+}
+
+/** Caddy refuses a whole configuration for one such name. */
+export function isInvalidPunycode({ host }: Route): boolean {
+  const labels = host.split(".").filter((label) => label.startsWith("xn--"));
+  return labels.some(
+    (label) =>
+      [label, ""].includes(domainToUnicode(label)) ||
+      domainToASCII(domainToUnicode(label)) !== label,
+  );
 }
 
 function textOf(name: string, file: Config | Secret | undefined): string {

@@ -93,7 +93,11 @@ export class RoutePublisher implements RouterObservations {
     this.#options.clock.after(BATCH_DELAY_MS, () => {
       if (this.#state === "closed") return;
       this.#state = "idle";
-      this.#refresh();
+      try {
+        this.#refresh();
+      } catch (error) {
+        this.#options.logger.error({ error }, "cannot make the table of routes");
+      }
       if (this.#lacksLocalCertificate && waitedMs < CERTIFICATE_WAIT_MS) {
         this.#schedule(waitedMs + BATCH_DELAY_MS);
         return;

@@ -7,7 +7,7 @@ import type { Service } from "../../shared/model/service.js";
 import type { StoreView } from "../store/core/view.js";
 import { routeCertificates } from "./certificates/route-certificates.js";
 import { claimedRoutes } from "./core/claimed-routes.js";
-import { readRouteFiles } from "./route-files.js";
+import { isInvalidPunycode, readRouteFiles } from "./route-files.js";
 
 export function routeTable(
   view: StoreView,
@@ -17,7 +17,7 @@ export function routeTable(
   const certificates = new Map<string, ServedCertificate>();
   const claimed = claimedRoutes(view);
   const routes = claimed.flatMap(({ owner, route, service }): ServedRoute[] => {
-    if (owner !== undefined) return [];
+    if (owner !== undefined || isInvalidPunycode(route)) return [];
     const { host, path, target, tls } = route;
     const { chainPem = "", id, keyPem = "" } = available.of(route).served ?? {};
     if (id !== undefined) certificates.set(id, { id, chainPem, keyPem });

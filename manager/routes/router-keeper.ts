@@ -29,6 +29,8 @@ export class RouterKeeper implements LeaderLoop {
     const reconcile = (): Promise<void> =>
       store.update((tx) => {
         const change = planRouter(tx.view, newId<ServiceId>(random), tx.atMs);
+        if (change?.kind === "create-service")
+          tx.apply({ kind: "update-cluster", hasRouted: true });
         if (change !== undefined) tx.apply(change);
       });
     const loop = new ControlLoop<"router">({ name: this.name, clock, logger, reconcile });

@@ -22,8 +22,7 @@ export interface NetworkOptions {
   /** These ports, such as `2377/tcp`, are never redirected. */
   readonly ownPorts?: readonly string[];
   readonly dataDir: string;
-  /** Search path for network programs, in the form of `PATH`. */
-  readonly programPath: string;
+  readonly kernel: Kernel;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly measurements?: Measurements;
@@ -31,14 +30,14 @@ export interface NetworkOptions {
 
 /** Undefined where tasks cannot be on cluster networks. */
 export function createNetwork(options: NetworkOptions): HostNetwork | undefined {
-  const { capability, clock, dataDir, engine, logger, nodeId, programPath } = options;
+  const { capability, clock, dataDir, engine, kernel, logger, nodeId } = options;
   if (engine !== "docker" || capability.kind === "unavailable") return undefined;
   const folder = join(dataDir, "network");
   const command = [process.execPath, DNS_SERVER] as const;
   return new HostNetwork({
     nodeId,
     folder,
-    kernel: new Kernel({ path: programPath }),
+    kernel,
     ownPorts: options.ownPorts ?? [],
     ...(options.dataPath !== undefined && { dataPath: options.dataPath }),
     dnsServer: new DnsServerSupervisor({ folder: join(folder, "names"), command, logger }),

@@ -127,7 +127,8 @@ export class Worker {
     this.#identity = identity;
     this.#logger = logger;
     this.firstSession = new Promise((resolve) => (this.#onFirstSession = resolve));
-    const network = createNetwork({ ...options, capability, nodeId });
+    const kernel = new Kernel({ path: options.programPath });
+    const network = createNetwork({ ...options, capability, kernel, nodeId });
     this.#network = network;
     this.#listening =
       network &&
@@ -136,7 +137,7 @@ export class Worker {
         () => this.#agent.hostChanged(),
         () => network.desired?.ports ?? [],
       );
-    this.#router = network && this.#createRouter(options);
+    this.#router = network && this.#createRouter(options, kernel);
     const clusterImages = this.#createClusterImages(options);
     const host = createEngine(kind, {
       clusterImages,
@@ -298,10 +299,10 @@ export class Worker {
     });
   }
 
-  #createRouter({ clock, identity, logger, programPath }: WorkerOptions): Router {
+  #createRouter({ clock, identity, logger }: WorkerOptions, kernel: Kernel): Router {
     return new Router({
       nodeId: identity.node.nodeId,
-      kernel: new Kernel({ path: programPath }),
+      kernel,
       networks: () => this.networks,
       report: (report) => this.#agent.reportRouter(report),
       clock,
@@ -313,10 +314,8 @@ export class Worker {
     const { address, clock, genericResources, hostname, identity } = options;
     const { logger, managers, onRole, onRoots, random, storage } = options;
     const router = this.#router;
-    const afterDrain = (applied: () => void): void => {
-      if (router === undefined || router.drainMs === 0) applied();
-      else clock.after(router.drainMs, applied);
-    };
+    const afterDrain = (applied: () => void): void =>
+      router ? router.afterDrain(applied) : applied();
     return new Agent({
       engine: router === undefined ? engine : withRouter(engine, router, clock),
       onRoutes: (table) => router?.setTable(table),

@@ -26,6 +26,11 @@ export interface Cluster {
   /** No client has fetched the unlock key yet, so what opened a manager before still opens it. */
   readonly unlockKeyUnseen?: boolean;
   /**
+   * Set with the first router. It raises the format of the state, because an earlier release would cut
+   * the routers off from tasks, and give their keys to operators.
+   */
+  readonly hasRouted?: boolean;
+  /**
    * The next root, which already issues all certificates. Nodes keep trusting `authority` until each
    * of them has a certificate from it.
    */

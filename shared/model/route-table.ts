@@ -45,7 +45,7 @@ export interface RouterReport {
   readonly sequence: number;
   /** Why it does not serve a newer one; empty if there is no such problem. */
   readonly problem: string;
-  /** The routes whose directives Caddy has refused, by `routeAddress`. */
+  /** The routes whose directives or certificate Caddy has refused, by `routeAddress`. */
   readonly refused: readonly { readonly address: string; readonly problem: string }[];
   readonly traffic: readonly RevisionTraffic[];
 }

@@ -107,6 +107,10 @@ export function routeAddress({ host, path }: Pick<Route, "host" | "path">): stri
   return `${host}${path.toLowerCase()}`;
 }
 
+export function longestPathFirst(a: Pick<Route, "path">, b: Pick<Route, "path">): number {
+  return b.path.length - a.path.length || Number(a.path > b.path) - Number(a.path < b.path);
+}
+
 export function routeUrl(route: Route): string {
   return `${route.tls.kind === "off" ? "http" : "https"}://${route.host}${route.path}`;
 }

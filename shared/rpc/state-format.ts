@@ -107,6 +107,8 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
     SnapshotItem: 13,
   },
   {
+    Cluster: 15,
+    UpdateCluster: 12,
     UpdateProgress: 5,
   },
 ];

@@ -1,6 +1,9 @@
-/** One running Caddy, which is configured through the socket in its folder. */
+/**
+ * One running Caddy, which is configured through the socket in its folder. Only `MOUNTED` in that folder
+ * is in the container, and nothing there is trusted.
+ */
 import { createHash } from "node:crypto";
-import { readFile, rm, writeFile } from "node:fs/promises";
+import { readFile, unlink, writeFile } from "node:fs/promises";
 import { request } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -11,17 +14,26 @@ import { routeAddress } from "../../shared/model/route.js";
 import type { RouterReport, RouteTable } from "../../shared/model/route-table.js";
 import { ADMIN_SOCKET } from "../../shared/model/router.js";
 import type { Clock } from "../../shared/ports/clock.js";
-import { caddyConfig, type Json, RELOADING, REQUEST_LOG } from "./core/caddy-config.js";
+import {
+  caddyConfig,
+  type Json,
+  PROBE_PASSED,
+  probeConfig,
+  RELOADING,
+} from "./core/caddy-config.js";
+import { REQUEST_LOG } from "./core/caddy-logging.js";
 import { asCaddyfile, handlerOf, withOwnLines } from "./core/directives.js";
 import { RequestLog } from "./request-log.js";
 import type { RouterPorts } from "./router-ports.js";
 
-/** In the folder: the hash of the configuration that Caddy has, for the next `skepd`. */
+export const MOUNTED = "caddy";
+/** In the folder: the process and the hash of the configuration that Caddy has, for the next `skepd`. */
 const LOADED = "loaded";
 /** In the folder: the directives that each route has, for the next `skepd` and the next Caddy. */
 export const SERVED = "directives.json";
 /** A handshake and its first request take three round trips. */
 const HANDSHAKE_MS = 300;
+const JSON_TYPE = "application/json";
 const REQUEST_LIMIT_MS = 30_000;
 const PROBLEM_LENGTH_MAX = 500;
 const NEVER = new AbortController().signal;
@@ -35,16 +47,23 @@ export class Caddy {
   readonly log: RequestLog;
   /** The table that it serves, once this process has made sure of that. */
   table: RouteTable | undefined;
+  /** A container that is restarted has another, and no configuration. */
+  readonly pid: number;
   readonly #folder: string;
   readonly #ports: Pick<RouterPorts, "holding">;
   readonly #clock: Clock;
   /** By the address of the route. They stay in use while newer ones are refused. */
   #served: ReadonlyMap<string, Directives> | undefined;
-  /** The problems of directives, by their text. */
+  /** The problems of directives by their text, and of certificates by their id. */
   readonly #refused = new Map<string, string>();
 
-  constructor(folder: string, ports: Pick<RouterPorts, "holding">, clock: Clock) {
-    this.log = new RequestLog(join(folder, REQUEST_LOG));
+  constructor(
+    { folder, pid }: { readonly folder: string; readonly pid: number },
+    ports: Pick<RouterPorts, "holding">,
+    clock: Clock,
+  ) {
+    this.log = new RequestLog(join(folder, MOUNTED, REQUEST_LOG));
+    this.pid = pid;
     this.#folder = folder;
     this.#ports = ports;
     this.#clock = clock;
@@ -53,34 +72,22 @@ export class Caddy {
   get refused(): RouterReport["refused"] {
     return (this.table?.routes ?? []).flatMap((route) => {
       const problem =
-        route.directives === undefined ? undefined : this.#refused.get(route.directives);
+        this.#refused.get(route.directives ?? "") ?? this.#refused.get(route.certificateId ?? "");
       return problem === undefined ? [] : [{ address: routeAddress(route), problem }];
     });
   }
 
   /**
-   * A route whose directives Caddy refuses does not hold up the others.
+   * A route whose directives or certificate Caddy refuses does not hold up the others.
    * @throws UnavailableError Caddy does not answer; InvalidArgumentError it refuses the whole table
    */
   async serve(table: RouteTable): Promise<void> {
-    const stored = (): Promise<string> =>
-      readFile(join(this.#folder, SERVED), "utf8").catch(() => "[]");
-    this.#served ??= new Map(JSON.parse(await stored()) as [string, Directives][]);
-    const texts = new Set(table.routes.flatMap(({ directives }) => directives ?? []));
-    for (const text of this.#refused.keys()) if (!texts.delete(text)) this.#refused.delete(text);
-    for (const { text } of this.#served.values()) texts.delete(text);
-    const untried: Directives[] = [];
-    for (const text of texts)
-      await this.#unlessRefused(text, async () => untried.push(await this.#adapt(text)));
-    try {
-      await this.#load(table, untried);
-    } catch (error) {
-      if (!(error instanceof InvalidArgumentError) || untried.length === 0) throw error;
-      // Some errors, such as those in regular expressions, appear only when Caddy loads them.
-      await this.#load(table, []);
-      for (const one of untried)
-        await this.#unlessRefused(one.text, () => this.#load(table, [one]));
-    }
+    const used = new Set(table.routes.flatMap((one) => [one.directives, one.certificateId]));
+    for (const key of this.#refused.keys()) if (!used.has(key)) this.#refused.delete(key);
+    const served = await this.#directivesOf(table);
+    while (!(await this.#load(table, served)));
+    this.#served = served;
+    await replaceFile(join(this.#folder, SERVED), JSON.stringify([...served]), "soon");
     this.table = table;
   }
 
@@ -89,56 +96,88 @@ export class Caddy {
    * no connection may be about to send one: new ones are held back, and busy ones are asked to reconnect.
    */
   async whileQuiet<T>(act: () => Promise<T>): Promise<T> {
-    const flag = join(this.#folder, RELOADING);
     return await this.#ports.holding(async () => {
       try {
-        await writeFile(flag, "");
+        // Without the file, a few more requests have to be repeated.
+        await writeFile(this.#flag, "", { flag: "wx" }).catch(() => undefined);
         await this.#clock.sleep(HANDSHAKE_MS, NEVER);
         return await act();
       } finally {
-        await rm(flag, { force: true });
+        await this.#removeFlag();
       }
     });
   }
 
-  async #adapt(text: string): Promise<Directives> {
-    const answer = await this.#post("/adapt", "text/caddyfile", asCaddyfile(text));
-    return { text, handler: handlerOf((JSON.parse(answer) as { result: Json }).result) };
+  get #flag(): string {
+    return join(this.#folder, MOUNTED, RELOADING);
   }
 
-  async #unlessRefused(text: string, act: () => Promise<unknown>): Promise<void> {
-    try {
-      await act();
-    } catch (cause) {
-      if (!(cause instanceof InvalidArgumentError)) throw cause;
-      this.#refused.set(text, withOwnLines(cause.message));
-    }
+  async #removeFlag(): Promise<void> {
+    await unlink(this.#flag).catch(() => undefined); // there is none
   }
 
-  /** @param untried the directives to include although Caddy has never loaded them */
-  async #load(table: RouteTable, untried: readonly Directives[]): Promise<void> {
-    const former = this.#served ?? new Map<string, Directives>();
-    const usable = new Map([...former.values(), ...untried].map((one) => [one.text, one]));
+  async #directivesOf({ routes }: RouteTable): Promise<ReadonlyMap<string, Directives>> {
+    const stored = (): Promise<string> =>
+      readFile(join(this.#folder, SERVED), "utf8").catch(() => "[]");
+    const former = this.#served ?? new Map(JSON.parse(await stored()) as [string, Directives][]);
+    const usable = new Map([...former.values()].map((one) => [one.text, one]));
     const served = new Map<string, Directives>();
-    const config = caddyConfig(table, (route) => {
-      const directives = usable.get(route.directives ?? "") ?? former.get(routeAddress(route));
+    for (const route of routes) {
+      const text = route.directives;
+      if (text === undefined) continue;
+      try {
+        if (!usable.has(text) && !this.#refused.has(text))
+          usable.set(text, await this.#check(text));
+      } catch (cause) {
+        if (!(cause instanceof InvalidArgumentError)) throw cause;
+        this.#refused.set(text, `its directives: ${withOwnLines(cause.message)}`);
+      }
+      const directives = usable.get(text) ?? former.get(routeAddress(route));
       if (directives !== undefined) served.set(routeAddress(route), directives);
-      return directives?.handler;
-    });
-    await this.#loadIfChanged(JSON.stringify(config));
-    this.#served = served;
-    await replaceFile(join(this.#folder, SERVED), JSON.stringify([...served]), "soon");
+    }
+    return served;
+  }
+
+  /** @throws InvalidArgumentError */
+  async #check(text: string): Promise<Directives> {
+    const answer = await this.#post("/adapt", "text/caddyfile", asCaddyfile(text));
+    const handler = handlerOf((JSON.parse(answer) as { result: Json }).result);
+    await this.#post("/load", JSON_TYPE, JSON.stringify(probeConfig(handler))).catch(
+      (cause: unknown) => {
+        if (!(cause as Error).message.startsWith(PROBE_PASSED)) throw cause;
+      },
+    );
+    return { text, handler };
+  }
+
+  /** Go refuses certificates that OpenSSL reads. @returns false if it has just found one */
+  async #load(table: RouteTable, served: ReadonlyMap<string, Directives>): Promise<boolean> {
+    const certificates = table.certificates.filter(({ id }) => !this.#refused.has(id));
+    const config = caddyConfig(
+      { ...table, certificates },
+      (route) => served.get(routeAddress(route))?.handler,
+    );
+    try {
+      await this.#loadIfChanged(JSON.stringify(config));
+      return true;
+    } catch (cause) {
+      const [, at, problem = ""] = /PEM pair (\d+): (.*)/.exec((cause as Error).message) ?? [];
+      const { id } = certificates[Number(at)] ?? {};
+      if (id === undefined) throw cause;
+      this.#refused.set(id, `its certificate: ${problem}`);
+      return false;
+    }
   }
 
   async #loadIfChanged(config: string): Promise<void> {
     const path = join(this.#folder, LOADED);
-    const hash = createHash("sha256").update(config).digest("hex");
+    const hash = `${this.pid} ${createHash("sha256").update(config).digest("hex")}`;
     const loaded = await readFile(path, "utf8").catch(() => undefined);
     if (loaded === hash) {
-      await rm(join(this.#folder, RELOADING), { force: true }); // left by a `skepd` that was killed
+      await this.#removeFlag(); // left by a `skepd` that was killed
       return;
     }
-    const load = (): Promise<string> => this.#post("/load", "application/json", config);
+    const load = (): Promise<string> => this.#post("/load", JSON_TYPE, config);
     if (loaded === undefined) await load();
     else {
       await writeFile(path, "unknown");
@@ -148,7 +187,7 @@ export class Caddy {
   }
 
   async #post(path: string, type: string, body: string): Promise<string> {
-    const socketPath = join(this.#folder, ADMIN_SOCKET);
+    const socketPath = join(this.#folder, MOUNTED, ADMIN_SOCKET);
     const headers = { "content-type": type, host: "127.0.0.1" };
     const signal = AbortSignal.timeout(REQUEST_LIMIT_MS);
     const [status, answer] = await new Promise<[number, string]>((resolve, reject) => {

@@ -38,7 +38,8 @@ export function withRouter(engine: Engine, router: Router, clock: Clock): Engine
     },
     observe: async (taskId, signal) => {
       const observed = await engine.observe(taskId, signal);
-      if (observed.kind === "running" && (await has(taskId))) router.adopt(taskId);
+      if (observed.kind === "running" && (await has(taskId)))
+        await router.adopt(taskId, observed.pid);
       if (observed.kind === "absent") await forget(taskId);
       return observed;
     },
@@ -82,7 +83,7 @@ async function startRouter(
   const deadlineMs = clock.nowMs() + START_LIMIT_MS;
   let observed = await engine.start(taskId, signal);
   while (observed.kind === "running") {
-    router.adopt(taskId);
+    await router.adopt(taskId, observed.pid);
     const obstacle = await router.obstacleOf(taskId);
     if (obstacle === undefined) break;
     if (clock.nowMs() > deadlineMs)

@@ -12,13 +12,14 @@ import { Limiter } from "../../shared/async/limiter.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
 import { backOffMs } from "../../shared/core/back-off.js";
 import { isBug } from "../../shared/errors/bugs.js";
+import { TaskRefusedError } from "../../shared/errors/engine-errors.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import type { OverlayNetwork } from "../../shared/model/node-networks.js";
 import type { RouterReport, RouteTable } from "../../shared/model/route-table.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Kernel } from "../network/kernel/kernel.js";
-import { Caddy, SERVED } from "./caddy.js";
+import { Caddy, MOUNTED, SERVED } from "./caddy.js";
 import { REFRESH_MS } from "./core/caddy-config.js";
 import { TrafficCounter } from "./core/traffic-counter.js";
 import { RouterPorts } from "./router-ports.js";
@@ -55,6 +56,9 @@ export class Router {
   #table: RouteTable | undefined;
   #problem = "";
   #failures = 0;
+  /** The tasks to which requests go, and the time from which none goes to a former one. */
+  #reached: ReadonlySet<TaskId> = new Set();
+  #drainedMs = 0;
   /** When the Caddies have to be given the table next (monotonic clock). */
   #dueMs = Infinity;
 
@@ -64,9 +68,20 @@ export class Router {
     this.#prefix = `skep.router.${options.nodeId}.`;
   }
 
-  /** The time in which a router here may still send requests to a task that the networks have lost. */
-  get drainMs(): number {
-    return this.#caddies.size === 0 ? 0 : REFRESH_MS + DRAIN_MARGIN_MS;
+  /** Calls `applied` once no router here sends requests to a task that the networks have lost. */
+  afterDrain(applied: () => void): void {
+    const { clock, networks } = this.#options;
+    const endpoints = networks().flatMap((one) => one.endpoints);
+    const reached = new Set(
+      endpoints.flatMap(({ routed, state, taskId }) =>
+        routed && state === "serving" ? taskId : [],
+      ),
+    );
+    if (this.#caddies.size > 0 && [...this.#reached].some((taskId) => !reached.has(taskId)))
+      this.#drainedMs = clock.nowMs() + REFRESH_MS + DRAIN_MARGIN_MS;
+    this.#reached = reached;
+    if (this.#drainedMs > clock.nowMs()) clock.after(this.#drainedMs - clock.nowMs(), applied);
+    else applied();
   }
 
   setTable(table: RouteTable): void {
@@ -94,16 +109,20 @@ export class Router {
   /** @returns the folder to mount @throws TaskRefusedError */
   async prepare(taskId: TaskId): Promise<string> {
     await this.checkPorts();
-    await rm(this.#folderOf(taskId), { recursive: true, force: true });
-    await mkdir(this.#folderOf(taskId), { mode: 0o700 });
-    for (const former of this.#caddies.keys())
-      await copyFile(
-        join(this.#folderOf(former), SERVED),
-        join(this.#folderOf(taskId), SERVED),
-      ).catch(
-        () => undefined, // it has served nothing
-      );
-    return this.#folderOf(taskId);
+    const folder = this.#folderOf(taskId);
+    try {
+      await rm(folder, { recursive: true, force: true });
+      for (const path of [folder, join(folder, MOUNTED)]) await mkdir(path, { mode: 0o700 });
+    } catch (cause) {
+      throw new TaskRefusedError(`cannot create its folder: ${(cause as Error).message}`, {
+        cause,
+      });
+    }
+    // Copying fails for one that has served nothing.
+    const formers = [...this.#caddies.keys()].map((id) => join(this.#folderOf(id), SERVED));
+    for (const former of formers)
+      await copyFile(former, join(folder, SERVED)).catch(() => undefined);
+    return join(folder, MOUNTED);
   }
 
   /** @throws TaskRefusedError */
@@ -113,7 +132,9 @@ export class Router {
 
   /** The tasks that have a folder. That of another user must never get the keys. */
   async tasks(): Promise<TaskId[]> {
-    const names = (await readdir(ROOT)).filter((name) => name.startsWith(this.#prefix));
+    const names = (await readdir(ROOT).catch((): string[] => [])).filter((name) =>
+      name.startsWith(this.#prefix),
+    );
     const own = await Promise.all(names.map((name) => isOwnFolder(join(ROOT, name))));
     return names
       .filter((_, at) => own[at])
@@ -121,10 +142,13 @@ export class Router {
   }
 
   /** The task runs, and may have been started by an earlier `skepd`. */
-  adopt(taskId: TaskId): void {
-    if (this.#caddies.has(taskId)) return;
-    this.#caddies.set(taskId, new Caddy(this.#folderOf(taskId), this.#ports, this.#options.clock));
+  async adopt(taskId: TaskId, pid: number): Promise<void> {
+    const former = this.#caddies.get(taskId);
+    if (former?.pid === pid) return;
+    const folder = this.#folderOf(taskId);
+    this.#caddies.set(taskId, new Caddy({ folder, pid }, this.#ports, this.#options.clock));
     this.#serveAfter(0);
+    await former?.log.close();
   }
 
   /** @returns why the task does not serve the routes; undefined once it does */
@@ -153,7 +177,9 @@ export class Router {
   async remove(taskId: TaskId): Promise<void> {
     await this.#caddies.get(taskId)?.log.close();
     this.#caddies.delete(taskId);
-    await rm(this.#folderOf(taskId), { recursive: true, force: true });
+    await rm(this.#folderOf(taskId), { recursive: true, force: true }).catch((error: unknown) => {
+      this.#options.logger.warn({ taskId, error }, "cannot delete the folder of a router");
+    });
     this.#serveAfter(0);
   }
 

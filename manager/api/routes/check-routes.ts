@@ -1,5 +1,5 @@
 /** Checks a client's changes against the routes of the cluster, in the state after these changes. */
-import type { ServiceFrame } from "../../../shared/docker-api/service-spec.js";
+import { MIB } from "../../../shared/core/bytes.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { SecretId } from "../../../shared/model/ids.js";
 import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
@@ -13,12 +13,9 @@ import {
   tlsOption,
 } from "../../../shared/model/route.js";
 import {
-  HTTP_PORT,
-  HTTPS_PORT,
   isRouter,
   ROUTER_SECRET_PREFIX,
   ROUTER_SERVICE,
-  routerSettings,
   ROUTES_FORMAT,
 } from "../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
@@ -27,14 +24,17 @@ import {
   type ClaimedRoute,
   claimedRoutes,
   routerService,
+  takenPort,
 } from "../../routes/core/claimed-routes.js";
-import { readRouteFiles } from "../../routes/route-files.js";
+import { isInvalidPunycode, readRouteFiles } from "../../routes/route-files.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 
 /** Caddy compares a request with one route after the other. */
 const ROUTES_MAX = 5_000;
+/** The table of routes is one message, which also has a certificate for each name. */
+const FILES_BYTES_MAX = 4 * MIB;
 
 /** Removals, and the changes of secrets and configs. @throws InvalidArgumentError */
 export function checkRouterObjects(
@@ -51,7 +51,9 @@ export function checkRouterObjects(
   }
   for (const name of names) if (name.startsWith(`secret ${ROUTER_SECRET_PREFIX}`)) refuseSecret();
   if (names.size === 0) return;
-  for (const { route, service } of claimedRoutes(view))
+  const all = claimedRoutes(view);
+  if (all.some(({ route }) => filesOf(route).some((name) => names.has(name)))) checkSize(view, all);
+  for (const { route, service } of all)
     if (filesOf(route).some((name) => names.has(name))) checkFiles(view, route, service, wallMs);
 }
 
@@ -108,10 +110,13 @@ function checkClaims(
   const all = claimedRoutes(view);
   if (all.length > ROUTES_MAX)
     refuse(`a cluster can have ${ROUTES_MAX} routes, and this would make ${all.length}`);
+  checkSize(view, all);
   const byHost = new Map<string, ClaimedRoute[]>();
   for (const one of all)
     if (byHost.get(one.route.host)?.push(one) === undefined) byHost.set(one.route.host, [one]);
   for (const route of added) {
+    if (isInvalidPunycode(route))
+      refuse(`the host name ${route.host} is not a valid international name`);
     const neighbours = byHost.get(route.host) ?? [];
     const same = neighbours.filter((one) => routeAddress(one.route) === routeAddress(route));
     const other = same.find((one) => one.service.id !== service.id)?.service;
@@ -130,6 +135,25 @@ function checkClaims(
   }
 }
 
+function checkSize(view: StoreView, all: readonly ClaimedRoute[]): void {
+  const routes = all.map(({ route }) => route);
+  const certificates = new Set(routes.flatMap(({ tls }) => (tls.kind === "own" ? tls.secret : [])));
+  const files = [
+    ...[...certificates].map((name) => view.secretByName(name)),
+    ...routes.flatMap(({ auth = "", caddy = "" }) => [
+      view.secretByName(auth),
+      view.configByName(caddy),
+    ]),
+  ];
+  if (
+    files.reduce((sum, file) => sum + Buffer.byteLength(file?.data ?? "", "base64"), 0) >
+    FILES_BYTES_MAX
+  )
+    refuse(
+      `the secrets and configs of all routes together cannot exceed ${FILES_BYTES_MAX / MIB} MiB`,
+    );
+}
+
 function checkRouterCanStart(view: StoreView): void {
   if (routerService(view) !== undefined) return;
   if (view.serviceByName(ROUTER_SERVICE) !== undefined)
@@ -141,16 +165,6 @@ function checkRouterCanStart(view: StoreView): void {
         `routes need port ${port} for the router, and service ${serviceName(frame)} publishes it`,
       );
   }
-}
-
-/** With `mode=host`, a service may have a port of the router on other nodes than those chosen for it. */
-function takenPort(view: StoreView, frame: ServiceFrame | undefined): number | undefined {
-  return frame?.EndpointSpec?.Ports?.find(
-    ({ Protocol = "tcp", PublishedPort, PublishMode }) =>
-      Protocol === "tcp" &&
-      (PublishedPort === HTTP_PORT || PublishedPort === HTTPS_PORT) &&
-      (PublishMode !== "host" || routerSettings(view.cluster()?.spec).constraints.length === 0),
-  )?.PublishedPort;
 }
 
 function checkFiles(view: StoreView, route: Route, { frame }: Service, wallMs: number): void {

@@ -59,6 +59,8 @@ test("a route has one service, and a host name one kind of certificate", async (
   );
   expect(await create("b", "b.test:80 b.test:81")).toContain("b.test is given twice");
   expect(await create("b", "shop.test/b:80,tls=off")).toContain("share one certificate");
+  expect(await create("b", "xn--bcher-kv.test:80")).toContain("not a valid international name");
+  expect(await create("books", "xn--bcher-kva.test:80")).toBe("accepted");
   expect(await create("b", "b.test")).toContain('invalid route "b.test"');
   expect(await create("b", "shop.test/b:80 *.shop.test:80")).toBe("accepted");
   const claim = { Labels: { "skep.route": "shop.test:80" } };
@@ -112,6 +114,14 @@ test("a service on the host's network cannot have a route", async () => {
   expect(await create("web", "shop.test:80", { TaskTemplate })).toContain(
     "on the network host cannot",
   );
+});
+
+test("the files of all routes must fit into the table", async () => {
+  await storeSecret("/configs/create", "large", "#".repeat(16_000));
+  const routes = (count: number) =>
+    Array.from({ length: count }, (_, at) => `n${at}.test:80,caddy=large`).join(" ");
+  expect(await create("web", routes(300))).toContain("cannot exceed 4 MiB");
+  expect(await create("web", routes(200))).toBe("accepted");
 });
 
 test("routes need this release on every manager", async () => {

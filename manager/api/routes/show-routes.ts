@@ -18,6 +18,7 @@ import {
   type ClaimedRoute,
   claimedRoutes,
   routerService,
+  takenPort,
 } from "../../routes/core/claimed-routes.js";
 import { readRouteFiles } from "../../routes/route-files.js";
 import type { RouterObservations } from "../../routes/route-publisher.js";
@@ -44,7 +45,7 @@ export function showRoutes(
   const certificates = routeCertificates(view, wallMs);
   const routers = findRouters(view, observed);
   const serving = routers.filter((router) => router.isServing).map(({ node }) => node);
-  const ofRouters = routerFindings(view, routers);
+  const ofRouters = [...routerFindings(view, routers), ...portFindings(view)];
   const services = new Map<Service, ReturnType<typeof servingTasks>>();
   const all = claimedRoutes(view);
   const lastOfHost = new Map(all.map(({ route }) => [route.host, route]));
@@ -161,6 +162,16 @@ function routerFindings(view: StoreView, routers: readonly Router[]): Finding[] 
   ]);
 }
 
+/** An automatic rollback can publish a port of the router again. */
+function portFindings(view: StoreView): Finding[] {
+  return view.services().flatMap(({ frame }): Finding[] => {
+    const port = takenPort(view, frame);
+    return port === undefined
+      ? []
+      : [["failing", `service ${serviceName(frame)} publishes port ${port}`]];
+  });
+}
+
 function ownFindings(view: StoreView, { owner, route }: ClaimedRoute): Finding[] {
   if (owner !== undefined)
     return [
@@ -195,9 +206,7 @@ function deliveryFindings(
   const refused = serving
     .flatMap(({ id }) => observed.reportOf(id)?.refused ?? [])
     .find((one) => one.address === address);
-  return refused === undefined
-    ? []
-    : [["failing", `Caddy refuses the config ${route.caddy ?? ""}: ${refused.problem}`]];
+  return refused === undefined ? [] : [["failing", `Caddy refuses ${refused.problem}`]];
 }
 
 function servingTasks(

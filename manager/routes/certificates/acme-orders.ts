@@ -9,7 +9,6 @@ import { setMaxListeners } from "node:events";
 import { Limiter } from "../../../shared/async/limiter.js";
 import { HOUR_MS } from "../../../shared/core/time.js";
 import { assert } from "../../../shared/errors/assert.js";
-import { ROUTER_SERVICE } from "../../../shared/model/router.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { ControlLoop } from "../../loops/control-loop.js";
@@ -22,7 +21,7 @@ import {
   callAcme,
 } from "./acme-program.js";
 import { type NameState, nextCheck, nextFailure, nextStep, recentOrders } from "./core/attempts.js";
-import type { Verdict } from "./core/check-verdict.js";
+import { judgeRouters } from "./core/check-verdict.js";
 import type { FactsOf } from "./core/records.js";
 import { covers, readKeyPair } from "./key-pair.js";
 import { checkName, type NameCheckOptions } from "./name-check.js";
@@ -101,10 +100,11 @@ export class AcmeOrders {
       if (state.name?.check) await store.update((tx) => this.#note(tx, host, { check: undefined }));
       return Math.max(1, step.untilMs - clock.wallMs());
     }
-    const verdict =
+    const checked =
       state.check === "on"
         ? await checkName(host, before.suffix, this.#options, signal)
-        : this.#checkRouters();
+        : undefined;
+    const verdict = judgeRouters(store.committed, checked, clock.wallMs());
     if ("problem" in verdict) {
       const { check, delayMs } = nextCheck(state.name?.check, verdict, clock.wallMs());
       if (JSON.stringify(check) !== JSON.stringify(state.name?.check))
@@ -124,15 +124,6 @@ export class AcmeOrders {
       if (failure) await this.#fail(step.kind, attempt, { ...failure, ...verdict });
     }, signal);
     return 0;
-  }
-
-  /** Without the check of names, at least no validation is spent while the routers start. */
-  #checkRouters(): Verdict {
-    const view = this.#options.store.committed;
-    const router = view.serviceByName(ROUTER_SERVICE);
-    const isUp =
-      router && view.tasksOfService(router.id).some(({ status }) => status.state === "running");
-    return isUp ? { dead: [] } : { problem: "no router is running" };
   }
 
   #take(step: AcmeStep, attempt: Attempt): Promise<AcmeFailure | undefined> {

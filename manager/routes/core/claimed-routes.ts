@@ -1,8 +1,15 @@
 /** The routes of all services, and what they need from secrets and configs. */
+import type { ServiceFrame } from "../../../shared/docker-api/service-spec.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { type Route, routeAddress, routesOf } from "../../../shared/model/route.js";
 import type { Account } from "../../../shared/model/route-table.js";
-import { isRouter, ROUTER_SERVICE } from "../../../shared/model/router.js";
+import {
+  HTTP_PORT,
+  HTTPS_PORT,
+  isRouter,
+  ROUTER_SERVICE,
+  routerSettings,
+} from "../../../shared/model/router.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -60,4 +67,14 @@ export function parseAccounts(name: string, text: string): Account[] {
   }
   if (accounts.size === 0) throw new InvalidArgumentError(`the secret ${name} has no user`);
   return [...accounts.values()];
+}
+
+/** With `mode=host`, a service may have a port of the router on other nodes than those chosen for it. */
+export function takenPort(view: StoreView, frame: ServiceFrame | undefined): number | undefined {
+  return frame?.EndpointSpec?.Ports?.find(
+    ({ Protocol = "tcp", PublishedPort, PublishMode }) =>
+      Protocol === "tcp" &&
+      (PublishedPort === HTTP_PORT || PublishedPort === HTTPS_PORT) &&
+      (PublishMode !== "host" || routerSettings(view.cluster()?.spec).constraints.length === 0),
+  )?.PublishedPort;
 }

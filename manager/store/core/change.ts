@@ -81,6 +81,7 @@ export type Change =
       readonly unlockKey?: string;
       /** This field is only read together with `unlockKey`. */
       readonly unlockKeyUnseen?: boolean;
+      readonly hasRouted?: boolean;
     }
   | { readonly kind: "create-node"; readonly node: Node }
   | {

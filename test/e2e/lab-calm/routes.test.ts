@@ -91,6 +91,8 @@ describeIf("routes", condaObstacle(CADDY), () => {
       expect(await client.get("https://www.shop.test/old/a?b")).toMatchObject({
         location: "https://shop.test/new/a?b",
       });
+      const { location } = await client.get("https://www.shop.test/old.evil.test/..%2fold/");
+      expect(location).toMatch(/^https:\/\/shop.test\/new\//);
       for (const path of ["/admin", "/ADMIN/a", "//admin", "/a/../admin", "/%61dmin"])
         expect(await client.get(`https://shop.test${path}`), path).toMatchObject({ status: 401 });
       expect(await one("https://shop.test/admin", "--user", "ann:sesame")).toMatchObject({
@@ -103,9 +105,9 @@ describeIf("routes", condaObstacle(CADDY), () => {
     });
 
     test("directives with an error are reported, and the former ones stay", async () => {
-      await store("config", "rt-caddy", "file_server\n", "rotate");
+      await store("config", "rt-caddy", "reverse_proxy 127.0.0.1:1\n", "rotate");
       await eventuallyPasses(async () =>
-        expect(await skep("route", "ls")).toContain("the handler file_server is not allowed"),
+        expect(await skep("route", "ls")).toContain("the handler reverse_proxy is not allowed"),
       );
       const [seen] = await client.described("https://shop.test/api/");
       expect(seen?.headers["x-added"]).toBe("by shop.test");

@@ -165,7 +165,7 @@ describeIf("the router", condaObstacle(CADDY), () => {
           "other",
         );
         expect(await skep("route", "ls")).toMatch(
-          /bad.test .*failing .*Caddy refuses the config bad: .*missing closing \)/,
+          /bad.test .*failing .*Caddy refuses its directives: .*missing closing \)/,
         );
         expect(await client.get("https://good.test/teapot")).toMatchObject({ status: 418 });
         expect(await client.get("https://bad.test/")).toMatchObject({ status: 503 });
@@ -192,6 +192,40 @@ describeIf("the router", condaObstacle(CADDY), () => {
         expect(await holders("host2")).not.toBe("");
       },
     );
+
+    test("a certificate that Caddy cannot read holds up no other route", LONG, async () => {
+      const request =
+        "req -x509 -newkey ed25519 -nodes -keyout - -subj /CN=odd.test -addext subjectAltName=DNS:odd.test";
+      await store(
+        "secret",
+        "odd",
+        await sh("host1", `openssl ${request} -addext subjectKeyIdentifier=critical,hash`),
+      );
+      await update("--route-add=odd.test:3000,cert=odd", "--route-add=later.test:3000", "other");
+      expect(await skep("route", "ls")).toMatch(
+        /odd.test .*failing .*Caddy refuses its certificate: x509/,
+      );
+      expect(await client.get("https://later.test/")).toMatchObject({ status: 200 });
+    });
+
+    test("an error is logged without the client's tokens", LONG, async () => {
+      await update("--route-add=closed.test:9", "other");
+      const flags = ["--header", "X-Api-Key: sesame"];
+      expect(await client.get("https://closed.test/page?token=sesame", { flags })).toMatchObject({
+        status: 502,
+      });
+      const log = await sh("host2", "docker logs $(docker ps -qf name=skep-router) 2>&1");
+      expect(log).toMatch(/"host":"closed.test","uri":"\/page"/);
+      expect(log).not.toContain("sesame");
+    });
+
+    test("a router that is restarted behind Skep's back serves again", LONG, async () => {
+      await sh("host2", "docker restart $(docker ps -qf name=skep-router)");
+      await eventuallyPasses(async () =>
+        expect(await client.get("https://shop.test/")).toMatchObject({ status: 200 }),
+      );
+      await cluster.converged();
+    });
 
     test("the client's address is believed only from a trusted load balancer", LONG, async () => {
       const seen = async (from: Host, ...flags: string[]) =>

@@ -4,7 +4,7 @@
  */
 import { DAY_MS } from "../../../shared/core/time.js";
 import type { RoutedTask } from "../../../shared/model/node-networks.js";
-import type { RouteTarget } from "../../../shared/model/route.js";
+import { longestPathFirst, type RouteTarget } from "../../../shared/model/route.js";
 import type { RouteTable, ServedRoute } from "../../../shared/model/route-table.js";
 import {
   CHALLENGE_PATH,
@@ -13,6 +13,7 @@ import {
   ROUTER_FOLDER,
 } from "../../../shared/model/router.js";
 import { poolName, ROUTER_RESOLVER } from "../../network/dns/core/router-names.js";
+import { logging } from "./caddy-logging.js";
 
 export type Json = Readonly<Record<string, unknown>>;
 
@@ -22,13 +23,9 @@ export type DirectivesOf = (route: ServedRoute) => Json | undefined;
 /** For so long, Caddy keeps the addresses of a service's tasks. */
 export const REFRESH_MS = 250;
 
-/** Files in the router's folder. While `RELOADING` exists, clients are asked to reconnect. */
-export const REQUEST_LOG = "requests.log";
+/** While this file exists in the router's folder, clients are asked to reconnect. */
 export const RELOADING = "reloading";
 
-const TRAFFIC_LOGGER = "http.log.access.traffic";
-/** A proxy with a logger encodes every request for it. Its failures are logged as `http.log.error` too. */
-const UNLOGGED = ["admin.api", "http.handlers.reverse_proxy", "http.log.access"];
 const UUID_PREFIXES = 0x10000;
 
 export function caddyConfig(table: RouteTable, directivesOf: DirectivesOf): Json {
@@ -66,12 +63,25 @@ export function caddyConfig(table: RouteTable, directivesOf: DirectivesOf): Json
   };
 }
 
+/** Caddy's error for this listener begins so. */
+export const PROBE_PASSED = "http app module: start: listening on";
+
+/**
+ * Caddy finds some errors, such as those in regular expressions, only when it loads a handler. This
+ * configuration has the handler and a listener that cannot exist, so its load fails in any case, and
+ * changes nothing.
+ */
+export function probeConfig(handler: Json): Json {
+  const probe = { listen: ["unix//dev/null/probe"], routes: [{ handle: [handler] }] };
+  return { admin: { config: { persist: false } }, apps: { http: { servers: { probe } } } };
+}
+
 function isWildcard({ host }: ServedRoute): boolean {
   return host.startsWith("*");
 }
 
 function mostSpecificFirst(a: ServedRoute, b: ServedRoute): number {
-  return Number(isWildcard(a)) - Number(isWildcard(b)) || b.path.length - a.path.length;
+  return Number(isWildcard(a)) - Number(isWildcard(b)) || longestPathFirst(a, b);
 }
 
 function server(port: number, { routes: all, trustedProxies }: RouteTable, routes: Json[]): Json {
@@ -163,7 +173,7 @@ function handlers(route: ServedRoute, directivesOf: DirectivesOf): Json[] {
   return [
     ...(accounts === undefined ? [] : [{ handler: "authentication", providers: { http_basic } }]),
     ...(own === undefined ? [] : [own]),
-    ...(isStripped ? [{ handler: "rewrite", strip_path_prefix: path }] : []),
+    ...(isStripped ? [strip(path)] : []),
     ...(target.kind === "redirect"
       ? [redirect(target.url)]
       : [forwardedHeaders(route, target), ...toTasks(route, target)]),
@@ -228,6 +238,15 @@ function proxy({ serviceId }: ServedRoute, target: Tasks, pool: RoutedTask["pool
   };
 }
 
+/** Caddy matches the cleaned path and strips the one that was sent, so the rest may lack its slash. */
+function strip(path: string): Json {
+  return {
+    handler: "rewrite",
+    strip_path_prefix: path,
+    path_regexp: [{ find: "^/?", replace: "/" }],
+  };
+}
+
 function redirect(base: string): Json {
   const headers = { Location: [`${base}{http.request.uri}`] };
   return { handler: "static_response", status_code: 308, headers };
@@ -235,32 +254,4 @@ function redirect(base: string): Json {
 
 function answer(status: number, text: string): Json {
   return { handler: "static_response", status_code: status, body: `${text}\n` };
-}
-
-/** Requests are logged only while canaries need them counted, and without anything about clients. */
-function logging({ routes }: RouteTable): Json {
-  const omitted = ["request", "resp_headers", "user_id", "bytes_read", "size"];
-  const traffic = {
-    include: [TRAFFIC_LOGGER],
-    // A file never blocks Caddy, as a socket would while `skepd` does not read.
-    writer: {
-      output: "file",
-      filename: `${ROUTER_FOLDER}/${REQUEST_LOG}`,
-      roll_size_mb: 8,
-      roll_keep: 1,
-      roll_gzip: false,
-    },
-    encoder: {
-      format: "filter",
-      wrap: { format: "json" },
-      fields: Object.fromEntries(omitted.map((name) => [name, { filter: "delete" }])),
-    },
-  };
-  const isCounting = routes.some(({ canary }) => canary !== undefined);
-  return {
-    logs: {
-      default: { exclude: UNLOGGED },
-      ...(isCounting && { traffic }),
-    },
-  };
 }

@@ -7,6 +7,7 @@ const adapted = (servers: object, others = {}) => ({ apps: { http: { servers }, 
 
 test.each([
   "import /etc/passwd",
+  "respond {fi\rle./etc/passwd}",
   'encode gzip\n  "import" a',
   "respond {file./etc/passwd}",
   "respond {env.A}",
@@ -21,6 +22,11 @@ test.each([
       a: site({ handler: "subroute", routes: [{ handle: [{ handler: "reverse_proxy" }] }] }),
     }),
     "reverse_proxy is not allowed",
+  ],
+  [adapted({ a: site({ handler: "map" }) }), "map is not allowed"],
+  [
+    adapted({ a: { routes: [{ match: [{ not: [{ file: {} }] }] }] } }),
+    "matcher file is not allowed",
   ],
   [adapted({ a: site(), b: site() }), "cannot add sites"],
   [adapted({ a: site() }, { tls: {} }), "router's tls"],

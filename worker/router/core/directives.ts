@@ -5,9 +5,19 @@
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { Json } from "./caddy-config.js";
 
+/** `map` can recurse until Caddy ends, `vars` expands a client's text, and `basic_auth` has any cost. */
 const HANDLERS = new Set([
-  ...["authentication", "encode", "error", "headers", "map", "request_body", "rewrite"],
-  ...["static_response", "subroute", "vars"],
+  "encode",
+  "error",
+  "headers",
+  "request_body",
+  "rewrite",
+  "static_response",
+  "subroute",
+]);
+const MATCHERS = new Set([
+  ...["client_ip", "header", "header_regexp", "host", "method", "not", "path", "path_regexp"],
+  ...["protocol", "query", "remote_ip"],
 ]);
 
 /** What reads files or variables of the router. */
@@ -15,9 +25,10 @@ const READS_ROUTER = /\{(?:file\.|env\.|\$)|^\s*["`]?import\b/m;
 
 /** @returns a Caddyfile for Caddy's adapter @throws InvalidArgumentError */
 export function asCaddyfile(directives: string): string {
-  const [found] = READS_ROUTER.exec(directives) ?? [];
+  const text = directives.replaceAll("\r", ""); // as Caddy does, also within a word
+  const [found] = READS_ROUTER.exec(text) ?? [];
   if (found !== undefined) refuse(`${found.trim()} would read from the router`);
-  return `:80 {\n${directives}\n}\n`;
+  return `:80 {\n${text}\n}\n`;
 }
 
 /** @param adapted the configuration that Caddy has made of `asCaddyfile` @throws InvalidArgumentError */
@@ -40,7 +51,13 @@ export function withOwnLines(message: string): string {
 
 function checkHandlers(value: unknown): void {
   if (typeof value !== "object" || value === null) return;
-  const { handler } = value as { handler?: unknown };
+  const { handler, match, not } = value as Json;
+  const matchers = [match, not]
+    .filter(Array.isArray)
+    .flat()
+    .flatMap((set: object) => Object.keys(set));
+  const matcher = matchers.find((name) => !MATCHERS.has(name));
+  if (matcher !== undefined) refuse(`the matcher ${matcher} is not allowed`);
   if (typeof handler === "string" && !HANDLERS.has(handler))
     refuse(`the handler ${handler} is not allowed`);
   for (const part of Object.values(value)) checkHandlers(part);

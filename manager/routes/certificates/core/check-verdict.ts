@@ -1,4 +1,9 @@
 /** Whether the answers from the addresses of a name allow an order. */
+import { MINUTE_MS } from "../../../../shared/core/time.js";
+import { ROUTER_SERVICE } from "../../../../shared/model/router.js";
+import type { Task } from "../../../../shared/model/task.js";
+import { observedRank, shouldRun } from "../../../../shared/model/task-state.js";
+import type { StoreView } from "../../../store/core/view.js";
 
 export interface Answer {
   readonly address: string;
@@ -26,6 +31,33 @@ export function judgeAnswers(host: string, port: number, answers: readonly Answe
   const dead = answers.filter(({ kind }) => kind === "dead");
   if (dead.length < answers.length) return { dead: dead.map(({ address }) => address) };
   return { problem: `${host} points to ${list(dead)}, where nothing answers on port ${port}` };
+}
+
+/** A router that takes longer, as for its image, does not hold up certificates. */
+const START_MS = 5 * MINUTE_MS;
+
+/**
+ * An address that is dead only because its router is starting would cost a validation, and minutes.
+ * @param checked the verdict on the name; undefined if names are not checked
+ */
+export function judgeRouters(
+  view: StoreView,
+  checked: Verdict | undefined,
+  nowMs: number,
+): Verdict {
+  if (checked !== undefined && ("problem" in checked || checked.dead.length === 0)) return checked;
+  const router = view.serviceByName(ROUTER_SERVICE);
+  const tasks = router === undefined ? [] : view.tasksOfService(router.id);
+  const isStarting = ({ createdAtMs, desired, restartsAtMs, status }: Task): boolean =>
+    shouldRun(desired) &&
+    observedRank(status.state) < observedRank("running") &&
+    restartsAtMs === undefined &&
+    nowMs - createdAtMs < START_MS;
+  if (checked === undefined && !tasks.some(({ status }) => status.state === "running"))
+    return { problem: "no router is running" };
+  return tasks.some(isStarting)
+    ? { problem: "not every router has started" }
+    : (checked ?? { dead: [] });
 }
 
 function list(answers: readonly Answer[]): string {

@@ -1,6 +1,6 @@
 /** Which certificates the local authority issues, and which records are no longer needed. */
 import { HOUR_MS } from "../../../../shared/core/time.js";
-import { type Route, routesOf } from "../../../../shared/model/route.js";
+import { longestPathFirst, type Route, routesOf } from "../../../../shared/model/route.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { forgottenMs } from "./attempts.js";
 import { renewalMs } from "./lifetime.js";
@@ -9,9 +9,12 @@ import { localCertificates, type Stored } from "./records.js";
 /** Signing is the cost, so names share certificates. Public authorities allow as many. */
 const NAMES_PER_CERTIFICATE = 100;
 
-/** One route for each host name that needs a certificate. */
+/** One route for each host name that needs a certificate: that of the shortest path, as in routers. */
 export function securedRoutes(view: StoreView): Map<string, Route> {
-  const routes = view.services().flatMap(({ frame }) => routesOf(frame));
+  const routes = view
+    .services()
+    .flatMap(({ frame }) => routesOf(frame))
+    .sort(longestPathFirst);
   return new Map(
     routes.filter(({ tls }) => tls.kind !== "off").map((route) => [route.host, route]),
   );

@@ -59,5 +59,6 @@ export function updateCluster(draft: Draft, change: ChangeOf<"update-cluster">):
     ...(unlockKey !== undefined && { unlockKey }),
     ...(isUnseen === true && { unlockKeyUnseen: true }),
     ...(rootRotation !== undefined && { rootRotation }),
+    ...(change.hasRouted === true && { hasRouted: true }),
   });
 }
