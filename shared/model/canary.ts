@@ -75,3 +75,9 @@ export function canaryCount(frame: ServiceFrame): number {
 export function stableRevision(service: Service | undefined): number | undefined {
   return canaryRevision(service) === undefined ? undefined : service?.previous?.revision;
 }
+
+/** The revisions that new tasks can get: the current one, and during a hold the stable one. */
+export function wantedRevisions(service: Service): readonly number[] {
+  const stable = stableRevision(service);
+  return stable === undefined ? [service.revision] : [service.revision, stable];
+}

@@ -64,6 +64,8 @@ test("the tasks of an unfinished update are no canaries, although they have thei
   await succeeds(swarm, `${CREATE} --update-delay 1h web:1`);
   await succeeds(swarm, `${UPDATE} --image web:2 web`);
   await succeeds(swarm, "service promote --detach web");
+  await swarm.clock.advance(10_000);
+  expect(await images(swarm)).toBe("web:1 web:2 web:2");
   expect(await succeeds(swarm, `${UPDATE} --image web:1 web`)).toContain(HINT);
 });
 

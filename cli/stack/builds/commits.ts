@@ -26,8 +26,11 @@ export function withFormerCommit(spec: ServiceSpec, existing: readonly Service[]
   return withCommit(spec, former?.TaskTemplate?.ContainerSpec?.Labels?.[COMMIT_LABEL]);
 }
 
+/** The placement does not count: with a new label, its change would replace tasks that can stay. */
 export function createsRevision({ Changes, Do }: Pick<ServiceStep, "Changes" | "Do">): boolean {
-  return Do === "create" || Changes.some((change) => /^\S+ TaskTemplate\./.test(change));
+  return (
+    Do === "create" || Changes.some((change) => /^\S+ TaskTemplate\.(?!Placement\.)/.test(change))
+  );
 }
 
 export function withCommit(spec: ServiceSpec, commit: string | undefined): ServiceSpec {

@@ -21,6 +21,7 @@ import {
   type ErrorCode,
   InvalidArgumentError,
 } from "../../../shared/errors/cluster-error.js";
+import { canaryRevision } from "../../../shared/model/canary.js";
 import { type NetworkId, newId, type SecretId, type ServiceId } from "../../../shared/model/ids.js";
 import { serviceName } from "../../../shared/model/service.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
@@ -162,7 +163,9 @@ class StackDryRun {
     checkServiceChange(view, after, before, this.#client, this.#unread);
     if (before === undefined) return { Do: "create", Changes: [], Forced, Plan };
     const isNewRevision = after.revision !== before.revision;
-    if (isNewRevision && Plan.Totals.Created > 0) this.#replaced.add(Plan.Name);
+    // Canaries are additional tasks, and replace none.
+    const holds = canaryRevision(after) !== undefined;
+    if (isNewRevision && !holds && Plan.Totals.Created > 0) this.#replaced.add(Plan.Name);
     const Changes = differences(old, namedSpec(view, after));
     // The same spec continues an update that is paused.
     const isKept = !isNewRevision && Changes.length === 0 && !isUpdatePaused(before.update);

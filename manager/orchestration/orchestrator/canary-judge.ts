@@ -7,6 +7,7 @@ import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { ControlLoop } from "../../loops/control-loop.js";
 import type { StoreAccess } from "../../store/store-access.js";
+import { byCountedRevision } from "../canaries/core/sum-traffic.js";
 import { ABORTED, judgeCanaries } from "../canaries/core/verdict.js";
 import { TrafficTable } from "../canaries/traffic-table.js";
 import type { Action } from "./core/action.js";
@@ -55,7 +56,8 @@ export class CanaryJudge {
     const service = store.committed.service(serviceId);
     if (service?.update?.canaryFrom === undefined) return;
     this.#loop.enqueueAfter(serviceId, PERIOD_MS);
-    const { kind, reason } = judgeCanaries(service, this.traffic.of(serviceId));
+    const traffic = byCountedRevision(store.committed, service, this.traffic.of(serviceId));
+    const { kind, reason } = judgeCanaries(service, traffic);
     if (kind !== "failing") return;
     const { startedAtMs } = service.update;
     const action: Action = {

@@ -71,6 +71,9 @@ export function checkConvergence(
     return { rows: shownRows, verdict: { kind: "converged" }, next: before };
   }
   if (failedTask !== undefined) return failed(lossMessage(service, failedTask), shownRows, before);
+  const hold = describeHold(service);
+  if (hold !== undefined && hasEndedSlot(observation))
+    return failed(`a canary has ended and is not restarted; ${hold}`, shownRows, before);
   if (!complete) return incomplete(shownRows, before);
   // A global job without tasks has no eligible node, or has only just been created.
   const isEmpty = service.Spec.Mode?.GlobalJob !== undefined && observation.tasks.length === 0;
@@ -91,6 +94,8 @@ function checkRebalance(observation: Observation, next: Convergence): Convergenc
     return { rows: shown(text), verdict: { kind: "converged" }, next };
   }
   const verdict = { kind: "waiting", untilMs: undefined } as const;
+  const hold = describeHold(observation.service);
+  if (hold !== undefined) return failed(`no task moves while ${hold}`, [], next);
   // No task moves before the end of an update, and the tasks show only its progress.
   switch (update?.State) {
     case "updating":
@@ -104,6 +109,19 @@ function checkRebalance(observation: Observation, next: Convergence): Convergenc
   const { Moved: moved = 0 } = rebalance;
   if (moved === 0) return { rows, verdict, next };
   return { rows: shown(moved === 1 ? "1 task moved" : `${moved} tasks moved`), verdict, next };
+}
+
+/** A hold never completes, so nothing else ends the wait for a task that has no successor. */
+function hasEndedSlot({ service, tasks: all }: Observation): boolean {
+  // An earlier attempt with the same template may have left failed tasks.
+  const startMs = Date.parse(service.UpdateStatus?.StartedAt ?? "");
+  const tasks = all.filter(({ CreatedAt }) => Date.parse(CreatedAt) >= startMs);
+  const active = tasks.filter(({ DesiredState }) => DesiredState !== "shutdown");
+  const slots = new Set(active.map(({ Slot }) => Slot));
+  return tasks.some(
+    ({ Slot, Status }) =>
+      !slots.has(Slot) && ["complete", "failed", "rejected"].includes(Status.State),
+  );
 }
 
 function freshStatus(service: Service, before: Convergence): UpdateStatus | undefined {

@@ -3,13 +3,28 @@
  * stores the new revision, so the updater never sees that revision without it. While it lasts, the
  * service's previous spec has the stable revision.
  */
+import type { ServiceFrame } from "../../../../shared/docker-api/service-spec.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
-import { canaryCount, canaryRevision, canarySettings } from "../../../../shared/model/canary.js";
-import { compareRevisions } from "../../../../shared/model/revision.js";
+import {
+  CANARY_LABELS,
+  canaryCount,
+  canaryRevision,
+  canarySettings,
+} from "../../../../shared/model/canary.js";
+import { COMMIT_LABEL } from "../../../../shared/model/commit-label.js";
+import { overlayTargets } from "../../../../shared/model/network.js";
+import {
+  compareRevisions,
+  hashWithoutPlacement,
+  type Revision,
+  revisionHash,
+} from "../../../../shared/model/revision.js";
+import { ROUTE_LABEL } from "../../../../shared/model/route.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import type { ChangeOf } from "../../../store/core/change.js";
 import { checkReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { stableSpec } from "./stable-spec.js";
 
 type Update = ChangeOf<"update-service">;
 
@@ -28,25 +43,60 @@ export function withCanaries(
 ): Update {
   const { frame, newRevision } = change;
   const from = canaryRevision(service);
-  if (from === undefined && (newRevision === undefined || canaryCount(frame) === 0)) return change;
-  const stable = (from === undefined ? undefined : service.previous) ?? service;
-  const next = newRevision ?? view.revision(service.id, service.revision);
-  const difference = compareRevisions(view.revision(service.id, stable.revision), next);
-  // This makes the canaries the first slots to be removed, as after an abort.
-  if (difference === "none" && newRevision !== undefined)
-    return { ...change, newRevision: { ...newRevision, rollbackOf: stable.revision } };
-  if (difference !== "container") return change;
-  // The stable tasks follow the number of replicas at once, and an abort does not undo that.
-  const previous = {
-    frame: { ...stable.frame, Mode: frame.Mode ?? {} },
-    revision: stable.revision,
-  };
+  const current = view.revision(service.id, service.revision);
+  if (from === undefined && (canaryCount(frame) === 0 || !needsCanaries(current, newRevision)))
+    return change;
+  const stable = stableSpec(view, service);
+  const kept = view.revision(service.id, stable.revision);
+  if (newRevision !== undefined && stable.revision !== service.revision) {
+    const restored = withCommitOf(kept, newRevision);
+    // This makes the canaries the first slots to be removed, as after an abort.
+    const isAbort = from !== undefined && compareRevisions(kept, restored) === "none";
+    const undoes = isAbort && { rollbackOf: stable.revision };
+    if (!needsCanaries(kept, restored))
+      return { ...change, newRevision: { ...restored, ...undoes } };
+  }
+  // Tasks without a network cannot serve a route, so one that came with the canaries ends with them.
+  const isReachable = kept?.mesh !== undefined || overlayTargets(kept?.template ?? {}).length > 0;
+  const changesRoutes =
+    newRevision === undefined &&
+    frame.Labels?.[ROUTE_LABEL] !== service.frame.Labels?.[ROUTE_LABEL];
+  const base = changesRoutes && isReachable ? withRoutesOf(frame, stable.frame) : stable.frame;
+  // The stable tasks follow the number of replicas and the routes at once, and an abort undoes neither.
+  const previous = { frame: { ...base, Mode: frame.Mode ?? {} }, revision: stable.revision };
   if (canarySettings(frame).count === 0) return { ...change, previous, ...promoted(service, atMs) };
   checkReadableByManagers(view, CANARY_FORMAT);
   const startedAtMs = (newRevision ? undefined : service.update?.startedAtMs) ?? atMs;
   const canaryFrom = from ?? change.revision;
   const update = { state: "updating", message: HOLDING, startedAtMs, canaryFrom } as const;
   return { ...change, previous, update };
+}
+
+/** Joining the ingress network is nothing to try: the route or port needs it of all tasks at once. */
+function needsCanaries(before: Revision | undefined, after: Revision | undefined): boolean {
+  if (before === undefined || after === undefined) return false;
+  const hash = (one: Revision): string => hashWithoutPlacement({ ...one, mesh: "published" });
+  return hash(before) !== hash(after);
+}
+
+/** `skep deploy` labels each template with its commit, also one that returns to the stable template. */
+function withCommitOf(stable: Revision | undefined, next: Revision): Revision {
+  const { ContainerSpec: container } = next.template;
+  const commit = stable?.template.ContainerSpec?.Labels?.[COMMIT_LABEL];
+  const { [COMMIT_LABEL]: _own, ...others } = container?.Labels ?? {};
+  const Labels = commit === undefined ? others : { ...others, [COMMIT_LABEL]: commit };
+  const template = { ...next.template, ContainerSpec: { ...container, Labels } };
+  return { ...next, template, hash: revisionHash(template, next.hostPorts, next.mesh) };
+}
+
+function withRoutesOf({ Labels: labels }: ServiceFrame, stable: ServiceFrame): ServiceFrame {
+  const routes = labels?.[ROUTE_LABEL];
+  if (routes) return { ...stable, Labels: { ...stable.Labels, [ROUTE_LABEL]: routes } };
+  // The settings of canaries, except for their number, are invalid without a route.
+  const others = Object.entries(stable.Labels ?? {}).filter(
+    ([name]) => name !== ROUTE_LABEL && !name.startsWith(`${CANARY_LABELS.count}.`),
+  );
+  return { ...stable, Labels: Object.fromEntries(others) };
 }
 
 /** @throws FailedPreconditionError */

@@ -2,7 +2,11 @@
  * The store change that starts a rebalance on a user's request. The rebalancer chooses the tasks to
  * move.
  */
-import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import {
+  FailedPreconditionError,
+  InvalidArgumentError,
+} from "../../../../shared/errors/cluster-error.js";
+import { canaryRevision } from "../../../../shared/model/canary.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { startedRebalance } from "../../../orchestration/orchestrator/core/rebalancer/rebalance-progress.js";
 import type { ChangeOf } from "../../../store/core/change.js";
@@ -12,16 +16,22 @@ import type { ChangeOf } from "../../../store/core/change.js";
  * user's, which allows it to use every node.
  * @param atMs wall clock of the command
  * @throws InvalidArgumentError for services that are not replicated
+ * @throws FailedPreconditionError during a hold at canaries, which only a user ends
  */
 export function planRebalanceRequest(
   service: Service,
   atMs: number,
 ): ChangeOf<"observe-rebalance"> {
   const { id: serviceId, frame, rebalance: current } = service;
+  const name = serviceName(frame);
   if (frame.Mode?.Replicated === undefined) {
-    const name = serviceName(frame);
     throw new InvalidArgumentError(
       `service ${name} cannot be rebalanced: only replicated services can`,
+    );
+  }
+  if (canaryRevision(service) !== undefined) {
+    throw new FailedPreconditionError(
+      `service ${name} cannot be rebalanced while its update holds at its canaries: run \`skep service promote ${name}\` or \`skep service abort ${name}\``,
     );
   }
   const isUnderWay = current?.state === "rebalancing" && current.by === "user";

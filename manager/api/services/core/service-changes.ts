@@ -199,7 +199,10 @@ function checkCanReturn(view: StoreView, { id, frame }: Service, target: number)
   );
 }
 
-function withHostPorts(frame: ServiceFrame, hostPorts: readonly HostPortConfig[]): ServiceFrame {
+export function withHostPorts(
+  frame: ServiceFrame,
+  hostPorts: readonly HostPortConfig[],
+): ServiceFrame {
   const { EndpointSpec: endpoint = {} } = frame;
   const { Ports: current = [] } = endpoint;
   if (hostPorts.length === 0 && !current.some(isOnHost)) return frame;

@@ -2,6 +2,7 @@
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { addedPorts } from "../../../../shared/model/added-ports.js";
 import { boundPorts } from "../../../../shared/model/bound-ports.js";
+import { wantedRevisions } from "../../../../shared/model/canary.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
@@ -15,7 +16,11 @@ export function serviceWarnings(view: StoreView, id: ServiceId): string[] {
   const service = view.service(id);
   const template = service && view.revision(id, service.revision)?.template;
   if (service === undefined || template === undefined) return [];
-  const own = [...templateWarnings(template), ...portWarnings(view, service)];
+  const own = [
+    ...templateWarnings(template),
+    ...portWarnings(view, service),
+    ...canaryWarnings(view, service),
+  ];
   return [
     ...volumeWarnings(view, id),
     ...own.map((text) => `${serviceName(service.frame)}: ${text}`),
@@ -43,6 +48,14 @@ function templateWarnings({ Networks = [], Placement, Resources }: TaskSpec): st
       ({ Kind = "", Value = "" }) =>
         `a task gets one resource of the kind ${Kind}, which need not be ${Value}.`,
     ),
+  ];
+}
+
+function canaryWarnings(view: StoreView, service: Service): string[] {
+  const [canary, stable] = wantedRevisions(service).map((one) => view.revision(service.id, one));
+  if (canary?.mesh === undefined || stable === undefined || stable.mesh !== undefined) return [];
+  return [
+    "only the canaries join the ingress network, so its new route or port cannot reach the other tasks until the update is promoted.",
   ];
 }
 

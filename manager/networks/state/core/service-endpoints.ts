@@ -7,7 +7,11 @@ import type { EndpointPortConfig } from "../../../../shared/docker-api/endpoint.
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
 import { boundPorts, isRequestedBy } from "../../../../shared/model/bound-ports.js";
-import { isCanary, selectsCanaryRequests } from "../../../../shared/model/canary.js";
+import {
+  isCanary,
+  selectsCanaryRequests,
+  wantedRevisions,
+} from "../../../../shared/model/canary.js";
 import type { NetworkId, ServiceId } from "../../../../shared/model/ids.js";
 import { localPorts } from "../../../../shared/model/local-ports.js";
 import { macOf } from "../../../../shared/model/mac-address.js";
@@ -157,15 +161,15 @@ function endpointOn(
   ];
 }
 
-/** The networks of the current spec; tasks of an older revision may be on others. */
+/** The networks that new tasks can join; tasks of an older revision may be on others. */
 function specNetworks(view: StoreView, serviceId: ServiceId): readonly NetworkId[] {
-  const template = currentTemplate(view, serviceId);
-  return template === undefined ? [] : overlayTargets(template);
+  return wantedTemplates(view, serviceId).flatMap((template) => overlayTargets(template));
 }
 
-function currentTemplate(view: StoreView, serviceId: ServiceId): TaskSpec | undefined {
+function wantedTemplates(view: StoreView, serviceId: ServiceId): readonly TaskSpec[] {
   const service = view.service(serviceId);
-  return service && view.revision(serviceId, service.revision)?.template;
+  if (service === undefined) return [];
+  return wantedRevisions(service).flatMap((one) => view.revision(serviceId, one)?.template ?? []);
 }
 
 function serviceOn(
@@ -190,7 +194,7 @@ export function aliasesOn(
   serviceId: ServiceId,
   networkId: NetworkId,
 ): readonly string[] {
-  const { Networks: attachments = [] } = currentTemplate(view, serviceId) ?? {};
+  const attachments = wantedTemplates(view, serviceId).flatMap(({ Networks = [] }) => Networks);
   const own = attachments.filter(({ Target: target }) => target === networkId);
   return [...new Set(own.flatMap(({ Aliases: aliases = [] }) => aliases))];
 }

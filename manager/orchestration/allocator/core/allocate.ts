@@ -5,6 +5,7 @@
  */
 import type { EndpointPortConfig } from "../../../../shared/docker-api/endpoint.js";
 import { isAllocated } from "../../../../shared/model/attachment.js";
+import { wantedRevisions } from "../../../../shared/model/canary.js";
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import {
   isEncrypted,
@@ -88,9 +89,8 @@ export function needsAddresses(view: StoreView, revision: Revision): boolean {
 
 function allocateService(allocation: AllocationContext, id: ServiceId): AllocationDecision {
   const service = allocation.view.service(id);
-  const revision = service && allocation.view.revision(id, service.revision);
-  if (service === undefined || revision === undefined) return SETTLED;
-  const endpoint = endpointOf(allocation, service, revision);
+  if (service === undefined) return SETTLED;
+  const endpoint = endpointOf(allocation, service);
   const outcome = endpoint?.error === undefined ? "settled" : "blocked";
   if (canonicalText(endpoint ?? null) === canonicalText(service.endpoint ?? null))
     return { outcome };
@@ -213,13 +213,11 @@ function fail({ atMs }: AllocationContext, task: Task, reason: string): Allocati
   return { change: { kind: "observe-task", taskId: task.id, status }, outcome: "blocked" };
 }
 
-function endpointOf(
-  allocation: AllocationContext,
-  service: Service,
-  revision: Revision,
-): ServiceEndpoint | undefined {
+function endpointOf(allocation: AllocationContext, service: Service): ServiceEndpoint | undefined {
   const { Mode: mode = "vip", Ports: requested = [] } = service.frame.EndpointSpec ?? {};
-  const networks = networksOf(allocation.view, revision);
+  const { view } = allocation;
+  const revisions = wantedRevisions(service).flatMap((one) => view.revision(service.id, one) ?? []);
+  const networks = [...new Set(revisions.flatMap((revision) => networksOf(view, revision)))];
   if (networks.length === 0 && !requested.some(isMeshPort)) return undefined;
   const ports = allocatePorts(allocation, service, requested);
   const vips = mode === "dnsrr" ? { allocated: [] } : allocateVips(allocation, service, networks);

@@ -3,6 +3,7 @@
  * Failed allocations are kept separately and retried periodically.
  */
 import { type Attachment, isAllocated } from "../../../../shared/model/attachment.js";
+import { stableRevision } from "../../../../shared/model/canary.js";
 import type { NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import { isIngress } from "../../../../shared/model/network.js";
 import { isRouted } from "../../../../shared/model/route.js";
@@ -109,7 +110,10 @@ export class PendingAllocations {
         const { before, after } = event;
         if (routedRevision(before) !== routedRevision(after)) this.#enqueueNodes();
         if (after === undefined) return;
-        const same = before?.frame === after.frame && before.revision === after.revision;
+        const same =
+          before?.frame === after.frame &&
+          before.revision === after.revision &&
+          stableRevision(before) === stableRevision(after);
         if (!same) this.#pending.add({ kind: "service", id: after.id });
         return;
       }

@@ -1,6 +1,10 @@
 /** Adds up what the routers have counted for one service. */
+import { isCanary } from "../../../../shared/model/canary.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
+import { compareRevisions } from "../../../../shared/model/revision.js";
+import type { Service } from "../../../../shared/model/service.js";
 import type { RevisionTraffic } from "../../../../shared/model/traffic.js";
+import type { StoreView } from "../../../store/core/view.js";
 
 /** The last report of each router. */
 export type Reports = ReadonlyMap<NodeId, readonly RevisionTraffic[]>;
@@ -26,15 +30,37 @@ export function sumTraffic(id: ServiceId, reports: Reports, earlier: Reports): S
       const before = earlier
         .get(nodeId)
         ?.find(({ revision, serviceId }) => serviceId === id && revision === now.revision);
-      const sum = sums.get(now.revision) ?? NO_REQUESTS;
-      sums.set(now.revision, {
-        ...add(sum, now),
-        latencies: now.latencies.map((count, bucket) => count + (sum.latencies[bucket] ?? 0)),
-        recent: add(sum.recent, increase(before ?? ZERO, now)),
-      });
+      addTo(sums, now.revision, { ...now, recent: increase(before ?? ZERO, now) });
     }
   }
   return sums;
+}
+
+/** Canaries keep their revision when only the placement changes, and count as the current one. */
+export function countedRevision(view: StoreView, service: Service, revision: number): number {
+  if (!isCanary(service, { revision })) return revision;
+  const [own, current] = [revision, service.revision].map((one) => view.revision(service.id, one));
+  return compareRevisions(own, current) === "container" ? revision : service.revision;
+}
+
+export function byCountedRevision(
+  view: StoreView,
+  service: Service,
+  traffic: ServiceTraffic,
+): ServiceTraffic {
+  const sums = new Map<number, CountedRevision>();
+  for (const [revision, counted] of traffic)
+    addTo(sums, countedRevision(view, service, revision), counted);
+  return sums;
+}
+
+function addTo(sums: Map<number, CountedRevision>, revision: number, more: CountedRevision): void {
+  const sum = sums.get(revision) ?? NO_REQUESTS;
+  sums.set(revision, {
+    ...add(sum, more),
+    latencies: more.latencies.map((count, bucket) => count + (sum.latencies[bucket] ?? 0)),
+    recent: add(sum.recent, more.recent),
+  });
 }
 
 function add(a: Counts, b: Counts): Counts {

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 
 import { NS_PER_MS } from "../../../../shared/core/time.js";
 import { sampleService } from "../../../../test/samples/objects.js";
+import { Tables } from "../../../store/core/tables.js";
 import { NO_REQUESTS } from "../../canaries/core/sum-traffic.js";
 import { explainCanaries } from "./explain-canaries.js";
 
@@ -14,7 +15,7 @@ test.each([
   const update = { state: "updating", message: "", startedAtMs: 0, canaryFrom: 2 } as const;
   const held = { ...service, revision: 2, previous: service, update };
   const traffic = new Map([[2, { ...NO_REQUESTS, requests: 1, latencies }]]);
-  const [stable, canary] = explainCanaries(held, [], traffic)!.Revisions;
+  const [stable, canary] = explainCanaries(new Tables(), held, [], traffic)!.Revisions;
   expect(stable).not.toHaveProperty("P50");
   expect(canary!.P50! / NS_PER_MS).toBeCloseTo(p50);
   expect(canary!.P95! / NS_PER_MS).toBeCloseTo(p95);

@@ -5,18 +5,27 @@ import { isCanary, stableRevision } from "../../../../shared/model/canary.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { LATENCY_BOUNDS_MS } from "../../../../shared/model/traffic.js";
-import { NO_REQUESTS, type ServiceTraffic } from "../../canaries/core/sum-traffic.js";
+import type { StoreView } from "../../../store/core/view.js";
+import {
+  byCountedRevision,
+  countedRevision,
+  NO_REQUESTS,
+  type ServiceTraffic,
+} from "../../canaries/core/sum-traffic.js";
 import { judgeCanaries } from "../../canaries/core/verdict.js";
 
 /** @returns undefined unless an update holds */
 export function explainCanaries(
+  view: StoreView,
   service: Service,
   running: readonly Task[],
-  traffic: ServiceTraffic,
+  reported: ServiceTraffic,
 ): CanaryStatus | undefined {
   const stable = stableRevision(service);
   if (stable === undefined) return undefined;
-  const numbers = new Set([stable, service.revision, ...running.map(({ revision }) => revision)]);
+  const traffic = byCountedRevision(view, service, reported);
+  const ofTasks = running.map(({ revision }) => countedRevision(view, service, revision));
+  const numbers = new Set([stable, service.revision, ...ofTasks]);
   const { kind, reason } = judgeCanaries(service, traffic);
   return {
     Verdict: kind,
@@ -28,7 +37,7 @@ export function explainCanaries(
         return {
           Revision: revision,
           Role: isCanary(service, { revision }) ? "canary" : "stable",
-          Running: running.filter((task) => task.revision === revision).length,
+          Running: ofTasks.filter((one) => one === revision).length,
           Requests: requests,
           Errors: errors,
           ...(requests > 0 && { P50: quantile(latencies, 0.5), P95: quantile(latencies, 0.95) }),

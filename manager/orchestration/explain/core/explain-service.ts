@@ -61,7 +61,12 @@ export function explainService(
     conditions: serviceConditions(simulation, context),
     waiting: waitingTasks(simulation, service.id).filter(findsNoNode),
     failure: lastFailure(context),
-    canaries: explainCanaries(service, running, observations.trafficOf(service.id)),
+    canaries: explainCanaries(
+      simulation.view,
+      service,
+      running,
+      observations.trafficOf(service.id),
+    ),
     // The dry run changes `simulation`, so it comes last. One instance is used for both because
     // building the node loads is expensive.
     dryRun: dryRun(simulation, service.id, observations),

@@ -30,12 +30,18 @@ export function planReplicatedSlots(
 /**
  * Orders slots by priority to keep: running slots first, then those that are up to date (so that
  * promoted canaries stay), then those whose node has the fewest copies of the service (so that the
- * remaining tasks stay balanced), then low numbers. The revisions that a rollback takes back come
- * last, even if they run: an aborted canary must not take the place of a task that is restarting.
+ * remaining tasks stay balanced), then low numbers. Aborted canaries come last, even if they run: they
+ * must not take the place of a task that is restarting.
  */
 function byPriority(held: readonly Slot[], context: ServiceContext): Slot[] {
   const { service, view } = context;
-  const restored = view.revision(service.id, service.revision)?.rollbackOf ?? Infinity;
+  const { rollbackOf = Infinity } = view.revision(service.id, service.revision) ?? {};
+  // Only a rollback that ends a hold leaves a surplus without a change of the number of replicas.
+  const { frame, previous, revision: current } = service;
+  const endsHold =
+    previous?.revision !== current &&
+    previous?.frame.Mode?.Replicated?.Replicas === frame.Mode?.Replicated?.Replicas;
+  const restored = endsHold ? rollbackOf : Infinity;
   const graded = held.map((slot) => {
     const outdated = isOutdated(slot, context);
     const { revision = 0 } = latestTask(slot) ?? {};

@@ -10,6 +10,7 @@ import {
   NameConflictError,
   NotFoundError,
 } from "../../../../shared/errors/cluster-error.js";
+import { wantedRevisions } from "../../../../shared/model/canary.js";
 import type { NetworkId } from "../../../../shared/model/ids.js";
 import {
   isIngress,
@@ -115,9 +116,12 @@ function deleteNetwork(draft: Draft, network: Network): void {
 export function expectUnused(state: StoreView, network: Network): void {
   const { id } = network;
   for (const service of state.services()) {
-    const revision = state.revision(service.id, service.revision);
-    const targets = revision === undefined ? [] : overlayTargets(revision.template);
-    if (targets.includes(id) || (isIngress(network) && revision?.mesh !== undefined))
+    const revisions = wantedRevisions(service).flatMap(
+      (one) => state.revision(service.id, one) ?? [],
+    );
+    const targets = revisions.flatMap(({ template }) => overlayTargets(template));
+    const hasMesh = revisions.some(({ mesh }) => mesh !== undefined);
+    if (targets.includes(id) || (isIngress(network) && hasMesh))
       throw new FailedPreconditionError(
         isIngress(network)
           ? `ingress network cannot be removed because service ${service.id} depends on it`

@@ -6,6 +6,7 @@ import {
   NameConflictError,
   NotFoundError,
 } from "../../../../shared/errors/cluster-error.js";
+import { wantedRevisions } from "../../../../shared/model/canary.js";
 import type { Config, Secret } from "../../../../shared/model/secret.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
@@ -95,7 +96,10 @@ function namesOfUsers<T extends Secret | Config>(
   const users = state.services().filter((service) => {
     // A task of an earlier revision is replaced by one of the same revision if it fails.
     const running = state.tasksOfService(service.id).filter(({ desired }) => shouldRun(desired));
-    const revisions = new Set([service.revision, ...running.map(({ revision }) => revision)]);
+    const revisions = new Set([
+      ...wantedRevisions(service),
+      ...running.map(({ revision }) => revision),
+    ]);
     return [...revisions].some((number) => {
       const template = state.revision(service.id, number)?.template;
       return references(template?.ContainerSpec ?? {}).includes(id);
