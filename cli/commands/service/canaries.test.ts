@@ -62,7 +62,7 @@ test("an update whose canary fails ends with the reason", async () => {
 test("the tasks of an unfinished update are no canaries, although they have their template", async () => {
   await using swarm = await SimulatedSwarm.start();
   await succeeds(swarm, `${CREATE} --update-delay 1h web:1`);
-  await succeeds(swarm, `${UPDATE} --image web:2 web`);
+  await succeeds(swarm, `${UPDATE} --canary 2 --image web:2 web`);
   await succeeds(swarm, "service promote --detach web");
   await swarm.clock.advance(10_000);
   expect(await images(swarm)).toBe("web:1 web:2 web:2");

@@ -1,8 +1,6 @@
 // Other changes and commands during a hold at canaries, against the real API and leader.
 import { expect, test } from "vitest";
 
-import { endpointsOfService } from "../../../manager/networks/state/core/service-endpoints.js";
-import type { ServiceId } from "../../../shared/model/ids.js";
 import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
 import { checkConvergence, startConvergence } from "../../output/progress/core/converge.js";
 import { createsRevision } from "../../stack/builds/commits.js";
@@ -78,13 +76,10 @@ test("the stable tasks keep their aliases and virtual IPs until the promotion", 
     `${CREATE} --network name=back,alias=old web:1`,
     `${UPDATE} --network-rm back web`,
   );
-  const { ID } = await swarm.service("web");
-  const { networks } = endpointsOfService(swarm.api.store.committed, ID as ServiceId);
-  expect([...networks.values()]).toMatchObject([
-    { service: { aliases: ["old"], vips: [expect.any(String)] } },
-  ]);
+  expect((await swarm.api.get("/networks/back?verbose=true")).text).toContain('"old"');
+  expect((await swarm.service("web")).Endpoint.VirtualIPs).toHaveLength(1);
   await run(swarm, "service promote web");
-  expect((await swarm.service("web")).Endpoint?.VirtualIPs ?? []).toEqual([]);
+  expect((await swarm.service("web")).Endpoint.VirtualIPs ?? []).toEqual([]);
 });
 
 test.each([

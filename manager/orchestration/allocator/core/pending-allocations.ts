@@ -8,8 +8,8 @@ import type { NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js"
 import { isIngress } from "../../../../shared/model/network.js";
 import { isRouted } from "../../../../shared/model/route.js";
 import type { Service } from "../../../../shared/model/service.js";
-import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { Task } from "../../../../shared/model/task.js";
+import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import { NO_SLOT } from "../../../store/core/slot-index.js";
 import type { StoreView } from "../../../store/core/view.js";
