@@ -54,7 +54,7 @@ describe("help", () => {
           "Manage services",
           "",
           "Commands:",
-          expect.stringMatching(/^ {2}create +Create a new service$/),
+          expect.stringMatching(/^ {2}abort +\S/),
         ],
       ]);
     },

@@ -1,6 +1,6 @@
 /** Reads the routes of the cluster, and waits for those of services. */
 import { MINUTE_MS } from "../../shared/core/time.js";
-import type { RouteList } from "../../shared/docker-api/routes.js";
+import { REFUSED_BY_CADDY, type RouteList } from "../../shared/docker-api/routes.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { routesOf } from "../../shared/model/route.js";
 import { printable } from "../../shared/printable-text.js";
@@ -36,7 +36,7 @@ export interface RouteWait {
 
 /**
  * Prints the URLs, and warns of the routes that are not ready: their DNS records may come later.
- * @throws PartialFailureError if no router serves because of a failure
+ * @throws PartialFailureError if no router serves because of a failure, or Caddy refuses a route
  */
 export async function waitForRoutes(context: CommandContext, wait: RouteWait): Promise<void> {
   const { interrupted, stderr, stdout } = context;
@@ -47,6 +47,12 @@ export async function waitForRoutes(context: CommandContext, wait: RouteWait): P
   if (list === undefined) return;
   if (hasRouter(list, "failing") && !hasRouter(list, "ready"))
     throw new PartialFailureError(["no router is ready", ...routerProblems(list)]);
+  const refused = list.Routes.flatMap(({ Problems, URL }) =>
+    Problems.filter((one) => one.startsWith(REFUSED_BY_CADDY)).map((one) =>
+      printable(`${URL}: ${one}`),
+    ),
+  );
+  if (refused.length > 0) throw new PartialFailureError(refused);
   const warnings = routerProblems(list);
   for (const { Problems, ServiceName, State, URL } of list.Routes) {
     if (!wait.isQuiet) printLine(stdout, `${ServiceName} is routed at ${URL}`);

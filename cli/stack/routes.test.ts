@@ -98,7 +98,10 @@ test("an export has the routes and asks for their secrets", async () => {
   using folder = new ProjectFolder({});
   const output = join(folder.path, "out");
   const run = await runSkep(["export", "-o", output], { socketPath: swarm.api.socketPath });
-  expect(run).toMatchObject({ status: 0, stderr: "" });
+  expect(run).toMatchObject({
+    status: 0,
+    stderr: expect.stringContaining("shop_web: - route https://a.test"),
+  });
   const text = readFileSync(join(output, "shop.yaml"), "utf8");
   expect(text.replaceAll(/\s+/g, " ")).toContain(NAMED);
   expect(readFileSync(join(output, "prepare.sh"), "utf8")).toMatch(/others.*shop_users/s);

@@ -3,6 +3,9 @@ import { type Static, Type } from "@sinclair/typebox";
 
 import { choice, reply, Text, TextList, Timestamp } from "./schema.js";
 
+/** A problem that begins so does not end until the route's config or secret is corrected. */
+export const REFUSED_BY_CADDY = "Caddy refuses";
+
 export const RouteCertificate = reply(
   { Source: choice("acme", "local", "own", "off") },
   /** They are absent until there is a certificate. */

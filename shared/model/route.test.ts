@@ -46,6 +46,7 @@ test.each([
   ["a.com:80,tls=off,cert=a", "either cert or tls"],
   ["a.com:80,auth", "name of a secret"],
   ["a.com:80,auth=a,auth=b", "twice"],
+  ["a.com/b,redirect=https://a.com/b/", "to itself"],
   ["a.com:80,stripp", "not one of the options"],
   ["a.com:80,redirect=https://b.com", "takes no port"],
   ["a.com,redirect=https://b.com/{file./etc/passwd}", "needs a URL"],

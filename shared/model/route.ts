@@ -71,7 +71,7 @@ export function parseRoute(text: string): Route {
   if (early !== undefined && late !== undefined) refuse("it has two ports");
   const options = parseOptions(words, refuse);
   const [auth, caddy] = [options.get("auth"), options.get("caddy")];
-  return {
+  const route = {
     host,
     path,
     target: parseTarget(early ?? late, options, refuse),
@@ -79,6 +79,9 @@ export function parseRoute(text: string): Route {
     ...(auth !== undefined && { auth }),
     ...(caddy !== undefined && { caddy }),
   };
+  if (route.target.kind === "redirect" && route.target.url === routeUrl(route))
+    refuse("it redirects to itself");
+  return route;
 }
 
 /** The routes in the label, as they were written. */

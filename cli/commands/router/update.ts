@@ -67,15 +67,38 @@ export const updateCommand = defineCommand({
     if (detach === true || before === undefined || taskSettings(Spec) === taskSettings(body))
       return;
     if (!(await isChangedSoon(context, before))) return;
-    await waitForService(context, {
+    const update = waitForService(context, {
       serviceId: before.ID,
       reference: ROUTER_SERVICE,
       requestedChange: "forward",
       before,
       progress: quiet === true ? "quiet" : "shown",
     });
+    await update.catch(async (error: unknown) => {
+      if (!context.interrupted.aborted) await restore(context, Spec, body);
+      throw error;
+    });
   },
 });
+
+/** Otherwise a node that joins or returns would get the router that fails. */
+async function restore(
+  { client, stderr }: CommandContext,
+  former: SwarmSpec,
+  sent: SwarmSpec,
+): Promise<void> {
+  const { Spec, Version } = await client.call<Swarm>("GET", "/swarm");
+  if (former.Labels?.[ROUTER_LABELS.image] === sent.Labels?.[ROUTER_LABELS.image]) return;
+  const Labels = {
+    ...Spec.Labels,
+    [ROUTER_LABELS.image]: former.Labels?.[ROUTER_LABELS.image] ?? "",
+  };
+  await client.call("POST", "/swarm/update", {
+    query: { version: Version.Index },
+    body: { ...Spec, Labels },
+  });
+  printLine(stderr, `The routers return to the image ${routerSettings(former).image}.`);
+}
 
 function withSettings(
   context: CommandContext,

@@ -5,8 +5,10 @@
 import { differences } from "../../../shared/differences.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { canarySettings } from "../../../shared/model/canary.js";
 import { comparableSpec } from "../../../shared/model/comparable-spec.js";
 import { containerOptions } from "../../../shared/model/container-options.js";
+import { routesOf, routeUrl } from "../../../shared/model/route.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { loadProject } from "../../stack/project.js";
 import { requestedImage } from "../../stack/specs/image-name.js";
@@ -40,7 +42,12 @@ export function lostSettings(
     // Their labels are in the file, but only Skep applies them.
     const options = Object.keys(containerOptions(spec.TaskTemplate?.ContainerSpec));
     const changed = differences(ownSettings(stack, spec), ownSettings(stack, after));
-    return [spec.Name ?? "", [...changed, ...options.map((name) => `- container option ${name}`)]];
+    const unapplied = [
+      ...options.map((name) => `container option ${name}`),
+      ...routesOf(spec).map((route) => `route ${routeUrl(route)}`),
+      ...(canarySettings(spec).count > 0 ? ["canaries"] : []),
+    ];
+    return [spec.Name ?? "", [...changed, ...unapplied.map((what) => `- ${what}`)]];
   });
   return new Map(found.filter(([, lines]) => lines.length > 0));
 }

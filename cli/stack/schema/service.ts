@@ -259,6 +259,7 @@ export const serviceFields = struct({
   volumes_from: ignored("mount the same named volume in both services", anything),
   working_dir: text,
   "x-route": routes,
+  "x-routes": ignored("write x-route, which also takes a list", anything),
 });
 
 export type ComposeService = ValueOf<typeof serviceFields>;

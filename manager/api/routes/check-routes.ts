@@ -1,6 +1,7 @@
 /** Checks a client's changes against the routes of the cluster, in the state after these changes. */
 import { MIB } from "../../../shared/core/bytes.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import { canaryRevision } from "../../../shared/model/canary.js";
 import type { SecretId } from "../../../shared/model/ids.js";
 import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
 import {
@@ -51,6 +52,7 @@ export function checkRouterObjects(
   }
   for (const name of names) if (name.startsWith(`secret ${ROUTER_SECRET_PREFIX}`)) refuseSecret();
   if (names.size === 0) return;
+  checkRemovedFiles(view, changes);
   const all = claimedRoutes(view);
   if (all.some(({ route }) => filesOf(route).some((name) => names.has(name)))) checkSize(view, all);
   for (const { route, service } of all)
@@ -122,7 +124,7 @@ function checkClaims(
     const other = same.find((one) => one.service.id !== service.id)?.service;
     if (other !== undefined)
       refuse(
-        `the route ${routeAddress(route)} is already in use by service ${serviceName(other.frame)}`,
+        `the route ${routeAddress(route)} is already in use by service ${serviceName(other.frame)}; to move it, remove it there first`,
       );
     if (same.length > 1) refuse(`the route ${routeAddress(route)} is given twice`);
     const differing = neighbours
@@ -132,6 +134,21 @@ function checkClaims(
       refuse(
         `the routes of ${route.host} share one certificate, but ${routeAddress(route)} has ${tlsOption(route)}, and ${routeAddress(differing.route)} of service ${serviceName(differing.service.frame)} has ${tlsOption(differing.route)}`,
       );
+  }
+}
+
+/** The routes to which an abort of canaries returns count too. */
+function checkRemovedFiles(view: StoreView, changes: readonly StoreEvent[]): void {
+  for (const { after, before, type } of changes) {
+    if ((type !== "secret" && type !== "config") || after !== undefined) continue;
+    const name = before?.spec.Name ?? "";
+    const isUser = (service: Service): boolean =>
+      [service.frame, canaryRevision(service) === undefined ? undefined : service.previous?.frame]
+        .flatMap((frame) => routesOf(frame).flatMap(filesOf))
+        .includes(`${type} ${name.toLowerCase()}`);
+    const user = view.services().find(isUser);
+    if (user !== undefined)
+      refuse(`${type} '${name}' is in use by a route of the service ${serviceName(user.frame)}`);
   }
 }
 

@@ -6,10 +6,16 @@ import ipaddr from "ipaddr.js";
 
 import type { SwarmSpec } from "../../../shared/docker-api/swarm-spec.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
-import { parseConstraints } from "../../../shared/model/constraint.js";
+import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import { parseImageReference } from "../../../shared/model/image-reference.js";
-import { ROUTER_LABELS, ROUTER_MARK, routerSettings } from "../../../shared/model/router.js";
+import {
+  canRunRouter,
+  ROUTER_LABELS,
+  ROUTER_MARK,
+  routerSettings,
+} from "../../../shared/model/router.js";
 import { withStoredImage } from "../../images/core/image-use.js";
+import { routerService } from "../../routes/core/claimed-routes.js";
 import type { StoreView } from "../../store/core/view.js";
 
 const EMAIL = /^[^\s@,]+@[^\s@,]+\.[^\s@,]+$/;
@@ -46,9 +52,14 @@ function problemOf(view: StoreView, key: string, spec: SwarmSpec): string | unde
         !("reason" in parseImageReference(text)),
         `${text} is not the name of an image`,
       );
-    case ROUTER_LABELS.constraints:
-      parseConstraints(constraints);
-      return undefined;
+    case ROUTER_LABELS.constraints: {
+      const parsed = parseConstraints(constraints);
+      const hasPlace = view.nodes().some((node) => canRunRouter(node) && matchesNode(parsed, node));
+      return unless(
+        hasPlace || routerService(view) === undefined,
+        "no node matches, so every route would stop",
+      );
+    }
     case ROUTER_LABELS.trustedProxies: {
       const wrong = trustedProxies.find((range) => !isRange(range));
       return wrong && `${wrong} is not a range of addresses, such as 10.0.0.0/16 or 192.0.2.1/32`;

@@ -140,11 +140,33 @@ test("the secret of a route must have users, and stays while the route uses it",
   expect(refusal).not.toContain("hunter2");
   await storeSecret("/secrets/create", "users", `\ufeff# staff\r\nann:${HASH}\r\n\r\n`);
   expect(await create("web", "shop.test:80,auth=users")).toBe("accepted");
-  expect(await remove("/secrets/users")).toContain("route shop.test of service web would not work");
+  expect(await remove("/secrets/users")).toContain(
+    "'users' is in use by a route of the service web",
+  );
   expect(await storeSecret("/skep/v1/secrets/users/rotate", "", `{env.A}:${HASH}`)).toContain(
     "line 1",
   );
   expect(await storeSecret("/skep/v1/secrets/users/rotate", "", `bob:${HASH}`)).toBe("accepted");
+});
+
+test("the secret of a route to which an abort returns stays too", async () => {
+  await storeSecret("/secrets/create", "users", `ann:${HASH}`);
+  await create("web", "shop.test:80,auth=users");
+  const TaskTemplate = { ContainerSpec: { Image: "next" } };
+  await change("/services/web", {
+    TaskTemplate,
+    Labels: { "skep.route": "shop.test:80", "skep.canary": "1" },
+  });
+  expect(await remove("/secrets/users")).toContain("in use by a route of the service web");
+});
+
+test("constraints that would stop every router are refused while routes exist", async () => {
+  const constrain = (text: string) =>
+    change("/swarm", { Labels: { "skep.router.constraints": text } });
+  expect(await constrain("node.labels.edge==true")).toBe("accepted");
+  await create("web", "shop.test:80");
+  await keepRouter();
+  expect(await constrain("node.labels.edge==yes")).toContain("no node matches");
 });
 
 test("clients can neither change the router nor get at its secrets", async () => {

@@ -1,5 +1,10 @@
 /** The state of each route and router, with what is wrong. */
-import type { RouteList, RouterStatus, RouteStatus } from "../../../shared/docker-api/routes.js";
+import {
+  REFUSED_BY_CADDY,
+  type RouteList,
+  type RouterStatus,
+  type RouteStatus,
+} from "../../../shared/docker-api/routes.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import { isRouteNetwork, type Network, networkName } from "../../../shared/model/network.js";
@@ -206,7 +211,7 @@ function deliveryFindings(
   const refused = serving
     .flatMap(({ id }) => observed.reportOf(id)?.refused ?? [])
     .find((one) => one.address === address);
-  return refused === undefined ? [] : [["failing", `Caddy refuses ${refused.problem}`]];
+  return refused === undefined ? [] : [["failing", `${REFUSED_BY_CADDY} ${refused.problem}`]];
 }
 
 function servingTasks(

@@ -4,6 +4,7 @@ import { engineRoute } from "./engine-route.js";
 
 test.each([
   ["/_ping", "/_ping"],
+  ["/networks?filters=a/b", "/networks"],
   ["/containers/json", "/containers/json"],
   ["/containers/create", "/containers/create"],
   ["/containers/4f7/json", "/containers/{id}/json"],

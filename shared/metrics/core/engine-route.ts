@@ -15,9 +15,9 @@ const OPERATIONS: ReadonlySet<string> = new Set([
   "stop",
 ]);
 
-/** @param path without version and query */
+/** @param path without version */
 export function engineRoute(path: string): string {
-  const [, kind = "", ...rest] = path.split("/");
+  const [, kind = "", ...rest] = path.replace(/\?.*/, "").split("/");
   const last = rest.at(-1);
   if (last === undefined) return `/${kind}`;
   if (!OPERATIONS.has(last)) return `/${kind}/{id}`;

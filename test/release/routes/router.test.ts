@@ -29,6 +29,11 @@ describeIf("the router", condaObstacle(CADDY), () => {
     const skep = (...words: string[]) => cluster.skepOn("host1").output(words);
     const sh = (host: Host, script: string) => cluster.run(host, ["sh", "-ec", script]);
     const update = (...words: string[]) => skep("service", "update", "--quiet", ...words);
+    const updateFails = async (...words: string[]) =>
+      expect(await cluster.skepOn("host1").run(["service", "update", ...words])).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining("Caddy refuses"),
+      });
     const store = async (kind: string, name: string, text: string) =>
       expect(await cluster.skepOn("host1").run([kind, "create", name, "-"], text)).toMatchObject({
         code: 0,
@@ -124,8 +129,8 @@ describeIf("the router", condaObstacle(CADDY), () => {
         expect(
           await cluster.skepOn("host1").run(["router", "update", "--image=skep/busybox:1"]),
         ).toMatchObject({ code: 1 });
-        expect(await skep("route", "ls")).toMatch(/ready .*its update fails/);
-        await skep("router", "update", "--image=caddy:next");
+        expect(await skep("router", "inspect")).toContain("caddy:next");
+        await cluster.converged();
       });
       expect(result).toMatchObject({ failures: [], openSockets: HOSTS.length });
     });
@@ -159,7 +164,7 @@ describeIf("the router", condaObstacle(CADDY), () => {
       async () => {
         await store("config", "good", "respond /teapot 418");
         await store("config", "bad", "@a path_regexp (\nrespond @a 403");
-        await update(
+        await updateFails(
           "--route-add=good.test:3000,caddy=good",
           "--route-add=bad.test:3000,caddy=bad",
           "other",
@@ -169,6 +174,7 @@ describeIf("the router", condaObstacle(CADDY), () => {
         );
         expect(await client.get("https://good.test/teapot")).toMatchObject({ status: 418 });
         expect(await client.get("https://bad.test/")).toMatchObject({ status: 503 });
+        await update("--route-rm=bad.test", "other");
       },
     );
 
@@ -201,11 +207,16 @@ describeIf("the router", condaObstacle(CADDY), () => {
         "odd",
         await sh("host1", `openssl ${request} -addext subjectKeyIdentifier=critical,hash`),
       );
-      await update("--route-add=odd.test:3000,cert=odd", "--route-add=later.test:3000", "other");
+      await updateFails(
+        "--route-add=odd.test:3000,cert=odd",
+        "--route-add=later.test:3000",
+        "other",
+      );
       expect(await skep("route", "ls")).toMatch(
         /odd.test .*failing .*Caddy refuses its certificate: x509/,
       );
       expect(await client.get("https://later.test/")).toMatchObject({ status: 200 });
+      await update("--route-rm=odd.test", "other");
     });
 
     test("an error is logged without the client's tokens", LONG, async () => {
