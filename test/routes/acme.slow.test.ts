@@ -8,6 +8,7 @@ import { MINUTE_MS } from "../../shared/core/time.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { describeIf } from "../setup/requirements.js";
+import { releaseTest } from "../setup/tier.js";
 import { waitFor } from "../setup/wait-for.js";
 import { KeeperWorld } from "./keeper-world.js";
 import { Pebble, type PebbleOptions } from "./pebble.js";
@@ -110,30 +111,33 @@ describeIf("certificates from Pebble", hasApt() ? undefined : "there is no apt",
     expect([pebble.orders(), world.actions()]).toEqual([{ [HOST]: 1 }, ["issued"]]);
   });
 
-  test("a renewal continues under a leader that is elected during the validation", async () => {
-    const clock = skippingClock();
-    await using world = await KeeperWorld.create(clock);
-    await using pebble = await startPebble(world, { lifetimeSeconds: 90 * 60 });
-    await world.route(ROUTE);
-    await world.elect();
-    const first = await issued(world);
-    world.intercept = (request) => void (isValidation(request) && world.depose());
-    await world.configure({ acmeEmail: "new@example.com" });
-    clock.skippedMs = 61 * MINUTE_MS;
-    await world.elect();
-    await waitFor(() => expect(world.isDeposed).toBe(true));
-    expect(world.status(ROUTE)).toMatchObject({ state: "ready", served: { id: first } });
-    await waitFor(() =>
-      expect(pebble.log.match(/set VALID by completed challenge/g)).toHaveLength(2),
-    );
-    world.intercept = () => undefined;
-    await world.elect();
-    await issued(world, first);
-    expect(pebble.orders()).toEqual({ [HOST]: 2 });
-    expect(pebble.log).toContain("POST /my-account/");
-  });
+  releaseTest(
+    "a renewal continues under a leader that is elected during the validation",
+    async () => {
+      const clock = skippingClock();
+      await using world = await KeeperWorld.create(clock);
+      await using pebble = await startPebble(world, { lifetimeSeconds: 90 * 60 });
+      await world.route(ROUTE);
+      await world.elect();
+      const first = await issued(world);
+      world.intercept = (request) => void (isValidation(request) && world.depose());
+      await world.configure({ acmeEmail: "new@example.com" });
+      clock.skippedMs = 61 * MINUTE_MS;
+      await world.elect();
+      await waitFor(() => expect(world.isDeposed).toBe(true));
+      expect(world.status(ROUTE)).toMatchObject({ state: "ready", served: { id: first } });
+      await waitFor(() =>
+        expect(pebble.log.match(/set VALID by completed challenge/g)).toHaveLength(2),
+      );
+      world.intercept = () => undefined;
+      await world.elect();
+      await issued(world, first);
+      expect(pebble.orders()).toEqual({ [HOST]: 2 });
+      expect(pebble.log).toContain("POST /my-account/");
+    },
+  );
 
-  test("a certificate is renewed by itself", async () => {
+  releaseTest("a certificate is renewed by itself", async () => {
     await using world = await KeeperWorld.create(systemClock);
     await using pebble = await startPebble(world, { lifetimeSeconds: 8 });
     await world.route(ROUTE);
@@ -142,7 +146,7 @@ describeIf("certificates from Pebble", hasApt() ? undefined : "there is no apt",
     expect(pebble.orders()).toEqual({ [HOST]: 2 });
   });
 
-  test("a failed validation is reported, and the next leader waits too", async () => {
+  releaseTest("a failed validation is reported, and the next leader waits too", async () => {
     const clock = skippingClock();
     await using world = await KeeperWorld.create(clock);
     await using pebble = await startPebble(world);
@@ -165,7 +169,7 @@ describeIf("certificates from Pebble", hasApt() ? undefined : "there is no apt",
     expect(world.actions()).toEqual(["failed", "issued", "issued"]);
   });
 
-  test("the authority is not contacted until the name leads to the routers", async () => {
+  releaseTest("the authority is not contacted until the name leads to the routers", async () => {
     await using world = await KeeperWorld.create(systemClock);
     await using pebble = await startPebble(world);
     world.intercept = () => "another server";
@@ -177,7 +181,7 @@ describeIf("certificates from Pebble", hasApt() ? undefined : "there is no apt",
     await issued(world);
   });
 
-  test("an account is bound, and each mistake in the binding is named", async () => {
+  releaseTest("an account is bound, and each mistake in the binding is named", async () => {
     const key = Buffer.alloc(32, 0xfb).toString("base64url");
     await using world = await KeeperWorld.create(systemClock);
     await using pebble = await startPebble(world, { bindings: { "kid-1": key } });
@@ -195,7 +199,7 @@ describeIf("certificates from Pebble", hasApt() ? undefined : "there is no apt",
     expect(JSON.stringify([world.lines, world.events])).not.toContain(key);
   });
 
-  test("an account that the authority has forgotten is replaced", async () => {
+  releaseTest("an account that the authority has forgotten is replaced", async () => {
     const clock = skippingClock();
     await using world = await KeeperWorld.create(clock);
     let port: number;
@@ -215,7 +219,7 @@ describeIf("certificates from Pebble", hasApt() ? undefined : "there is no apt",
     expect(second.orders()).toEqual({ [HOST]: 1 });
   });
 
-  test("the old certificate is served until another directory has issued one", async () => {
+  releaseTest("the old certificate is served until another directory has issued one", async () => {
     await using world = await KeeperWorld.create(systemClock);
     await using first = await startPebble(world);
     await using second = await Pebble.start({

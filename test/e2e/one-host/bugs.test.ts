@@ -1,5 +1,5 @@
 // Bugs injected into skepd: how it reports them, and that end-to-end tests notice.
-import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { brotliDecompressSync } from "node:zlib";
 
@@ -17,15 +17,16 @@ async function programsWithBug(): Promise<string> {
   cpSync(BUNDLE, dist, { recursive: true });
   const call = /await this\.#[\w$]+\.reconcile\([\w$]+,[\w$]+\)/;
   const bug = 'globalThis.failed||(globalThis.failed=true,require("node:assert").fail("injected"))';
-  const codeAt = (path: string): string =>
-    String(path.endsWith(".br") ? brotliDecompressSync(readFileSync(path)) : readFileSync(path));
-  const [path = ""] = readdirSync(join(dist, "chunks"))
-    .filter((name) => /\.js(\.br)?$/.test(name))
-    .map((name) => join(dist, "chunks", name))
-    .filter((chunk) => codeAt(chunk).includes("reconcile failed; retrying"));
-  expect(codeAt(path).match(new RegExp(call, "g"))).toHaveLength(1);
+  const chunks = join(dist, "daemon");
+  // The pack has names and code in turn.
+  const parts = brotliDecompressSync(readFileSync(join(chunks, "pack.br")))
+    .toString("latin1")
+    .split("\xff");
+  const at = parts.findIndex((part) => part.includes("reconcile failed; retrying"));
+  const [name = "", code = ""] = parts.slice(at - 1);
+  expect(code.match(new RegExp(call, "g"))).toHaveLength(1);
   // The loader prefers a file that is not compressed.
-  writeFileSync(path.replace(/\.br$/, ""), codeAt(path).replace(call, `${bug},$&`));
+  writeFileSync(join(chunks, name), code.replace(call, `${bug},$&`), "latin1");
   return dist;
 }
 
