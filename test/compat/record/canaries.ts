@@ -1,4 +1,4 @@
-/** Records a manager with a routed service whose update holds at a canary. */
+/** Records a manager with a route, and with a service whose update holds at a canary. */
 import { join } from "node:path";
 
 import type { Swarm } from "../../../shared/docker-api/swarm-spec.js";
@@ -7,7 +7,7 @@ import { startHost } from "../open-sample.js";
 import { skep } from "../skep-line.js";
 import { createService, nodeIdOf, saveSample, settledState, writeMany } from "./recording.js";
 
-/** The hold is in a snapshot, and the change of its share is in the log. */
+/** The hold is in a snapshot, and the change of its size is in the log. */
 export async function recordCanaries(folder: string): Promise<void> {
   const skepd = await startHost("manager", []);
   await skep(skepd, "swarm init --advertise-addr 127.0.0.1");
@@ -16,11 +16,12 @@ export async function recordCanaries(folder: string): Promise<void> {
   const { Spec, Version } = await skepd.request<Swarm>("/swarm");
   const Labels = { [ROUTER_LABELS.constraints]: "node.labels.router==yes" };
   await skepd.request(`/swarm/update?version=${Version.Index}`, { ...Spec, Labels });
-  const route = "--label skep.route=shop.test:3000";
-  await createService(skepd, "web", `--replicas 2 ${route} --canary 1 --canary-max-errors 5`);
+  // Routed tasks need a network, which processes cannot have.
+  await createService(skepd, "site", "--replicas 0 --label skep.route=shop.test:3000");
+  await createService(skepd, "web", "--replicas 2 --canary 1");
   await skep(skepd, "service update --quiet --env-add VERSION=2 web");
   await writeMany(skepd, 100);
-  await skep(skepd, "service update --quiet --canary-share 10 web");
+  await skep(skepd, "service update --quiet --canary 2 web");
   const manager = { skepd, name: "manager", args: [], nodeId: await nodeIdOf(skepd) };
   const state = await settledState(skepd);
   await skepd.kill();
