@@ -8,17 +8,22 @@ export type Progress = (line: string) => void;
 export type Storage = "plain" | "encrypted";
 
 export interface Figure {
-  /** The name in the tables of `docs/benchmarks.md`. */
+  /** The name in `docs/benchmarks.md`. `--against` matches the figures of two commits by it. */
   readonly name: string;
   readonly value: number;
   readonly unit: "ms" | "s" | "us" | "x" | "/s" | "MB" | "B" | "%" | "count";
-  /** Target value; absent for figures that are only informative. */
+  /** The value to reach, where timers or counts decide it. Other goals are those of `peers`. */
   readonly target?: number;
-  /**
-   * Result of a comparable system or the hardware limit, measured in the same run or with its
-   * source.
-   */
+  readonly peers?: readonly Peer[];
   readonly note?: string;
+}
+
+/** The same figure of another system, of the raw limit or of another commit, from the same run. */
+export interface Peer {
+  readonly name: string;
+  readonly value: number;
+  /** The ratio to reach: Skep's value divided by this one. */
+  readonly target?: number;
 }
 
 export interface Report {
@@ -35,19 +40,55 @@ interface Machine {
 }
 
 export function jsonReport({ bench, figures }: Report): string {
-  const plain = figures.map(({ name, value, unit }) => ({ name, value: rounded(value), unit }));
+  const plain = figures.map(({ name, value, unit, target, peers }) => ({
+    name,
+    value: rounded(value),
+    unit,
+    target,
+    peers: peers?.map((peer) => ({
+      ...peer,
+      value: rounded(peer.value),
+      ratio: ratioTo(peer, value),
+    })),
+  }));
   return JSON.stringify({ bench, machine: thisMachine(), figures: plain });
 }
 
 export function textReport({ bench, figures }: Report): string {
   const machine = thisMachine();
   const title = `${bench} on ${machine.cores} × ${machine.cpu}, ${machine.memoryGib} GiB, Linux ${machine.kernel}, Node ${machine.node}`;
-  const width = Math.max(...figures.map(({ name }) => name.length));
-  const rows = figures.map(({ name, value, unit, target, note }) => {
-    const bound = target === undefined ? "" : `   to reach: ${target} ${unit}`;
-    return `  ${name.padEnd(width)}  ${String(rounded(value)).padStart(10)} ${unit}${bound}${note === undefined ? "" : `   (${note})`}`;
+  const rows = figures.flatMap(rowsOf);
+  const width = Math.max(...rows.map(({ label }) => label.length));
+  const lines = rows.map(({ label, value, remarks }) => {
+    const number = String(rounded(value)).padStart(10);
+    return `  ${label.padEnd(width)}  ${number} ${remarks.filter((one) => one !== "").join("   ")}`;
   });
-  return [title, ...rows].join("\n");
+  return [title, ...lines].join("\n");
+}
+
+interface Row {
+  readonly label: string;
+  readonly value: number;
+  readonly remarks: readonly string[];
+}
+
+function rowsOf({ name, value, unit, target, peers = [], note }: Figure): Row[] {
+  const remarks = [unit, toReach(target, unit), note === undefined ? "" : `(${note})`];
+  const compared = peers.map((peer) => {
+    const ratio = ratioTo(peer, value);
+    const times = ratio === undefined ? "" : `ratio: ${ratio} x`;
+    const label = `  ${peer.name}`;
+    return { label, value: peer.value, remarks: [unit, times, toReach(peer.target, "x")] };
+  });
+  return [{ label: name, value, remarks }, ...compared];
+}
+
+function toReach(target: number | undefined, unit: Figure["unit"]): string {
+  return target === undefined ? "" : `to reach: ${target} ${unit}`;
+}
+
+function ratioTo(peer: Peer, value: number): number | undefined {
+  return peer.value === 0 ? undefined : Number((value / peer.value).toPrecision(3));
 }
 
 export function median(values: readonly number[]): number {
