@@ -25,6 +25,7 @@ import type { ObservedState } from "../../../shared/model/task-state.js";
 import type { StoreEvent } from "./change.js";
 import { NO_SLOT } from "./slot-index.js";
 import type { KeyValues, Rows } from "./table.js";
+import { isDown, type TaskCount, TaskCounts } from "./task-counts.js";
 import type { TaskRows } from "./task-table.js";
 import type { StoreView } from "./view.js";
 
@@ -183,6 +184,20 @@ export abstract class State implements StoreView {
     return this.#parts.tasks.size;
   }
 
+  unorderedTasks(): readonly Task[] {
+    return this.tasks();
+  }
+
+  countTasksOfService(id: ServiceId): TaskCount {
+    const counts = new TaskCounts();
+    for (const task of this.tasksOfService(id)) if (!this.isOnDownNode(task)) counts.count(task, 1);
+    return counts.of(id);
+  }
+
+  protected isOnDownNode({ nodeId }: Task): boolean {
+    return nodeId !== undefined && isDown(this.node(nodeId));
+  }
+
   tasksOfService(id: ServiceId): readonly Task[] {
     return this.#parts.tasks.ofService(id);
   }
@@ -202,6 +217,10 @@ export abstract class State implements StoreView {
 
   tasksInState(state: ObservedState): readonly Task[] {
     return this.#parts.tasks.inState(state);
+  }
+
+  countTasksInState(state: ObservedState): number {
+    return this.tasksInState(state).length;
   }
 
   servicesWithTasks(): readonly ServiceId[] {

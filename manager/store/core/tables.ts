@@ -17,10 +17,13 @@ import type { Revision } from "../../../shared/model/revision.js";
 import type { Config, Secret } from "../../../shared/model/secret.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { StoredImage } from "../../../shared/model/stored-image.js";
+import type { Task } from "../../../shared/model/task.js";
+import type { ObservedState } from "../../../shared/model/task-state.js";
 import type { StoreEvent } from "./change.js";
 import { undo } from "./object-access.js";
 import { State, type StateParts } from "./state.js";
 import { KeyValueTable, Table } from "./table.js";
+import { isDown, type TaskCount, TaskCounts } from "./task-counts.js";
 import { TaskTable } from "./task-table.js";
 
 export interface TableParts extends StateParts {
@@ -45,6 +48,7 @@ export interface TableParts extends StateParts {
 export class Tables extends State {
   /** The storage that a speculative head reads through to. */
   readonly parts: TableParts;
+  readonly #counts = new TaskCounts();
   #sequence = 0;
   #format = 1;
 
@@ -87,6 +91,30 @@ export class Tables extends State {
 
   raiseFormat(format: number): void {
     this.#format = Math.max(this.#format, format);
+  }
+
+  override unorderedTasks(): readonly Task[] {
+    return [...this.parts.tasks.values()];
+  }
+
+  override countTasksOfService(id: ServiceId): TaskCount {
+    return this.#counts.of(id);
+  }
+
+  override countTasksInState(state: ObservedState): number {
+    return this.parts.tasks.countInState(state);
+  }
+
+  override setNode(id: NodeId, before: Node | undefined, after: Node | undefined): void {
+    super.setNode(id, before, after);
+    if (isDown(before) === isDown(after)) return;
+    for (const task of this.tasksOfNode(id)) this.#counts.count(task, isDown(after) ? -1 : 1);
+  }
+
+  override setTask(id: TaskId, before: Task | undefined, after: Task | undefined): void {
+    super.setTask(id, before, after);
+    if (after !== undefined && !this.isOnDownNode(after)) this.#counts.count(after, 1);
+    if (before !== undefined && !this.isOnDownNode(before)) this.#counts.count(before, -1);
   }
 
   override rollback(events: readonly StoreEvent[]): void {

@@ -85,6 +85,10 @@ export class TaskTable implements TaskRows {
     return this.countOfService(id) > 0;
   }
 
+  countInState(state: ObservedState): number {
+    return this.#byState.size(state);
+  }
+
   countOfService(id: ServiceId): number {
     return this.#byService.size(id);
   }

@@ -22,6 +22,7 @@ import type { Service } from "../../../shared/model/service.js";
 import type { StoredImage } from "../../../shared/model/stored-image.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { ObservedState } from "../../../shared/model/task-state.js";
+import type { TaskCount } from "./task-counts.js";
 
 export interface StoreView {
   /**
@@ -69,13 +70,17 @@ export interface StoreView {
 
   task(id: TaskId): Task | undefined;
   tasks(): readonly Task[];
+  /** The same in any order: sorting a million tasks takes seconds. */
+  unorderedTasks(): readonly Task[];
   taskCount(): number;
+  countTasksOfService(id: ServiceId): TaskCount;
   tasksOfService(id: ServiceId): readonly Task[];
   /** Unordered, and without building a list: for counting the tasks of many services. */
   visitTasksOfService(id: ServiceId, visit: (task: Task) => void): void;
   tasksOfSlot(id: ServiceId, slot: number): readonly Task[];
   tasksOfNode(id: NodeId): readonly Task[];
   tasksInState(state: ObservedState): readonly Task[];
+  countTasksInState(state: ObservedState): number;
   /** Services that have tasks or revisions, including removed ones. */
   servicesWithTasks(): readonly ServiceId[];
 }

@@ -79,7 +79,7 @@ function taskSamples(view: StoreView): readonly Sample[] {
     .filter((task) => isOnDownNode(view, task));
   const samples = OBSERVED_STATES.map((state) => ({
     value:
-      view.tasksInState(state).length - lost.filter(({ status }) => status.state === state).length,
+      view.countTasksInState(state) - lost.filter(({ status }) => status.state === state).length,
     labels: { state },
   }));
   return [...samples, { value: lost.length, labels: { state: "lost" } }];

@@ -41,7 +41,7 @@ export class PendingAllocations {
 
   /** @param known releases that the store does not contain */
   constructor(view: StoreView, nowMs: number, { former, recentlyReleased }: Known = {}) {
-    const tasks = view.tasks();
+    const tasks = view.unorderedTasks();
     // The newest last: round-robin allocation continues after it, so that recently released
     // addresses come last.
     const holders = tasks.filter(({ addresses }) => addresses !== undefined);

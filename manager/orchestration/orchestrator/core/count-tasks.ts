@@ -15,13 +15,7 @@ export function countTasks(view: StoreView, service: Service): ServiceStatus {
     const tasks = view.tasksOfService(service.id).filter((task) => isCounted(view, task));
     return countJobTasks(service, tasks, job?.MaxConcurrent);
   }
-  let running = 0;
-  let desired = 0;
-  view.visitTasksOfService(service.id, (task) => {
-    if (!isCounted(view, task)) return;
-    if (task.status.state === "running") running++;
-    if (task.desired === "running") desired++;
-  });
+  const { running, desired } = view.countTasksOfService(service.id);
   const canaries = canaryRevision(service) === undefined ? 0 : canaryCount(service.frame);
   return {
     RunningTasks: running,

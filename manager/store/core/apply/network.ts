@@ -73,7 +73,7 @@ export function removeNetwork(draft: Draft, id: NetworkId): void {
   const network = existingNetwork(state, id);
   if (isRemoved(network)) throw new NotFoundError("network", id);
   expectUnused(state, network);
-  if (state.tasks().some((task) => usesNetwork(task, id)))
+  if (state.unorderedTasks().some((task) => usesNetwork(task, id)))
     draft.setNetwork(id, network, { ...network, updatedAtMs: atMs, removedAtMs: atMs });
   else deleteNetwork(draft, network);
 }
@@ -87,7 +87,8 @@ export function deleteUnusedNetworks(draft: Draft, { addresses = [] }: Task): vo
   for (const { networkId } of addresses) {
     const network = state.network(networkId);
     if (network === undefined || !isRemoved(network)) continue;
-    if (!state.tasks().some((task) => usesNetwork(task, networkId))) deleteNetwork(draft, network);
+    if (!state.unorderedTasks().some((task) => usesNetwork(task, networkId)))
+      deleteNetwork(draft, network);
   }
 }
 

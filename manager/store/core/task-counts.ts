@@ -1,0 +1,38 @@
+/**
+ * How many tasks of each service run and should run. Kept up to date with every change, because
+ * counting a million tasks for each `service ls` would block the manager.
+ */
+import type { ServiceId } from "../../../shared/model/ids.js";
+import type { Node } from "../../../shared/model/node.js";
+import type { Task } from "../../../shared/model/task.js";
+
+/** Tasks on nodes that are down are not counted, although they may still be running. */
+export interface TaskCount {
+  /** With the observed state `running`. */
+  readonly running: number;
+  /** With the desired state `running`. */
+  readonly desired: number;
+}
+
+const NONE: TaskCount = { running: 0, desired: 0 };
+
+export class TaskCounts {
+  readonly #counts = new Map<ServiceId, { running: number; desired: number }>();
+
+  of(serviceId: ServiceId): TaskCount {
+    return { ...(this.#counts.get(serviceId) ?? NONE) };
+  }
+
+  /** @param change 1 adds the task, -1 takes it away */
+  count({ desired, serviceId, status }: Task, change: 1 | -1): void {
+    let count = this.#counts.get(serviceId);
+    if (count === undefined) this.#counts.set(serviceId, (count = { ...NONE }));
+    if (status.state === "running") count.running += change;
+    if (desired === "running") count.desired += change;
+    if (count.running + count.desired === 0) this.#counts.delete(serviceId);
+  }
+}
+
+export function isDown(node: Node | undefined): boolean {
+  return node?.status.state === "down";
+}
