@@ -23,6 +23,8 @@ export const WRITE_PERIOD_MS = 50;
 const BATCH_DELAY_MS = 2;
 /** The store accepts 1,000 changes per command. */
 const REPORTS_PER_PROPOSAL = 500;
+/** More would block the event loop, and hold up the writes of users. */
+const PROPOSALS_AT_ONCE = 8;
 
 const RETRYABLE: readonly ErrorCode[] = ["try-again", "proposal-dropped", "no-leader"];
 
@@ -98,7 +100,11 @@ export class StatusWriter {
   async #writeAll(): Promise<void> {
     const waiters = this.#waiters.splice(0);
     const batches = this.#reports.takeAll(REPORTS_PER_PROPOSAL);
-    const failed = await Promise.all(batches.map((batch) => this.#write(batch)));
+    const failed: (readonly ReportedStatus[])[] = [];
+    while (batches.length > 0) {
+      const next = batches.splice(0, PROPOSALS_AT_ONCE);
+      failed.push(...(await Promise.all(next.map((batch) => this.#write(batch)))));
+    }
     const remaining = failed.flat();
     if (remaining.length === 0) {
       for (const { resolve } of waiters) resolve();

@@ -118,3 +118,33 @@ test("an aborted loop ends only after its reconciler has, and leaves no timer", 
   expect(over).toBe(true);
   expect(clock.pending).toBe(0);
 });
+
+test("reconcilers that never wait let other events have their turn", async () => {
+  const clock = new ManualClock();
+  const time = { workedMs: 0 };
+  const reconciled: string[] = [];
+  const stop = new AbortController();
+  const loop = new ControlLoop<string>({
+    name: "test",
+    clock: {
+      nowMs: () => clock.nowMs() + time.workedMs,
+      wallMs: () => clock.wallMs(),
+      sleep: (delayMs, signal) => clock.sleep(delayMs, signal),
+      after: (delayMs, callback) => clock.after(delayMs, callback),
+    },
+    logger: silentLogger,
+    concurrency: 4,
+    reconcile: (key) => {
+      time.workedMs += 10;
+      reconciled.push(key);
+      return Promise.resolve();
+    },
+  });
+  for (const key of "abcdef") loop.enqueue(key);
+  clock.after(0, () => reconciled.push("-"));
+  const ended = loop.run({ signal: stop.signal });
+  await clock.advance(1);
+  expect(reconciled.join("")).toBe("ab-cdef");
+  stop.abort();
+  await ended;
+});

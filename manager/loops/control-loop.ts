@@ -4,7 +4,7 @@
  * not correctness, and failures are retried with exponential backoff. One key is never reconciled
  * concurrently.
  */
-import { onAbort } from "../../shared/async/signals.js";
+import { onAbort, pause } from "../../shared/async/signals.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
 import { backOffMs } from "../../shared/core/back-off.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
@@ -23,6 +23,12 @@ export interface ControlLoopOptions<Key extends string> {
 /** A lasting fault must not flood the log, but its end must be noticed soon. */
 const RETRY = { firstMs: 50, limitMs: 5_000 };
 
+/**
+ * A reconciler without changes never waits for anything, so a thousand of them in a row would block
+ * the event loop. After so much work, other events get their turn.
+ */
+const WORK_PER_TURN_MS = 20;
+
 export class ControlLoop<Key extends string> {
   readonly #options: ControlLoopOptions<Key>;
   readonly #ready = new Set<Key>();
@@ -30,6 +36,9 @@ export class ControlLoop<Key extends string> {
   readonly #failures = new Map<Key, number>();
   readonly #active = new Set<Key>();
   readonly #wakeup = new Wakeup();
+  /** How long the reconcilers have blocked the event loop since the last pause. */
+  #workedMs = 0;
+  #pause: Promise<void> | undefined;
 
   constructor(options: ControlLoopOptions<Key>) {
     this.#options = options;
@@ -74,17 +83,30 @@ export class ControlLoop<Key extends string> {
 
   async #work(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
+      if (this.#workedMs >= WORK_PER_TURN_MS) {
+        await (this.#pause ??= this.#pauseAll(signal));
+        continue;
+      }
       const key = this.#takeNext();
       if (key === undefined) {
         await this.#wakeup.wait();
         continue;
       }
       this.#active.add(key);
-      await this.#reconcile(key, signal);
+      const beganMs = this.#options.clock.nowMs();
+      const reconciled = this.#reconcile(key, signal);
+      this.#workedMs += this.#options.clock.nowMs() - beganMs;
+      await reconciled;
       this.#active.delete(key);
       // Enqueued again in the meantime: another worker may take it now.
       if (this.#ready.has(key)) this.#wakeup.wakeOne();
     }
+  }
+
+  async #pauseAll(signal: AbortSignal): Promise<void> {
+    await pause(this.#options.clock, 0, signal);
+    this.#workedMs = 0;
+    this.#pause = undefined;
   }
 
   #takeNext(): Key | undefined {

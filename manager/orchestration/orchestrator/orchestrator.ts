@@ -6,6 +6,7 @@
  * downtime), which restart with each term; everything else is read from the store, inside the
  * transaction that changes it.
  */
+import { Limiter } from "../../../shared/async/limiter.js";
 import { DAY_MS } from "../../../shared/core/time.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
@@ -36,6 +37,8 @@ export interface OrchestratorOptions {
 
 /** Services reconciled concurrently: their commands share disk syncs. */
 const SERVICES_AT_ONCE = 64;
+/** Plans of several commands that are written concurrently. Users' writes wait behind them in the log. */
+const LARGE_PLANS_AT_ONCE = 2;
 
 /**
  * Planning a service with 100,000 tasks takes almost 100 ms, and its tasks report continuously.
@@ -58,6 +61,7 @@ export class Orchestrator {
   readonly #clockJumps: ClockJumps;
   readonly #timers = new Map<ServiceId, ServiceTimers>();
   readonly #cooldownUntilMs = new Map<ServiceId, number>();
+  readonly #largePlans = new Limiter(LARGE_PLANS_AT_ONCE);
   readonly #readySince = new ReadyTimeTracker();
 
   constructor(options: OrchestratorOptions) {
@@ -156,7 +160,8 @@ export class Orchestrator {
       if (tx.view.service(serviceId)?.version !== basis) return;
       executeAction(tx, { serviceId, action }, random);
     };
-    if (deferred.length > 0) await updateInBatches(store, deferred, write, { signal });
+    if (deferred.length === 0) return;
+    await this.#largePlans.run(() => updateInBatches(store, deferred, write, { signal }), signal);
   }
 
   #plan(tx: Transaction, serviceId: ServiceId): readonly Action[] {

@@ -5,6 +5,7 @@ import type { NodeId, TaskId } from "../../../shared/model/ids.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { sampleNode, sampleService, sampleTask } from "../../../test/samples/objects.js";
+import { updateInBatches } from "../../store/batches.js";
 import { createMemoryStore } from "../../store/memory-store.js";
 import type { StoreAccess, Transaction } from "../../store/store-access.js";
 import { Scheduler } from "./scheduler.js";
@@ -86,4 +87,25 @@ test("waiting tasks are counted by the reason that holds on most nodes", async (
   expect(waiting()).toEqual({});
   stop.abort();
   await ended;
+});
+
+test("a large store is read in steps, and what is committed meanwhile is not missed", async () => {
+  const { clock, store, run, stop, task } = await start();
+  const others = Array.from({ length: 20_000 }, (_, n) =>
+    sampleTask({ id: `old${n}` as TaskId, state: "new" }),
+  );
+  const { signal } = stop;
+  await updateInBatches(store, others, (tx, task) => tx.apply({ kind: "create-task", task }), {
+    signal,
+  });
+  const running = run();
+  await store.update((tx) => tx.apply({ kind: "create-node", node: sampleNode({ id: NODE }) }));
+  await store.update((tx) =>
+    tx.apply({ kind: "observe-node", nodeId: NODE, status: sampleNode().status }),
+  );
+  expect(task()?.status).toEqual(sampleTask({ state: "pending" }).status);
+  await clock.advance(10);
+  expect(task()).toMatchObject({ nodeId: NODE, status: { state: "assigned" } });
+  stop.abort();
+  await running;
 });

@@ -7,24 +7,29 @@
  * that the store's head no longer allows is dropped for that task alone. Runs on the leader and
  * starts with a fresh state each term.
  */
+import { pause } from "../../../shared/async/signals.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import { ControlLoop } from "../../loops/control-loop.js";
 import type { LeaderLoop } from "../../loops/leader-loops.js";
+import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreAccess, Transaction } from "../../store/store-access.js";
 import { ClusterState, type Decisions, isWaiting, type Refusal } from "./core/cluster-state.js";
 import { countWaiting, type WaitingReason } from "./core/count-waiting.js";
-import { observeAll, observeCommand } from "./core/observe.js";
+import { observeCommand, observeInSteps } from "./core/observe.js";
 import { placeReplacements } from "./core/place-replacements.js";
 import { assignmentOf, type Placement } from "./core/place-tasks.js";
 
 /**
  * Large enough for efficient log writes, small enough (about 20 ms) not to block the event loop.
  */
-const PLACEMENTS_PER_PASS = 8_000;
+const PLACEMENTS_PER_PASS = 4_000;
 /** Changes per command: 500 assignments are about 40 kB in the log. */
 const CHANGES_PER_COMMAND = 500;
+
+/** Stays empty. */
+const NOT_RUNNING = new ClusterState();
 
 /** A single queue key: each pass covers all waiting tasks. */
 type Key = "waiting tasks";
@@ -35,8 +40,7 @@ export class Scheduler implements LeaderLoop {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #loop: ControlLoop<Key>;
-  /** Empty outside of `run`. */
-  #state = new ClusterState();
+  #state = NOT_RUNNING;
 
   constructor(options: {
     readonly store: StoreAccess;
@@ -61,31 +65,37 @@ export class Scheduler implements LeaderLoop {
 
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     const state = new ClusterState();
-    this.#state = state;
     const loop = this.#loop;
+    const missed: (readonly StoreEvent[])[] = [];
     const watch = this.#store.watch(({ events }) => {
-      observeCommand(state, events);
-      if (state.hasWork) loop.enqueue("waiting tasks");
+      if (this.#state !== state) missed.push(events);
+      else observeCommand(state, events);
+      if (this.#state.hasWork) loop.enqueue("waiting tasks");
     });
     try {
-      observeAll(state, this.#store.committed);
+      const steps = observeInSteps(state, this.#store.committed);
+      while (steps.next().done !== true && !signal.aborted) await pause(this.#clock, 0, signal);
+      if (signal.aborted) return;
+      for (const events of missed.splice(0)) observeCommand(state, events);
+      this.#state = state;
       if (state.hasWork) loop.enqueue("waiting tasks");
       await loop.run({ signal });
     } finally {
       watch.close();
-      this.#state = new ClusterState();
+      this.#state = NOT_RUNNING;
     }
   }
 
   /**
-   * Places tasks that are not committed yet, and proposes that before it returns. Only while `run` is
-   * active.
+   * Places tasks that are not committed yet, and proposes that before it returns. Places none
+   * until `run` has read the store.
    */
   placeReplacements(
     taskIds: readonly TaskId[],
     lostNodeIds: readonly NodeId[],
   ): { readonly placements: readonly Placement[]; readonly written: Promise<unknown> } {
     const state = this.#state;
+    if (state === NOT_RUNNING) return { placements: [], written: Promise.resolve() };
     let placements: readonly Placement[] = [];
     const read = this.#store.update(({ view: head, atMs }) => {
       const views = { committed: this.#store.committed, head };

@@ -20,6 +20,24 @@ export function observeAll(state: ClusterState, view: StoreView, tasks = view.ta
   state.observeTasks(tasks);
 }
 
+/** A step takes some tens of milliseconds. */
+const TASKS_PER_STEP = 20_000;
+
+/**
+ * The same in steps, between which the caller can answer requests and heartbeats. The first step takes
+ * all that it needs from the view, which may change afterwards.
+ */
+export function* observeInSteps(state: ClusterState, view: StoreView): Generator<void, void> {
+  // Only the order of waiting tasks decides anything.
+  const others = view.unorderedTasks().filter(({ status }) => status.state !== "pending");
+  const tasks = others.concat(view.tasksInState("pending"));
+  observeAll(state, view, tasks.slice(0, TASKS_PER_STEP));
+  for (let at = TASKS_PER_STEP; at < tasks.length; at += TASKS_PER_STEP) {
+    yield;
+    state.observeTasks(tasks.slice(at, at + TASKS_PER_STEP));
+  }
+}
+
 /** @param events of one command */
 export function observeCommand(state: ClusterState, events: readonly StoreEvent[]): void {
   // A revision is deleted with its last task: tasks are processed first, because releasing their
