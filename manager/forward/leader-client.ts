@@ -3,6 +3,9 @@
  * waits while there is no leader, and is retried with the next one if the leader fails, until its
  * timeout.
  */
+import { setMaxListeners } from "node:events";
+
+import { childController } from "../../shared/async/signals.js";
 import {
   ClusterError,
   type ErrorCode,
@@ -51,6 +54,8 @@ export class LeaderClient {
 
   constructor(options: LeaderClientOptions) {
     this.#options = options;
+    // One listener per call; Node.js warns of a leak above ten.
+    setMaxListeners(0, this.#closing.signal);
   }
 
   /**
@@ -95,12 +100,11 @@ export class LeaderClient {
     if (location === "here") return await handleLocally();
     const { clock } = this.#options;
     const client = this.#clientFor(location.address);
-    const lost = new AbortController();
+    using lost = childController(this.#closing.signal);
     const watch = this.#watchLeader(location.address, endMs, lost);
     const timeoutMs = Math.max(0, endMs - clock.nowMs()) + SLOW_LEADER_MS;
     try {
-      const signal = AbortSignal.any([lost.signal, this.#closing.signal]);
-      return await client.call(method, request, { signal, timeoutMs });
+      return await client.call(method, request, { signal: lost.signal, timeoutMs });
     } finally {
       watch.stop();
     }

@@ -4,6 +4,7 @@
  * Servers are authenticated by their certificate (this cluster's root, role manager), not by name:
  * managers are dialled by address, and addresses can be reassigned.
  */
+import { getFips } from "node:crypto";
 import {
   createSecureContext,
   type PeerCertificate,
@@ -18,7 +19,18 @@ import type { ClusterId } from "../model/ids.js";
 import { certifiedPeer } from "./caller.js";
 import { type IdentitySource, readNodeCertificate, type TlsIdentity } from "./tls-identity.js";
 
-const TLS_VERSION = "TLSv1.3";
+/**
+ * A client sends a key for the first group only. Where the host's settings of OpenSSL put P-384 first,
+ * a handshake takes three times as long. OpenSSL 3.5 has the group that withstands quantum computers.
+ */
+const FAST_GROUPS = "X25519:P-256:P-384:P-521";
+const HAS_ML_KEM = process.versions.openssl.localeCompare("3.5", "en", { numeric: true }) >= 0;
+
+/** In FIPS mode the host's settings choose the groups. */
+const PROTOCOL: SecureContextOptions = {
+  minVersion: "TLSv1.3",
+  ...(getFips() === 0 && { ecdhCurve: HAS_ML_KEM ? `X25519MLKEM768:${FAST_GROUPS}` : FAST_GROUPS }),
+};
 
 /** How a client verifies the server, and the certificate that it presents. */
 export type ClientTrust =
@@ -39,7 +51,7 @@ export function clientCredentials(trust: ClientTrust): ChannelCredentials {
     case "root":
       return channelCredentials(managerTls(trust.rootPem, {}));
     case "unverified":
-      return credentials.createFromSecureContext(createSecureContext({ minVersion: TLS_VERSION }), {
+      return credentials.createFromSecureContext(createSecureContext(PROTOCOL), {
         rejectUnauthorized: false,
       });
   }
@@ -75,7 +87,7 @@ function channelCredentials({ secureContext, ...verification }: ManagerTls): Cha
 /** @param clusterId absent for a host that joins: the root in its token identifies the cluster. */
 function managerTls(rootPem: string, own: SecureContextOptions, clusterId?: ClusterId): ManagerTls {
   return {
-    secureContext: createSecureContext({ ...own, ca: rootPem, minVersion: TLS_VERSION }),
+    secureContext: createSecureContext({ ...own, ca: rootPem, ...PROTOCOL }),
     checkServerIdentity: (_name: string, certificate: PeerCertificate) => {
       try {
         const node = certifiedPeer(certificate);
@@ -101,7 +113,7 @@ export class NodeServerCredentials extends ServerCredentials {
 
   constructor(identity: IdentitySource) {
     super(
-      { requestCert: true, rejectUnauthorized: false, minVersion: TLS_VERSION },
+      { requestCert: true, rejectUnauthorized: false, ...PROTOCOL },
       secureContextOptions(identity.current),
     );
     this.#unsubscribe = identity.onRenewed(() => {
@@ -124,6 +136,6 @@ export function secureContextOptions(identity: TlsIdentity): SecureContextOption
     ca: identity.rootPem,
     cert: identity.certificatePem,
     key: identity.keyPem,
-    minVersion: TLS_VERSION,
+    ...PROTOCOL,
   };
 }

@@ -24,6 +24,7 @@ import { taskStatusConverter } from "./task-codec.js";
 export const SESSION: StreamMethod<AgentMessage, ManagerMessage> = {
   ...methodAt("/skep.dispatcher.v1.Dispatcher/Session"),
   callers: ANY_NODE,
+  keepalive: "heartbeats",
   request: converted("skep.dispatcher.v1.AgentMessage", agentMessageToWire, agentMessageFromWire),
   response: converted(
     "skep.dispatcher.v1.ManagerMessage",

@@ -1,10 +1,12 @@
 /**
- * What one caller may send before it is read or refused, where gRPC has no public setting.
+ * The connection below a call of the server, where gRPC has no public setting or access.
  *
  * Flow control of HTTP/2: how much a stream may send before the other side has read it. The default of
  * 64 KiB suits messages, which should not be outdated when they arrive. Copying files waits for the
  * network after each of them, so connections for bulk data have a larger window.
  */
+import type { PeerCertificate } from "node:tls";
+
 import type { ServerInterceptingCallInterface } from "@grpc/grpc-js";
 
 export const BULK_WINDOW_BYTES = 512 * 1024;
@@ -12,7 +14,10 @@ export const BULK_WINDOW_BYTES = 512 * 1024;
 /** The part of gRPC's own class that its interface does not have. */
 interface GrpcCall {
   readonly stream?: {
-    readonly session?: { settings(values: { readonly initialWindowSize: number }): void };
+    readonly session?: {
+      settings(values: { readonly initialWindowSize: number }): void;
+      ping?: (answered: (error: null) => void) => boolean;
+    };
   };
   readonly decoder?: { maxReadMessageLength: number };
   maxReceiveMessageSize?: number;
@@ -41,4 +46,33 @@ export function limitMessages(call: ServerInterceptingCallInterface, bytes: numb
   if (decoder === undefined) return;
   decoder.maxReadMessageLength = bytes;
   (call as GrpcCall).maxReceiveMessageSize = bytes;
+}
+
+/**
+ * Answers gRPC's keepalive pings locally, for a call that finds a dead connection itself.
+ * @returns a function after which they are sent again
+ */
+export function pausePings(call: ServerInterceptingCallInterface): () => void {
+  const session = (call as GrpcCall).stream?.session;
+  if (session === undefined) return () => undefined;
+  session.ping = (answered) => {
+    queueMicrotask(() => answered(null)); // gRPC starts its timeout after this call
+    return true;
+  };
+  return () => delete session.ping;
+}
+
+const certificates = new WeakMap<object, PeerCertificate | undefined>();
+
+/**
+ * The caller's verified certificate. It is read once per connection, because that costs a tenth of a
+ * forwarded write, and TLS 1.3 cannot replace it.
+ */
+export function peerCertificateOf(
+  call: ServerInterceptingCallInterface,
+): PeerCertificate | undefined {
+  const connection = (call as GrpcCall).stream?.session ?? call;
+  if (!certificates.has(connection))
+    certificates.set(connection, call.getAuthContext().sslPeerCertificate);
+  return certificates.get(connection);
 }

@@ -36,6 +36,8 @@ export interface StreamMethod<Up, Down> extends MethodDeclaration<Up, Down> {
   readonly kind: "stream";
   /** `bulk`: for streams with a connection of their own (`flow-control.ts`). */
   readonly content?: "bulk";
+  /** `heartbeats`: the handler finds a dead connection itself, so the server does not ping it. */
+  readonly keepalive?: "heartbeats";
 }
 
 export type RpcMethod = Pick<UnaryMethod<never, never>, "path" | "callers"> &

@@ -25,7 +25,8 @@ import type { Logger } from "../ports/logger.js";
 import { BulkServer } from "./bulk-connection.js";
 import { addressOfPeer, authenticatePeer, authorize, type Caller } from "./caller.js";
 import { NodeServerCredentials } from "./credentials.js";
-import { enlargeWindow, limitMessages } from "./flow-control.js";
+import { enlargeWindow, limitMessages, pausePings, peerCertificateOf } from "./flow-control.js";
+import { HandshakeQueue } from "./handshake-queue.js";
 import { formatHostPort, type HostPort } from "./host-port.js";
 import { type ConnectionLimits, DEFAULT_LIMITS, PeerConnections } from "./peer-connections.js";
 import { MESSAGE_LIMIT_BYTES } from "./rpc-client.js";
@@ -58,8 +59,8 @@ export type BulkHandler = (
 ) => void;
 
 /**
- * Longer than the heartbeat timeout of a node, so that the end of a stream means that the host
- * closed it, not that its heartbeats were missing.
+ * Sessions of agents are not pinged, so that the end of one means that the host closed it, not that
+ * its heartbeats were missing.
  */
 const PING_PERIOD_MS = 10_000;
 const PING_TIMEOUT_MS = 10_000;
@@ -84,6 +85,7 @@ export class RpcServer {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #connections: PeerConnections;
+  readonly #handshakes = new HandshakeQueue();
   readonly #listeners = new Set<Listener>();
   #rejections = { secondMs: 0, count: 0 };
 
@@ -106,6 +108,8 @@ export class RpcServer {
       "grpc.max_concurrent_streams": limits.callsPerConnection,
       "grpc.keepalive_time_ms": PING_PERIOD_MS,
       "grpc.keepalive_timeout_ms": PING_TIMEOUT_MS,
+      // Statistics of every message, which nothing reads.
+      "grpc.enable_channelz": 0,
       interceptors: [(method, call) => this.#intercept(method.path, call)],
     });
   }
@@ -118,7 +122,7 @@ export class RpcServer {
     this.#server.register<Request, Response>(
       method.path,
       (call: ServerUnaryCall<Request, Response>, respond: sendUnaryData<Response>) => {
-        this.#respond(method, () => handler(call.request, authorizedCaller(call)), {
+        this.#respond(method, () => handler(call.request, authorizedContext(call).caller), {
           done: (response) => respond(null, response),
           failed: (status) => respond(status),
         });
@@ -137,7 +141,12 @@ export class RpcServer {
           messages: received(call),
           endsOn: ["cancelled", "finish"],
         });
-        this.#respond(method, () => handler(stream, authorizedCaller(call)), {
+        const handle = async (): Promise<void> => {
+          const { caller, base } = authorizedContext(call);
+          const resumePings = method.keepalive && pausePings(base);
+          await handler(stream, caller).finally(resumePings);
+        };
+        this.#respond(method, handle, {
           done: () => call.end(),
           failed: (status) => call.emit("error", status),
         });
@@ -165,7 +174,10 @@ export class RpcServer {
       // Clients speak first. Until then a connection needs a tenth of the memory of one with TLS.
       socket.once("readable", () => {
         if (socket.readableLength === 0) socket.destroy();
-        else if (!this.#bulk.take(socket)) injector.injectConnection(socket);
+        else
+          this.#handshakes.add(() => {
+            if (!socket.destroyed && !this.#bulk.take(socket)) injector.injectConnection(socket);
+          });
       });
     });
     this.#listeners.add(listener);
@@ -225,7 +237,7 @@ export class RpcServer {
 
   #callerOf(call: ServerInterceptingCallInterface): Caller {
     const address = addressOfPeer(call.getPeer());
-    const certificate = call.getAuthContext().sslPeerCertificate;
+    const certificate = peerCertificateOf(call);
     if (certificate === undefined) return { address };
     return { address, node: this.#authenticate(certificate) };
   }
@@ -281,7 +293,7 @@ class AuthorizedCall extends ServerInterceptingCall {
 
   constructor(call: ServerInterceptingCallInterface, caller: Caller) {
     super(call);
-    this.#context = { caller };
+    this.#context = { caller, base: call };
   }
 
   override getAuthContext(): AuthorizedContext {
@@ -292,15 +304,16 @@ class AuthorizedCall extends ServerInterceptingCall {
 /** Replaces gRPC's own context in handlers. */
 interface AuthorizedContext extends AuthContext {
   readonly caller: Caller;
+  readonly base: ServerInterceptingCallInterface;
 }
 
 type AuthContext = ReturnType<ServerInterceptingCallInterface["getAuthContext"]>;
 
 /** gRPC gets a handler's context from the outermost interceptor, which is ours. */
-function authorizedCaller(call: { getAuthContext(): AuthContext }): Caller {
+function authorizedContext(call: { getAuthContext(): AuthContext }): AuthorizedContext {
   const context = call.getAuthContext();
   assert("caller" in context, "a handler was called without the interceptor");
-  return (context as AuthorizedContext).caller;
+  return context as AuthorizedContext;
 }
 
 /**

@@ -40,14 +40,19 @@ export function roleOfToken(cluster: Cluster, text: string): NodeRole {
   );
 }
 
+/** Cached, because every join checks its token twice. */
+let last: { readonly certificatePem: string; readonly digest: string } | undefined;
+
 /**
  * SHA-256 of the root's DER encoding, as used in join tokens.
  * @throws InvalidArgumentError it is not a certificate.
  */
 export function rootDigest(certificatePem: string): string {
+  if (last?.certificatePem === certificatePem) return last.digest;
   try {
     const { raw } = new X509Certificate(certificatePem);
-    return formatDigest(createHash("sha256").update(raw).digest());
+    last = { certificatePem, digest: formatDigest(createHash("sha256").update(raw).digest()) };
+    return last.digest;
   } catch (cause) {
     throw new InvalidArgumentError("not a valid root certificate", { cause });
   }
