@@ -323,7 +323,10 @@ async function openLog(
     onLeader,
     onFatal,
     compaction: () => compactionOf(store.committed.cluster()),
-    tickTiming: () => tickTimingOf(store.committed.cluster()),
+    tickTiming: () => {
+      const view = store.committed;
+      return tickTimingOf(view.cluster(), { tasks: view.taskCount(), nodes: view.nodes().length });
+    },
   });
 }
 

@@ -8,12 +8,13 @@ import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import type { ImageRequest } from "../../shared/model/image-request.js";
 import type { NodeNetworks } from "../../shared/model/node-networks.js";
 import type { TrustedRoots } from "../../shared/model/trusted-roots.js";
-import type { Clock } from "../../shared/ports/clock.js";
+import type { Clock, Timer } from "../../shared/ports/clock.js";
 import type { AgentMessage, ManagerMessage } from "../../shared/rpc/dispatcher-messages.js";
 import { BACKLOG_SMALL, type RpcStream } from "../../shared/rpc/rpc-stream.js";
 import type { StreamPurpose, StreamTarget } from "../../shared/rpc/stream-target.js";
 import type { StoreView } from "../store/core/view.js";
 import { AssignmentSession } from "./core/assignment-session.js";
+import type { SendPace } from "./core/send-pace.js";
 import { splitDependencies } from "./core/split-dependencies.js";
 
 /** Combines the changes of one scheduling or user decision into one set. */
@@ -32,6 +33,8 @@ export interface AgentConnectionOptions {
   readonly images: "prefetch" | undefined;
   readonly stream: SessionStream;
   readonly clock: Clock;
+  /** Shared by all sessions. */
+  readonly pace: SendPace;
   /** The committed state with its fence, and the node's network state. */
   readonly currentState: () => {
     readonly view: StoreView;
@@ -63,6 +66,8 @@ export class AgentConnection {
   /** Whether the node was down when the session started: applies to the first set. */
   #initialState: "down" | "up";
   #sending: "not-yet" | "idle" | "scheduled" = "not-yet";
+  /** Changed tasks wait for it. Changed networks do not, because tasks stop only after those. */
+  #turn: Timer | undefined;
   #sentClusterSize = 0;
   #routesJson = "";
 
@@ -93,7 +98,11 @@ export class AgentConnection {
 
   taskChanged(taskId: TaskId): void {
     this.#session.taskChanged(taskId);
-    this.#schedule(BATCH_DELAY_MS);
+    if (this.#sending !== "idle" || this.#turn !== undefined) return;
+    const { clock, pace } = this.#options;
+    const waitMs = pace.reserve(clock.nowMs());
+    if (waitMs === 0) this.#schedule(BATCH_DELAY_MS);
+    else this.#turn = clock.after(waitMs, () => this.#schedule(0));
   }
 
   networksChanged(): void {
@@ -162,6 +171,8 @@ export class AgentConnection {
   }
 
   #schedule(delayMs: number): void {
+    this.#turn?.cancel();
+    this.#turn = undefined;
     if (this.#sending !== "idle" || !this.#session.hasPending) return;
     this.#sending = "scheduled";
     this.#options.clock.after(delayMs, () => {

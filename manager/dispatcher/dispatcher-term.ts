@@ -24,6 +24,7 @@ import type { StoreView } from "../store/core/view.js";
 import type { CommittedBatch, StoreAccess } from "../store/store-access.js";
 import { AgentConnection, type SessionStream } from "./agent-connection.js";
 import { affectedNode } from "./core/assignments.js";
+import { SendPace } from "./core/send-pace.js";
 import { hasOtherRoots, trustedRoots } from "./core/trusted-roots.js";
 import {
   acceptedStreams,
@@ -73,6 +74,7 @@ export class DispatcherTerm {
   readonly #connections = new Map<NodeId, AgentConnection>();
   /** All open streams, including those before their hello and those that were replaced. */
   readonly #openStreams = new Set<AbortController>();
+  readonly #pace = new SendPace();
   #hasEnded = false;
 
   constructor(options: DispatcherOptions, term: number) {
@@ -142,6 +144,7 @@ export class DispatcherTerm {
           images: hello.images,
           stream,
           clock,
+          pace: this.#pace,
           currentState: () => ({ ...this.#current(), networks: this.#networkState.of(nodeId) }),
           nodeState: () => this.#monitor.stateOf(nodeId),
         },

@@ -4,12 +4,26 @@ import type { TickTiming } from "./core/member-state.js";
 import { DEFAULT_TICKS } from "./raft-options.js";
 import { type CompactionSettings, DEFAULT_COMPACTION } from "./snapshots/compactor.js";
 
+/**
+ * A large cluster gets a longer election timeout: the leader's pauses grow with its state and its
+ * sessions, and after a needless election all agents must connect again. A million tasks or 5,000
+ * nodes add 2.5 s.
+ */
+const PER_ELECTION_TICK = { tasks: 20_000, nodes: 100 };
+
 /** The defaults if there is no cluster yet, or its values are invalid. */
-export function tickTimingOf(cluster: Cluster | undefined): TickTiming {
+export function tickTimingOf(
+  cluster: Cluster | undefined,
+  size: typeof PER_ELECTION_TICK,
+): TickTiming {
   const { ElectionTick: electionTicks = 0, HeartbeatTick: heartbeatTicks = 0 } =
     cluster?.spec.Raft ?? {};
   const isValid = heartbeatTicks > 0 && electionTicks > heartbeatTicks;
-  return isValid ? { electionTicks, heartbeatTicks } : DEFAULT_TICKS;
+  const timing = isValid ? { electionTicks, heartbeatTicks } : DEFAULT_TICKS;
+  const added = Math.floor(
+    Math.max(size.tasks / PER_ELECTION_TICK.tasks, size.nodes / PER_ELECTION_TICK.nodes),
+  );
+  return { ...timing, electionTicks: timing.electionTicks + added };
 }
 
 export function compactionOf(cluster: Cluster | undefined): CompactionSettings {

@@ -128,7 +128,7 @@ export class ManagerFailover {
     const { ended } = this.#start(attempt, signal);
     // An overloaded single manager is not tried at another of its addresses at the same time.
     if (this.#options.selector.isSingleManager) await this.#untilChange(signal, ended);
-    else await this.#sleep(NEXT_ATTEMPT_DELAY_MS, signal, ended);
+    else await this.#sleep(NEXT_ATTEMPT_DELAY_MS + this.#options.selector.spreadMs, signal, ended);
   }
 
   #start(attempt: ConnectionAttempt, signal: AbortSignal): OpenAttempt {

@@ -30,6 +30,21 @@ describe("selecting a manager", () => {
     expect(search.next()?.firstMessageTimeoutMs).toBe(53_000);
   });
 
+  test.each([
+    [["a", "b", "c"], 4_000, 5_100],
+    [["a"], 0, 100],
+  ])("a thousand agents that lose one of %j spread over %i to %i ms", (managers, least, most) => {
+    const search = searchOf(...managers);
+    search.setClusterSize(1_000);
+    const delays = Array.from({ length: 100 }, () => {
+      search.connected("a");
+      search.disconnected();
+      return search.next()!.delayMs;
+    });
+    expect(Math.max(...delays)).toBeGreaterThan(least);
+    expect(Math.max(...delays)).toBeLessThan(most);
+  });
+
   test("never waits a second, and hardly within a round", () => {
     const all = attempts(searchOf("a", "b", "c"), 60);
     all.forEach(({ delayMs }, index) => {

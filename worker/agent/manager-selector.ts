@@ -22,6 +22,11 @@ const FIRST_MESSAGE_TIMEOUT_LIMIT_MS = 12_000;
  */
 const QUEUE_PER_NODE_MS = 50;
 /**
+ * Where there are several managers, attempts are spread over so long per node. Followers refuse a
+ * session only after the handshake, and thousands of these at once cause the next election.
+ */
+const SPREAD_PER_NODE_MS = 5;
+/**
  * Upper limit of the timeout factor for a single manager. If it becomes silent while its host
  * accepts connections, it is overloaded, and reconnecting agents add to its load. So each such
  * silence doubles the factor for the next session.
@@ -54,6 +59,7 @@ export class ManagerSelector {
   #timeoutFactor = 1;
   #clusterSize = 0;
   #last: string | undefined;
+  #hasJustLost = false;
 
   /**
    * @param candidates known manager addresses, `host:port`; one manager may have several
@@ -75,16 +81,22 @@ export class ManagerSelector {
     return this.#clusterSize * QUEUE_PER_NODE_MS;
   }
 
+  /** 0 in small clusters, and with a single manager. */
+  get spreadMs(): number {
+    return this.isSingleManager ? 0 : this.#clusterSize * SPREAD_PER_NODE_MS;
+  }
+
   setClusterSize(nodes: number): void {
     this.#clusterSize = nodes;
   }
 
   /** @returns undefined if no manager address is known. */
   next(): ConnectionAttempt | undefined {
-    let delayMs = this.#random.below(JITTER_MS);
+    let delayMs = this.#random.below(JITTER_MS + (this.#hasJustLost ? this.spreadMs : 0));
+    this.#hasJustLost = false;
     if (this.#round.length === 0) {
       this.#round = this.#shuffled();
-      const backoffMs = backOffMs(BACK_OFF, this.#rounds);
+      const backoffMs = backOffMs(BACK_OFF, this.#rounds) + 2 * this.spreadMs;
       if (this.#rounds > 0) delayMs = backoffMs / 2 + this.#random.below(backoffMs / 2);
       this.#rounds++;
     }
@@ -127,6 +139,7 @@ export class ManagerSelector {
 
   /** The session with the last manager broke: it is tried last, because it may have failed. */
   disconnected(): void {
+    this.#hasJustLost = true;
     this.#round = this.#shuffled();
     const last = this.#last;
     if (last === undefined || !this.#round.includes(last)) return;

@@ -49,10 +49,15 @@ export interface ManagerListOptions {
 /** Several times the period in which a locked manager repeats its report. */
 const LOCKED_REPORT_VALID_MS = 20_000;
 
+type ManagerNode = Node & Required<Pick<Node, "manager">>;
+
 export class ManagerList {
   readonly #options: ManagerListOptions;
   /** When a manager last reported that it is locked. */
   readonly #lockedAtMs = new Map<NodeId, number>();
+  #cached:
+    | { readonly nodes: readonly Node[]; readonly managers: readonly ManagerNode[] }
+    | undefined;
 
   constructor(options: ManagerListOptions) {
     this.#options = options;
@@ -178,11 +183,13 @@ export class ManagerList {
     return this.#managers.find(({ manager }) => manager.memberId === member);
   }
 
-  get #managers(): readonly (Node & Required<Pick<Node, "manager">>)[] {
+  /** Cached, because every message of Raft asks for them. */
+  get #managers(): readonly ManagerNode[] {
     const nodes = this.#options.store.committed.nodes();
-    return nodes.filter(
-      (node): node is (typeof nodes)[number] & Required<Pick<Node, "manager">> =>
-        node.manager !== undefined,
-    );
+    if (this.#cached?.nodes !== nodes) {
+      const managers = nodes.filter((node): node is ManagerNode => node.manager !== undefined);
+      this.#cached = { nodes, managers };
+    }
+    return this.#cached.managers;
   }
 }

@@ -27,7 +27,7 @@ export function isRemovedMember(id: MemberId, view: StoreView, membership: Membe
   const [epoch = Number.NaN, sequence = Number.NaN] = id.split(".").map(Number);
   const present = epochOf(view);
   const isPast = epoch < present || (epoch === present && sequence <= view.sequence);
-  return isPast && !belongsToNode(id, view) && !membersOf(membership).includes(id);
+  return isPast && !membersOf(membership).includes(id) && !belongsToNode(id, view);
 }
 
 function belongsToNode(id: MemberId, view: StoreView): boolean {

@@ -1,8 +1,11 @@
 /** The heartbeat period of agents: from the cluster's spec, longer in large clusters. */
 import { NS_PER_MS, SECOND_MS } from "../../../../shared/core/time.js";
 
-/** Limit for all agents together: more would keep one core of the leader busy. */
-const MAX_HEARTBEATS_PER_SECOND = 1_500;
+/**
+ * Limit for all agents together, which takes up to a tenth of the leader's core. Most of a heartbeat's
+ * cost is the wake-up and TLS, so only fewer heartbeats cost less.
+ */
+const MAX_HEARTBEATS_PER_SECOND = 400;
 const DEFAULT_PERIOD_MS = 500;
 const MIN_PERIOD_MS = 100;
 /** With a longer period failures would be detected too late to be useful. */

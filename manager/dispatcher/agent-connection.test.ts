@@ -1,0 +1,72 @@
+import { expect, test } from "vitest";
+
+import { LOWEST_FENCE } from "../../shared/model/fence.js";
+import type { NodeId, TaskId } from "../../shared/model/ids.js";
+import { ManualClock } from "../../shared/ports/manual-clock.js";
+import { Tables } from "../store/core/tables.js";
+import { AgentConnection } from "./agent-connection.js";
+import { BURST_SETS, SendPace } from "./core/send-pace.js";
+
+/** A session that has sent its complete set, after so many sets of other sessions. */
+async function sessionAfter(otherSets: number) {
+  const clock = new ManualClock();
+  const pace = new SendPace();
+  const sets: (readonly string[])[] = [];
+  const connection = new AgentConnection(
+    {
+      nodeId: "n1" as NodeId,
+      address: "10.0.0.1",
+      accepts: [],
+      root: undefined,
+      images: undefined,
+      clock,
+      pace,
+      stream: {
+        messages: (async function* () {})(),
+        send: (message) => {
+          if (message.kind === "assignments") sets.push(message.set.removed);
+        },
+        backlog: 0,
+        drained: () => Promise.resolve(),
+        ended: new AbortController().signal,
+      },
+      currentState: () => ({ view: new Tables(), fence: LOWEST_FENCE, networks: undefined }),
+      nodeState: () => "up",
+    },
+    new AbortController(),
+  );
+  connection.start();
+  await clock.advance(0);
+  expect(sets.splice(0)).toHaveLength(1);
+  for (let set = 0; set < otherSets; set++) pace.reserve(clock.nowMs());
+  return { clock, connection, sets };
+}
+
+test("a changed task is sent at once within the burst", async () => {
+  const { clock, connection, sets } = await sessionAfter(BURST_SETS - 1);
+  connection.taskChanged("t1" as TaskId);
+  await clock.advance(3);
+  expect(sets).toEqual([["t1"]]);
+});
+
+test("beyond the burst, a session waits for its turn and sends all changes as one set", async () => {
+  const { clock, connection, sets } = await sessionAfter(BURST_SETS + 249);
+  connection.taskChanged("t1" as TaskId);
+  await clock.advance(999);
+  connection.taskChanged("t2" as TaskId);
+  expect(sets).toEqual([]);
+  await clock.advance(1);
+  expect(sets).toEqual([["t1", "t2"]]);
+  await clock.advance(10_000);
+  connection.taskChanged("t3" as TaskId);
+  await clock.advance(3);
+  expect(sets).toEqual([["t1", "t2"], ["t3"]]);
+});
+
+test("changed networks do not wait for the turn", async () => {
+  const { clock, connection, sets } = await sessionAfter(2 * BURST_SETS);
+  connection.taskChanged("t1" as TaskId);
+  connection.networksChanged();
+  await clock.advance(0);
+  expect(sets).toEqual([["t1"]]);
+});
