@@ -7,9 +7,11 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import { heartbeatPeriodMs } from "../manager/dispatcher/liveness/core/heartbeat-period.js";
 import { MIB } from "../shared/core/bytes.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { Fleets } from "./agents/fleets.js";
+import { bareHandshakesS } from "./agents/handshakes.js";
 import { ManagerProcess } from "./agents/manager-process.js";
 import { median, type Progress, type Report } from "./report.js";
 import { waitUntil } from "./wait-until.js";
@@ -56,6 +58,7 @@ async function measure(
   fleets: Fleets,
   { folder, progress }: { readonly folder: string; readonly progress: Progress },
 ): Promise<Report> {
+  const bareS = await bareHandshakesS(AGENTS, join(folder, "handshakes"));
   const joinS = await startCluster(manager, fleets, folder);
   progress(`${AGENTS} agents joined and connected in ${joinS.toFixed(1)} s`);
   await manager.api.call("POST", "/services/create", serviceSpec());
@@ -90,20 +93,25 @@ async function measure(
   const ages = steadyStates.flatMap(({ agesMs }) => agesMs).sort((a, b) => a - b);
   const tookS = restarts.map((restart) => restart.tookS);
   const peakMb = Math.max(...restarts.map(({ peakBytes }) => peakBytes)) / MIB;
+  const bare = { name: "bare TLS handshakes", value: bareS, target: 1.5 };
+  const period = {
+    name: "heartbeat period",
+    value: heartbeatPeriodMs(AGENTS, undefined),
+    target: 1.5,
+  };
   return {
     bench: "agents",
     figures: [
       { name: "joined_s", value: joinS, unit: "s", note: `${AGENTS} at once` },
-      { name: "reconnected_s_median", value: median(tookS), unit: "s", target: 10 },
-      { name: "reconnected_s_max", value: Math.max(...tookS), unit: "s", target: 10 },
-      { name: "heartbeat_age_ms_p99", value: percentile(ages, 99), unit: "ms", target: 1_000 },
+      { name: "reconnected_s_median", value: median(tookS), unit: "s", peers: [bare] },
+      { name: "reconnected_s_max", value: Math.max(...tookS), unit: "s" },
+      { name: "heartbeat_age_ms_p99", value: percentile(ages, 99), unit: "ms", peers: [period] },
       { name: "sessions_lost", value: lost, unit: "count", target: 0 },
       { name: "tasks_touched", value: touched, unit: "count", target: 0 },
       {
         name: "manager_cores",
         value: median(steadyStates.map(({ cores }) => cores)),
         unit: "x",
-        target: 1,
       },
       { name: "manager_peak_mb", value: peakMb, unit: "MB", target: 1_024 },
     ],

@@ -1,17 +1,20 @@
 /**
- * REST API of three managers: writes per second, and the latency of a list while fifty clients
+ * REST API of three managers: writes per second beside etcd's puts, and the latency of a list while fifty clients
  * follow their services. Clients and managers share the machine.
  */
 import { setMaxListeners } from "node:events";
 
 import { systemClock } from "../shared/ports/system-clock.js";
 import { EngineCalls } from "./engine-calls.js";
+import { startEtcd } from "./raft/etcd.js";
 import { runLoad } from "./raft/load.js";
 import type { LoadRequest } from "./raft/member-messages.js";
 import { median, type Progress, type Report, type Storage } from "./report.js";
 import { ThreeManagers } from "./three-managers.js";
 
 const IN_FLIGHT = 64;
+/** Of a value in etcd, as in the benchmark of Raft. */
+const ENTRY_BYTES = 256;
 const WARM_UP_MS = 1_000;
 const DURATION_MS = 5_000;
 const RUNS = 3;
@@ -37,34 +40,43 @@ interface Listed {
 export async function benchApi(progress: Progress, storage: Storage): Promise<Report> {
   const managers = await ThreeManagers.start({}, storage);
   try {
+    await using etcd = await startEtcd(progress);
     const leader = new EngineCalls((await managers.leader()).socket);
     const other = managers.daemons.find(({ socket }) => socket !== leader.socketPath);
     const follower = new EngineCalls(other?.socket ?? "");
     const load = { inFlight: IN_FLIGHT, warmUpMs: WARM_UP_MS, durationMs: DURATION_MS };
     const lists = await listUnderDisplays(leader, load);
     progress(`lists: p50 ${lists.p50Ms.toFixed(1)} ms, p99 ${lists.p99Ms.toFixed(1)} ms`);
-    const atLeader: number[] = [];
-    const atFollower: number[] = [];
+    const rates: Record<"etcd" | "follower" | "leader", number[]> = {
+      leader: [],
+      follower: [],
+      etcd: [],
+    };
     for (let run = 0; run < RUNS; run++) {
-      atLeader.push(await writes(leader, `l${run}`, load));
-      atFollower.push(await writes(follower, `f${run}`, load));
-      progress(
-        `writes: ${atLeader[run]?.toFixed(0)}/s, ${atFollower[run]?.toFixed(0)}/s through a follower`,
-      );
+      rates.leader.push(await writes(leader, `l${run}`, load));
+      rates.follower.push(await writes(follower, `f${run}`, load));
+      if (etcd) rates.etcd.push((await etcd.load({ ...load, entryBytes: ENTRY_BYTES })).perSecond);
+      const shown = Object.entries(rates).map(([who, all]) => `${who} ${all[run]?.toFixed(0)}`);
+      progress(`writes per second: ${shown.join(", ")}`);
     }
     leader.close();
     follower.close();
+    const atLeader = median(rates.leader);
     return {
       bench: "api",
       figures: [
         {
           name: "writes_per_s_64",
-          value: median(atLeader),
+          value: atLeader,
           unit: "/s",
-          target: 2_000,
-          note: "SwarmKit's store 970 tx/s",
+          peers: etcd ? [{ name: "etcd's puts", value: median(rates.etcd), target: 0.6 }] : [],
         },
-        { name: "writes_per_s_64_follower", value: median(atFollower), unit: "/s" },
+        {
+          name: "writes_per_s_64_follower",
+          value: median(rates.follower),
+          unit: "/s",
+          peers: [{ name: "sent to the leader", value: atLeader, target: 0.85 }],
+        },
         { name: "list_p50_ms", value: lists.p50Ms, unit: "ms" },
         { name: "list_p99_ms", value: lists.p99Ms, unit: "ms", target: 50 },
       ],

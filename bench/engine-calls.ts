@@ -1,5 +1,6 @@
 /** Minimal HTTP client for a Docker API socket, with keep-alive. */
 import { Agent, type IncomingMessage, request } from "node:http";
+import { text as textOf } from "node:stream/consumers";
 
 export type EngineMethod = "GET" | "POST" | "DELETE";
 
@@ -37,7 +38,10 @@ export class EngineCalls {
       outgoing.once("error", reject);
       outgoing.once("response", (answer) => {
         if ((answer.statusCode ?? 0) < 400) resolve(answer);
-        else reject(new Error(`the engine answered ${method} ${path} with ${answer.statusCode}`));
+        else {
+          const failed = `${method} ${path} was answered with ${answer.statusCode}`;
+          textOf(answer).then((reason) => reject(new Error(`${failed}: ${reason}`)), reject);
+        }
       });
       outgoing.end(text);
     });

@@ -7,6 +7,7 @@ import { readFileSync } from "node:fs";
 import type { Daemon } from "../deploy/demo/daemon.js";
 import { DemoFailure } from "../deploy/demo/demo-failure.js";
 import { KIB, MIB } from "../shared/core/bytes.js";
+import type { RaftReport } from "../shared/docker-api/raft-report.js";
 import { assert } from "../shared/errors/assert.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { EngineCalls } from "./engine-calls.js";
@@ -32,8 +33,8 @@ export async function benchGrowth(progress: Progress): Promise<Report> {
     const before = managers.daemons.map(residentBytes);
     process.kill(away.pid, "SIGSTOP");
     await load.upTo(UPDATES);
-    const { log, lastIndex } = await managers.raft();
-    const catchingUp = catchUp(away, lastIndex);
+    const { log } = await leader.call<RaftReport>("GET", "/skep/v1/swarm/raft");
+    const catchingUp = catchUp(away, await appliedAt(leader));
     const { slowestMs, served } = await load.during(catchingUp);
     const tookMs = await catchingUp;
     const ratios = managers.daemons.map((daemon, i) => residentBytes(daemon) / (before[i] ?? 1));
@@ -106,30 +107,29 @@ class Updates {
 }
 
 /** @returns milliseconds until the manager had applied everything */
-async function catchUp(away: Daemon, lastIndex: number): Promise<number> {
+async function catchUp(away: Daemon, sequence: number): Promise<number> {
   const beganMs = systemClock.nowMs();
   process.kill(away.pid, "SIGCONT");
   const limit = AbortSignal.timeout(CATCH_UP_LIMIT_MS);
   for (;;) {
     const applied = await appliedAt(away);
-    if (applied >= lastIndex) return systemClock.nowMs() - beganMs;
+    if (applied >= sequence) return systemClock.nowMs() - beganMs;
     await systemClock.sleep(POLL_EVERY_MS, limit);
   }
 }
 
 /** 0 without a response: the daemon closes connections from before the pause when it resumes. */
 async function appliedAt(daemon: Daemon): Promise<number> {
-  const headers = { "x-skep-forwarded": "1" };
   try {
-    return (await daemon.call<{ appliedIndex: number }>("GET", OWN_VIEW, { headers })).appliedIndex;
+    return (await daemon.call<{ sequence: number }>("GET", OWN_STATE)).sequence;
   } catch (error) {
     if (error instanceof DemoFailure) return 0;
     throw error;
   }
 }
 
-/** This manager's own view, not forwarded to the leader. */
-const OWN_VIEW = "/skep/v1/swarm/raft";
+/** A manager answers this from its own state, and forwards the report of Raft to the leader. */
+const OWN_STATE = "/skep/v1/state";
 
 function residentBytes({ pid }: Daemon): number {
   const status = readFileSync(`/proc/${pid}/status`, "utf8");

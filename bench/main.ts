@@ -1,7 +1,11 @@
 /**
- * `npm run bench -- NAME [--json] [--busy] [--encrypted]`: runs one benchmark and prints its figures
- * with their targets, and the machine.
+ * `npm run bench -- NAME`: runs one benchmark and prints its figures with their peers and targets,
+ * and the machine.
  */
+import { parseArgs } from "node:util";
+
+import { InvalidArgumentError } from "../shared/errors/cluster-error.js";
+import { benchAgainst } from "./against.js";
 import { benchAgents } from "./agents.js";
 import { benchApi } from "./api.js";
 import { startBusyLoops } from "./busy-loops.js";
@@ -13,6 +17,7 @@ import { benchDeploy } from "./deploy.js";
 import { benchGrowth } from "./growth.js";
 import { benchIdle } from "./idle.js";
 import { benchLarge } from "./large.js";
+import { benchMillion } from "./million.js";
 import { benchNetwork } from "./network.js";
 import { benchRaft } from "./raft.js";
 import { benchRecover } from "./recover.js";
@@ -23,7 +28,16 @@ import { benchShells } from "./shells.js";
 import { benchSteady } from "./steady.js";
 import { benchUpdate } from "./update.js";
 
-type Bench = (progress: Progress, storage: Storage) => Promise<Report>;
+type Bench = (progress: Progress, storage: Storage, nodes?: number[]) => Promise<Report>;
+
+interface Flags {
+  readonly json?: boolean;
+  readonly busy?: boolean;
+  readonly encrypted?: boolean;
+  readonly against?: string;
+  readonly turns?: string;
+  readonly nodes?: string;
+}
 
 const WITH_ENCRYPTION = ["api", "converge", "raft"];
 const BENCHES: Readonly<Record<string, Bench>> = {
@@ -40,6 +54,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   growth: benchGrowth,
   idle: benchIdle,
   large: benchLarge,
+  million: (progress, _storage, nodes) => benchMillion(progress, nodes),
   network: benchNetwork,
   raft: benchRaft,
   recover: benchRecover,
@@ -50,16 +65,53 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   "update-newest": (progress) => benchUpdate(progress, "newest"),
 };
 
-const [name = "", ...flags] = process.argv.slice(2);
-const bench = BENCHES[name];
-const known = ["--json", "--busy", ...(WITH_ENCRYPTION.includes(name) ? ["--encrypted"] : [])];
-if (bench === undefined || flags.some((flag) => !known.includes(flag))) {
-  console.error(`usage: npm run bench -- ${Object.keys(BENCHES).join("|")} [--json] [--busy]`);
-  console.error(`       npm run bench -- ${WITH_ENCRYPTION.join("|")} --encrypted [--json]`);
+const USAGE = `usage: npm run bench -- NAME [--json] [--busy] [--against COMMIT [--turns N]]
+       npm run bench -- ${WITH_ENCRYPTION.join("|")} --encrypted
+       npm run bench -- million --nodes N,…   (multiples of 10)
+NAME: ${Object.keys(BENCHES).join(", ")}`;
+
+try {
+  await run();
+} catch (error) {
+  if (!(error instanceof InvalidArgumentError)) throw error;
+  console.error(`${error.message}\n${USAGE}`);
   process.exitCode = 2;
-} else {
-  const storage = flags.includes("--encrypted") ? "encrypted" : "plain";
-  using _loops = flags.includes("--busy") ? startBusyLoops() : undefined;
-  const report = await bench((line) => console.error(line), storage);
-  console.log(flags.includes("--json") ? jsonReport(report) : textReport(report));
+}
+
+async function run(): Promise<void> {
+  const { name, flags } = readArguments();
+  const bench = BENCHES[name];
+  if (bench === undefined) throw new InvalidArgumentError(`there is no benchmark "${name}"`);
+  const { against: commit, encrypted, nodes, turns = "2" } = flags;
+  if (encrypted === true && !WITH_ENCRYPTION.includes(name))
+    throw new InvalidArgumentError(`${name} does not take --encrypted`);
+  if (nodes !== undefined && (name !== "million" || !/^[1-9]\d*0(,[1-9]\d*0)*$/.test(nodes)))
+    throw new InvalidArgumentError(`${name} does not take --nodes ${nodes}`);
+  if (!/^[1-9]\d*$/.test(turns)) throw new InvalidArgumentError(`${turns} is no number of turns`);
+  const progress: Progress = (line) => console.error(line);
+  using _loops = flags.busy === true ? startBusyLoops() : undefined;
+  const args = [name, ...(encrypted ? ["--encrypted"] : []), ...(nodes ? ["--nodes", nodes] : [])];
+  const report =
+    commit === undefined
+      ? await bench(progress, encrypted ? "encrypted" : "plain", nodes?.split(",").map(Number))
+      : benchAgainst({ commit, args, turns: Number(turns) }, progress);
+  console.log(flags.json === true ? jsonReport(report) : textReport(report));
+}
+
+function readArguments(): { readonly name: string; readonly flags: Flags } {
+  const [flag, text] = [{ type: "boolean" }, { type: "string" }] as const;
+  const options = {
+    json: flag,
+    busy: flag,
+    encrypted: flag,
+    against: text,
+    turns: text,
+    nodes: text,
+  };
+  try {
+    const { positionals, values } = parseArgs({ options, allowPositionals: true });
+    return { name: positionals.join(" "), flags: values };
+  } catch (cause) {
+    throw new InvalidArgumentError((cause as Error).message, { cause });
+  }
 }

@@ -7,8 +7,7 @@ import { mkdtemp, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { LabError } from "../deploy/lab/lab-error.js";
-import { EtcdMembers, provideEtcd } from "./raft/etcd.js";
+import { startEtcd } from "./raft/etcd.js";
 import type { LoadFigures } from "./raft/member-messages.js";
 import { Members } from "./raft/members.js";
 import { type Figure, median, type Progress, type Report, type Storage } from "./report.js";
@@ -21,12 +20,15 @@ const DURATION_MS = 3_000;
 const RUNS = 3;
 const SYNCS = 300;
 const SYNC_BYTES = 4_096;
+const MEASURED = [
+  { name: "committed_per_s", field: "perSecond", unit: "/s" },
+  { name: "p99_ms", field: "p99Ms", unit: "ms" },
+  { name: "cpu_us", field: "cpuUs", unit: "us" },
+] as const;
+/** As ratios to etcd. */
 const TO_REACH: Readonly<Record<string, number>> = {
-  committed_per_s_64: 20_000,
-  committed_per_s_256: 30_000,
-  p99_ms_256: 25,
-  etcd_ratio_64: 2,
-  etcd_ratio_256: 2,
+  committed_per_s_64: 5,
+  committed_per_s_256: 7,
 };
 
 export async function benchRaft(progress: Progress, storage: Storage): Promise<Report> {
@@ -36,13 +38,9 @@ export async function benchRaft(progress: Progress, storage: Storage): Promise<R
     progress(`fsync: ${fsyncMs.toFixed(2)} ms`);
     const figures: Figure[] = [{ name: "fsync_p50_ms", value: fsyncMs, unit: "ms" }];
     const ours = await loadSkep(join(folder, "skep"), storage, progress);
-    const etcds = await loadEtcd(join(folder, "etcd"), progress);
-    for (const [inFlight, runs] of ours) {
-      figures.push(...figuresOf("", inFlight, runs));
-      const others = etcds?.get(inFlight);
-      if (others === undefined) continue;
-      figures.push(...figuresOf("etcd_", inFlight, others), ratioOf(inFlight, runs, others));
-    }
+    const etcds = await loadEtcd(progress);
+    for (const [inFlight, runs] of ours)
+      figures.push(...figuresOf(inFlight, runs, etcds?.get(inFlight)));
     return { bench: "raft", figures };
   } finally {
     await rm(folder, { recursive: true, force: true });
@@ -65,20 +63,10 @@ async function loadSkep(
 
 /** @returns undefined if etcd is not installed and cannot be downloaded */
 async function loadEtcd(
-  folder: string,
   progress: Progress,
 ): Promise<ReadonlyMap<number, readonly LoadFigures[]> | undefined> {
-  const members = new EtcdMembers();
-  try {
-    await members.start(await provideEtcd(progress), folder);
-    return await eachLoad("etcd", progress, (order) => members.load(order));
-  } catch (error) {
-    if (!(error instanceof LabError)) throw error;
-    progress(`no etcd to compare with: ${error.message}`);
-    return undefined;
-  } finally {
-    await members.end();
-  }
+  await using members = await startEtcd(progress);
+  return members && (await eachLoad("etcd", progress, (order) => members.load(order)));
 }
 
 type Load = Parameters<Members["load"]>[0];
@@ -105,40 +93,18 @@ async function eachLoad(
   return found;
 }
 
-function figuresOf(who: string, inFlight: number, runs: readonly LoadFigures[]): Figure[] {
-  const rate = who === "" ? "committed_per_s" : `${who}per_s`;
-  const found: Figure[] = [
-    { name: `${rate}_${inFlight}`, value: perSecondOf(runs), unit: "/s" },
-    { name: `${who}p99_ms_${inFlight}`, value: median(runs.map(({ p99Ms }) => p99Ms)), unit: "ms" },
-    { name: `${who}cpu_us_${inFlight}`, value: median(runs.map(({ cpuUs }) => cpuUs)), unit: "us" },
-  ];
-  const clients = runs.map(({ clientCpuUs }) => clientCpuUs).filter((us) => us !== undefined);
-  if (clients.length > 0) {
-    found.push({ name: `${who}clients_cpu_us_${inFlight}`, value: median(clients), unit: "us" });
-  }
-  return found.map(withBound);
-}
-
-function ratioOf(
+/** Ours are proposed on the leader; etcd's come from clients on the same cores. */
+function figuresOf(
   inFlight: number,
   ours: readonly LoadFigures[],
-  etcds: readonly LoadFigures[],
-): Figure {
-  return withBound({
-    name: `etcd_ratio_${inFlight}`,
-    value: perSecondOf(ours) / perSecondOf(etcds),
-    unit: "x",
-    note: "ours are proposed on the leader; etcd's come from clients on the same cores",
+  etcds: readonly LoadFigures[] | undefined,
+): Figure[] {
+  return MEASURED.map(({ field, name, unit }) => {
+    const of = (runs: readonly LoadFigures[]): number => median(runs.map((run) => run[field]));
+    const target = TO_REACH[`${name}_${inFlight}`];
+    const peers = etcds ? [{ name: "etcd", value: of(etcds), ...(target && { target }) }] : [];
+    return { name: `${name}_${inFlight}`, value: of(ours), unit, peers };
   });
-}
-
-function perSecondOf(runs: readonly LoadFigures[]): number {
-  return median(runs.map(({ perSecond }) => perSecond));
-}
-
-function withBound(figure: Figure): Figure {
-  const target = TO_REACH[figure.name];
-  return target === undefined ? figure : { ...figure, target };
 }
 
 /** Sequential writes to an allocated file: the upper bound of a log's speed. */

@@ -21,9 +21,8 @@ interface Shape {
   readonly nodes: number;
   readonly tasks: number;
   readonly constraints: "none" | "half of the nodes";
-  readonly toReachMs: number;
-  /** SwarmKit's results on comparable hardware. */
-  readonly swarmkitMs: { readonly oneOff: number; readonly service: number | undefined };
+  /** The name of the shape with a tenth of the tasks, which should take a tenth of the time. */
+  readonly tenth?: string;
 }
 
 const SHAPES: readonly Shape[] = [
@@ -32,24 +31,19 @@ const SHAPES: readonly Shape[] = [
     nodes: 1_000,
     tasks: 10_000,
     constraints: "none",
-    toReachMs: 150,
-    swarmkitMs: { oneOff: 1_600, service: 500 },
   },
   {
     name: "1kx100k",
     nodes: 1_000,
     tasks: 100_000,
     constraints: "none",
-    toReachMs: 1_500,
-    swarmkitMs: { oneOff: 21_000, service: 7_000 },
+    tenth: "1kx10k",
   },
   {
     name: "5kx100k_constraints",
     nodes: 5_000,
     tasks: 100_000,
     constraints: "half of the nodes",
-    toReachMs: 3_000,
-    swarmkitMs: { oneOff: 108_000, service: undefined },
   },
 ];
 
@@ -70,14 +64,11 @@ export async function benchSchedule(progress: Progress): Promise<Report> {
         const tookMs = await scheduleOnce(shape, kind);
         if (run > 0) timesMs.push(tookMs);
       }
-      const peerMs = kind === "service" ? shape.swarmkitMs.service : shape.swarmkitMs.oneOff;
-      figures.push({
-        name: kind === "service" ? `${shape.name}_service_ms` : `${shape.name}_ms`,
-        value: median(timesMs),
-        unit: "ms",
-        target: shape.toReachMs,
-        ...(peerMs === undefined ? {} : { note: `SwarmKit ${peerMs} ms` }),
-      });
+      const ending = kind === "service" ? "_service_ms" : "_ms";
+      const peers = figures
+        .filter(({ name }) => name === `${shape.tenth}${ending}`)
+        .map(({ name, value }) => ({ name, value, target: 10 }));
+      figures.push({ name: shape.name + ending, value: median(timesMs), unit: "ms", peers });
       progress(`${shape.name}, ${kind}: ${timesMs.map((ms) => ms.toFixed(0)).join(", ")} ms`);
     }
   }

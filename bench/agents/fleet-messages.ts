@@ -8,6 +8,8 @@ export interface FleetRequest {
   /** Unique per fleet: prefix of the agents' hostnames and data folders. */
   readonly name: string;
   readonly folder: string;
+  /** `instant`: see `instant-host.ts`. Default: a simulated engine, and files in the folder. */
+  readonly hosts?: "instant";
 }
 
 export interface FleetReport {

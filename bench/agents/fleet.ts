@@ -10,12 +10,13 @@ import { joinCluster } from "../../node/identity/identity.js";
 import { silentLogger } from "../../shared/ports/logger.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
-import { SimulatedEngine } from "../../test/sim/simulated-engine.js";
+import { type EngineOperation, SimulatedEngine } from "../../test/sim/simulated-engine.js";
 import { Agent } from "../../worker/agent/agent.js";
 import { dispatcherConnector, reachHost } from "../../worker/agent/dispatcher-client.js";
 import type { ManagerStream } from "../../worker/agent/session.js";
 import { TaskDb } from "../../worker/agent/task-db.js";
 import type { FleetReport, FleetRequest, FleetResponse } from "./fleet-messages.js";
+import { InstantEngine, NO_STORAGE } from "./instant-host.js";
 
 const NO_FAULTS = { lostAnswersPerMille: 0, refusalsPerMille: 0 };
 /** Agents that join at once. */
@@ -24,7 +25,7 @@ const JOIN_CONCURRENCY = 4;
 const JOIN_LIMIT_MS = 30_000;
 
 class FleetAgent {
-  readonly engine: SimulatedEngine;
+  readonly engine: InstantEngine | SimulatedEngine;
   started = 0;
   running = 0;
   /** Time of the last acknowledged heartbeat; undefined without a session. */
@@ -35,8 +36,11 @@ class FleetAgent {
   constructor(order: FleetRequest, number: number) {
     this.#order = order;
     this.#name = `${order.name}-${number}`;
-    this.engine = new SimulatedEngine(systemClock, seededRandom(this.#name), NO_FAULTS);
-    this.engine.onOperation = ({ kind }) => {
+    this.engine =
+      order.hosts === "instant"
+        ? new InstantEngine()
+        : new SimulatedEngine(systemClock, seededRandom(this.#name), NO_FAULTS);
+    this.engine.onOperation = ({ kind }: Pick<EngineOperation, "kind">) => {
       if (kind === "start") this.started++;
       this.running += kind === "start" ? 1 : kind === "stop" ? -1 : 0;
     };
@@ -44,7 +48,7 @@ class FleetAgent {
 
   /** Joins the cluster and starts the agent. */
   async begin(): Promise<void> {
-    const { address, token, folder } = this.#order;
+    const { address, token, folder, hosts } = this.#order;
     const dataDir = join(folder, this.#name);
     mkdirSync(dataDir, { recursive: true });
     const signal = AbortSignal.timeout(JOIN_LIMIT_MS);
@@ -64,7 +68,10 @@ class FleetAgent {
       onState: ({ kind }) => {
         this.lastHeartbeatAtMs = kind === "connected" ? systemClock.nowMs() : undefined;
       },
-      storage: new TaskDb({ folder: dataDir, clock: systemClock, logger: silentLogger }),
+      storage:
+        hosts === "instant"
+          ? NO_STORAGE
+          : new TaskDb({ folder: dataDir, clock: systemClock, logger: silentLogger }),
       clock: systemClock,
       random: seededRandom(this.#name),
       logger: silentLogger,

@@ -1,5 +1,5 @@
 /** Agents spread over several processes. */
-import { type ChildProcess, fork } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 
 import { askProcess, endProcess } from "../child-processes.js";
@@ -8,14 +8,30 @@ import type { FleetReport, FleetRequest, FleetResponse } from "./fleet-messages.
 const PROGRAM = fileURLToPath(new URL("./fleet.js", import.meta.url));
 
 export class Fleets {
+  readonly #niceness: number;
   readonly #children: ChildProcess[] = [];
+  readonly #stopped: ChildProcess[] = [];
+
+  /** @param niceness as for `nice`: 10 leaves the processors to the managers first */
+  constructor(niceness = 0) {
+    this.#niceness = niceness;
+  }
 
   /** Resolves once all have joined the cluster; they may not have a session yet. */
   async join(order: Omit<FleetRequest, "name">, processes: number): Promise<void> {
     const agents = Math.ceil(order.agents / processes);
     await Promise.all(
       Array.from({ length: processes }, async (_, number) => {
-        const child = fork(PROGRAM, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
+        // The kernel kills it when this process ends, also while it is stopped.
+        const args = [
+          "--pdeathsig",
+          "KILL",
+          "nice",
+          `-n${this.#niceness}`,
+          process.execPath,
+          PROGRAM,
+        ];
+        const child = spawn("setpriv", args, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
         this.#children.push(child);
         await ask(child, { ...order, agents, name: `fleet${number}` });
       }),
@@ -35,8 +51,14 @@ export class Fleets {
     };
   }
 
+  /** The agents of one process fall silent, like lost hosts, and are left out of later reports. */
+  stopOne(): void {
+    const child = this.#children.pop();
+    if (child?.kill("SIGSTOP") === true) this.#stopped.push(child);
+  }
+
   async end(): Promise<void> {
-    await Promise.all(this.#children.map(endProcess));
+    await Promise.all([...this.#children, ...this.#stopped].map(endProcess));
   }
 }
 

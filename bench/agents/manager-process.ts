@@ -1,12 +1,14 @@
 /** A manager in its own process, with its CPU and memory use from `/proc`. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { openSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { cpus } from "node:os";
+import { basename, join } from "node:path";
 
 import { SKEPD } from "../../deploy/lab/built-programs.js";
-import { KIB } from "../../shared/core/bytes.js";
+import { MIB } from "../../shared/core/bytes.js";
 import { endProcess, freePorts } from "../child-processes.js";
 import { EngineCalls } from "../engine-calls.js";
+import { memoryMb } from "../process-memory.js";
 import { waitUntil } from "../wait-until.js";
 import type { LoopDelay } from "./loop-probe.js";
 
@@ -18,27 +20,29 @@ const TICKS_PER_SECOND = 100;
 export class ManagerProcess {
   readonly api: EngineCalls;
   readonly address: string;
-  readonly #folder: string;
+  /** The path of its data folder, and without their endings those of its socket and its log. */
+  readonly #path: string;
   #child: ChildProcess | undefined;
 
-  static async create(folder: string): Promise<ManagerProcess> {
+  static async create(folder: string, name = "manager"): Promise<ManagerProcess> {
     const [port = 0] = await freePorts(1);
-    return new ManagerProcess(folder, `127.0.0.1:${port}`);
+    return new ManagerProcess(join(folder, name), `127.0.0.1:${port}`);
   }
 
-  private constructor(folder: string, address: string) {
-    this.#folder = folder;
+  private constructor(path: string, address: string) {
+    this.#path = path;
     this.address = address;
-    this.api = new EngineCalls(join(folder, "manager.sock"));
+    this.api = new EngineCalls(`${path}.sock`);
   }
 
-  /** Resolves once the API responds. Pinned to the first CPU. */
-  async start(): Promise<void> {
-    const log = openSync(join(this.#folder, "manager.log"), "a");
-    const flags = ["--data-dir", join(this.#folder, "manager"), "--engine", "process"];
-    const listen = ["--socket", join(this.#folder, "manager.sock"), "--listen-addr", this.address];
-    const program = [process.execPath, "--import", PROBE, SKEPD];
-    const args = ["-c", "0", ...program, ...flags, ...listen];
+  /** Resolves once the API responds. @param cores `first` pins it to the first processor. */
+  async start(cores: "first" | "all" = "first"): Promise<void> {
+    const log = openSync(`${this.#path}.log`, "a");
+    const flags = ["--data-dir", this.#path, "--hostname", basename(this.#path)];
+    const listen = ["--socket", this.api.socketPath, "--listen-addr", this.address];
+    const program = [process.execPath, "--import", PROBE, SKEPD, "--engine", "process"];
+    const list = cores === "first" ? "0" : `0-${cpus().length - 1}`;
+    const args = ["-c", list, ...program, ...flags, ...listen];
     this.#child = spawn("taskset", args, { stdio: ["ignore", log, log, "ipc"] });
     await waitUntil(() => this.#answers(), START_LIMIT_MS);
   }
@@ -70,7 +74,15 @@ export class ManagerProcess {
 
   /** Peak resident memory. */
   get peakBytes(): number {
-    return Number(/VmHWM:\s+(\d+) kB/.exec(this.#proc("status"))?.[1]) * KIB;
+    return memoryMb(this.#child?.pid ?? 0, "VmHWM") * MIB;
+  }
+
+  get log(): string {
+    return readFileSync(`${this.#path}.log`, "utf8");
+  }
+
+  get residentBytes(): number {
+    return memoryMb(this.#child?.pid ?? 0, "VmRSS") * MIB;
   }
 
   #proc(file: string): string {

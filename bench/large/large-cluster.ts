@@ -120,7 +120,10 @@ export class LargeCluster implements AsyncDisposable {
   }
 }
 
-function serviceSpec(number: number, replicas: number): ServiceSpec & { readonly Name: string } {
+export function serviceSpec(
+  number: number,
+  replicas: number,
+): ServiceSpec & { readonly Name: string } {
   return {
     Name: `service-${number}`,
     TaskTemplate: {

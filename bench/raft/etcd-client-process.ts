@@ -10,13 +10,11 @@ async function load({ address, ...order }: EtcdLoadRequest): Promise<EtcdLoadRes
   const connection = new EtcdConnection(address);
   const value = Buffer.alloc(order.entryBytes, 7);
   let puts = 0;
-  const before = process.cpuUsage();
   try {
     const latenciesMs = await latenciesOfLoad(order, () =>
       connection.put(Buffer.from(`${process.pid}/${puts++ % KEYS}`), value),
     );
-    const { user, system } = process.cpuUsage(before);
-    return { latenciesMs, cpuMs: (user + system) / 1_000 };
+    return { latenciesMs };
   } finally {
     connection.close();
   }

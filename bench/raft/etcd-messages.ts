@@ -9,5 +9,4 @@ export interface EtcdLoadRequest extends LoadRequest {
 export interface EtcdLoadResult {
   /** One per measured put. */
   readonly latenciesMs: readonly number[];
-  readonly cpuMs: number;
 }

@@ -3,10 +3,12 @@
  * own processes and write to the leader, without TLS, which ours use.
  */
 import { type ChildProcess, fork, spawn } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
+import { LabError } from "../../deploy/lab/lab-error.js";
 import { provideDebianPackages } from "../../deploy/provision/debian-packages.mjs";
 import { assert } from "../../shared/errors/assert.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
@@ -31,20 +33,33 @@ const NEVER = new AbortController().signal;
 /** Linux's `USER_HZ` is 100. */
 const CPU_TICK_MS = 10;
 
-/** @throws Error if etcd is not installed and cannot be downloaded */
-export async function provideEtcd(log: (line: string) => void): Promise<string> {
+/** @returns undefined if etcd is not installed and cannot be downloaded */
+export async function startEtcd(log: (line: string) => void): Promise<EtcdMembers | undefined> {
+  const members = new EtcdMembers();
+  try {
+    await members.start(await provideEtcd(log));
+    return members;
+  } catch (error) {
+    await members[Symbol.asyncDispose]();
+    if (!(error instanceof LabError)) throw error;
+    log(`no etcd to compare with: ${error.message}`);
+    return undefined;
+  }
+}
+
+async function provideEtcd(log: (line: string) => void): Promise<string> {
   if (existsSync(INSTALLED)) return INSTALLED;
   const signal = AbortSignal.timeout(FETCH_TIMEOUT_MS);
   return join(await provideDebianPackages(PACKAGES, { log, signal }), "usr/bin/etcd");
 }
 
-export class EtcdMembers {
+class EtcdMembers implements AsyncDisposable {
+  readonly #folder = mkdtempSync(join(tmpdir(), "skep-bench-etcd-"));
   readonly #members: ChildProcess[] = [];
   readonly #clients: ChildProcess[] = [];
   #leader = "";
 
-  /** @param folder on the disk to measure */
-  async start(program: string, folder: string): Promise<void> {
+  async start(program: string): Promise<void> {
     const ports = await freePorts(2 * NAMES.length);
     const members = NAMES.map((name, i) => ({
       name,
@@ -54,7 +69,7 @@ export class EtcdMembers {
     const cluster = members.map(({ name, peer }) => `${name}=${peer}`).join(",");
     for (const { name, client, peer } of members) {
       const args = [
-        ...["--name", name, "--data-dir", join(folder, name), "--log-level", "error"],
+        ...["--name", name, "--data-dir", join(this.#folder, name), "--log-level", "error"],
         ...["--listen-client-urls", `http://${client}`],
         ...["--advertise-client-urls", `http://${client}`],
         ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
@@ -88,16 +103,15 @@ export class EtcdMembers {
     const latenciesMs = answers.flatMap((answer) => answer.latenciesMs);
     // Scales the CPU time to the measured period, assuming equal load during the warm-up.
     const counted = ((durationMs / (warmUpMs + durationMs)) * 1_000) / latenciesMs.length;
-    const clientCpuMs = answers.reduce((total, answer) => total + answer.cpuMs, 0);
     return {
       ...summary(latenciesMs, durationMs),
       cpuUs: cpuMs * counted,
-      clientCpuUs: clientCpuMs * counted,
     };
   }
 
-  async end(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all([...this.#clients, ...this.#members].map(endProcess));
+    rmSync(this.#folder, { recursive: true, force: true });
   }
 
   /** The members' CPU time, without the clients. */

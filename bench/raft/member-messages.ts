@@ -37,12 +37,10 @@ export interface LoadFigures {
   readonly p99Ms: number;
   /** CPU time of all members per entry, which is comparable on a shared machine. */
   readonly cpuUs: number;
-  /** CPU time of separate client processes, per entry. */
-  readonly clientCpuUs?: number;
 }
 
 /** The part measured by the callers. */
-export type LoadLatencies = Omit<LoadFigures, "cpuUs" | "clientCpuUs">;
+export type LoadLatencies = Omit<LoadFigures, "cpuUs">;
 
 export type MemberResponse =
   | { readonly kind: "done" }

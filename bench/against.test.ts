@@ -1,0 +1,33 @@
+import { expect, test } from "vitest";
+
+import { compareRuns } from "./against.js";
+import { jsonReport, type Report } from "./report.js";
+
+function run(value: number, etcd: number): Report {
+  const peers = [{ name: "etcd", value: etcd, target: 0.6 }];
+  return { bench: "api", figures: [{ name: "writes", value, unit: "/s", peers }] };
+}
+
+function shown(ours: Report[], theirs: Report[]): unknown {
+  const figures = compareRuns(ours, theirs, "abc");
+  return (JSON.parse(jsonReport({ bench: "api", figures })) as Report).figures;
+}
+
+test("a figure gets the medians of its runs, of its peers and of the other commit", () => {
+  expect(shown([run(10, 30), run(30, 50)], [run(4, 1), run(6, 1)])).toEqual([
+    {
+      name: "writes",
+      value: 20,
+      unit: "/s",
+      peers: [
+        { name: "etcd", value: 40, ratio: 0.5, target: 0.6 },
+        { name: "abc", value: 5, ratio: 4 },
+      ],
+    },
+  ]);
+});
+
+test("a figure of the other commit with another unit is not compared", () => {
+  const theirs: Report = { bench: "api", figures: [{ name: "writes", value: 1, unit: "ms" }] };
+  expect(shown([run(10, 20)], [theirs])).toMatchObject([{ peers: [{ name: "etcd" }] }]);
+});
