@@ -176,11 +176,14 @@ export class HttpProxy {
     replaced: OutgoingHttpHeaders = KEPT_OPEN,
   ): Promise<ClientRequest> {
     const prefix = version === undefined ? "" : `/v${await this.#engine.nearestVersion(version)}`;
-    return await this.#engine.open({
+    const engineRequest = await this.#engine.open({
       method: request.method ?? "GET",
       path: prefix + path,
       headers: { ...requestHeaders(request), ...replaced, host: "docker" },
     });
+    // Node removes its listener after the response, when the last write of an upload can still fail:
+    // newer engines hang up as soon as they have an archive's trailer.
+    return engineRequest.on("socket", (socket) => socket.on("error", () => undefined));
   }
 
   #exchange(

@@ -31,6 +31,8 @@ export class ContainerEngine implements AsyncDisposable {
   readonly requests: string[] = [];
   /** Connections of exec instances that are open. */
   openExecs = 0;
+  /** Newer engines answer an upload and hang up at the archive's trailer, here after so many bytes. */
+  hangUpAfterBytes: number | undefined;
   #archive = Buffer.alloc(0);
   /** Of the last exec instance. */
   #hasTerminal = false;
@@ -99,6 +101,12 @@ export class ContainerEngine implements AsyncDisposable {
       const stat = JSON.stringify({ mode: isFolder ? 2 ** 31 : 0, linkTarget: "" });
       response.setHeader("X-Docker-Container-Path-Stat", Buffer.from(stat).toString("base64"));
       response.end();
+    } else if (request.method === "PUT" && this.hangUpAfterBytes !== undefined) {
+      let leftBytes = this.hangUpAfterBytes;
+      request.on("data", ({ length }: Buffer) => {
+        leftBytes -= length;
+        if (leftBytes <= 0 && !response.writableEnded) response.end(() => request.socket.destroy());
+      });
     } else if (request.method === "PUT") {
       this.#archive = await buffer(request);
       response.end();

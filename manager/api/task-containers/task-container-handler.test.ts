@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { request } from "node:http";
+import { type IncomingMessage, request } from "node:http";
 import { type AddressInfo, createServer } from "node:net";
 import { buffer } from "node:stream/consumers";
 
@@ -184,6 +184,21 @@ test("archives of any size arrive unchanged, in both directions", async () => {
   });
   expect(received.equals(archive)).toBe(true);
 });
+
+test.each([0, 10_000, 5_000_000])(
+  "an upload succeeds if the engine answers and hangs up %i bytes before its end",
+  async (paddingBytes) => {
+    await containers.runTask();
+    engine.hangUpAfterBytes = 1_000_000;
+    const path = "/v1.41/containers/web.1/archive?path=/tmp";
+    const sent = request({ socketPath: api.socketPath, path, method: "PUT" });
+    sent.write(Buffer.alloc(engine.hangUpAfterBytes + paddingBytes));
+    const [answer] = (await once(sent.end(), "response")) as [IncomingMessage];
+    expect(String(await buffer(answer))).toBe("");
+    expect(answer.statusCode).toBe(200);
+    sent.destroy();
+  },
+);
 
 describe("a port of a task", () => {
   async function connectTo(port: number, protocol: string): Promise<ReturnType<typeof openRaw>> {
