@@ -166,11 +166,11 @@ const EFFECTS: Readonly<Record<string, Effect>> = {
   },
   "Raft.ElectionTick": {
     value: { Raft: { ElectionTick: 30 } },
-    seen: (world) => tickTimingOf(clusterOf(world)),
+    seen: (world) => tickTimingOf(clusterOf(world), { nodes: 3, tasks: 0 }),
   },
   "Raft.HeartbeatTick": {
     value: { Raft: { HeartbeatTick: 5 } },
-    seen: (world) => tickTimingOf(clusterOf(world)),
+    seen: (world) => tickTimingOf(clusterOf(world), { nodes: 3, tasks: 0 }),
   },
   "CAConfig.NodeCertExpiry": {
     value: { CAConfig: { NodeCertExpiry: 7_200 * S } },
