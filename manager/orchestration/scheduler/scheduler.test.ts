@@ -91,9 +91,10 @@ test("waiting tasks are counted by the reason that holds on most nodes", async (
 
 test("a large store is read in steps, and what is committed meanwhile is not missed", async () => {
   const { clock, store, run, stop, task } = await start();
-  const others = Array.from({ length: 20_000 }, (_, n) =>
-    sampleTask({ id: `old${n}` as TaskId, state: "new" }),
-  );
+  const others = Array.from({ length: 20_000 }, (_, n) => ({
+    ...sampleTask({ id: `old${n}` as TaskId, state: "new" }),
+    slot: n + 2,
+  }));
   const { signal } = stop;
   await updateInBatches(store, others, (tx, task) => tx.apply({ kind: "create-task", task }), {
     signal,
