@@ -102,14 +102,13 @@ export class RpcServer {
     this.#credentials = new NodeServerCredentials(options.identity);
     this.#bulk = new BulkServer(options.identity, (socket) => this.#acceptBulk(socket));
     this.#connections = new PeerConnections(options.clock, limits);
+    // Channelz stays on: without it, `forceShutdown` leaves these connections open.
     this.#server = new Server({
       "grpc.max_send_message_length": MESSAGE_LIMIT_BYTES,
       "grpc.max_receive_message_length": MESSAGE_LIMIT_BYTES,
       "grpc.max_concurrent_streams": limits.callsPerConnection,
       "grpc.keepalive_time_ms": PING_PERIOD_MS,
       "grpc.keepalive_timeout_ms": PING_TIMEOUT_MS,
-      // Statistics of every message, which nothing reads.
-      "grpc.enable_channelz": 0,
       interceptors: [(method, call) => this.#intercept(method.path, call)],
     });
   }

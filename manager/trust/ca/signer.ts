@@ -25,7 +25,7 @@ const EC_ALGORITHMS: Readonly<Record<string, SigningAlgorithm>> = {
 };
 const RSA_ALGORITHM: SigningAlgorithm = { name: "RSASSA-PKCS1-v1_5", hash: "SHA-256" };
 
-/** Cached, because opening a root costs a third of a node's certificate. */
+/** Cached, because every join would parse the root and its key again. */
 const signers = new WeakMap<Authority, Signer>();
 
 /** @param authority with its key */
