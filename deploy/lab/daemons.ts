@@ -182,6 +182,8 @@ export function hasLiveRestore({ number }: LabHost, liveRestore: LiveRestore): b
 
 function dockerdCommand(host: LabHost, containerParent: string): Argv {
   return [
+    // Without it, Docker's Swarm mode asks a registry for the image of every task that it starts.
+    ...(["env", "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1"] as const),
     "dockerd",
     ...["--host", `unix://${host.dockerSocket}`],
     ...["--config-file", host.dockerConfig],
