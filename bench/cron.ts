@@ -53,10 +53,19 @@ export async function benchCron(progress: Progress): Promise<Report> {
         { name: `${name}_memory`, value: memoryMb(pid, "VmRSS"), unit: "MB" },
       ];
     });
-    return { bench: "cron", figures: (await Promise.all(figures)).flat() };
+    return { bench: "cron", figures: withPeers((await Promise.all(figures)).flat()) };
   } finally {
     for (const { cluster } of clusters) await cluster.end();
   }
+}
+
+/** Compares the manager that has schedules with the one that has as many other services. */
+function withPeers(figures: readonly Figure[]): Figure[] {
+  return figures.map((figure) => {
+    const plain = figures.find(({ name }) => name.replace("plain_", "scheduled_") === figure.name);
+    if (plain === undefined || plain === figure) return figure;
+    return { ...figure, peers: [{ name: "services without a schedule", value: plain.value }] };
+  });
 }
 
 async function createServices(

@@ -62,9 +62,10 @@ async function measure(run: Run, progress: Progress): Promise<Figure[]> {
   await run.build(LARGE_IMAGE_MB);
   const largeGrowthMb = await memoryGrowthMb(run.managerPid, () => run.push());
   const [own, peer] = [median(clusterS), median(registryS)];
-  const note = `${own.toFixed(1)} s through the cluster, ${peer.toFixed(1)} s through the registry`;
+  const peers = [{ name: "through a registry", value: peer, target: 1.1 }];
   return [
-    { name: "first_ratio", value: own / peer, unit: "x", target: 1.1, note },
+    { name: "first_s", value: own, unit: "s", peers },
+    { name: "first_ratio", value: own / peer, unit: "x" },
     {
       ...{ name: "change_bytes", value: Math.max(...changeBytes), unit: "B", target: 100_000 },
       note: "all that the busiest host's interface has received meanwhile",

@@ -9,7 +9,7 @@ import { ENGINE_PACKAGES, installMissing } from "../deploy/provision/packages.mj
 import { PATH } from "../test/network/namespaces.js";
 import { measurePaths } from "./network/paths.js";
 import { measureProgramming } from "./network/programming.js";
-import type { Progress, Report } from "./report.js";
+import type { Peer, Progress, Report } from "./report.js";
 
 const LOCAL_TASKS = 30;
 /** Programs that the measurement and the networks need. */
@@ -19,8 +19,6 @@ const PACKAGES = [
   { name: "iperf3", files: ["/usr/bin/iperf3"] },
   ...ENGINE_PACKAGES.filter(({ name }) => name !== "docker.io"),
 ];
-/** Results with minimal hand-written rules on the reference machine. */
-const BY_HAND = { ingressLocal: 0.98, ingressRemote: 0.74, vip: 0.93, overlay: 0.81 };
 
 export async function benchNetwork(progress: Progress): Promise<Report> {
   await providePrograms(progress);
@@ -30,9 +28,7 @@ export async function benchNetwork(progress: Progress): Promise<Report> {
   const many = await measureProgramming(LOCAL_TASKS);
   const paths = await measurePaths(progress);
   const straight = `straight: ${Math.round(paths.straightPerS)} requests/s`;
-  const byHand = (ratio: number): string => `by hand: ${ratio}`;
-  const byHandNow = (before: number, ratio: number): string =>
-    `by hand: ${ratio.toFixed(3)} in the same rounds, ${before} when this was designed`;
+  const byHand = (value: number): Peer[] => [{ name: "rules made by hand", value, target: 0.95 }];
   return {
     bench: "network",
     figures: [
@@ -41,22 +37,24 @@ export async function benchNetwork(progress: Progress): Promise<Report> {
         value: paths.ingressLocal,
         unit: "x",
         target: 0.95,
-        note: `${byHand(BY_HAND.ingressLocal)}; ${straight}`,
+        peers: byHand(paths.byHand.ingressLocal),
+        note: straight,
       },
       {
         name: "ingress_remote_ratio",
         value: paths.ingressRemote,
         unit: "x",
-        target: 0.7,
-        note: byHandNow(BY_HAND.ingressRemote, paths.byHand.ingressRemote),
+        target: 0.72,
+        peers: byHand(paths.byHand.ingressRemote),
       },
-      { name: "vip_ratio", value: paths.vip, unit: "x", target: 0.9, note: byHand(BY_HAND.vip) },
+      { name: "vip_ratio", value: paths.vip, unit: "x", target: 0.93 },
       {
         name: "overlay_ratio",
         value: paths.overlay,
         unit: "x",
         target: 0.8,
-        note: `${byHandNow(BY_HAND.overlay, paths.byHand.overlay)}; underlay: ${paths.underlayGbitS.toFixed(1)} Gbit/s`,
+        peers: byHand(paths.byHand.overlay),
+        note: `underlay: ${paths.underlayGbitS.toFixed(1)} Gbit/s`,
       },
       {
         name: "program_1000_services_ms",

@@ -35,7 +35,7 @@ export async function benchRoutes(progress: Progress): Promise<Report> {
     const site = new Site(lab, folder, progress);
     await site.open();
     const figures = [
-      await throughput(site),
+      ...(await throughput(site)),
       ...(await changes(site)),
       await manyRoutes(site),
       await lostHosts(site),
@@ -47,7 +47,7 @@ export async function benchRoutes(progress: Progress): Promise<Report> {
 }
 
 /** The tasks are Caddy too, because a slower server would hide the cost of the router. */
-async function throughput(site: Site): Promise<Figure> {
+async function throughput(site: Site): Promise<Figure[]> {
   const respond = [DEFAULT_ROUTER_IMAGE, "caddy", "respond", "--listen=:3000", "hello"];
   const flags = ["--quiet", "--no-resolve-image", "--name=fast", "--network=app", "--replicas=3"];
   await site.skep("service", "create", ...flags, "--route=fast.test:3000", ...respond);
@@ -95,15 +95,21 @@ async function throughput(site: Site): Promise<Figure> {
   }
   await site.run("host1", "docker", "rm", "--force", "by-hand");
   await site.skep("service", "rm", "fast");
-  const [own, byHand] = [0, 1].map((at) => Math.round(median(rounds.map((one) => one[at] ?? 0))));
-  const note = `${String(own)} requests/s, by hand ${String(byHand)}`;
-  return {
-    name: "router_ratio",
-    value: median(rounds.map(([a, b]) => a / b)),
-    unit: "x",
-    target: 0.9,
-    note,
-  };
+  const byHand = median(rounds.map(([, other]) => other));
+  return [
+    {
+      name: "router_requests",
+      value: median(rounds.map(([own]) => own)),
+      unit: "/s",
+      peers: [{ name: "Caddy configured by hand", value: byHand, target: 0.9 }],
+    },
+    {
+      name: "router_ratio",
+      value: median(rounds.map(([a, b]) => a / b)),
+      unit: "x",
+      note: "the median of the pairs of rounds",
+    },
+  ];
 }
 
 async function changes(site: Site): Promise<Figure[]> {

@@ -46,13 +46,13 @@ export async function benchShells(progress: Progress): Promise<Report> {
     );
     const figures = Object.entries({ median, worst: (all: number[]) => Math.max(...all) }).map(
       ([name, of]) => {
-        const note = `before: ${of(beforeMs).toFixed(1)} ms`;
+        const peers = [{ name: "without shells and logs", value: of(beforeMs) }];
         return {
           name: `list_${name}_ms`,
           value: of(duringMs),
           unit: "ms",
           target: 100,
-          note,
+          peers,
         } as const;
       },
     );

@@ -58,7 +58,7 @@ export interface PathRatios {
   readonly overlay: number;
   readonly underlayGbitS: number;
   /** The rates with the hand-written rules, in the same rounds. */
-  readonly byHand: { readonly ingressRemote: number; readonly overlay: number };
+  readonly byHand: Pick<PathRatios, "ingressLocal" | "ingressRemote" | "overlay">;
 }
 
 export async function measurePaths(progress: (line: string) => void): Promise<PathRatios> {
@@ -87,12 +87,14 @@ export async function measurePaths(progress: (line: string) => void): Promise<Pa
       task: `${SERVER}:80`,
       bridge: bridgeName(NET),
     });
+    const localByHand = await requestsPerS(outside, HOST2.address, PORT);
     const remoteByHand = await requestsPerS(outside, HOST1.address, PORT);
     const streamsByHand = await streamsOf(world);
     rounds.push({
       straight,
       local: local / straight,
       remote: remote / straight,
+      localByHand: localByHand / straight,
       remoteByHand: remoteByHand / straight,
       vip: vip / between,
       overlay: streams.overlay / streams.underlay,
@@ -108,6 +110,7 @@ export async function measurePaths(progress: (line: string) => void): Promise<Pa
     overlay: median(rounds.map(({ overlay }) => overlay)),
     underlayGbitS: median(rounds.map(({ underlay }) => underlay)) / 1e9,
     byHand: {
+      ingressLocal: median(rounds.map(({ localByHand }) => localByHand)),
       ingressRemote: median(rounds.map(({ remoteByHand }) => remoteByHand)),
       overlay: median(rounds.map(({ overlayByHand }) => overlayByHand)),
     },
