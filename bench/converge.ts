@@ -1,7 +1,8 @@
 /**
  * Time from the create request of a service with thirty replicas until the last container runs,
  * compared with creating the same thirty containers directly, at the concurrency that suits the
- * engine best. Both are timed by the engine's events, alternating on one engine.
+ * engine best. Both are timed by the engine's events, alternating on one engine. Then
+ * Skep is compared with Docker Swarm and Nomad.
  */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -9,10 +10,11 @@ import { fileURLToPath } from "node:url";
 import type { ServiceSpec } from "../shared/docker-api/service-spec.js";
 import { assert } from "../shared/errors/assert.js";
 import { systemClock } from "../shared/ports/system-clock.js";
+import { compareWithPeers } from "./converge/peers.js";
 import { EngineCalls } from "./engine-calls.js";
 import { OneHost } from "./one-host.js";
 import { RawContainers } from "./raw-containers.js";
-import { median, type Progress, type Report, type Storage } from "./report.js";
+import { type Figure, median, type Progress, type Report, type Storage } from "./report.js";
 import { RunContainers } from "./run-containers.js";
 import { RUN_LABEL, StartEvents } from "./start-events.js";
 
@@ -28,6 +30,15 @@ const IMAGE = "skep/busybox:1";
 const MEMORY_LIMIT_BYTES = 32 * 2 ** 20;
 
 export async function benchConverge(progress: Progress, storage: Storage): Promise<Report> {
+  const figures = [await compareWithRaw(progress, storage)];
+  // A laboratory needs root, and its managers do not encrypt.
+  if (process.getuid?.() === 0 && storage === "plain")
+    figures.push(await compareWithPeers(serviceSpec, progress));
+  else progress("going on without Docker Swarm and Nomad, which need root and no --encrypted");
+  return { bench: "converge", figures };
+}
+
+async function compareWithRaw(progress: Progress, storage: Storage): Promise<Figure> {
   const engine = await benchEngine(progress);
   const calls = new EngineCalls(engine.socket);
   const containers = new RunContainers(calls);
@@ -62,7 +73,7 @@ class Converge {
     this.#parts = parts;
   }
 
-  async measure(progress: Progress): Promise<Report> {
+  async measure(progress: Progress): Promise<Figure> {
     progress(`to warm up: Skep ${seconds(await this.#timeSkep())}`);
     const concurrency = await this.#calibrate(progress);
     const raw: number[] = [];
@@ -76,14 +87,12 @@ class Converge {
       for (const turn of round % 2 === 1 ? turns : turns.reverse()) await turn();
       progress(`round ${round}: by hand ${seconds(raw.at(-1))}, Skep ${seconds(skep.at(-1))}`);
     }
-    const [rawS, skepS] = [median(raw), median(skep)];
     return {
-      bench: "converge",
-      figures: [
-        { name: "create30_s", value: skepS, unit: "s" },
-        { name: "raw30_s", value: rawS, unit: "s", note: `by hand, ${concurrency} at once` },
-        { name: "ratio", value: skepS / rawS, unit: "x", target: 1.1, note: "Docker Swarm 1.24" },
-      ],
+      name: "create30_s",
+      value: median(skep),
+      unit: "s",
+      peers: [{ name: "straight to the engine", value: median(raw), target: 1.05 }],
+      note: `the engine is fastest with ${concurrency} at once`,
     };
   }
 

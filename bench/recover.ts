@@ -8,9 +8,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { Laboratory } from "../deploy/lab/laboratory.js";
+import { peerIf } from "./peer-cluster.js";
 import { type ClientRound, loseServers } from "./recover/client-loss.js";
 import { LeaderLoss, type LeaderRound } from "./recover/leader-loss.js";
-import { loseSwarmHost } from "./recover/swarm-loss.js";
+import { losePeerHosts, type PeerLoss } from "./recover/peer-loss.js";
 import { WorkerLoss, type WorkerRound } from "./recover/worker-loss.js";
 import { type Figure, median, type Progress, type Report } from "./report.js";
 
@@ -21,20 +22,20 @@ const ROUNDS = 20;
 
 interface Losses<Round> {
   readonly rounds: readonly Round[];
-  readonly swarmS: number;
+  readonly peers: readonly PeerLoss[];
 }
 
 export async function benchRecover(progress: Progress): Promise<Report> {
   const workers = await withLaboratory({ hosts: HOSTS, managers: 1 }, progress, async (lab) => ({
     rounds: await loseWorkers(lab, progress),
-    swarmS: await loseSwarmHost(lab, 1, "host2"),
+    peers: await losePeerHosts(lab, 1, progress),
   }));
   const leaders = await withLaboratory(
     { hosts: HOSTS, managers: MANAGERS },
     progress,
     async (lab) => ({
       rounds: await loseLeaders(lab, progress),
-      swarmS: await loseSwarmHost(lab, MANAGERS, "host1"),
+      peers: await losePeerHosts(lab, MANAGERS, progress),
     }),
   );
   // One more, because a client needs a host that stays.
@@ -90,9 +91,11 @@ function figuresOf(workers: Losses<WorkerRound>, leaders: Losses<LeaderRound>): 
   const surplus = workers.rounds.map(({ surplusS }) => surplusS);
   const write = leaders.rounds.map(({ writeS }) => writeS);
   const tasks = leaders.rounds.map(({ tasksS }) => tasksS);
-  const worker = `Docker Swarm ${workers.swarmS.toFixed(1)} s`;
+  const workerPeers = workers.peers.flatMap(({ name, tasksS }) =>
+    peerIf(name, tasksS, name === "Docker Swarm" ? 0.1 : undefined),
+  );
   return [
-    { name: "worker_lost_s_median", value: median(lost), unit: "s", target: 2, note: worker },
+    { name: "worker_lost_s_median", value: median(lost), unit: "s", target: 2, peers: workerPeers },
     { name: "worker_lost_s_max", value: Math.max(...lost), unit: "s", target: 3 },
     { name: "surplus_gone_s_median", value: median(surplus), unit: "s" },
     { name: "surplus_gone_s_max", value: Math.max(...surplus), unit: "s", target: 10 },
@@ -101,6 +104,7 @@ function figuresOf(workers: Losses<WorkerRound>, leaders: Losses<LeaderRound>): 
       value: median(write),
       unit: "s",
       target: 0.7,
+      peers: leaders.peers.flatMap(({ name, writeS }) => peerIf(name, writeS)),
     },
     { name: "leader_lost_write_s_max", value: Math.max(...write), unit: "s", target: 1.2 },
     {
@@ -108,7 +112,7 @@ function figuresOf(workers: Losses<WorkerRound>, leaders: Losses<LeaderRound>): 
       value: median(tasks),
       unit: "s",
       target: 3,
-      note: `Docker Swarm ${leaders.swarmS.toFixed(1)} s`,
+      peers: leaders.peers.map(({ name, tasksS }) => ({ name, value: tasksS })),
     },
     { name: "leader_lost_tasks_s_max", value: Math.max(...tasks), unit: "s" },
   ];

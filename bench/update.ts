@@ -1,7 +1,7 @@
 /**
  * Duration of a rolling update to another image: thirty replicas on three hosts, parallelism ten,
  * monitor period one second. Skep and Docker Swarm alternate on the same engines, timed by the
- * engines' events, and with the raw limit.
+ * engines' events, and with the raw limit. Nomad follows them.
  */
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,7 +10,10 @@ import type { EngineRelease } from "../deploy/lab/host-settings.js";
 import { Laboratory } from "../deploy/lab/laboratory.js";
 import { EngineCalls } from "./engine-calls.js";
 import { HostContainers } from "./host-containers.js";
+import { NomadCluster } from "./nomad/nomad-cluster.js";
+import { AHEAD, peerIf } from "./peer-cluster.js";
 import { type Figure, median, type Progress, type Report } from "./report.js";
+import { measureNomadUpdate } from "./update/nomad-update.js";
 import { measureRawUpdate } from "./update/raw-update.js";
 import { RollingUpdate, type UpdateRound } from "./update/rolling-update.js";
 import { SwarmMode } from "./update/swarm-mode.js";
@@ -19,6 +22,7 @@ import { NEW_IMAGE, OLD_IMAGE } from "./update/updated-service.js";
 const HOSTS = 3;
 /** Each round measures each once. */
 const ROUNDS = 5;
+const NOMAD_ROUNDS = 3;
 
 export async function benchUpdate(progress: Progress, engine: EngineRelease): Promise<Report> {
   const folder = join(tmpdir(), `skep-update-${process.pid}`);
@@ -74,7 +78,20 @@ async function compare({ lab, skep, swarm, progress }: Setup): Promise<readonly 
       `round ${round}: Skep ${formatRound(ours.at(-1))}; Docker Swarm ${formatRound(swarms.at(-1))}; raw ${String(raws.at(-1)?.toFixed(2))} s`,
     );
   }
-  return figuresOf(ours, swarms, median(raws));
+  return figuresOf(ours, swarms, median(raws), await updateNomad(lab, progress));
+}
+
+/** It starts only now, so that its agents take no processor time from the others. */
+async function updateNomad(lab: Laboratory, progress: Progress): Promise<number | undefined> {
+  await using nomad = await NomadCluster.form(lab, progress);
+  if (nomad === undefined) return undefined;
+  const rounds: number[] = [];
+  for (let round = 1; round <= NOMAD_ROUNDS; round++) {
+    const tookS = await measureNomadUpdate(lab.hosts, nomad, `nomad-${round}`);
+    progress(`round ${round}: Nomad ${tookS.toFixed(2)} s`);
+    rounds.push(tookS);
+  }
+  return median(rounds);
 }
 
 /** Nothing else runs on the engines meanwhile. */
@@ -104,31 +121,30 @@ function figuresOf(
   ours: readonly UpdateRound[],
   swarms: readonly UpdateRound[],
   raw: number,
+  nomad: number | undefined,
 ): readonly Figure[] {
   const skep = median(ours.map(({ replacedS }) => replacedS));
   const swarm = median(swarms.map(({ replacedS }) => replacedS));
   const skepCompleted = median(ours.map(({ completedS }) => completedS));
   const swarmCompleted = median(swarms.map(({ completedS }) => completedS));
-  const peer = "Docker Swarm on the same engines";
   return [
-    { name: "skep_s", value: skep, unit: "s" },
-    { name: "swarm_s", value: swarm, unit: "s", note: peer },
-    { name: "ratio", value: skep / swarm, unit: "x", target: 0.7 },
-    { name: "raw_s", value: raw, unit: "s", note: "requests straight to the engines" },
     {
-      name: "raw_ratio",
-      value: raw / swarm,
-      unit: "x",
-      note: "the ratio of a scheduler that costs nothing",
+      name: "skep_s",
+      value: skep,
+      unit: "s",
+      peers: [
+        { name: "straight to the engines", value: raw, target: 1.05 },
+        { name: "Docker Swarm", value: swarm, target: AHEAD },
+        ...peerIf("Nomad", nomad, AHEAD),
+      ],
     },
     {
       name: "skep_completed_s",
       value: skepCompleted,
       unit: "s",
+      peers: [{ name: "Docker Swarm", value: swarmCompleted, target: AHEAD }],
       note: "monitor period included",
     },
-    { name: "swarm_completed_s", value: swarmCompleted, unit: "s", note: peer },
-    { name: "completed_ratio", value: skepCompleted / swarmCompleted, unit: "x", target: 0.7 },
   ];
 }
 

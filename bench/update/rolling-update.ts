@@ -10,7 +10,7 @@ import type { HostContainers } from "../host-containers.js";
 import { NEW_IMAGE, OLD_IMAGE, REPLICAS, serviceSpec, withImage } from "./updated-service.js";
 
 /** Slower steps fail the benchmark. */
-const LIMIT_MS = 120_000;
+export const LIMIT_MS = 120_000;
 const POLL_EVERY_MS = 20;
 
 export interface UpdateRound {
@@ -40,17 +40,17 @@ export class RollingUpdate {
 
   async measure(): Promise<UpdateRound> {
     await this.#api.call("POST", "/services/create", serviceSpec(this.#run));
-    await this.#until(() => this.#runs(OLD_IMAGE));
+    await this.#until(() => runsOnly(this.#containers, OLD_IMAGE));
     await this.#untilReportedRunning();
     const before = await this.#service();
     const path = `/services/${this.#run}/update?version=${before.Version.Index}`;
     const beganAtMs = systemClock.wallMs();
     await this.#api.call("POST", path, withImage(before.Spec, NEW_IMAGE));
-    await this.#until(() => this.#runs(NEW_IMAGE));
-    const replacedAtMs = this.#lastChangeAtMs();
+    await this.#until(() => runsOnly(this.#containers, NEW_IMAGE));
+    const replacedAtMs = lastChangeAtMs(this.#containers);
     // Polled only now, because API load would affect the update.
     const completedAtMs = await this.#completed();
-    assert(this.#runs(NEW_IMAGE), "the new containers keep running");
+    assert(runsOnly(this.#containers, NEW_IMAGE), "the new containers keep running");
     return {
       replacedS: (replacedAtMs - beganAtMs) / 1000,
       completedS: (completedAtMs - beganAtMs) / 1000,
@@ -61,17 +61,6 @@ export class RollingUpdate {
   async remove(): Promise<void> {
     await this.#api.call("DELETE", `/services/${this.#run}`);
     await this.#until(() => this.#containers.running.length === 0);
-  }
-
-  /** Whether all replicas run this image and nothing else runs. */
-  #runs(image: string): boolean {
-    const { running } = this.#containers;
-    return running.length === REPLICAS && running.every((one) => one.image === image);
-  }
-
-  #lastChangeAtMs(): number {
-    const starts = this.#containers.running.map(({ startedAtMs }) => startedAtMs);
-    return Math.max(...starts, this.#containers.lastEndAtMs);
   }
 
   /**
@@ -109,4 +98,13 @@ export class RollingUpdate {
   #until(holds: () => boolean): Promise<void> {
     return this.#containers.waitUntil(holds, AbortSignal.timeout(LIMIT_MS));
   }
+}
+
+/** Whether all replicas run this image and nothing else runs. */
+export function runsOnly({ running }: HostContainers, image: string): boolean {
+  return running.length === REPLICAS && running.every((one) => one.image === image);
+}
+
+export function lastChangeAtMs({ lastEndAtMs, running }: HostContainers): number {
+  return Math.max(...running.map(({ startedAtMs }) => startedAtMs), lastEndAtMs);
 }

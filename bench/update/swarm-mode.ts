@@ -3,8 +3,10 @@
  * cluster on the same hosts, on other ports.
  */
 import type { LabHost } from "../../deploy/lab/layout.js";
+import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { assert } from "../../shared/errors/assert.js";
 import { EngineCalls } from "../engine-calls.js";
+import type { PeerCluster } from "../peer-cluster.js";
 import { waitUntil } from "../wait-until.js";
 
 /** Skep uses Docker's default, 2377. */
@@ -13,13 +15,19 @@ const PORT = 2379;
 const DATA_PATH_PORT = 4790;
 const READY_LIMIT_MS = 60_000;
 
-export class SwarmMode implements AsyncDisposable {
+interface SwarmNode {
+  readonly Description: { readonly Hostname: string };
+  readonly ManagerStatus?: { readonly Leader?: boolean };
+}
+
+export class SwarmMode implements PeerCluster {
+  readonly name = "Docker Swarm";
+  readonly #hosts: readonly LabHost[];
   readonly #engines: readonly EngineCalls[];
 
   /** Resolves once all hosts are ready; the first one is the leader. */
   static async form(hosts: readonly LabHost[], managers = 1): Promise<SwarmMode> {
-    const engines = hosts.map(({ dockerSocket }) => new EngineCalls(dockerSocket));
-    const swarm = new SwarmMode(engines);
+    const swarm = new SwarmMode(hosts);
     try {
       await swarm.#form(hosts, managers);
     } catch (error) {
@@ -29,8 +37,9 @@ export class SwarmMode implements AsyncDisposable {
     return swarm;
   }
 
-  private constructor(engines: readonly EngineCalls[]) {
-    this.#engines = engines;
+  private constructor(hosts: readonly LabHost[]) {
+    this.#hosts = hosts;
+    this.#engines = hosts.map(({ dockerSocket }) => new EngineCalls(dockerSocket));
   }
 
   /** API of the manager. */
@@ -38,6 +47,22 @@ export class SwarmMode implements AsyncDisposable {
     const [first] = this.#engines;
     assert(first !== undefined, "there is a host");
     return first;
+  }
+
+  async create(spec: ServiceSpec, host?: string): Promise<void> {
+    const api = this.#engines[this.#hosts.findIndex(({ name }) => name === host)] ?? this.api;
+    await api.call("POST", "/services/create", spec);
+  }
+
+  async remove(service: string): Promise<void> {
+    await this.api.call("DELETE", `/services/${service}`);
+  }
+
+  async leader(): Promise<string> {
+    const nodes = await this.api.call<SwarmNode[]>("GET", "/nodes");
+    const leader = nodes.find(({ ManagerStatus }) => ManagerStatus?.Leader === true);
+    assert(leader !== undefined, "there is a leader");
+    return leader.Description.Hostname;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
