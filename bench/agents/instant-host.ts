@@ -2,6 +2,8 @@
  * An engine and a disk that do nothing and answer at once. A million containers of the simulated
  * engine, and the files of five thousand agents, would take both cores from the managers.
  */
+import { setImmediate as nextTurn } from "node:timers/promises";
+
 import { whenAborted } from "../../shared/async/signals.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import { LOWEST_FENCE } from "../../shared/model/fence.js";
@@ -12,6 +14,12 @@ import type { Engine, EngineEvent, TaskRun } from "../../worker/engine/engine.js
 
 const done = (): Promise<void> => Promise.resolve();
 
+/**
+ * One agent goes on per turn of the event loop. Else the tasks of hundreds would hold up their
+ * heartbeats, which real hosts do not share a processor for.
+ */
+let lastSave = done();
+
 export const NO_STORAGE: AgentStorage = {
   read: () =>
     Promise.resolve({
@@ -19,7 +27,7 @@ export const NO_STORAGE: AgentStorage = {
       statuses: [],
       memory: "none",
     }),
-  saveAssignments: done,
+  saveAssignments: () => (lastSave = lastSave.then(() => nextTurn())),
   saveStatuses: () => undefined,
   flush: done,
   clear: done,

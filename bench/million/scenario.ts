@@ -114,7 +114,10 @@ class Scenario {
     }
     await this.#timed("catch_up_s", async () => {
       const { log } = await this.#cluster.addManager();
-      assert(log.includes("snapshot"), "the new manager has received a snapshot");
+      assert(
+        log.includes("installed a snapshot of another manager"),
+        "the new manager has received a snapshot",
+      );
     });
     const wronglyDown = this.#down.size - (this.#nodes - this.#survivors);
     this.#add({ name: "other_nodes_down", value: wronglyDown, unit: "count", target: 0 });
@@ -138,9 +141,11 @@ class Scenario {
       const beganMs = performance.now();
       const listed = await api
         .call<{ ServiceStatus: ServiceStatus }[]>("GET", "/services?status=true")
-        .catch(() => undefined);
+        .catch((error: unknown) => {
+          if (!isElection(error)) throw error;
+        });
       slowestMs = Math.max(slowestMs, performance.now() - beganMs);
-      if (listed === undefined) return false; // there was no leader
+      if (listed === undefined) return false;
       const running = listed.reduce((sum, one) => sum + one.ServiceStatus.RunningTasks, 0);
       return running >= this.#tasks;
     };
@@ -158,6 +163,10 @@ class Scenario {
     this.figures.push(figure);
     this.#progress(`${this.#tasks} tasks: ${figure.name} ${figure.value.toPrecision(4)}`);
   }
+}
+
+function isElection(error: unknown): boolean {
+  return String(error).includes("with 503");
 }
 
 /** Adds the workers that are marked down to `down`, until the manager ends. */

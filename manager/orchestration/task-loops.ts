@@ -14,8 +14,11 @@ import { Orchestrator, type OrchestratorOptions } from "./orchestrator/orchestra
 import { Scheduler } from "./scheduler/scheduler.js";
 
 /** These limits bound the time in which the event loop is blocked, and the size of the commands. */
+const NODES_MAX = 32;
 const SERVICES_MAX = 64;
 const TASKS_MAX = 400;
+/** A plan reads all tasks of its service. */
+const PLANNED_TASKS_MAX = 10_000;
 
 export type TaskLoopsOptions = AllocatorOptions & OrchestratorOptions;
 
@@ -40,14 +43,19 @@ export class TaskLoops {
 
   /** Proposes all commands before it returns. @param nodeIds down on the head, not committed yet */
   replaceTasksOf(nodeIds: readonly NodeId[]): void {
+    if (nodeIds.length > NODES_MAX) return;
     const lost = nodeIds.flatMap((id) => this.#options.store.committed.tasksOfNode(id));
     const serviceIds = new Set(
       lost.filter(({ desired }) => shouldRun(desired)).map(({ serviceId }) => serviceId),
     );
-    const taskIds = [...serviceIds]
-      .slice(0, SERVICES_MAX)
-      .flatMap((id) => this.#createTasks(id))
-      .slice(0, TASKS_MAX);
+    const created: TaskId[] = [];
+    let planned = 0;
+    for (const id of [...serviceIds].slice(0, SERVICES_MAX)) {
+      if (created.length >= TASKS_MAX || planned >= PLANNED_TASKS_MAX) break;
+      planned += this.#options.store.committed.countTasksOfService(id).desired;
+      created.push(...this.#createTasks(id));
+    }
+    const taskIds = created.slice(0, TASKS_MAX);
     if (taskIds.length === 0) return;
     this.#logFailure(this.#allocator.allocate(taskIds.map((id) => ({ kind: "task", id }))));
     const { placements, written } = this.scheduler.placeReplacements(taskIds, nodeIds);

@@ -121,3 +121,7 @@ export function releaseOf({ Release }: NodeDescription): string {
   if (Release?.Version === undefined) return "0.1.0";
   return Release.Version === "0.1.0" ? "0.2.0" : Release.Version;
 }
+
+export function isDown(node: Node | undefined): boolean {
+  return node?.status.state === "down";
+}

@@ -93,6 +93,7 @@ export class ManagerSessions {
   /** Reported to the next leader, which then probes that host without waiting for it. */
   #silentManager: string | undefined;
   #progressTimer: Timer | undefined;
+  #resultTimer: Timer | undefined;
   #description: NodeDescription | undefined;
   /** At most one of them is established. */
   readonly #sessions = new Set<Session>();
@@ -142,14 +143,14 @@ export class ManagerSessions {
   }
 
   sendStatuses({ pending }: StatusReporter): void {
+    const { clock } = this.#options;
     const send = (): void => {
-      this.#progressTimer?.cancel();
-      this.#progressTimer = undefined;
+      this.#cancelStatusTimers();
       for (const session of this.#sessions) session.sendStatuses();
     };
-    if (pending === "results") send();
-    if (pending === "progress")
-      this.#progressTimer ??= this.#options.clock.after(PROGRESS_DELAY_MS, send);
+    // The results of one turn of the event loop share a message.
+    if (pending === "results") this.#resultTimer ??= clock.after(0, send);
+    if (pending === "progress") this.#progressTimer ??= clock.after(PROGRESS_DELAY_MS, send);
   }
 
   /** The engine's availability has changed. */
@@ -169,6 +170,12 @@ export class ManagerSessions {
 
   sendRouterReport(report: RouterReport): void {
     for (const session of this.#sessions) session.sendRouterReport(report);
+  }
+
+  #cancelStatusTimers(): void {
+    this.#progressTimer?.cancel();
+    this.#resultTimer?.cancel();
+    this.#progressTimer = this.#resultTimer = undefined;
   }
 
   async #runSession(

@@ -2,6 +2,8 @@
  * The task runners of this node: one per assigned or leftover task, removed when nothing is left of
  * the task. Holds back new launches until a complete assignment has arrived.
  */
+import { setMaxListeners } from "node:events";
+
 import { whenAborted } from "../../shared/async/signals.js";
 import type { TaskId } from "../../shared/model/ids.js";
 import type { TaskStatus } from "../../shared/model/task.js";
@@ -9,11 +11,6 @@ import { ABSENT } from "../engine/core/observation.js";
 import type { Assignment } from "./core/apply-assignments.js";
 import type { StatusReporter } from "./status-reporter.js";
 import { type RunnerPorts, TaskRunner } from "./task-runner.js";
-
-interface Running {
-  readonly runner: TaskRunner;
-  readonly stop: AbortController;
-}
 
 export type SharedRunnerPorts = Pick<RunnerPorts, "engine" | "clock" | "random" | "logger">;
 
@@ -23,22 +20,24 @@ const NOTHING_REPORTED: TaskStatus = { state: "new", atMs: 0, message: "" };
 export class RunnerSet {
   readonly #ports: SharedRunnerPorts;
   readonly #reporter: StatusReporter;
-  readonly #runners = new Map<TaskId, Running>();
-  readonly #ended = new Set<Promise<void>>();
+  readonly #runners = new Map<TaskId, TaskRunner>();
+  readonly #active = new Set<Promise<void>>();
   /**
    * The tasks that the engine has, undefined before its first answer. A task that is not among them
    * needs no inspection before it is prepared.
    */
   #onEngine: ReadonlySet<TaskId> | undefined;
   #launches: "allow" | "hold" = "hold";
-  /** An assignment that was still being stored can arrive after `run` has ended. */
-  #isStopped = false;
+  /** Stays aborted: an assignment that was still being stored can arrive after `run` has ended. */
+  readonly #stop = new AbortController();
   #fail: (cause: unknown) => void = () => undefined;
   readonly #failed: Promise<never>;
 
   constructor(ports: SharedRunnerPorts, reporter: StatusReporter) {
     this.#ports = ports;
     this.#reporter = reporter;
+    // One listener per active runner; Node.js warns of a leak above ten.
+    setMaxListeners(0, this.#stop.signal);
     this.#failed = new Promise((_resolve, reject) => {
       this.#fail = reject;
     });
@@ -53,29 +52,27 @@ export class RunnerSet {
     try {
       await Promise.race([whenAborted(signal), this.#failed]);
     } finally {
-      this.#isStopped = true;
-      for (const { stop } of this.#runners.values()) stop.abort(signal.reason);
-      await Promise.all(this.#ended);
+      this.#stop.abort(signal.reason);
+      await Promise.all(this.#active);
     }
   }
 
   /** Updates the set of tasks that the engine has. All of them are inspected again. */
   syncWithEngine(present: readonly TaskId[]): void {
     this.#onEngine = new Set(present);
-    for (const { runner } of this.#runners.values()) runner.observationChanged();
+    for (const runner of this.#runners.values()) runner.observationChanged();
     this.#removeLeftovers();
   }
 
   /** @param withinMs upper limit for stopping the task, set if it already runs on another node */
   assign(assignment: Assignment, withinMs?: number): void {
     const taskId = assignment.task.id;
-    const running = this.#runners.get(taskId) ?? this.#start(taskId, assignment);
-    running.runner.assign(assignment, withinMs);
+    (this.#runners.get(taskId) ?? this.#add(taskId, assignment)).assign(assignment, withinMs);
   }
 
   /** @param withinMs as in `assign` */
   unassign(taskId: TaskId, withinMs?: number): void {
-    this.#runners.get(taskId)?.runner.unassign(withinMs);
+    this.#runners.get(taskId)?.unassign(withinMs);
   }
 
   /**
@@ -84,22 +81,22 @@ export class RunnerSet {
    */
   allowLaunches(): void {
     this.#launches = "allow";
-    for (const { runner } of this.#runners.values()) runner.trigger();
+    for (const runner of this.#runners.values()) runner.trigger();
     this.#removeLeftovers();
   }
 
   taskChanged(taskId: TaskId): void {
-    this.#runners.get(taskId)?.runner.observationChanged();
+    this.#runners.get(taskId)?.observationChanged();
   }
 
   #removeLeftovers(): void {
     if (this.#launches === "hold") return;
     for (const taskId of this.#onEngine ?? []) {
-      if (!this.#runners.has(taskId)) this.#start(taskId, undefined);
+      if (!this.#runners.has(taskId)) this.#add(taskId, undefined).trigger();
     }
   }
 
-  #start(taskId: TaskId, assignment: Assignment | undefined): Running {
+  #add(taskId: TaskId, assignment: Assignment | undefined): TaskRunner {
     const { engine, clock, random, logger } = this.#ports;
     const runner = new TaskRunner(
       taskId,
@@ -113,27 +110,28 @@ export class RunnerSet {
           this.#reporter.report(taskId, status);
         },
         launches: () => this.#launches,
+        onTriggered: this.#onTriggered,
       },
       { assignment, observed: this.#onEngine?.has(taskId) === false ? ABSENT : undefined },
     );
-    const stop = new AbortController();
-    if (this.#isStopped) stop.abort();
-    const running = { runner, stop };
-    this.#runners.set(taskId, running);
-    const ended = this.#runToEnd(runner, stop.signal);
-    this.#ended.add(ended);
-    void ended.finally(() => this.#ended.delete(ended));
-    return running;
+    this.#runners.set(taskId, runner);
+    return runner;
   }
 
-  async #runToEnd(runner: TaskRunner, signal: AbortSignal): Promise<void> {
+  readonly #onTriggered = (runner: TaskRunner): void => {
+    const active = this.#runUntilIdle(runner);
+    this.#active.add(active);
+    void active.then(() => this.#active.delete(active));
+  };
+
+  async #runUntilIdle(runner: TaskRunner): Promise<void> {
+    const { signal } = this.#stop;
     try {
-      await runner.run(signal);
-      if (signal.aborted) return;
+      if ((await runner.run(signal)) === "idle" || signal.aborted) return;
       this.#runners.delete(runner.taskId);
       this.#reporter.remove(runner.taskId);
     } catch (cause) {
-      this.#fail(cause);
+      if (!signal.aborted) this.#fail(cause);
     }
   }
 }

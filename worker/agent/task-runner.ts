@@ -44,6 +44,8 @@ export interface RunnerPorts {
   readonly report: (status: TaskStatus) => void;
   /** `hold` until the first complete assignment since the agent started. */
   readonly launches: () => "allow" | "hold";
+  /** A trigger found the runner idle: `run` must be called. */
+  readonly onTriggered: (runner: TaskRunner) => void;
 }
 
 export class TaskRunner {
@@ -59,7 +61,8 @@ export class TaskRunner {
   #eventsSeen = 0;
   /** Counts triggers: a decision older than the last trigger is made again. */
   #triggers = 0;
-  readonly #wakeup = new Wakeup();
+  /** Ends the delay of a retry. Undefined while the runner is idle. */
+  #wakeup: Wakeup | undefined;
   #preparing: AbortController | undefined;
 
   /** @param observed the known state of the container; undefined if it must be inspected first. */
@@ -100,37 +103,43 @@ export class TaskRunner {
   /** An input of the state machine changed, such as whether launches are allowed. */
   trigger(): void {
     this.#triggers++;
-    this.#wakeup.wake();
+    if (this.#wakeup !== undefined) this.#wakeup.wake();
+    else this.#ports.onTriggered(this);
   }
 
   /**
-   * Runs until the task is unassigned and nothing is left of it, or until `signal` aborts; then the
-   * task stays as it is.
+   * Makes transitions until there is none to make. An idle runner waits for nothing, because a
+   * suspended loop would take more memory than its task.
+   * @returns `done` if the task is unassigned and nothing is left of it
+   * @throws the signal's reason; then the task stays as it is.
    */
-  async run(signal: AbortSignal): Promise<void> {
+  async run(signal: AbortSignal): Promise<"done" | "idle"> {
+    const wakeup = (this.#wakeup = new Wakeup());
     const { clock, random } = this.#ports;
     const options = {
       ...RETRY,
       clock,
       random,
       onFailure: (cause: unknown, { delayMs }: Failure) => this.#stepFailed(cause, delayMs),
-      wait: (delayMs: number) => this.#wakeup.waitAtMost(clock, delayMs, signal),
+      wait: (delayMs: number) => wakeup.waitAtMost(clock, delayMs, signal),
     };
-    try {
-      while ((await retry(() => this.#advance(signal), options, signal)) === "more");
-    } catch (cause) {
-      if (!signal.aborted) throw cause;
+    await Promise.resolve(); // the triggers of one message need one inspection
+    for (;;) {
+      const triggers = this.#triggers;
+      const outcome = await retry(() => this.#advance(signal), options, signal);
+      if (outcome === "forget") return "done";
+      if (outcome === "wait" && this.#triggers === triggers) break;
     }
+    this.#wakeup = undefined;
+    return "idle";
   }
 
-  /** Makes one transition, or waits for a trigger if there is none to make. */
-  async #advance(signal: AbortSignal): Promise<"more" | "done"> {
-    const triggers = this.#triggers;
+  /** Makes one transition, if there is one to make. */
+  async #advance(signal: AbortSignal): Promise<"forget" | "more" | "wait"> {
     try {
       const step = await this.#decide(signal);
-      if (step.kind === "forget") return "done";
-      if (step.kind !== "wait") await this.#execute(step, signal);
-      else if (this.#triggers === triggers) await this.#wakeup.wait(signal);
+      if (step.kind === "forget" || step.kind === "wait") return step.kind;
+      await this.#execute(step, signal);
     } catch (cause) {
       this.#observed = undefined;
       if (!(cause instanceof PreemptedError)) throw cause;

@@ -64,7 +64,9 @@ export class NodeMonitor {
   }
 
   heartbeatReceived(): void {
-    if (this.#options.clock.nowMs() - this.#lastCheckMs >= EARLY_CHECK_MS) this.#wakeup.wake();
+    const { clock, liveness } = this.#options;
+    const earliestMs = Math.max(EARLY_CHECK_MS, liveness.shortestCheckPeriodMs);
+    if (clock.nowMs() - this.#lastCheckMs >= earliestMs) this.#wakeup.wake();
   }
 
   /**

@@ -11,6 +11,7 @@ import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { ControlLoop } from "../../loops/control-loop.js";
+import { isOnDownNode } from "../../store/core/task-counts.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { StoreAccess, Transaction } from "../../store/store-access.js";
 import { planEvictions } from "./core/evictions.js";
@@ -23,10 +24,14 @@ import { ACTIONS_PER_COMMAND, executeAction } from "./execute-action.js";
  * committed after it. Placing takes a fraction of this.
  */
 const RECHECK_MS = 2_000;
+/** Nodes that are lost together share their services, which would be planned again for each. */
+const NODES_AT_ONCE = 256;
 
 export class NodeReconciler {
   readonly #options: NodeReconcilerOptions;
   readonly #loop: ControlLoop<NodeId>;
+  /** The nodes that have changed in this term. */
+  readonly #changed = new Set<NodeId>();
   readonly #downSinceMs = new Map<NodeId, number>();
 
   constructor(options: NodeReconcilerOptions) {
@@ -35,11 +40,18 @@ export class NodeReconciler {
       name: "node-reconciler",
       clock: options.clock,
       logger: options.logger,
+      concurrency: NODES_AT_ONCE,
       reconcile: (nodeId) => this.#reconcile(nodeId),
     });
   }
 
+  /** At the start of a term, when all services are reconciled anyway. */
+  enqueueUnchanged(nodeId: NodeId): void {
+    this.#loop.enqueue(nodeId);
+  }
+
   enqueueChanged(nodeId: NodeId): void {
+    this.#changed.add(nodeId);
     this.#loop.enqueue(nodeId);
     this.#loop.enqueueAfter(nodeId, RECHECK_MS);
   }
@@ -57,7 +69,9 @@ export class NodeReconciler {
   async #reconcile(nodeId: NodeId): Promise<void> {
     const { store, enqueueService } = this.#options;
     const view = store.committed;
-    for (const serviceId of affectedServices(view, nodeId)) enqueueService(serviceId);
+    if (this.#changed.has(nodeId))
+      for (const serviceId of affectedServices(view, nodeId)) enqueueService(serviceId);
+    if (view.node(nodeId) === undefined) this.#changed.delete(nodeId);
     const downForMs = this.#downForMs(nodeId, view);
     const remaining = await store.update((tx) => this.#applyChanges(tx, nodeId, downForMs));
     if (remaining > 0) this.#loop.enqueue(nodeId);
@@ -102,22 +116,25 @@ export interface NodeReconcilerOptions {
  * rebalancing all services, which could move tasks there.
  */
 function affectedServices(view: StoreView, nodeId: NodeId): ReadonlySet<ServiceId> {
-  const tasks = [...view.tasksOfNode(nodeId), ...waitingForVolumes(view, nodeId)];
   const spreads = rebalanceSettings(view).when === "on-return";
   const candidates = view.services().filter((service) => spreads || isGlobal(service));
-  return new Set([...tasks.map((task) => task.serviceId), ...candidates.map(({ id }) => id)]);
+  return new Set([
+    ...view.tasksOfNode(nodeId).map(({ serviceId }) => serviceId),
+    ...waitingForVolumes(view, nodeId),
+    ...candidates.map(({ id }) => id),
+  ]);
 }
 
-/** Tasks without a place, and those of lost nodes if this node may have a restored copy for them. */
-function waitingForVolumes(view: StoreView, nodeId: NodeId): readonly Task[] {
+/** Services with tasks without a place, or on lost nodes if this node may have a restored copy for them. */
+function waitingForVolumes(view: StoreView, nodeId: NodeId): readonly ServiceId[] {
   const hasRestored = view.node(nodeId)?.description?.RestoredVolumes !== undefined;
-  const lost = hasRestored ? view.nodes().filter(({ status }) => status.state === "down") : [];
-  return [
-    ...view.tasksInState("new"),
-    ...view.tasksInState("pending"),
-    ...lost.flatMap(({ id }) => view.tasksOfNode(id)),
-  ].filter(
-    ({ serviceId, revision }) =>
-      localVolumes(view.revision(serviceId, revision)?.template ?? {}).length > 0,
-  );
+  const unplaced = view.countTasksInState("new") + view.countTasksInState("pending");
+  if (!hasRestored && unplaced === 0) return [];
+  const waits = (task: Task): boolean =>
+    ["new", "pending"].includes(task.status.state) || (hasRestored && isOnDownNode(view, task));
+  return view
+    .services()
+    .map(({ id }) => id)
+    .filter((id) => view.revisions(id).some(({ template }) => localVolumes(template).length > 0))
+    .filter((id) => view.tasksOfService(id).some(waits));
 }

@@ -111,7 +111,9 @@ export class Orchestrator {
     });
     try {
       for (const node of store.committed.nodes()) this.#trackReadiness(undefined, node);
-      this.#enqueue(allObjects(store.committed));
+      const { nodes, services } = allObjects(store.committed);
+      for (const serviceId of services) this.#services.enqueue(serviceId);
+      for (const nodeId of nodes) this.#nodes.enqueueUnchanged(nodeId);
       const loops = [this.#services, this.#nodes, this.#canaries];
       await Promise.all(loops.map((loop) => loop.run({ signal })));
     } finally {

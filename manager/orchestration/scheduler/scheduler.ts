@@ -21,9 +21,7 @@ import { observeCommand, observeInSteps } from "./core/observe.js";
 import { placeReplacements } from "./core/place-replacements.js";
 import { assignmentOf, type Placement } from "./core/place-tasks.js";
 
-/**
- * Large enough for efficient log writes, small enough (about 20 ms) not to block the event loop.
- */
+/** Large enough for efficient log writes, small enough not to block the event loop. */
 const PLACEMENTS_PER_PASS = 4_000;
 /** Changes per command: 500 assignments are about 40 kB in the log. */
 const CHANGES_PER_COMMAND = 500;

@@ -1,6 +1,6 @@
 /**
  * An index over a layer: the uncommitted rows that have, or had, a key. Built at the first query
- * and kept until nothing is in flight; most commands only look up ids and never need it.
+ * and kept while that costs less than building it again; most commands only look up ids and never need it.
  */
 import type { Version } from "./layer.js";
 import { type Identified, mergeById } from "./listing.js";
@@ -12,6 +12,7 @@ export class LayerIndex<Id extends string, T extends Identified<Id>> {
   readonly #keyOf: (row: T) => string | undefined;
   /** Each key maps to the ids of all rows of which any version, committed or not, has that key. */
   #touched: Map<string, Set<Id>> | undefined;
+  #changesSinceQuery = 0;
 
   constructor(chains: ReadonlyMap<Id, Version<T>>, keyOf: (row: T) => string | undefined) {
     this.#chains = chains;
@@ -31,13 +32,14 @@ export class LayerIndex<Id extends string, T extends Identified<Id>> {
   /** Ids of all rows whose committed value may differ from the current one for this key. */
   affectedIds(key: string): ReadonlySet<Id> {
     if (this.#chains.size === 0) return NONE;
+    this.#changesSinceQuery = 0;
     this.#touched ??= this.#build();
     return this.#touched.get(key) ?? NONE;
   }
 
   chainChanged(id: Id, before: Version<T> | undefined, after: Version<T> | undefined): void {
     if (this.#touched === undefined) return;
-    if (this.#chains.size === 0) {
+    if (++this.#changesSinceQuery > this.#chains.size) {
       this.#touched = undefined;
       return;
     }

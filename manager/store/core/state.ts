@@ -25,7 +25,7 @@ import type { ObservedState } from "../../../shared/model/task-state.js";
 import type { StoreEvent } from "./change.js";
 import { NO_SLOT } from "./slot-index.js";
 import type { KeyValues, Rows } from "./table.js";
-import { isDown, type TaskCount, TaskCounts } from "./task-counts.js";
+import { isOnDownNode, type TaskCount, TaskCounts } from "./task-counts.js";
 import type { TaskRows } from "./task-table.js";
 import type { StoreView } from "./view.js";
 
@@ -190,12 +190,9 @@ export abstract class State implements StoreView {
 
   countTasksOfService(id: ServiceId): TaskCount {
     const counts = new TaskCounts();
-    for (const task of this.tasksOfService(id)) if (!this.isOnDownNode(task)) counts.count(task, 1);
+    for (const task of this.tasksOfService(id))
+      if (!isOnDownNode(this, task)) counts.count(task, 1);
     return counts.of(id);
-  }
-
-  protected isOnDownNode({ nodeId }: Task): boolean {
-    return nodeId !== undefined && isDown(this.node(nodeId));
   }
 
   tasksOfService(id: ServiceId): readonly Task[] {

@@ -11,7 +11,7 @@ import type {
   TaskId,
 } from "../../../shared/model/ids.js";
 import type { Network } from "../../../shared/model/network.js";
-import type { Node } from "../../../shared/model/node.js";
+import { isDown, type Node } from "../../../shared/model/node.js";
 import type { RegistryCredential } from "../../../shared/model/registry-credential.js";
 import type { Revision } from "../../../shared/model/revision.js";
 import type { Config, Secret } from "../../../shared/model/secret.js";
@@ -23,7 +23,7 @@ import type { StoreEvent } from "./change.js";
 import { undo } from "./object-access.js";
 import { State, type StateParts } from "./state.js";
 import { KeyValueTable, Table } from "./table.js";
-import { isDown, type TaskCount, TaskCounts } from "./task-counts.js";
+import { isOnDownNode, type TaskCount, TaskCounts } from "./task-counts.js";
 import { TaskTable } from "./task-table.js";
 
 export interface TableParts extends StateParts {
@@ -113,8 +113,8 @@ export class Tables extends State {
 
   override setTask(id: TaskId, before: Task | undefined, after: Task | undefined): void {
     super.setTask(id, before, after);
-    if (after !== undefined && !this.isOnDownNode(after)) this.#counts.count(after, 1);
-    if (before !== undefined && !this.isOnDownNode(before)) this.#counts.count(before, -1);
+    if (after !== undefined && !isOnDownNode(this, after)) this.#counts.count(after, 1);
+    if (before !== undefined && !isOnDownNode(this, before)) this.#counts.count(before, -1);
   }
 
   override rollback(events: readonly StoreEvent[]): void {

@@ -2,8 +2,8 @@
  * How many tasks of each service run and should run. Kept up to date with every change, because
  * counting a million tasks for each `service ls` would block the manager.
  */
-import type { ServiceId } from "../../../shared/model/ids.js";
-import type { Node } from "../../../shared/model/node.js";
+import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
+import { isDown, type Node } from "../../../shared/model/node.js";
 import type { Task } from "../../../shared/model/task.js";
 
 /** Tasks on nodes that are down are not counted, although they may still be running. */
@@ -33,6 +33,9 @@ export class TaskCounts {
   }
 }
 
-export function isDown(node: Node | undefined): boolean {
-  return node?.status.state === "down";
+export function isOnDownNode(
+  view: { node(id: NodeId): Node | undefined },
+  { nodeId }: Task,
+): boolean {
+  return nodeId !== undefined && isDown(view.node(nodeId));
 }

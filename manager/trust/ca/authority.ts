@@ -91,26 +91,17 @@ export async function issueCertificate(
     notBefore: new Date(nowWallMs - BACKDATED_MS),
     notAfter: new Date(Math.min(nowWallMs + lifeMs, root.notAfter.getTime())),
     extensions: [
-      ...nodeExtensions(),
+      new x509.BasicConstraintsExtension(false, undefined, true),
+      new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
+      new x509.ExtendedKeyUsageExtension([
+        x509.ExtendedKeyUsage.clientAuth,
+        x509.ExtendedKeyUsage.serverAuth,
+      ]),
       new x509.SubjectAlternativeNameExtension([{ type: "dns", value: subject.nodeId }]),
       await authorityKeyIdentifier(root),
     ],
   });
   return pemOf(certificate) + issuerChain(authority);
-}
-
-let sameForAllNodes: readonly x509.Extension[] | undefined;
-
-/** Made once, because the library encodes and parses each again. */
-function nodeExtensions(): readonly x509.Extension[] {
-  return (sameForAllNodes ??= [
-    new x509.BasicConstraintsExtension(false, undefined, true),
-    new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-    new x509.ExtendedKeyUsageExtension([
-      x509.ExtendedKeyUsage.clientAuth,
-      x509.ExtendedKeyUsage.serverAuth,
-    ]),
-  ]);
 }
 
 /** What a node sends after its own certificate. It begins with the issuer's. */

@@ -136,7 +136,8 @@ function gapBefore(known: Assignments, set: AssignmentSet): string | undefined {
 function withTemplates(
   known: ReadonlyMap<string, TaskTemplate>,
   added: readonly TaskTemplate[],
-): Map<string, TaskTemplate> {
+): ReadonlyMap<string, TaskTemplate> {
+  if (added.length === 0) return known;
   const templates = new Map(known);
   for (const template of added) {
     const key = templateKey(template.serviceId, template.revision);
@@ -151,6 +152,7 @@ function withoutExcessTemplates(
   templates: ReadonlyMap<string, TaskTemplate>,
   tasks: ReadonlyMap<TaskId, Assignment>,
 ): ReadonlyMap<string, TaskTemplate> {
+  if (templates.size <= MAX_UNUSED_TEMPLATES) return templates;
   const used = new Set<string>();
   for (const { task } of tasks.values()) used.add(templateKey(task.serviceId, task.revision));
   const spare = [...templates.keys()].filter((key) => !used.has(key));

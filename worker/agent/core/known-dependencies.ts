@@ -58,9 +58,9 @@ export function isIncomplete(
 export function onlyDependencies(
   needed: Iterable<TaskDependencies | undefined>,
 ): KnownDependencies {
-  const all = [...needed];
+  const all = [...needed].filter((one) => one !== undefined);
   return addDependencies(NO_DEPENDENCIES, {
-    secrets: all.flatMap((one) => one?.secrets ?? []),
-    configs: all.flatMap((one) => one?.configs ?? []),
+    secrets: all.flatMap((one) => one.secrets),
+    configs: all.flatMap((one) => one.configs),
   });
 }

@@ -31,6 +31,8 @@ import type { Verdict } from "./witnesses.js";
 const SESSION_START_MS = 10;
 /** With so many agents or more, those that connect at once have to queue. */
 const LARGE_CLUSTER_NODES = 100;
+/** A check visits every node. Large clusters check less often, and have longer limits anyway. */
+const CHECKED_NODES_PER_MS = 5;
 /** A timer may fire a millisecond early, and the check must find the limit passed. */
 const TIMER_MARGIN_MS = 5;
 
@@ -182,9 +184,13 @@ export class Liveness {
     const atMs = this.#clock.at(nowMs);
     let quietMs = QUIET_PERIOD_MS;
     for (const node of this.#nodes.values()) quietMs = Math.min(quietMs, node.quietForMs(atMs));
-    const periodMs = Math.max(CHECK_PERIOD_MS, Math.floor(quietMs) + TIMER_MARGIN_MS);
+    const periodMs = Math.max(this.shortestCheckPeriodMs, Math.floor(quietMs) + TIMER_MARGIN_MS);
     this.#clock.expectCheck(periodMs);
     return periodMs;
+  }
+
+  get shortestCheckPeriodMs(): number {
+    return Math.max(CHECK_PERIOD_MS, this.#nodes.size / CHECKED_NODES_PER_MS);
   }
 
   /** Whether this process has stalled since the last check. */

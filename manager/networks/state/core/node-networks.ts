@@ -17,7 +17,12 @@ import {
   networkName,
 } from "../../../../shared/model/network.js";
 import type { NetworkKey } from "../../../../shared/model/network-key.js";
-import { hasNetworkPlugin, type Node, underlayAddress } from "../../../../shared/model/node.js";
+import {
+  hasNetworkPlugin,
+  isDown,
+  type Node,
+  underlayAddress,
+} from "../../../../shared/model/node.js";
 import type {
   IngressPort,
   NodeNetworks,
@@ -345,10 +350,6 @@ function hasSameDataPath(before: Cluster | undefined, after: Cluster | undefined
 
 function hasOverlays(node: Node | undefined): boolean {
   return node !== undefined && hasNetworkPlugin(node, "overlay");
-}
-
-function isDown(node: Node | undefined): boolean {
-  return node?.status.state === "down";
 }
 
 class SetMultimap<Key, Member> {

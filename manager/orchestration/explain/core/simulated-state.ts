@@ -16,13 +16,11 @@ import {
   isWaiting,
   type PlacementFacts,
 } from "../../scheduler/core/cluster-state.js";
-import { observeAll, observeCommand } from "../../scheduler/core/observe.js";
+import { observeAll, observeCommand, observeInSteps } from "../../scheduler/core/observe.js";
 import { assignmentOf } from "../../scheduler/core/place-tasks.js";
 
 /** No batch limits: a dry run has no other requests to let through. */
 const NO_LIMIT = Number.MAX_SAFE_INTEGER;
-/** Each step also sorts the nodes, so much smaller ones would cost more in total. */
-const TASKS_PER_STEP = 5_000;
 
 export interface SimulatedTransaction {
   readonly view: StoreView;
@@ -145,12 +143,7 @@ export class SimulatedState {
   /** Builds the node loads in steps; otherwise the first pass of the scheduler does so at once. */
   *loadScheduler(): Generator<undefined, void> {
     const scheduler = new ClusterState();
-    observeAll(scheduler, this.#state, []);
-    const tasks = this.#state.tasks();
-    for (let at = 0; at < tasks.length; at += TASKS_PER_STEP) {
-      scheduler.observeTasks(tasks.slice(at, at + TASKS_PER_STEP));
-      yield;
-    }
+    yield* observeInSteps(scheduler, this.#state);
     this.#scheduler = scheduler;
   }
 

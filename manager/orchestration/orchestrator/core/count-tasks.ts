@@ -6,13 +6,14 @@ import type { ScheduleState } from "../../../../shared/model/schedule.js";
 import { isJob, type Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import { isOnDownNode } from "../../../store/core/task-counts.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 export function countTasks(view: StoreView, service: Service): ServiceStatus {
   if (service.schedule !== undefined) return countRunTasks(view, service.id, service.schedule);
   const { ReplicatedJob: job, Replicated: replicated } = service.frame.Mode ?? {};
   if (isJob(service.frame)) {
-    const tasks = view.tasksOfService(service.id).filter((task) => isCounted(view, task));
+    const tasks = view.tasksOfService(service.id).filter((task) => !isOnDownNode(view, task));
     return countJobTasks(service, tasks, job?.MaxConcurrent);
   }
   const { running, desired } = view.countTasksOfService(service.id);
@@ -30,17 +31,13 @@ function countRunTasks(view: StoreView, id: ServiceId, { runs }: ScheduleState):
   const tasks = view.tasksOfService(id);
   const open = tasks.filter(({ status }) => !isTerminal(status.state));
   return {
-    RunningTasks: open.filter((task) => task.status.state === "running" && isCounted(view, task))
-      .length,
+    RunningTasks: open.filter(
+      (task) => task.status.state === "running" && !isOnDownNode(view, task),
+    ).length,
     DesiredTasks: open.filter(({ desired }) => shouldRun(desired)).length,
     CompletedTasks: tasks.filter(({ run, status }) => run === last && status.state === "complete")
       .length,
   };
-}
-
-/** Tasks on nodes that are down are not counted, although they may still be running. */
-function isCounted(view: StoreView, { nodeId }: Task): boolean {
-  return nodeId === undefined || view.node(nodeId)?.status.state !== "down";
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * The eligible nodes for a group of tasks, best first. `next` removes a node from the index; after
- * it got its task, `putBack` makes it available for another one.
+ * The eligible nodes for a group of tasks, best first. `next` takes a node out; after it got its
+ * task, `putBack` makes it available for another one.
  */
 import type { PlacementStrategy } from "../../../../shared/docker-api/swarm-spec.js";
 import { spreadValue } from "../../../../shared/model/spread-label.js";
@@ -12,14 +12,10 @@ import { byFullness, byLoad, type NodeLoad } from "./node-load.js";
 import type { TaskKind } from "./task-kind.js";
 
 export interface Candidates {
-  /**
-   * The best node that accepts one more task, removed from the index; undefined if there is none.
-   */
+  /** The best node that accepts one more task; undefined if there is none. */
   next(): NodeLoad | undefined;
   /** Call once for each node returned by `next`, after its task was counted. */
   putBack(node: NodeLoad): void;
-  /** Returns all removed nodes to the index. */
-  close(): void;
 }
 
 /** Whether the search may return the node at all. */
@@ -37,27 +33,21 @@ export interface CandidateSearch {
  * Prefers nodes with the fewest tasks of the same kind, then of the service, then the least load.
  */
 export class SpreadByService implements Candidates {
-  readonly #index: NodeIndex;
   readonly #search: CandidateSearch;
-  /**
-   * Nodes with tasks of the service, removed from the index: few for a new service, all for a large
-   * one.
-   */
+  /** Nodes with tasks of the service: few for a new service, all for a large one. */
   readonly #holding: Heap<NodeLoad>;
   /** One cursor per node class for nodes without tasks of the service; the least loaded on top. */
   readonly #unused: Heap<Cursor>;
-  readonly #taken: NodeLoad[];
 
   constructor(index: NodeIndex, search: CandidateSearch) {
-    this.#index = index;
     this.#search = search;
     const { demand } = search;
     const { serviceId: service } = search.kind;
     const classes = index.accepting(demand, service);
-    this.#taken = [...index.holders(service)];
-    for (const node of this.#taken) index.take(node);
     const accepted = new Set<string | undefined>(classes.map(({ key }) => key));
-    const holding = this.#taken.filter((n) => accepted.has(index.classOf(n)) && this.#accepts(n));
+    const holding = [...index.holders(service)].filter(
+      (n) => accepted.has(index.classOf(n)) && this.#accepts(n),
+    );
     this.#holding = new Heap(byKind(search.kind), holding);
     const cursors = classes.filter((c) => c.nodes.length > 0).map((c) => new Cursor(c));
     this.#unused = new Heap((a, b) => byLoad(a.node, b.node), cursors);
@@ -71,23 +61,13 @@ export class SpreadByService implements Candidates {
     if (this.#accepts(node)) this.#holding.push(node);
   }
 
-  close(): void {
-    for (const node of this.#taken) this.#index.giveBack(node);
-  }
-
   #nextUnused(): NodeLoad | undefined {
     for (let cursor = this.#unused.peek(); cursor !== undefined; cursor = this.#unused.peek()) {
       const node = cursor.node;
-      const accepted = this.#accepts(node);
-      if (accepted) {
-        this.#index.take(node);
-        this.#taken.push(node);
-      } else {
-        cursor.advance();
-      }
+      cursor.advance();
       this.#unused.pop();
       if (!cursor.ended) this.#unused.push(cursor);
-      if (accepted) return node;
+      if (node.tasksOf(this.#search.kind.serviceId) === 0 && this.#accepts(node)) return node;
     }
     return undefined;
   }
@@ -97,7 +77,7 @@ export class SpreadByService implements Candidates {
   }
 }
 
-/** A position in a class's list. Removing the node at that position moves the next one there. */
+/** A position in a class's list. Only the loads before it change, so the rest stays in order. */
 class Cursor {
   readonly #nodes: readonly NodeLoad[];
   #position = 0;
@@ -125,13 +105,10 @@ class Cursor {
  * branch of their own. Without labels all nodes form one branch.
  */
 export class SpreadByLabels implements Candidates {
-  readonly #index: NodeIndex;
   readonly #search: CandidateSearch;
   readonly #root: Branch;
-  readonly #taken: readonly NodeLoad[];
 
   constructor(index: NodeIndex, search: CandidateSearch) {
-    this.#index = index;
     this.#search = search;
     const { demand } = search;
     const { serviceId: service } = search.kind;
@@ -139,8 +116,6 @@ export class SpreadByLabels implements Candidates {
     for (const { nodes } of index.accepting(demand, service)) {
       for (const node of nodes) this.#root.add(node, this.#path(node), this.#room(node));
     }
-    this.#taken = this.#root.nodes();
-    for (const node of this.#taken) index.take(node);
   }
 
   next(): NodeLoad | undefined {
@@ -149,10 +124,6 @@ export class SpreadByLabels implements Candidates {
 
   putBack(node: NodeLoad): void {
     this.#root.putBack(node, this.#path(node), this.#room(node));
-  }
-
-  close(): void {
-    for (const node of this.#taken) this.#index.giveBack(node);
   }
 
   #path(node: NodeLoad): readonly string[] {
@@ -212,12 +183,6 @@ class Branch {
     if (this.#openNodes === 0) return undefined;
     this.#openNodes -= 1;
     return this.#emptiestChild()?.next() ?? this.#nodes.pop();
-  }
-
-  nodes(): NodeLoad[] {
-    return [...this.#children.values()]
-      .flatMap((child) => child.nodes())
-      .concat(this.#nodes.items());
   }
 
   #emptiestChild(): Branch | undefined {

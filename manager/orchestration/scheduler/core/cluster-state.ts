@@ -104,9 +104,7 @@ export class ClusterState {
 
   /** Adds all tasks of the store at startup. */
   observeTasks(tasks: Iterable<Task>): void {
-    this.#index.changeMany(() => {
-      for (const task of tasks) this.#addTask(task);
-    });
+    for (const task of tasks) this.#addTask(task);
   }
 
   /** Whether the next pass has tasks to place. */
@@ -270,6 +268,8 @@ export class ClusterState {
       if (after !== undefined) this.#addTask(after);
       return;
     }
+    // Most changes are reports of progress.
+    if (after !== undefined && holdsResources(before) && hasSameLoad(after, before)) return;
     this.#countTask(before, -1);
     if (after !== undefined) this.#countTask(after, 1);
     if (after !== undefined && hasEnded(before, after)) {
@@ -329,11 +329,11 @@ export class ClusterState {
   #countOn(nodeId: NodeId, task: Task, change: 1 | -1): void {
     const revision = this.#revisionOf(task);
     const { demand } = revision;
-    this.#index.change(nodeId, (load) => {
-      if (change === 1) load.reserve(demand, task.generics);
-      else load.release(demand, task.generics);
-      if (shouldRun(task.desired)) this.#index.countTask(load, this.#kindOf(revision), change);
-    });
+    const load = this.#index.changing(nodeId);
+    if (load === undefined) return;
+    if (change === 1) load.reserve(demand, task.generics);
+    else load.release(demand, task.generics);
+    if (shouldRun(task.desired)) this.#index.countTask(load, this.#kindOf(revision), change);
   }
 
   #kindOf(state: RevisionState): TaskKind {

@@ -15,9 +15,6 @@ export class Heap<T> {
   }
 
   /** The items, in no particular order. */
-  items(): readonly T[] {
-    return this.#items;
-  }
 
   peek(): T | undefined {
     return this.#items[0];

@@ -3,9 +3,8 @@
  * labels, platform and plugins, so a filter on these is evaluated once per class, and the best node
  * of a class is its first.
  *
- * Invariant: a class's list is ordered by `byLoad`. A node's load may change only while the node is
- * removed from its list (`change` does both; `take` and `giveBack` in two steps), or during
- * `changeMany`, which sorts all lists at the end.
+ * A changed load stays at its place in the list until the next search begins: moving it at once would
+ * shift thousands of nodes for every task.
  */
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import type { Node } from "../../../../shared/model/node.js";
@@ -14,6 +13,9 @@ import type { Demand } from "./demand.js";
 import { classAccepts } from "./filters.js";
 import { byLoad, NodeLoad } from "./node-load.js";
 import type { TaskKind } from "./task-kind.js";
+
+/** With more changed nodes, sorting is faster than moving each. */
+const MOVED_MAX = 16;
 
 export interface NodeClass {
   readonly key: string;
@@ -27,8 +29,8 @@ export class NodeIndex {
   readonly #classOf = new Map<NodeLoad, NodeClass>();
   readonly #classes = new Map<string, NodeClass>();
   readonly #holders = new Map<ServiceId, Set<NodeLoad>>();
-  /** `deferred`: `changeMany` sorts the lists at the end. */
-  #order: "sorted" | "deferred" = "sorted";
+  /** The nodes that may be out of order. */
+  readonly #changed = new Set<NodeLoad>();
   /** Cache by requirement; cleared when a class is added or removed. */
   readonly #accepting = new Map<string, readonly NodeClass[]>();
 
@@ -65,8 +67,9 @@ export class NodeIndex {
     return this.#classOf.get(load)?.key;
   }
 
-  /** Classes whose nodes pass all class filters. */
+  /** Classes whose nodes pass all class filters. They are in order until a load changes. */
   accepting(demand: Demand, service: ServiceId): readonly NodeClass[] {
+    this.#restoreOrder();
     const known = this.#accepting.get(demand.requirement);
     if (known !== undefined) return known;
     const accepting = [...this.#classes.values()].filter(({ nodes: [first] }) => {
@@ -81,45 +84,17 @@ export class NodeIndex {
     return this.#holders.get(service) ?? [];
   }
 
-  /** Changes a node's load and restores the order of its class. */
-  change(id: NodeId, change: (load: NodeLoad) => void): void {
+  /** The load of a node that the caller is about to change. */
+  changing(id: NodeId): NodeLoad | undefined {
     const load = this.#loads.get(id);
-    if (load === undefined) return;
-    if (this.#order === "deferred") {
-      change(load);
-      return;
-    }
-    this.take(load);
-    change(load);
-    this.giveBack(load);
+    if (load !== undefined) this.#changed.add(load);
+    return load;
   }
 
-  /** Makes many changes, and sorts the lists once at the end. */
-  changeMany(changes: () => void): void {
-    this.#order = "deferred";
-    try {
-      changes();
-    } finally {
-      this.#order = "sorted";
-      for (const { nodes } of this.#classes.values()) nodes.sort(byLoad);
-    }
-  }
-
-  /** Removes a node from its class's list, so that its load may change. */
-  take(load: NodeLoad): void {
-    const nodes = this.#classOf.get(load)?.nodes;
-    nodes?.splice(positionOf(load, nodes), 1);
-  }
-
-  /** Inserts a removed node at its new position. */
-  giveBack(load: NodeLoad): void {
-    const nodes = this.#classOf.get(load)?.nodes;
-    nodes?.splice(positionOf(load, nodes), 0, load);
-  }
-
-  /** Counts an active task on a removed node: added (1) or removed (-1). */
+  /** Counts an active task on a node: added (1) or removed (-1). */
   countTask(load: NodeLoad, kind: TaskKind, change: 1 | -1): void {
     const { serviceId: service } = kind;
+    this.#changed.add(load);
     load.countTask(service, change);
     kind.count(load, change);
     let holders = this.#holders.get(service);
@@ -127,6 +102,19 @@ export class NodeIndex {
     if (load.tasksOf(service) > 0) holders.add(load);
     else holders.delete(load);
     if (holders.size === 0) this.#holders.delete(service);
+  }
+
+  #restoreOrder(): void {
+    if (this.#changed.size === 0) return;
+    const nodesOf = (load: NodeLoad): NodeLoad[] => this.#classOf.get(load)?.nodes ?? [];
+    const changed = [...this.#changed];
+    this.#changed.clear();
+    if (changed.length > MOVED_MAX) {
+      for (const nodes of new Set(changed.map(nodesOf))) nodes.sort(byLoad);
+      return;
+    }
+    for (const load of changed) remove(load, nodesOf(load));
+    for (const load of changed) insert(load, nodesOf(load));
   }
 
   #addToClass(load: NodeLoad): void {
@@ -137,12 +125,14 @@ export class NodeIndex {
       this.#accepting.clear();
     }
     this.#classOf.set(load, nodeClass);
-    this.giveBack(load);
+    nodeClass.nodes.push(load);
+    this.#changed.add(load);
   }
 
   #removeFromClass(load: NodeLoad): void {
-    this.take(load);
     const nodeClass = this.#classOf.get(load);
+    remove(load, nodeClass?.nodes ?? []);
+    this.#changed.delete(load);
     this.#classOf.delete(load);
     if (nodeClass?.nodes.length === 0) {
       this.#classes.delete(nodeClass.key);
@@ -167,15 +157,17 @@ function classKey({ status, spec, description }: Node): string {
   ]);
 }
 
-/** The position of `load` in the ordered list, or its insertion point. */
-function positionOf(load: NodeLoad, nodes: readonly NodeLoad[]): number {
+function remove(load: NodeLoad, nodes: NodeLoad[]): void {
+  nodes.splice(nodes.indexOf(load), 1);
+}
+
+/** @param nodes in order */
+function insert(load: NodeLoad, nodes: NodeLoad[]): void {
   let [low, high] = [0, nodes.length];
   while (low < high) {
     const middle = (low + high) >> 1;
-    const at = nodes[middle] as NodeLoad;
-    if (at === load) return middle;
-    if (byLoad(at, load) < 0) low = middle + 1;
+    if (byLoad(nodes[middle] as NodeLoad, load) < 0) low = middle + 1;
     else high = middle;
   }
-  return low;
+  nodes.splice(low, 0, load);
 }

@@ -20,14 +20,14 @@ export function observeAll(state: ClusterState, view: StoreView, tasks = view.ta
   state.observeTasks(tasks);
 }
 
-/** A step takes some tens of milliseconds. */
-const TASKS_PER_STEP = 20_000;
+/** Between two steps the manager answers requests and heartbeats. */
+const TASKS_PER_STEP = 5_000;
 
 /**
- * The same in steps, between which the caller can answer requests and heartbeats. The first step takes
+ * The same in steps. The first step takes
  * all that it needs from the view, which may change afterwards.
  */
-export function* observeInSteps(state: ClusterState, view: StoreView): Generator<void, void> {
+export function* observeInSteps(state: ClusterState, view: StoreView): Generator<undefined, void> {
   // Only the order of waiting tasks decides anything.
   const others = view.unorderedTasks().filter(({ status }) => status.state !== "pending");
   const tasks = others.concat(view.tasksInState("pending"));

@@ -32,7 +32,8 @@ export function placeReplacements(
     .map((before) => ({
       before,
       after: { ...before, desired: (head.task(before.id) ?? before).desired },
-    }));
+    }))
+    .filter(({ before, after }) => before.desired !== after.desired);
   for (const change of nodes) state.observe({ type: "node", ...change });
   for (const change of stopped) state.observe({ type: "task", ...change });
   for (const after of tasks) state.observe({ type: "task", after });

@@ -57,12 +57,10 @@ export function placeTasks(index: NodeIndex, group: TaskGroup): Placement[] {
       task = tasks.next();
       if (task.done === true) break;
     }
-    candidates.close();
   }
   return placements;
 }
 
-/** @param load is removed from the index */
 function place(
   taskId: TaskId,
   load: NodeLoad,
@@ -103,9 +101,7 @@ export function placeBoundTasks(index: NodeIndex, group: BoundGroup, limit: numb
     if (placements.length >= limit) break;
     const load = nodeId && index.get(nodeId);
     if (!load || !accepts(load, demand, serviceId)) continue;
-    index.change(load.node.id, () => {
-      placements.push(place(taskId, load, { index, group }));
-    });
+    placements.push(place(taskId, load, { index, group }));
   }
   return placements;
 }
