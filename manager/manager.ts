@@ -25,8 +25,9 @@ import { raftReport } from "./consensus/raft-report.js";
 import { Dispatcher } from "./dispatcher/dispatcher.js";
 import { answers } from "./dispatcher/liveness/host-answers.js";
 import { CallForwarder } from "./forward/call-forwarder.js";
-import { type HttpAnswer, type HttpRequest, REQUEST } from "./forward/forward-rpc.js";
+import type { HttpAnswer, HttpRequest } from "./forward/forward-rpc.js";
 import { LeaderClient, type LeaderLocation } from "./forward/leader-client.js";
+import { RequestForwarder } from "./forward/request-forwarder.js";
 import { ImageStore } from "./images/image-store.js";
 import { LeaderLoops } from "./loops/leader-loops.js";
 import { loopsOfLeader } from "./loops-of-leader.js";
@@ -72,6 +73,7 @@ export class Manager implements ApiManager {
   readonly #consensus: Consensus;
   readonly #recentlyReleased = new RecentlyReleased();
   readonly #leaderClient: LeaderClient;
+  readonly #requests: RequestForwarder;
   readonly #loops: LeaderLoops;
   readonly #dispatcher: Dispatcher;
   readonly #attachmentService: AttachmentService;
@@ -115,6 +117,7 @@ export class Manager implements ApiManager {
       leader: () => this.#leader,
       whyUnavailable: () => managers.whyUnavailable(),
     });
+    this.#requests = new RequestForwarder(this.#leaderClient, options.answerRequest);
     this.issuer = new Issuer({ store, identity, clock, random, logger });
     this.#attachmentService = new AttachmentService({ store, clock, logger });
     this.#membershipService = new MembershipService({
@@ -259,13 +262,7 @@ export class Manager implements ApiManager {
   }
 
   forward(request: HttpRequest, timeoutMs: number): Promise<HttpAnswer> {
-    return this.#leaderClient.call({
-      method: REQUEST,
-      request,
-      handleLocally: () => this.#options.answerRequest(request),
-      idempotent: "yes",
-      timeoutMs,
-    });
+    return this.#requests.forward(request, timeoutMs);
   }
 
   checkDemotion(node: Node): void {

@@ -9,7 +9,7 @@ import type { MembershipService } from "./consensus/membership/membership-servic
 import type { Dispatcher } from "./dispatcher/dispatcher.js";
 import type { CallForwarder } from "./forward/call-forwarder.js";
 import { CallerAccess } from "./forward/caller-access.js";
-import { type HttpAnswer, type HttpRequest, REQUEST } from "./forward/forward-rpc.js";
+import { type HttpAnswer, type HttpRequest, REQUEST, REQUESTS } from "./forward/forward-rpc.js";
 import type { ImageStore } from "./images/image-store.js";
 import type { NodeAccess } from "./node-access/node-access.js";
 import { findNamedImages } from "./orchestration/named-images.js";
@@ -60,5 +60,10 @@ export function serveCalls(server: RpcServer, parts: ServingParts): void {
     // The answer may come from newer state than the first check.
     await access.check(REQUEST, caller);
     return answer;
+  });
+  access.wrap(server).unary(REQUESTS, async ({ requests }, caller) => {
+    const answers = await Promise.all(requests.map((request) => parts.answerRequest(request)));
+    await access.check(REQUESTS, caller);
+    return { answers };
   });
 }

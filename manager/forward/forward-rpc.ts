@@ -33,6 +33,14 @@ export const REQUEST: UnaryMethod<HttpRequest, HttpAnswer> = {
   callers: ["manager"],
 };
 
+export const REQUESTS: UnaryMethod<
+  { readonly requests: readonly HttpRequest[] },
+  { readonly answers: readonly HttpAnswer[] }
+> = {
+  ...methodAt("/skep.forward.v1.Forward/Requests"),
+  callers: ["manager"],
+};
+
 export const CALL: UnaryMethod<ForwardedCall, { readonly response: Uint8Array }> = {
   ...methodAt("/skep.forward.v1.Forward/Call"),
   callers: ["manager"],

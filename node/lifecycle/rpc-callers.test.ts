@@ -36,7 +36,7 @@ const FOR_NODES = [
 const FOR_MANAGERS = [
   ...FOR_NODES,
   ...["CertificateAuthority/ConfirmUnlockKey", "Images/Record", "Images/ReportCopies"],
-  ...["Forward/Call", "Forward/Request", "Members/Enlist", "Members/Resign"],
+  ...["Forward/Call", "Forward/Request", "Forward/Requests", "Members/Enlist", "Members/Resign"],
   ...["Logs/Connect", "Tunnels/Connect", "Volumes/Connect", "Raft/Messages", "Raft/Snapshot"],
 ];
 
