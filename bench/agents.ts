@@ -3,7 +3,7 @@
  * age of their last heartbeat, and the manager's CPU and memory use. Real agents over real
  * connections, on simulated engines.
  */
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -38,28 +38,25 @@ interface SteadyState {
 
 export async function benchAgents(progress: Progress): Promise<Report> {
   const folder = mkdtempSync(join(tmpdir(), "skep-agents-"));
-  // The folder is in memory if possible: a thousand hosts would not share one disk.
-  const memory = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
-  const agents = mkdtempSync(join(memory, "skep-agents-"));
   const manager = await ManagerProcess.create(folder);
   const fleets = new Fleets();
   try {
-    return await measure(manager, fleets, { folder: agents, progress });
+    return await measure(manager, fleets, progress);
   } finally {
     await fleets.end();
     await manager.kill();
     manager.api.close();
-    for (const made of [folder, agents]) rmSync(made, { recursive: true, force: true });
+    rmSync(folder, { recursive: true, force: true });
   }
 }
 
 async function measure(
   manager: ManagerProcess,
   fleets: Fleets,
-  { folder, progress }: { readonly folder: string; readonly progress: Progress },
+  progress: Progress,
 ): Promise<Report> {
-  const bareS = await bareHandshakesS(AGENTS, join(folder, "handshakes"));
-  const joinS = await startCluster(manager, fleets, folder);
+  const bareS = await bareHandshakesS(AGENTS, join(fleets.folder, "handshakes"));
+  const joinS = await startCluster(manager, fleets);
   progress(`${AGENTS} agents joined and connected in ${joinS.toFixed(1)} s`);
   await manager.api.call("POST", "/services/create", serviceSpec());
   await waitUntil(
@@ -119,18 +116,14 @@ async function measure(
 }
 
 /** @returns seconds until all had a session */
-async function startCluster(
-  manager: ManagerProcess,
-  fleets: Fleets,
-  folder: string,
-): Promise<number> {
+async function startCluster(manager: ManagerProcess, fleets: Fleets): Promise<number> {
   await manager.start();
   const init = { ListenAddr: manager.address, AdvertiseAddr: "127.0.0.1" };
   await manager.api.call("POST", "/swarm/init", init);
   const swarm = await manager.api.call<{ JoinTokens: { Worker: string } }>("GET", "/swarm");
   const token = swarm.JoinTokens.Worker;
   const beganMs = systemClock.nowMs();
-  await fleets.join({ address: manager.address, token, agents: AGENTS, folder }, PROCESSES);
+  await fleets.join({ address: manager.address, token, agents: AGENTS }, PROCESSES);
   await waitUntil(() => allAreReady(manager, fleets), LIMIT_MS, POLL_EVERY_MS);
   return (systemClock.nowMs() - beganMs) / 1000;
 }

@@ -6,6 +6,7 @@ import { setMaxListeners } from "node:events";
 
 import { systemClock } from "../shared/ports/system-clock.js";
 import { EngineCalls } from "./engine-calls.js";
+import { inParallel, numbers } from "./in-parallel.js";
 import { startEtcd } from "./raft/etcd.js";
 import { runLoad } from "./raft/load.js";
 import type { LoadRequest } from "./raft/member-messages.js";
@@ -109,20 +110,13 @@ async function writes(api: EngineCalls, run: string, load: Load): Promise<number
 /** Gives each run the same initial state. */
 async function removeServices(api: EngineCalls): Promise<void> {
   const services = await api.call<Listed[]>("GET", "/services");
-  const next = services[Symbol.iterator]();
-  const remover = async (): Promise<void> => {
-    for (const { ID } of next) await api.call("DELETE", `/services/${ID}`);
-  };
-  await Promise.all(Array.from({ length: IN_FLIGHT }, remover));
+  await inParallel(services, IN_FLIGHT, ({ ID }) => api.call("DELETE", `/services/${ID}`));
 }
 
 async function makeServices(api: EngineCalls, name: string, count: number): Promise<Listed[]> {
-  const names = Array.from({ length: count }, (_, i) => `${name}-${i}`);
-  const next = names[Symbol.iterator]();
-  const maker = async (): Promise<void> => {
-    for (const one of next) await api.call("POST", "/services/create", spec(one, "a"));
-  };
-  await Promise.all(Array.from({ length: IN_FLIGHT }, maker));
+  await inParallel(numbers(count), IN_FLIGHT, (number) =>
+    api.call("POST", "/services/create", spec(`${name}-${number}`, "a")),
+  );
   const filters = encodeURIComponent(JSON.stringify({ name: [`${name}-`] }));
   return await api.call<Listed[]>("GET", `/services?filters=${filters}`);
 }

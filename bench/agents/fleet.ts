@@ -15,6 +15,7 @@ import { Agent } from "../../worker/agent/agent.js";
 import { dispatcherConnector, reachHost } from "../../worker/agent/dispatcher-client.js";
 import type { ManagerStream } from "../../worker/agent/session.js";
 import { TaskDb } from "../../worker/agent/task-db.js";
+import { inParallel } from "../in-parallel.js";
 import type { FleetReport, FleetRequest, FleetResponse } from "./fleet-messages.js";
 import { InstantEngine, NO_STORAGE } from "./instant-host.js";
 
@@ -118,11 +119,7 @@ process.on("disconnect", () => process.exit(0));
 
 async function joinAll(order: FleetRequest): Promise<void> {
   for (let number = 0; number < order.agents; number++) fleet.push(new FleetAgent(order, number));
-  const waiting = [...fleet];
-  const workers = Array.from({ length: JOIN_CONCURRENCY }, async () => {
-    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) await next.begin();
-  });
-  await Promise.all(workers);
+  await inParallel(fleet, JOIN_CONCURRENCY, (agent) => agent.begin());
 }
 
 function report(): FleetReport {

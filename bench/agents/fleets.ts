@@ -1,5 +1,8 @@
 /** Agents spread over several processes. */
 import { type ChildProcess, spawn } from "node:child_process";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { askProcess, endProcess } from "../child-processes.js";
@@ -8,6 +11,10 @@ import type { FleetReport, FleetRequest, FleetResponse } from "./fleet-messages.
 const PROGRAM = fileURLToPath(new URL("./fleet.js", import.meta.url));
 
 export class Fleets {
+  /** In memory if possible, because real hosts have a disk each. */
+  readonly folder = mkdtempSync(
+    join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "skep-fleets-"),
+  );
   readonly #niceness: number;
   readonly #children: ChildProcess[] = [];
   readonly #stopped: ChildProcess[] = [];
@@ -18,7 +25,7 @@ export class Fleets {
   }
 
   /** Resolves once all have joined the cluster; they may not have a session yet. */
-  async join(order: Omit<FleetRequest, "name">, processes: number): Promise<void> {
+  async join(order: Omit<FleetRequest, "folder" | "name">, processes: number): Promise<void> {
     const agents = Math.ceil(order.agents / processes);
     await Promise.all(
       Array.from({ length: processes }, async (_, number) => {
@@ -33,7 +40,7 @@ export class Fleets {
         ];
         const child = spawn("setpriv", args, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
         this.#children.push(child);
-        await ask(child, { ...order, agents, name: `fleet${number}` });
+        await ask(child, { ...order, agents, folder: this.folder, name: `fleet${number}` });
       }),
     );
   }
@@ -59,6 +66,7 @@ export class Fleets {
 
   async end(): Promise<void> {
     await Promise.all([...this.#children, ...this.#stopped].map(endProcess));
+    rmSync(this.folder, { recursive: true, force: true });
   }
 }
 

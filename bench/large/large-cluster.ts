@@ -1,5 +1,5 @@
 /** One manager process and two hundred nodes: real agents over real connections, on simulated engines. */
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { Fleets } from "../agents/fleets.js";
 import { ManagerProcess } from "../agents/manager-process.js";
+import { inParallel, numbers } from "../in-parallel.js";
 import { waitUntil } from "../wait-until.js";
 
 const AGENTS = 200;
@@ -22,10 +23,6 @@ export class LargeCluster implements AsyncDisposable {
   readonly manager: ManagerProcess;
   readonly #fleets = new Fleets();
   readonly #managerFolder: string;
-  /** The folder is in memory if possible, because real hosts have a disk each. */
-  readonly #agentsFolder = mkdtempSync(
-    join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "skep-large-"),
-  );
   #services = 0;
 
   /** Resolves once all agents are connected. */
@@ -48,15 +45,10 @@ export class LargeCluster implements AsyncDisposable {
 
   /** Resolves once all replicas run. */
   async fill(services: number, replicas: number): Promise<void> {
-    const createNext = async (): Promise<void> => {
-      while (this.#services < services)
-        await this.manager.api.call(
-          "POST",
-          "/services/create",
-          serviceSpec(this.#services++, replicas),
-        );
-    };
-    await Promise.all(Array.from({ length: CREATE_CONCURRENCY }, createNext));
+    await inParallel(numbers(services), CREATE_CONCURRENCY, (number) =>
+      this.manager.api.call("POST", "/services/create", serviceSpec(number, replicas)),
+    );
+    this.#services = services;
     await this.untilRunning(services * replicas);
   }
 
@@ -98,8 +90,7 @@ export class LargeCluster implements AsyncDisposable {
     await this.#fleets.end();
     await this.manager.kill();
     this.manager.api.close();
-    for (const folder of [this.#managerFolder, this.#agentsFolder])
-      rmSync(folder, { recursive: true, force: true });
+    rmSync(this.#managerFolder, { recursive: true, force: true });
   }
 
   async #form(): Promise<void> {
@@ -108,10 +99,7 @@ export class LargeCluster implements AsyncDisposable {
     await api.call("POST", "/swarm/init", { ListenAddr: address, AdvertiseAddr: "127.0.0.1" });
     const swarm = await api.call<{ JoinTokens: { Worker: string } }>("GET", "/swarm");
     const token = swarm.JoinTokens.Worker;
-    await this.#fleets.join(
-      { address, token, agents: AGENTS, folder: this.#agentsFolder },
-      PROCESSES,
-    );
+    await this.#fleets.join({ address, token, agents: AGENTS }, PROCESSES);
     await waitUntil(
       async () => (await this.#fleets.report()).connected === AGENTS,
       LIMIT_MS,

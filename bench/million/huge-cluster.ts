@@ -1,5 +1,5 @@
 /** Three managers with their disks, and thousands of real agents whose engines and disks only pretend. */
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -28,10 +28,6 @@ export class HugeCluster implements AsyncDisposable {
   /** Those that run. */
   readonly managers: ManagerProcess[] = [];
   readonly #folder = mkdtempSync(join(tmpdir(), "skep-million-"));
-  /** The folder is in memory if possible, because real hosts have a disk each. */
-  readonly #agentsFolder = mkdtempSync(
-    join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "skep-million-"),
-  );
   #started = 0;
   #tokens: Tokens = { Manager: "", Worker: "" };
 
@@ -66,7 +62,7 @@ export class HugeCluster implements AsyncDisposable {
   /** Resolves once all have a session. */
   async addAgents(agents: number): Promise<void> {
     const { address } = await this.leader();
-    const order = { address, token: this.#tokens.Worker, agents, folder: this.#agentsFolder };
+    const order = { address, token: this.#tokens.Worker, agents };
     await this.fleets.join({ ...order, hosts: "instant" }, FLEETS);
     await until(async () => (await this.fleets.report()).connected === agents);
   }
@@ -93,8 +89,7 @@ export class HugeCluster implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all([this.fleets.end(), ...[...this.managers].map((one) => this.kill(one))]);
-    for (const folder of [this.#folder, this.#agentsFolder])
-      rmSync(folder, { recursive: true, force: true });
+    rmSync(this.#folder, { recursive: true, force: true });
   }
 
   async #startManager(): Promise<ManagerProcess> {

@@ -6,6 +6,7 @@ import { MIB } from "../../shared/core/bytes.js";
 import type { ServiceStatus } from "../../shared/docker-api/service-spec.js";
 import { assert } from "../../shared/errors/assert.js";
 import type { ManagerProcess } from "../agents/manager-process.js";
+import { inParallel, numbers } from "../in-parallel.js";
 import { serviceSpec } from "../large/large-cluster.js";
 import type { Figure, Progress } from "../report.js";
 import { waitUntil } from "../wait-until.js";
@@ -59,7 +60,7 @@ class Scenario {
     const beforeBytes = managers.map(({ residentBytes }) => residentBytes);
     let slowestMs = 0;
     await this.#timed("running_s", async () => {
-      const created = inParallel(this.#tasks / REPLICAS, (number) =>
+      const created = inParallel(numbers(this.#tasks / REPLICAS), CALLERS, (number) =>
         this.#create(leader, number, REPLICAS),
       );
       [, slowestMs] = await Promise.all([created, this.#untilAllRun(leader)]);
@@ -106,7 +107,7 @@ class Scenario {
     // With a snapshot, the leader no longer sends its log from the start.
     const { committedIndex } = await raftOf(leader);
     while (((await raftOf(leader)).snapshot?.index ?? 0) < committedIndex) {
-      await inParallel(CALLERS * CALLERS, async (number) => {
+      await inParallel(numbers(CALLERS * CALLERS), CALLERS, async (number) => {
         const spec = serviceSpec(this.#tasks + 1 + number, 0);
         await api.call("POST", "/services/create", spec);
         await api.call("DELETE", `/services/${spec.Name}`);
@@ -179,12 +180,4 @@ async function followDownNodes({ api }: ManagerProcess, down: Set<string>): Prom
     const { name = "", "state.new": state } = Actor.Attributes;
     if (state === "down" && !name.startsWith("manager")) down.add(name);
   });
-}
-
-async function inParallel(count: number, act: (number: number) => Promise<unknown>): Promise<void> {
-  let next = 0;
-  const caller = async (): Promise<void> => {
-    while (next < count) await act(next++);
-  };
-  await Promise.all(Array.from({ length: CALLERS }, caller));
 }
