@@ -1,10 +1,17 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 
 import type { Service } from "../../../shared/model/service.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { seededRandom } from "../../../shared/ports/random.js";
-import { sampleCluster, sampleService } from "../../../test/samples/objects.js";
+import {
+  sampleCluster,
+  sampleNode,
+  sampleService,
+  sampleTask,
+} from "../../../test/samples/objects.js";
+import type { Change } from "../../store/core/change.js";
+import { Head } from "../../store/core/head.js";
 import { createMemoryStore } from "../../store/memory-store.js";
 import { Orchestrator } from "./orchestrator.js";
 
@@ -130,4 +137,30 @@ test("no work continues after the loop has ended", async () => {
   await world.clock.advance(60_000);
   expect(slots(world)).toEqual(oneTo(3));
   expect(world.clock.pending).toBe(0);
+});
+
+test("the tasks of nodes that are lost together are replaced by a few plans", async () => {
+  const { clock, end, store } = start();
+  const nodes = oneTo(200).map((number) => sampleNode({ id: `node${number}` }));
+  const write = async (changes: Change[], waitMs = 5_000) => {
+    const written = store.update((tx) => changes.forEach((change) => tx.apply(change)));
+    await clock.advance(waitMs);
+    await written;
+  };
+  await write([
+    { kind: "create-cluster", cluster: sampleCluster() },
+    { kind: "create-service", ...sampleService({ replicas: nodes.length }) },
+    ...nodes.flatMap((node, at): Change[] => [
+      { kind: "create-node", node },
+      { kind: "create-task", task: sampleTask({ slot: at + 1, node: node.id }) },
+    ]),
+  ]);
+  // Each plan reads the tasks of its service.
+  using plans = vi.spyOn(Head.prototype, "tasksOfService");
+  const status = { state: "down", message: "", address: "" } as const;
+  const losses = nodes.map(({ id }): Change => ({ kind: "observe-node", nodeId: id, status }));
+  await write(losses, 1_000);
+  expect(store.committed.taskCount()).toBe(2 * nodes.length);
+  expect(plans.mock.calls.length).toBeLessThan(20);
+  await end();
 });

@@ -17,6 +17,15 @@ test("a slow new leader waits for its nodes as long as others keep connecting", 
   expect(world.run(10_000).log.filter((line) => line.endsWith("down"))).toEqual(["33.1 lost down"]);
 });
 
+test.each([
+  { nodes: 500, periodMs: 100 },
+  { nodes: 5_000, periodMs: 1_000 },
+])("$nodes nodes that are awaited are checked every $periodMs ms", ({ nodes, periodMs }) => {
+  const world = new LivenessWorld();
+  for (const name of names(nodes)) world.expect(name, "ready");
+  expect(world.liveness.scheduleCheck(0)).toBe(periodMs);
+});
+
 describe("silence", () => {
   test("a node that sends heartbeats stays ready", () => {
     const world = new LivenessWorld();
