@@ -17,6 +17,7 @@ import { containerConfig } from "../worker/engine/docker/container-config.js";
 import { taskLabels } from "../worker/engine/docker/container-labels.js";
 import type { EngineIdentity, TaskRun } from "../worker/engine/engine.js";
 import type { EngineCalls } from "./engine-calls.js";
+import { inParallel, numbers } from "./in-parallel.js";
 
 export class RawContainers {
   readonly #engine: EngineCalls;
@@ -35,11 +36,7 @@ export class RawContainers {
 
   /** Creates and starts each container, `concurrency` at a time. */
   async create(spec: ServiceSpec, replicas: number, concurrency: number): Promise<void> {
-    const slots = Array.from({ length: replicas }, (_, index) => index + 1).values();
-    const worker = async (): Promise<void> => {
-      for (const slot of slots) await this.run(spec, slot);
-    };
-    await Promise.all(Array.from({ length: concurrency }, worker));
+    await inParallel(numbers(replicas), concurrency, (index) => this.run(spec, index + 1));
   }
 
   /**

@@ -2,6 +2,7 @@
 import type { NodeId } from "../shared/model/ids.js";
 import { REPORT_LOCKED } from "../shared/rpc/ca-rpc.js";
 import { FIND_NAMED_IMAGES } from "../shared/rpc/images-rpc.js";
+import type { UnaryMethod } from "../shared/rpc/rpc-method.js";
 import type { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { Consensus } from "./consensus/consensus.js";
 import { JOIN_RAFT, LEAVE_RAFT } from "./consensus/membership/membership-rpc.js";
@@ -55,15 +56,19 @@ export function serveCalls(server: RpcServer, parts: ServingParts): void {
   parts.nodeAccess.serveOn(server, access.wrap(server));
   forwarded.unary(JOIN_RAFT, (request, caller) => membership.join(request, caller));
   forwarded.unary(LEAVE_RAFT, (request, caller) => membership.leave(request, caller));
-  access.wrap(server).unary(REQUEST, async (request, caller) => {
-    const answer = await parts.answerRequest(request);
-    // The answer may come from newer state than the first check.
-    await access.check(REQUEST, caller);
-    return answer;
-  });
-  access.wrap(server).unary(REQUESTS, async ({ requests }, caller) => {
-    const answers = await Promise.all(requests.map((request) => parts.answerRequest(request)));
-    await access.check(REQUESTS, caller);
-    return { answers };
-  });
+  const serveChecked = <In, Out>(
+    method: UnaryMethod<In, Out>,
+    answerOf: (request: In) => Promise<Out>,
+  ): void => {
+    access.wrap(server).unary(method, async (request, caller) => {
+      const answer = await answerOf(request);
+      // The answer may come from newer state than the first check.
+      await access.check(method, caller);
+      return answer;
+    });
+  };
+  serveChecked(REQUEST, parts.answerRequest);
+  serveChecked(REQUESTS, async ({ requests }) => ({
+    answers: await Promise.all(requests.map((request) => parts.answerRequest(request))),
+  }));
 }

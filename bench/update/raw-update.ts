@@ -7,6 +7,7 @@ import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { EngineCalls } from "../engine-calls.js";
 import { HostContainers } from "../host-containers.js";
+import { inParallel } from "../in-parallel.js";
 import { RawContainers } from "../raw-containers.js";
 import { NEW_IMAGE, PARALLELISM, REPLICAS, serviceSpec, withImage } from "./updated-service.js";
 
@@ -20,14 +21,10 @@ export async function measureRawUpdate(hosts: readonly LabHost[], run: string): 
   const slots = Array.from({ length: REPLICAS / hosts.length }, () => engines)
     .flat()
     .map((engine, index) => ({ engine, number: index + 1, ids: [] as string[] }));
-  const replaceAll = async (spec: ServiceSpec): Promise<void> => {
-    const waiting = slots.values();
-    const worker = async (): Promise<void> => {
-      for (const { engine, ids, number } of waiting)
-        ids.push(await engine.run(spec, number, ids.at(-1)));
-    };
-    await Promise.all(Array.from({ length: PARALLELISM }, worker));
-  };
+  const replaceAll = (spec: ServiceSpec): Promise<void> =>
+    inParallel(slots, PARALLELISM, async ({ engine, ids, number }) => {
+      ids.push(await engine.run(spec, number, ids.at(-1)));
+    });
   const containers = await HostContainers.watch(hosts, run);
   try {
     await replaceAll(serviceSpec(run));
