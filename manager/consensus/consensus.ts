@@ -16,9 +16,11 @@ import type { Random } from "../../shared/ports/random.js";
 import type { CertifiedNode, IdentitySource } from "../../shared/rpc/tls-identity.js";
 import { compactionOf, tickTimingOf } from "../raft/cluster-settings.js";
 import type { MemberId } from "../raft/core/member-id.js";
+import type { TickTiming } from "../raft/core/member-state.js";
 import { membersOf, votersOf } from "../raft/core/membership.js";
 import { nodeDisk } from "../raft/node-disk.js";
 import { RaftMember } from "../raft/raft-member.js";
+import { DEFAULT_TICKS } from "../raft/raft-options.js";
 import type { Leadership, StateMachine } from "../raft/replicated-log.js";
 import { RaftTransport } from "../raft/transport/raft-transport.js";
 import { ENCRYPTION_POLICY } from "../store/encryption-policy.js";
@@ -110,7 +112,7 @@ export class Consensus {
       clock,
     });
     const removal: { by?: MemberId } = {};
-    const transport = transportOf(options, self, managers, removal);
+    const transport = transportOf(options, { self, store, roster: managers }, removal);
     try {
       const log = await openLog(options, { self, store, transport, measurements });
       parts.log = log;
@@ -258,8 +260,11 @@ async function joinGroup(enlist: () => Promise<JoinRaftResponse>): Promise<Membe
 
 function transportOf(
   options: ConsensusOptions,
-  self: MemberId,
-  roster: ManagerList,
+  {
+    roster,
+    self,
+    store,
+  }: { readonly self: MemberId; readonly store: Store; readonly roster: ManagerList },
   removal: { by?: MemberId },
 ): RaftTransport {
   const { address, clock, identity, logger, random } = options;
@@ -272,6 +277,7 @@ function transportOf(
     logger: part,
     addressOf: (member) => roster.addressOf(member),
     ownAddress: () => address() || undefined,
+    electionTimeoutMs: () => timingOf(store).electionTicks * DEFAULT_TICKS.tickMs,
     mayActFor: (node, member) => roster.mayActFor(node, member),
     isRemoved: (member) => roster.isRemoved(member),
     onRemoved: (by) => {
@@ -323,11 +329,12 @@ async function openLog(
     onLeader,
     onFatal,
     compaction: () => compactionOf(store.committed.cluster()),
-    tickTiming: () => {
-      const view = store.committed;
-      return tickTimingOf(view.cluster(), { tasks: view.taskCount(), nodes: view.nodes().length });
-    },
+    tickTiming: () => timingOf(store),
   });
+}
+
+function timingOf({ committed: view }: Store): TickTiming {
+  return tickTimingOf(view.cluster(), { tasks: view.taskCount(), nodes: view.nodes().length });
 }
 
 async function createCluster(

@@ -18,10 +18,12 @@ let link: PeerLink;
 let delaysMs: { hello: number; ping: number };
 /** Pings that the peer has received on its newest connection. */
 let pings: number;
+let electionTimeoutMs: number;
 
 beforeEach(async () => {
   clock = new ManualClock();
   pings = 0;
+  electionTimeoutMs = 500;
   const { identity } = await (await testCluster()).certify("manager");
   server = new RpcServer({ identity, clock: systemClock, logger: silentLogger });
   server.stream(MESSAGES, async (stream) => {
@@ -40,6 +42,7 @@ beforeEach(async () => {
     ...{ onUnreachable: ignore, onRemoved: ignore, onUnused: ignore },
     hello: () => ({ from, to, address: "" }),
     addresses: () => [`127.0.0.1:${port}`],
+    electionTimeoutMs: () => electionTimeoutMs,
   });
 });
 
@@ -70,5 +73,15 @@ test("after a slow handshake, still drops a silent peer within two seconds", asy
   delaysMs = { hello: 3_000, ping: 3_600_000 };
   await advanceUntil(() => link.state === "up");
   await clock.advance(2_000);
+  expect(link.state).not.toBe("up");
+});
+
+test("with a longer election timeout, waits for a silent peer three times as long as that", async () => {
+  electionTimeoutMs = 3_000;
+  delaysMs = { hello: 0, ping: 3_600_000 };
+  await advanceUntil(() => link.state === "up");
+  await clock.advance(8_500);
+  expect(link.state).toBe("up");
+  await clock.advance(1_000);
   expect(link.state).not.toBe("up");
 });

@@ -36,6 +36,8 @@ export interface PeerLinkOptions {
   readonly logger: Logger;
   /** Known addresses of the peer, best first; read at every dial and every ping. */
   readonly addresses: () => readonly string[];
+  /** The shortest time without heartbeats after which a member starts an election. */
+  readonly electionTimeoutMs?: (() => number) | undefined;
   /** Messages sent recently are most likely lost. */
   readonly onUnreachable: (peer: MemberId) => void;
   /** The peer reports that this member was removed. */
@@ -51,6 +53,11 @@ const DIAL_TIMEOUT = { firstMs: 1_000, limitMs: 8_000 };
 const PING_PERIOD_MS = 500;
 /** Three pings without an answer. Beyond the limit, gRPC's own pings end the connection. */
 const PING_TIMEOUT = { firstMs: 1_500, limitMs: 6_000 };
+/**
+ * A pause that causes no election must not end the connection: a new one would wait behind those of all
+ * agents, and the leader would step down meanwhile. So the timeouts last at least so many election timeouts.
+ */
+const ELECTION_TIMEOUTS = { dial: 2, ping: 3, limitMs: 10_000 };
 
 /** More than the leader has in flight to one member. */
 const LOG_LANE = { messages: 2 * IN_FLIGHT.messages, bytes: IN_FLIGHT.bytes + 8 * 1024 * 1024 };
@@ -180,7 +187,7 @@ export class PeerLink {
     for (;;) {
       await clock.sleep(PING_PERIOD_MS, signal);
       const timeout = watch.hasResponded ? this.#pingTimeout : this.#dialTimeout;
-      if (watch.tick() >= timeout.ms) {
+      if (watch.tick() >= Math.max(timeout.ms, this.#shortestTimeoutMs(watch))) {
         this.#growIfReachable(timeout, address);
         const problem = watch.hasResponded ? "stopped responding" : "does not respond";
         throw new UnavailableError(`${address} ${problem}`);
@@ -189,6 +196,12 @@ export class PeerLink {
         throw new UnavailableError(`the address ${address} is out of date`);
       }
     }
+  }
+
+  #shortestTimeoutMs({ hasResponded }: PeerWatch): number {
+    const { dial, limitMs, ping } = ELECTION_TIMEOUTS;
+    const electionMs = this.#options.electionTimeoutMs?.() ?? 0;
+    return Math.min(limitMs, electionMs * (hasResponded ? ping : dial));
   }
 
   #growIfReachable(timeout: GrowingTimeout, address: string): void {

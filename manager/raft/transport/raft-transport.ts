@@ -15,12 +15,12 @@ import type { Message, SnapshotMessage } from "../core/message.js";
 import type { PeerListener, Peers } from "../peers.js";
 import { receiveMessages } from "./message-receiver.js";
 import { OutgoingSnapshot } from "./outgoing-snapshot.js";
-import { type LinkState, PeerLink } from "./peer-link.js";
+import { type LinkState, PeerLink, type PeerLinkOptions } from "./peer-link.js";
 import { type Hello, MESSAGES } from "./raft-rpc.js";
 import { SnapshotReceiver } from "./snapshot-receiver.js";
 import { SNAPSHOT } from "./snapshot-rpc.js";
 
-export interface RaftTransportOptions {
+export interface RaftTransportOptions extends Pick<PeerLinkOptions, "electionTimeoutMs"> {
   readonly id: MemberId;
   readonly identity: IdentitySource;
   readonly clock: Clock;
@@ -129,7 +129,7 @@ export class RaftTransport implements Peers {
     if (this.#closing.signal.aborted) return undefined;
     const known = this.#links.get(member);
     if (known !== undefined) return known;
-    const { identity, clock, random, logger, onRemoved } = this.#options;
+    const { identity, clock, electionTimeoutMs, random, logger, onRemoved } = this.#options;
     const link = new PeerLink({
       peer: member,
       hello: () => this.#helloTo(member),
@@ -138,6 +138,7 @@ export class RaftTransport implements Peers {
       random: random.fork(`link to ${member}`),
       logger,
       addresses: () => this.#addressesOf(member),
+      electionTimeoutMs,
       onUnreachable: (peer) => this.#listener?.unreachable(peer),
       onRemoved,
       onUnused: () => this.#links.delete(member),
