@@ -39,6 +39,7 @@ import {
   NO_ENDPOINTS,
   reuseUnchanged,
   type ServiceEndpoints,
+  servicesWithEndpoints,
 } from "./service-endpoints.js";
 
 /**
@@ -66,7 +67,7 @@ export class NodeNetworksIndex {
   #arePortsDirty = false;
 
   constructor(view: StoreView) {
-    for (const id of view.servicesWithTasks()) this.#dirtyServices.add(id);
+    for (const id of servicesWithEndpoints(view)) this.#dirtyServices.add(id);
     for (const node of view.nodes()) this.#observeNode(undefined, node);
     this.update(view);
   }

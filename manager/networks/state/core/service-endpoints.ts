@@ -86,6 +86,20 @@ export function endpointsOfService(view: StoreView, serviceId: ServiceId): Servi
   return { networks, ports: portsOf(view, serviceId, networks) };
 }
 
+/** The others have no endpoints. Cheaper than listing the tasks of every service. */
+export function servicesWithEndpoints(view: StoreView): ReadonlySet<ServiceId> {
+  const isOnNetwork = ({ endpoint, id }: Service): boolean =>
+    (endpoint?.ports.length ?? 0) + specNetworks(view, id).length > 0;
+  const ids = new Set(
+    view
+      .services()
+      .filter(isOnNetwork)
+      .map(({ id }) => id),
+  );
+  for (const task of view.unorderedTasks()) if (hasEndpoints(task)) ids.add(task.serviceId);
+  return ids;
+}
+
 /** Whether a change of the task can affect its service's endpoints. */
 export function hasEndpoints(task: Task | undefined): boolean {
   return task?.addresses !== undefined && task.nodeId !== undefined;
