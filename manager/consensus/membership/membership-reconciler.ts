@@ -10,6 +10,7 @@ import type { LeaderLoop } from "../../loops/leader-loops.js";
 import type { MemberId } from "../../raft/core/member-id.js";
 import type { MembershipChange } from "../../raft/core/membership.js";
 import type { RaftStatus } from "../../raft/core/node.js";
+import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreAccess } from "../../store/store-access.js";
 import { type MembershipStep, planMembership } from "./core/plan-membership.js";
 
@@ -51,7 +52,7 @@ export class MembershipReconciler implements LeaderLoop {
 
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     const watch = this.#options.store.watch(({ events }) => {
-      if (events.some(({ type }) => type === "node")) this.#loop.enqueue("members");
+      if (events.some(concernsMember)) this.#loop.enqueue("members");
     });
     try {
       this.#loop.enqueue("members");
@@ -109,4 +110,9 @@ export class MembershipReconciler implements LeaderLoop {
         assertNever(step);
     }
   }
+}
+
+/** A pass reads all nodes, and most changes are those of workers. */
+function concernsMember({ after, before, type }: StoreEvent): boolean {
+  return type === "node" && (before?.manager ?? after?.manager) !== undefined;
 }

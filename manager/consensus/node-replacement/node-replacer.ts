@@ -4,6 +4,7 @@ import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import { ControlLoop } from "../../loops/control-loop.js";
 import type { LeaderLoop } from "../../loops/leader-loops.js";
+import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { StoreAccess, Transaction } from "../../store/store-access.js";
 import type { ManagerList } from "../membership/manager-list.js";
@@ -30,6 +31,8 @@ export class NodeReplacer implements LeaderLoop {
   readonly #loop: ControlLoop<"nodes">;
   /** Last logged reason per node. */
   readonly #reasons = new Map<string, string>();
+  /** A pass reads all nodes, so without a successor it is not repeated for each change of a node. */
+  #hasSuccessors = false;
 
   constructor(options: NodeReplacerOptions) {
     this.#options = options;
@@ -42,7 +45,9 @@ export class NodeReplacer implements LeaderLoop {
 
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     const watch = this.#options.store.watch(({ events }) => {
-      if (events.some(({ type }) => type === "node")) this.#loop.enqueue("nodes");
+      const matters = ({ after, type }: StoreEvent): boolean =>
+        type === "node" && (this.#hasSuccessors || (after !== undefined && isSuccessor(after)));
+      if (events.some(matters)) this.#loop.enqueue("nodes");
     });
     try {
       this.#loop.enqueue("nodes");
@@ -54,7 +59,9 @@ export class NodeReplacer implements LeaderLoop {
 
   async #reconcile(): Promise<void> {
     const { store } = this.#options;
-    for (const { id } of store.committed.nodes().filter(isSuccessor)) {
+    const successors = store.committed.nodes().filter(isSuccessor);
+    this.#hasSuccessors = successors.length > 0;
+    for (const { id } of successors) {
       const node = store.committed.node(id);
       const step = node && this.#plan(node, store.committed);
       if (node === undefined || step === undefined) continue;

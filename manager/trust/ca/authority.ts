@@ -32,6 +32,15 @@ export const NODE_CERTIFICATE_LIFETIME_MS = 90 * DAY_MS;
 /** A shorter lifetime leaves no time for renewal. */
 export const MIN_CERTIFICATE_LIFETIME_MS = HOUR_MS;
 
+const NODE_EXTENSIONS = [
+  new x509.BasicConstraintsExtension(false, undefined, true),
+  new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
+  new x509.ExtendedKeyUsageExtension([
+    x509.ExtendedKeyUsage.clientAuth,
+    x509.ExtendedKeyUsage.serverAuth,
+  ]),
+];
+
 /** Subject of an issued certificate: chosen by the cluster, never by the requester. */
 export type CertificateSubject = Pick<CertifiedNode, "nodeId" | "role" | "clusterId">;
 
@@ -91,12 +100,7 @@ export async function issueCertificate(
     notBefore: new Date(nowWallMs - BACKDATED_MS),
     notAfter: new Date(Math.min(nowWallMs + lifeMs, root.notAfter.getTime())),
     extensions: [
-      new x509.BasicConstraintsExtension(false, undefined, true),
-      new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-      new x509.ExtendedKeyUsageExtension([
-        x509.ExtendedKeyUsage.clientAuth,
-        x509.ExtendedKeyUsage.serverAuth,
-      ]),
+      ...NODE_EXTENSIONS,
       new x509.SubjectAlternativeNameExtension([{ type: "dns", value: subject.nodeId }]),
       await authorityKeyIdentifier(root),
     ],

@@ -25,8 +25,17 @@ const EC_ALGORITHMS: Readonly<Record<string, SigningAlgorithm>> = {
 };
 const RSA_ALGORITHM: SigningAlgorithm = { name: "RSASSA-PKCS1-v1_5", hash: "SHA-256" };
 
+/** Cached, because parsing the key and the certificate costs more than a signature. */
+const signers = new WeakMap<Authority, Signer>();
+
 /** @param authority with its key */
 export async function openSigner(authority: Authority): Promise<Signer> {
+  const signer = signers.get(authority) ?? (await parseSigner(authority));
+  signers.set(authority, signer);
+  return signer;
+}
+
+async function parseSigner(authority: Authority): Promise<Signer> {
   const key = createPrivateKey(authority.keyPem);
   const signingAlgorithm = signingAlgorithmOf(key);
   if (signingAlgorithm === undefined)
