@@ -18,6 +18,7 @@ import { TaskDb } from "../../worker/agent/task-db.js";
 import { inParallel } from "../in-parallel.js";
 import type { FleetReport, FleetRequest, FleetResponse } from "./fleet-messages.js";
 import { InstantEngine, NO_STORAGE } from "./instant-host.js";
+import { queuedConnection } from "./queued-connections.js";
 
 const NO_FAULTS = { lostAnswersPerMille: 0, refusalsPerMille: 0 };
 /** Agents that join at once. */
@@ -64,7 +65,10 @@ class FleetAgent {
       engine: this.engine,
       hostname: this.#name,
       managers: [address],
-      connect: (manager) => this.#trackHeartbeats(connect(manager)),
+      connect: (manager) =>
+        this.#trackHeartbeats(
+          hosts === "instant" ? queuedConnection(() => connect(manager)) : connect(manager),
+        ),
       checkReachable: reachHost,
       onState: ({ kind }) => {
         this.lastHeartbeatAtMs = kind === "connected" ? systemClock.nowMs() : undefined;
