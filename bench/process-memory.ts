@@ -10,7 +10,7 @@ export async function memoryGrowthMb(pid: number, work: () => Promise<unknown>):
   return memoryMb(pid, "VmHWM") - beforeMb;
 }
 
-export function memoryMb(pid: number, field: "VmRSS" | "VmHWM"): number {
+export function memoryMb(pid: number, field: "RssAnon" | "VmRSS" | "VmHWM"): number {
   const status = readFileSync(`/proc/${pid}/status`, "utf8");
   return Number(new RegExp(`${field}:\\s+(\\d+) kB`).exec(status)?.[1]) / 1024;
 }
