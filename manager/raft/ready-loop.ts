@@ -63,10 +63,15 @@ export class ReadyLoop {
 
   #scheduleTick(): void {
     const { clock, node, tickMs, tickTiming } = this.#options;
+    const lateFromMs = clock.nowMs() + 2 * tickMs;
     this.#tick = clock.after(tickMs, () => {
       // One tick, however late: a process that was stalled could not receive messages, so the time
       // must not count as silence of the leader.
-      if (tickTiming !== undefined) node.setTickTiming(tickTiming());
+      const timing = tickTiming?.();
+      // A leader whose ticks are late must not wait for another one to send its heartbeat.
+      const isLate = clock.nowMs() >= lateFromMs;
+      if (timing !== undefined)
+        node.setTickTiming(isLate ? { ...timing, heartbeatTicks: 1 } : timing);
       node.tick();
       this.wake();
       if (this.#leadsAlone) this.#ticks = "paused";

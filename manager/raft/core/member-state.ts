@@ -154,7 +154,7 @@ export class MemberState {
       return;
     }
     this.settings = { ...settings, electionTicks, heartbeatTicks };
-    this.#drawTimeout();
+    if (electionTicks !== settings.electionTicks) this.#drawTimeout();
   }
 
   /** Restarts the election timer with a new random timeout. */
