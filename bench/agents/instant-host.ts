@@ -29,7 +29,7 @@ export const NO_STORAGE: AgentStorage = {
     }),
   saveAssignments: () => (lastSave = lastSave.then(() => nextTurn())),
   saveStatuses: () => undefined,
-  flush: done,
+  flush: () => lastSave,
   clear: done,
 };
 

@@ -1,30 +1,39 @@
 /**
- * Lets the agents of one process connect a few at a time. Hundreds of handshakes in one event loop all
- * end together, after the manager's timeouts, and are then repeated for ever. Real hosts do not wait
- * for each other's processor.
+ * Lets the agents of one process start their sessions a few at a time. Hundreds of handshakes and
+ * complete sets in one event loop all end together, after the timeouts of both sides, and are then
+ * repeated for ever. Real hosts do not wait for each other's processor.
  */
 import { Limiter } from "../../shared/async/limiter.js";
+import { whenAborted } from "../../shared/async/signals.js";
 import type { AgentMessage, ManagerMessage } from "../../shared/rpc/dispatcher-messages.js";
 import type { ManagerStream } from "../../worker/agent/session.js";
+import { NO_STORAGE } from "./instant-host.js";
 
-/** From the start of a connection to the manager's first message. */
-const CONNECTING_MAX = 16;
+/** From the start of a connection to its first set of tasks. */
+const STARTING_MAX = 4;
 
-const connecting = new Limiter(CONNECTING_MAX);
+const starting = new Limiter(STARTING_MAX);
 
 export function queuedConnection(connect: () => ManagerStream): ManagerStream {
-  const cancelled = new AbortController();
+  const started = new AbortController();
   const unsent: AgentMessage[] = [];
   let stream: ManagerStream | undefined;
-  async function* receive(): AsyncIterable<ManagerMessage> {
-    const { first, messages } = await connecting.run(async () => {
-      cancelled.signal.throwIfAborted();
-      stream = connect();
+  const opened = new Promise<ManagerStream>((resolve, reject) => {
+    const start = async (): Promise<void> => {
+      started.signal.throwIfAborted();
+      resolve((stream = connect()));
       for (const message of unsent.splice(0)) stream.send(message);
-      const messages = stream.messages[Symbol.asyncIterator]();
-      return { first: await messages.next(), messages };
-    }, cancelled.signal);
-    for (let next = first; next.done !== true; next = await messages.next()) yield next.value;
+      await whenAborted(started.signal);
+      await NO_STORAGE.flush();
+    };
+    starting.run(start, started.signal).catch(reject);
+  });
+  opened.catch(() => undefined); // a session that was cancelled at once does not read
+  async function* receive(): AsyncIterable<ManagerMessage> {
+    for await (const message of (await opened).messages) {
+      yield message;
+      if (message.kind === "assignments") started.abort();
+    }
   }
   return {
     messages: receive(),
@@ -32,8 +41,9 @@ export function queuedConnection(connect: () => ManagerStream): ManagerStream {
       if (stream !== undefined) stream.send(message);
       else if (message.kind !== "heartbeat") unsent.push(message);
     },
+    // A session calls this at its end, too.
     cancel: () => {
-      cancelled.abort();
+      started.abort();
       stream?.cancel();
     },
   };

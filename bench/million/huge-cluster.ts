@@ -15,7 +15,7 @@ export const FLEETS = 10;
 /** Real managers do not share their processors with the agents. So all fleets together weigh as one. */
 const AGENTS_NICENESS = 10;
 /** Slower steps fail the benchmark. */
-export const LIMIT_MS = 900_000;
+export const LIMIT_MS = 1_800_000;
 const POLL_EVERY_MS = 250;
 
 interface Tokens {

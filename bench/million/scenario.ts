@@ -18,6 +18,7 @@ const REPLICAS = 1_000;
 const CALLERS = 16;
 const LIST_EVERY_MS = 500;
 const IDLE_MS = 10_000;
+const PROGRESS_EVERY_MS = 60_000;
 
 /** @param nodes a multiple of ten */
 export async function runScenario(nodes: number, progress: Progress): Promise<Figure[]> {
@@ -138,6 +139,7 @@ class Scenario {
   /** Repeats the request of `service ls`. @returns the milliseconds that the slowest one took */
   async #untilAllRun({ api }: ManagerProcess): Promise<number> {
     let slowestMs = 0;
+    let toldMs = performance.now();
     const allRun = async (): Promise<boolean> => {
       const beganMs = performance.now();
       const listed = await api
@@ -148,6 +150,10 @@ class Scenario {
       slowestMs = Math.max(slowestMs, performance.now() - beganMs);
       if (listed === undefined) return false;
       const running = listed.reduce((sum, one) => sum + one.ServiceStatus.RunningTasks, 0);
+      if (performance.now() - toldMs >= PROGRESS_EVERY_MS) {
+        toldMs = performance.now();
+        this.#progress(`${this.#tasks} tasks: ${running} run, ${this.#down.size} nodes were down`);
+      }
       return running >= this.#tasks;
     };
     await waitUntil(allRun, LIMIT_MS, LIST_EVERY_MS);
