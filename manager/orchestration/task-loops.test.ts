@@ -14,7 +14,7 @@ import { TaskLoops } from "./task-loops.js";
 const LOST = "east1" as NodeId;
 
 /** Two tasks on a network, spread over two zones, and a lost node that is not committed yet. */
-async function loseNode(Constraints: string[] = []) {
+async function loseNode(Constraints: string[] = [], lostWithIt = 0) {
   const clock = new ManualClock();
   const { log, store } = createMemoryStore({ clock });
   const recentlyReleased = new RecentlyReleased();
@@ -56,7 +56,10 @@ async function loseNode(Constraints: string[] = []) {
   log.hold();
   const status = { state: "down", message: "", address: "" } as const;
   void store.update((tx) => tx.apply({ kind: "observe-node", nodeId: LOST, status }));
-  loops.replaceTasksOf([LOST]);
+  loops.replaceTasksOf([
+    LOST,
+    ...Array.from({ length: lostWithIt }, (_, i) => `lost${i}` as NodeId),
+  ]);
   const replacements = () => store.committed.tasks().filter(({ id }) => !known.includes(id));
   return { clock, log, store, replacements };
 }
@@ -89,3 +92,18 @@ test("a replacement that fits nowhere says why", async () => {
     { status: { state: "pending", error: expect.stringContaining("no suitable node") } },
   ]);
 });
+
+test.each([
+  { nodes: 32, inFirstCommit: 1 },
+  { nodes: 33, inFirstCommit: 0 },
+])(
+  "with $nodes lost nodes, the first commit has $inFirstCommit replacements",
+  async ({ inFirstCommit, nodes }) => {
+    const { clock, log, replacements } = await loseNode([], nodes - 1);
+    log.commit();
+    expect(replacements()).toHaveLength(inFirstCommit);
+    log.release();
+    await clock.advance(1_000);
+    expect(replacements()).toMatchObject(PLACED);
+  },
+);

@@ -17,7 +17,7 @@ import { decideAllocation } from "./core/allocate.js";
 import { type AllocationKey, PendingAllocations } from "./core/pending-allocations.js";
 import type { RecentlyReleased } from "./core/recently-released.js";
 
-/** The store accepts 1,000 changes per command, which take some 100 kB in the log. */
+/** The store accepts 1,000 changes per command. */
 const KEYS_PER_COMMAND = 1_000;
 /** Retry interval of failed allocations; a released address becomes available after a minute. */
 const TRY_AGAIN_MS = 5_000;
