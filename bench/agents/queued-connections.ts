@@ -10,7 +10,7 @@ import type { ManagerStream } from "../../worker/agent/session.js";
 import { NO_STORAGE } from "./instant-host.js";
 
 /** From the start of a connection to its first set of tasks. */
-const STARTING_MAX = 4;
+const STARTING_MAX = 8;
 
 const starting = new Limiter(STARTING_MAX);
 

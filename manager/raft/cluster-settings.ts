@@ -21,7 +21,7 @@ export function tickTimingOf(
   const isValid = heartbeatTicks > 0 && electionTicks > heartbeatTicks;
   const timing = isValid ? { electionTicks, heartbeatTicks } : DEFAULT_TICKS;
   const added = Math.floor(
-    Math.max(size.tasks / PER_ELECTION_TICK.tasks, size.nodes / PER_ELECTION_TICK.nodes),
+    size.tasks / PER_ELECTION_TICK.tasks + size.nodes / PER_ELECTION_TICK.nodes,
   );
   return { ...timing, electionTicks: timing.electionTicks + added };
 }
