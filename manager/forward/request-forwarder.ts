@@ -1,5 +1,5 @@
 /**
- * Forwards requests of the API to the leader. A call costs both sides as much as a write, so the changes
+ * Forwards requests of the API to the leader. Each call has a cost on both sides, so the changes
  * of services that arrive in one turn of the event loop share one. Their request ids make it safe to
  * send all of them again.
  */
