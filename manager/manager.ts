@@ -257,6 +257,10 @@ export class Manager implements ApiManager {
     return this.#leader !== undefined;
   }
 
+  get electionTimeoutMs(): number {
+    return this.#consensus.electionTimeoutMs;
+  }
+
   whyUnavailable(): ClusterError {
     return this.#consensus.managers.whyUnavailable();
   }

@@ -3,7 +3,7 @@ import type { EngineClient } from "../../shared/engine/engine-client.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
-import { LEADER_TIMEOUT_MS, SLOW_LEADER_MS } from "../forward/leader-timeout.js";
+import { leaderTimeoutMs, SLOW_LEADER_MS } from "../forward/leader-timeout.js";
 import type { StoreView } from "../store/core/view.js";
 import type { ApiHost, ApiManager } from "./api-host.js";
 
@@ -27,7 +27,7 @@ export async function readCommitted<T>(
   const manager = context.host.manager();
   const timeout = new AbortController();
   const giveUp = (): void => timeout.abort(manager.whyUnavailable());
-  let timer = context.clock.after(LEADER_TIMEOUT_MS, () => {
+  let timer = context.clock.after(leaderTimeoutMs(manager.electionTimeoutMs), () => {
     if (manager.hasLeader) timer = context.clock.after(SLOW_LEADER_MS, giveUp);
     else giveUp();
   });

@@ -140,6 +140,8 @@ export interface ApiManager {
   readIndex(signal: AbortSignal): Promise<void>;
   /** A leader is known. It may be slow, but it has a quorum. */
   readonly hasLeader: boolean;
+  /** The shortest silence of a leader that causes an election. */
+  readonly electionTimeoutMs: number;
   /** The reason for the missing quorum or leader, with the unreachable managers. */
   whyUnavailable(): ClusterError;
   /**

@@ -13,7 +13,7 @@ import {
 } from "../../shared/errors/cluster-error.js";
 import { newId } from "../../shared/model/ids.js";
 import type { HttpAnswer, HttpRequest } from "../forward/forward-rpc.js";
-import { LEADER_TIMEOUT_MS } from "../forward/leader-timeout.js";
+import { leaderTimeoutMs } from "../forward/leader-timeout.js";
 import { FORWARDED_HEADER } from "./access/api-client.js";
 import type { ApiContext } from "./api-context.js";
 import type { RawBody } from "./raw-body.js";
@@ -88,9 +88,10 @@ export async function forward(
   const forwarded = { method, url, headers: Object.fromEntries(headers), body: text };
   const nowMs = context.clock.nowMs();
   const elapsedMs = nowMs - (arrivedAtMs.get(request) ?? nowMs);
-  const timeoutMs = Math.max(MIN_TIMEOUT_MS, LEADER_TIMEOUT_MS - elapsedMs);
+  const manager = context.host.manager();
+  const leftMs = leaderTimeoutMs(manager.electionTimeoutMs) - elapsedMs;
   try {
-    return await context.host.manager().forward(forwarded, timeoutMs);
+    return await manager.forward(forwarded, Math.max(MIN_TIMEOUT_MS, leftMs));
   } catch (error) {
     const wasUnknown = codeOf(tried.failure) === "outcome-unknown";
     if (!wasUnknown || !(error instanceof NoLeaderError)) throw error;

@@ -169,6 +169,10 @@ export class Consensus {
     await startEpoch(store, { member, nodeId, ...added });
   }
 
+  get electionTimeoutMs(): number {
+    return electionTimeoutMsOf(this.store);
+  }
+
   isLeader(): boolean {
     return this.log.leadership.kind === "leader";
   }
@@ -277,7 +281,7 @@ function transportOf(
     logger: part,
     addressOf: (member) => roster.addressOf(member),
     ownAddress: () => address() || undefined,
-    electionTimeoutMs: () => timingOf(store).electionTicks * DEFAULT_TICKS.tickMs,
+    electionTimeoutMs: () => electionTimeoutMsOf(store),
     mayActFor: (node, member) => roster.mayActFor(node, member),
     isRemoved: (member) => roster.isRemoved(member),
     onRemoved: (by) => {
@@ -335,6 +339,10 @@ async function openLog(
 
 function timingOf({ committed: view }: Store): TickTiming {
   return tickTimingOf(view.cluster(), { tasks: view.taskCount(), nodes: view.nodes().length });
+}
+
+function electionTimeoutMsOf(store: Store): number {
+  return timingOf(store).electionTicks * DEFAULT_TICKS.tickMs;
 }
 
 async function createCluster(

@@ -1,4 +1,5 @@
 /** What a client gets from a manager that has no quorum, and how soon. */
+import type { FastifyRequest } from "fastify";
 import { expect, test } from "vitest";
 
 import { NoLeaderError } from "../../shared/errors/cluster-error.js";
@@ -7,6 +8,7 @@ import type { UnaryMethod } from "../../shared/rpc/rpc-method.js";
 import type { IdentitySource } from "../../shared/rpc/tls-identity.js";
 import { sampleNode } from "../../test/samples/objects.js";
 import { type ApiContext, readCommitted } from "../api/api-context.js";
+import { forward } from "../api/forwarding.js";
 import { ManagerList } from "../consensus/membership/manager-list.js";
 import type { MemberId } from "../raft/core/member-id.js";
 import { NO_MEMBERS } from "../raft/core/membership.js";
@@ -39,8 +41,9 @@ function managerList(
   });
 }
 
-function read(clock: ManualClock, managers: ManagerList): Promise<unknown> {
+function read(clock: ManualClock, managers: ManagerList, electionTimeoutMs = 500) {
   const manager = {
+    electionTimeoutMs,
     whyUnavailable: () => managers.whyUnavailable(),
     hasLeader: managers.whyUnavailable().message.startsWith("The leader"),
     readIndex: (signal: AbortSignal) => clock.sleep(60_000, signal),
@@ -108,3 +111,24 @@ test("a read waits 20 s for a leader that is slow, and the error names it", asyn
     "The leader of the swarm, host2 (10.0.0.2:2377), has not answered in time; try again",
   );
 });
+
+test.each([
+  { electionTimeoutMs: 500, waitMs: 5_000 },
+  { electionTimeoutMs: 8_000, waitMs: 20_000 },
+  { electionTimeoutMs: 60_000, waitMs: 25_000 },
+])(
+  "with an election timeout of $electionTimeoutMs ms, requests wait $waitMs ms for a leader",
+  async ({ electionTimeoutMs, waitMs }) => {
+    const clock = new ManualClock();
+    const manager = { electionTimeoutMs, forward: (_: unknown, timeoutMs: number) => timeoutMs };
+    const context = { clock, host: { manager: () => manager } } as unknown as ApiContext;
+    expect(await forward({ headers: {} } as FastifyRequest, context)).toBe(waitMs);
+
+    const failedAtMs = read(clock, managerList(clock, 3), electionTimeoutMs).catch(() =>
+      clock.nowMs(),
+    );
+    const beganMs = clock.nowMs();
+    await clock.advance(30_000);
+    expect(await failedAtMs).toBe(beganMs + waitMs);
+  },
+);

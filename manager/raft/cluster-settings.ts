@@ -7,7 +7,7 @@ import { type CompactionSettings, DEFAULT_COMPACTION } from "./snapshots/compact
 /**
  * A large cluster gets a longer election timeout: the leader's pauses grow with its state and its
  * sessions, and after a needless election all agents must connect again. 5,000 nodes add 2.5 s,
- * and a million tasks 5 s: with these, a collection of garbage has held up a busy leader for 4 s.
+ * and a million tasks 5 s: with these, a busy leader has stalled for 4 s on shared cores.
  */
 const PER_ELECTION_TICK = { tasks: 10_000, nodes: 100 };
 

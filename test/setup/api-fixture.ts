@@ -253,6 +253,7 @@ export class ApiFixture {
       volumes: this.#volumes,
       readIndex: () => Promise.resolve(),
       hasLeader: false,
+      electionTimeoutMs: 500,
       confirmUnlockKey: () => undefined,
       whyUnavailable: () => new NoLeaderError("The swarm does not have a leader."),
       forward: () => Promise.reject(new NoLeaderError("The swarm does not have a leader.")),

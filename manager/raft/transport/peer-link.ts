@@ -54,8 +54,8 @@ const PING_PERIOD_MS = 500;
 /** Three pings without an answer. Beyond the limit, gRPC's own pings end the connection. */
 const PING_TIMEOUT = { firstMs: 1_500, limitMs: 6_000 };
 /**
- * A pause that causes no election must not end the connection: a new one would wait behind those of all
- * agents, and the leader would step down meanwhile. So the timeouts last at least so many election timeouts.
+ * A pause that causes no election should not end the connection, because a new one would wait behind those
+ * of all agents. So the timeouts last at least so many election timeouts, up to the limit.
  */
 const ELECTION_TIMEOUTS = { dial: 2, ping: 3, limitMs: 10_000 };
 
