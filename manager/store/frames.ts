@@ -36,7 +36,7 @@ export async function* encodeFrames<T>(
   let bytes = 0;
   for (const message of messages) {
     const body = type.encode(message);
-    const length = Buffer.alloc(LENGTH_BYTES);
+    const length = Buffer.allocUnsafe(LENGTH_BYTES);
     length.writeUInt32LE(body.length);
     frames.push(length, body);
     bytes += LENGTH_BYTES + body.length;

@@ -43,8 +43,6 @@ export function writeSnapshot(
   at: LogPosition,
 ): AsyncIterable<Uint8Array> {
   const { tables, requests, hash, audit } = replica;
-  const { cluster, nodes, networks, services, revisions, tasks, attachments } = tables.parts;
-  const { secrets, configs, registryCredentials, images, backups } = tables.parts;
   const header: SnapshotHeader = {
     format: tables.format,
     sequence: tables.sequence,
@@ -53,20 +51,7 @@ export function writeSnapshot(
     term: at.term,
     audit: audit.entries(),
   };
-  const frozen = {
-    cluster: [...cluster.values()],
-    node: [...nodes.values()],
-    network: [...networks.values()],
-    service: [...services.values()],
-    revision: [...revisions.values()].flat(),
-    task: [...tasks.values()],
-    attachment: [...attachments.values()],
-    secret: [...secrets.values()],
-    config: [...configs.values()],
-    registryCredential: [...registryCredentials.values()],
-    image: [...images.values()],
-    backup: [...backups.values()],
-  } satisfies Record<ObjectType, readonly object[]>;
+  const frozen = tables.objects();
   const frozenRequests = [...requests.values()];
   function* items(): Iterable<SnapshotItem> {
     yield { header };

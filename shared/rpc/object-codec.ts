@@ -80,8 +80,10 @@ export function objectCodec<T extends object>(
   const writer = new ProtoWriter();
   return {
     encode(object) {
+      writer.reset();
       converter.append(writer, object);
-      return writer.take();
+      // A copy from Node's pool: a snapshot would otherwise allocate memory for each object.
+      return Buffer.from(writer.since(0));
     },
     decode: (bytes) => converter.fromMessage(type.decode(bytes)),
   };

@@ -19,7 +19,7 @@ import type { Service } from "../../../shared/model/service.js";
 import type { StoredImage } from "../../../shared/model/stored-image.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { ObservedState } from "../../../shared/model/task-state.js";
-import type { StoreEvent } from "./change.js";
+import type { ObjectType, StoreEvent } from "./change.js";
 import { undo } from "./object-access.js";
 import { State, type StateParts } from "./state.js";
 import { KeyValueTable, Table } from "./table.js";
@@ -91,6 +91,26 @@ export class Tables extends State {
 
   raiseFormat(format: number): void {
     this.#format = Math.max(this.#format, format);
+  }
+
+  /** Unordered. The lists stay as they are while commands are applied. */
+  objects(): Record<ObjectType, readonly object[]> {
+    const { cluster, nodes, networks, services, revisions, tasks, attachments } = this.parts;
+    const { secrets, configs, registryCredentials, images, backups } = this.parts;
+    return {
+      cluster: [...cluster.values()],
+      node: [...nodes.values()],
+      network: [...networks.values()],
+      service: [...services.values()],
+      revision: [...revisions.values()].flat(),
+      task: [...tasks.values()],
+      attachment: [...attachments.values()],
+      secret: [...secrets.values()],
+      config: [...configs.values()],
+      registryCredential: [...registryCredentials.values()],
+      image: [...images.values()],
+      backup: [...backups.values()],
+    };
   }
 
   override unorderedTasks(): readonly Task[] {
