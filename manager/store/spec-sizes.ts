@@ -19,15 +19,18 @@ const SPECS: readonly (readonly [path: string, name: string])[] = [
   ["updateService.newRevision.templateJson", "the service's task template"],
 ];
 
+const SPEC_KEYS = SPECS.map(([path, name]) => [path.split("."), name] as const);
+
 /**
  * @param change a `Change` as a message
  * @throws TooLargeError naming the spec.
  */
 export function checkSpecSizes(change: WireObject): void {
-  for (const [path, name] of SPECS) {
-    const json = path
-      .split(".")
-      .reduce<unknown>((value, key) => (value as WireObject | undefined)?.[key], change);
+  for (const [keys, name] of SPEC_KEYS) {
+    const json = keys.reduce<unknown>(
+      (value, key) => (value as WireObject | undefined)?.[key],
+      change,
+    );
     if (typeof json === "string") check(name, json);
   }
 }

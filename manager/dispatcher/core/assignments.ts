@@ -5,7 +5,8 @@
  */
 import type { TaskTemplate } from "../../../shared/model/assignment.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
-import { serviceName } from "../../../shared/model/service.js";
+import type { Revision } from "../../../shared/model/revision.js";
+import { type Service, serviceName } from "../../../shared/model/service.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
 import type { Task } from "../../../shared/model/task.js";
 import { observedRank } from "../../../shared/model/task-state.js";
@@ -55,11 +56,13 @@ export class SentTemplates {
   missing(view: StoreView, tasks: readonly Task[]): TaskTemplate[] {
     const templates: TaskTemplate[] = [];
     for (const task of tasks) {
-      const template = templateOf(view, task);
+      const revision = view.revision(task.serviceId, task.revision);
       // The store keeps a revision as long as it has tasks.
-      if (template === undefined) continue;
-      const key = `${template.serviceId}/${template.revision}`;
-      const labels = canonicalText(template.serviceLabels);
+      if (revision === undefined) continue;
+      const { key, labels, template } = sharedTemplate(
+        revision,
+        view.service(task.serviceId)?.frame,
+      );
       if (this.#labels.get(key) === labels) continue;
       this.#labels.set(key, labels);
       templates.push(template);
@@ -72,12 +75,29 @@ export class SentTemplates {
   }
 }
 
-function templateOf(view: StoreView, task: Task): TaskTemplate | undefined {
-  const { serviceId, revision: number } = task;
-  const revision = view.revision(serviceId, number);
-  if (revision === undefined) return undefined;
-  // Tasks of a removed service can only be stopped, so the name is not needed.
-  const frame = view.service(serviceId)?.frame;
+interface SharedTemplate {
+  readonly frame: Service["frame"] | undefined;
+  readonly key: string;
+  readonly labels: string;
+  readonly template: TaskTemplate;
+}
+
+/** All sessions share these. Otherwise each would keep its own two texts for every service on its node. */
+const shared = new WeakMap<Revision, SharedTemplate>();
+
+function sharedTemplate(revision: Revision, frame: Service["frame"] | undefined): SharedTemplate {
+  const known = shared.get(revision);
+  if (known !== undefined && known.frame === frame) return known;
+  const template = templateOf(revision, frame);
+  const key = `${revision.serviceId}/${revision.number}`;
+  const made = { frame, key, labels: canonicalText(template.serviceLabels), template };
+  shared.set(revision, made);
+  return made;
+}
+
+/** @param frame undefined for a removed service, whose tasks can only be stopped and need no name */
+function templateOf(revision: Revision, frame: Service["frame"] | undefined): TaskTemplate {
+  const { number, serviceId } = revision;
   return {
     serviceId,
     revision: number,

@@ -14,14 +14,9 @@ export function pullCredentials(
   tasks: readonly Task[],
 ): readonly RegistryCredential[] {
   const pulling = tasks.filter(({ status }) => observedRank(status.state) < observedRank("ready"));
-  const revisions = new Map(
-    pulling.map(({ serviceId, revision }) => [
-      `${serviceId}/${revision}`,
-      view.revision(serviceId, revision),
-    ]),
-  );
+  const revisions = new Set(pulling.map((task) => view.revision(task.serviceId, task.revision)));
   const needed = new Map<string, RegistryCredential>();
-  for (const revision of revisions.values()) {
+  for (const revision of revisions) {
     if (revision === undefined) continue;
     const registry = registryOfImage(revision.template.ContainerSpec?.Image ?? "");
     for (const id of [revision.serviceId, registry]) {

@@ -62,13 +62,8 @@ interface Found {
 }
 
 function dependenciesOf(view: StoreView, tasks: readonly Task[]): Found {
-  const revisions = new Map(
-    tasks.map((task) => [
-      `${task.serviceId}/${task.revision}`,
-      view.revision(task.serviceId, task.revision),
-    ]),
-  );
-  const containers = [...revisions.values()].map((one) => one?.template.ContainerSpec ?? {});
+  const revisions = new Set(tasks.map((task) => view.revision(task.serviceId, task.revision)));
+  const containers = [...revisions].map((one) => one?.template.ContainerSpec ?? {});
   return {
     secrets: containers
       .flatMap(({ Secrets: references = [] }) => references)

@@ -92,7 +92,7 @@ export class NetworkStatePublisher {
     if (!this.#index.isDirty) return;
     const { clock, sessions, store } = this.#options;
     const changed = this.#index.update(store.committed);
-    const recipients = [...sessions.keys()].filter((nodeId) => changed.has(nodeId));
+    const recipients = [...changed].filter((nodeId) => sessions.has(nodeId));
     for (const nodeId of recipients) sessions.get(nodeId)?.networksChanged();
     const { sequence } = store.committed;
     const released = this.#drains.published(sequence, recipients, clock.nowMs());

@@ -30,6 +30,9 @@ export function stalledDeployment(
   wallMs: number,
 ): Notification | undefined {
   if (isUpdatePaused(service.update) || isBackupHelper(service.frame)) return undefined;
+  // The services of a stack are checked at the same moment, and reading all of their tasks would block the manager.
+  const { all, running } = view.countTasksOfService(service.id);
+  if (running === all) return undefined;
   const isStalled = (task: Task): boolean =>
     task.revision === service.revision &&
     (isUnplaceable(task) || keepsFailing(task, service, view, wallMs));

@@ -8,16 +8,18 @@ import type { Task } from "../../../shared/model/task.js";
 
 /** Tasks on nodes that are down are not counted, although they may still be running. */
 export interface TaskCount {
+  /** In any state. */
+  readonly all: number;
   /** With the observed state `running`. */
   readonly running: number;
   /** With the desired state `running`. */
   readonly desired: number;
 }
 
-const NONE: TaskCount = { running: 0, desired: 0 };
+const NONE: TaskCount = { all: 0, running: 0, desired: 0 };
 
 export class TaskCounts {
-  readonly #counts = new Map<ServiceId, { running: number; desired: number }>();
+  readonly #counts = new Map<ServiceId, Record<keyof TaskCount, number>>();
 
   of(serviceId: ServiceId): TaskCount {
     return { ...(this.#counts.get(serviceId) ?? NONE) };
@@ -27,9 +29,10 @@ export class TaskCounts {
   count({ desired, serviceId, status }: Task, change: 1 | -1): void {
     let count = this.#counts.get(serviceId);
     if (count === undefined) this.#counts.set(serviceId, (count = { ...NONE }));
+    count.all += change;
     if (status.state === "running") count.running += change;
     if (desired === "running") count.desired += change;
-    if (count.running + count.desired === 0) this.#counts.delete(serviceId);
+    if (count.all === 0) this.#counts.delete(serviceId);
   }
 }
 

@@ -24,10 +24,16 @@ export const serviceOf = (task: Task): ServiceId => task.serviceId;
 export const nodeOf = (task: Task): NodeId | undefined => task.nodeId;
 export const stateOf = (task: Task): ObservedState => task.status.state;
 
+/** The loops list only waiting tasks by their state. An index of the others would be as large as the table. */
+const isIndexed = (state: ObservedState): boolean => state === "new" || state === "pending";
+
 export class TaskTable implements TaskRows {
   readonly #byService = new GroupIndex<TaskId, Task, ServiceId>(serviceOf);
   readonly #byNode = new GroupIndex<TaskId, Task, NodeId>(nodeOf);
-  readonly #byState = new GroupIndex<TaskId, Task, ObservedState>(stateOf);
+  readonly #byState = new GroupIndex<TaskId, Task, ObservedState>(({ status }) =>
+    isIndexed(status.state) ? status.state : undefined,
+  );
+  readonly #countsByState = new Map<ObservedState, number>();
   readonly #bySlot = new SlotIndex();
   readonly #table = new Table<TaskId, Task>([
     this.#byService,
@@ -56,6 +62,8 @@ export class TaskTable implements TaskRows {
 
   put(id: TaskId, before: Task | undefined, after: Task | undefined): void {
     this.#table.put(id, before, after);
+    if (before !== undefined) this.#count(stateOf(before), -1);
+    if (after !== undefined) this.#count(stateOf(after), 1);
   }
 
   ofService(id: ServiceId): readonly Task[] {
@@ -78,7 +86,8 @@ export class TaskTable implements TaskRows {
   }
 
   inState(state: ObservedState): readonly Task[] {
-    return this.#byState.list(state, this.#get);
+    if (isIndexed(state)) return this.#byState.list(state, this.#get);
+    return this.all().filter((task) => stateOf(task) === state);
   }
 
   anyOfService(id: ServiceId): boolean {
@@ -86,7 +95,7 @@ export class TaskTable implements TaskRows {
   }
 
   countInState(state: ObservedState): number {
-    return this.#byState.size(state);
+    return this.#countsByState.get(state) ?? 0;
   }
 
   countOfService(id: ServiceId): number {
@@ -96,5 +105,9 @@ export class TaskTable implements TaskRows {
   /** Unordered. */
   idsOfService(id: ServiceId): Iterable<TaskId> {
     return this.#byService.ids(id);
+  }
+
+  #count(state: ObservedState, change: 1 | -1): void {
+    this.#countsByState.set(state, this.countInState(state) + change);
   }
 }

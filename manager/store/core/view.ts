@@ -79,6 +79,7 @@ export interface StoreView {
   visitTasksOfService(id: ServiceId, visit: (task: Task) => void): void;
   tasksOfSlot(id: ServiceId, slot: number): readonly Task[];
   tasksOfNode(id: NodeId): readonly Task[];
+  /** Reads all tasks, except for the states `new` and `pending`. */
   tasksInState(state: ObservedState): readonly Task[];
   countTasksInState(state: ObservedState): number;
   /** Services that have tasks or revisions, including removed ones. */
