@@ -18,7 +18,7 @@ export type SharedRunnerPorts = Pick<RunnerPorts, "engine" | "clock" | "random" 
 const NOTHING_REPORTED: TaskStatus = { state: "new", atMs: 0, message: "" };
 
 export class RunnerSet {
-  readonly #ports: SharedRunnerPorts;
+  readonly #ports: RunnerPorts;
   readonly #reporter: StatusReporter;
   readonly #runners = new Map<TaskId, TaskRunner>();
   readonly #active = new Set<Promise<void>>();
@@ -34,7 +34,13 @@ export class RunnerSet {
   readonly #failed: Promise<never>;
 
   constructor(ports: SharedRunnerPorts, reporter: StatusReporter) {
-    this.#ports = ports;
+    this.#ports = {
+      ...ports,
+      status: (taskId) => reporter.current(taskId) ?? NOTHING_REPORTED,
+      report: (taskId, status) => reporter.report(taskId, status),
+      launches: () => this.#launches,
+      onTriggered: (runner) => this.#start(runner),
+    };
     this.#reporter = reporter;
     // One listener per active runner; Node.js warns of a leak above ten.
     setMaxListeners(0, this.#stop.signal);
@@ -97,32 +103,17 @@ export class RunnerSet {
   }
 
   #add(taskId: TaskId, assignment: Assignment | undefined): TaskRunner {
-    const { engine, clock, random, logger } = this.#ports;
-    const runner = new TaskRunner(
-      taskId,
-      {
-        engine,
-        clock,
-        random,
-        logger,
-        status: () => this.#reporter.current(taskId) ?? NOTHING_REPORTED,
-        report: (status) => {
-          this.#reporter.report(taskId, status);
-        },
-        launches: () => this.#launches,
-        onTriggered: this.#onTriggered,
-      },
-      { assignment, observed: this.#onEngine?.has(taskId) === false ? ABSENT : undefined },
-    );
+    const observed = this.#onEngine?.has(taskId) === false ? ABSENT : undefined;
+    const runner = new TaskRunner(taskId, this.#ports, { assignment, observed });
     this.#runners.set(taskId, runner);
     return runner;
   }
 
-  readonly #onTriggered = (runner: TaskRunner): void => {
+  #start(runner: TaskRunner): void {
     const active = this.#runUntilIdle(runner);
     this.#active.add(active);
     void active.then(() => this.#active.delete(active));
-  };
+  }
 
   async #runUntilIdle(runner: TaskRunner): Promise<void> {
     const { signal } = this.#stop;

@@ -14,17 +14,14 @@ export function toStoredAssignments(
   assignments: Assignments,
   managers: readonly string[],
 ): StoredAssignments {
-  const templates = new Map<string, TaskTemplate>();
-  for (const { template } of assignments.tasks.values()) {
-    if (template === undefined) continue;
-    templates.set(templateKey(template.serviceId, template.revision), template);
+  const tasks: Task[] = [];
+  // A revision has several templates if the labels of its service have changed. The last one is restored.
+  const templates = new Set<TaskTemplate>();
+  for (const { task, template } of assignments.tasks.values()) {
+    tasks.push(task);
+    if (template !== undefined) templates.add(template);
   }
-  return {
-    fence: assignments.fence,
-    managers,
-    tasks: [...assignments.tasks.values()].map(({ task }) => task),
-    templates: [...templates.values()],
-  };
+  return { fence: assignments.fence, managers, tasks, templates: [...templates] };
 }
 
 /** The result has the lowest fence and no session state. */

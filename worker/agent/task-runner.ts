@@ -33,15 +33,15 @@ const RETRY = { firstMs: 100, limitMs: 5_000 };
 /** Docker's default where the spec sets none. */
 const DEFAULT_GRACE_MS = 10_000;
 
-/** Dependencies of a runner. */
+/** What all runners of an agent share. */
 export interface RunnerPorts {
   readonly engine: Engine;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
   /** The last reported status. */
-  readonly status: () => TaskStatus;
-  readonly report: (status: TaskStatus) => void;
+  readonly status: (taskId: TaskId) => TaskStatus;
+  readonly report: (taskId: TaskId, status: TaskStatus) => void;
   /** `hold` until the first complete assignment since the agent started. */
   readonly launches: () => "allow" | "hold";
   /** A trigger found the runner idle: `run` must be called. */
@@ -117,7 +117,8 @@ export class TaskRunner {
     const wakeup = (this.#wakeup = new Wakeup());
     const { clock, random } = this.#ports;
     const options = {
-      ...RETRY,
+      firstMs: RETRY.firstMs,
+      limitMs: RETRY.limitMs,
       clock,
       random,
       onFailure: (cause: unknown, { delayMs }: Failure) => this.#stepFailed(cause, delayMs),
@@ -134,10 +135,18 @@ export class TaskRunner {
     return "idle";
   }
 
-  /** Makes one transition, if there is one to make. */
+  /** Makes transitions up to the next one that needs the engine, and that one. */
   async #advance(signal: AbortSignal): Promise<"forget" | "more" | "wait"> {
     try {
-      const step = await this.#decide(signal);
+      if (this.#events !== this.#eventsSeen) this.#observed = undefined;
+      this.#eventsSeen = this.#events;
+      this.#observed ??= await this.#ports.engine.observe(this.taskId, signal);
+      let step = this.#nextStep(this.#observed);
+      while (step.kind === "report" && !isTerminal(step.change.state)) {
+        this.#report(step.change);
+        if (this.#events !== this.#eventsSeen || signal.aborted) return "more";
+        step = this.#nextStep(this.#observed);
+      }
       if (step.kind === "forget" || step.kind === "wait") return step.kind;
       await this.#execute(step, signal);
     } catch (cause) {
@@ -147,17 +156,14 @@ export class TaskRunner {
     return "more";
   }
 
-  async #decide(signal: AbortSignal): Promise<Step> {
-    if (this.#events !== this.#eventsSeen) this.#observed = undefined;
-    this.#eventsSeen = this.#events;
-    this.#observed ??= await this.#ports.engine.observe(this.taskId, signal);
-    const { state, container, error } = this.#ports.status();
+  #nextStep(observed: TaskObservation): Step {
+    const { state, container, error } = this.#ports.status(this.taskId);
     return nextStep({
       desired: this.#desired,
       reported: state,
       isReportedUnhealthy: container?.isUnhealthy === true,
       reportedError: error,
-      observed: this.#observed,
+      observed,
       launches: this.#ports.launches(),
     });
   }
@@ -169,7 +175,7 @@ export class TaskRunner {
     const { engine } = this.#ports;
     switch (step.kind) {
       case "report":
-        await this.#report(step.change);
+        await this.#reportEnd(step.change);
         return;
       case "prepare":
         await this.#launch(() => this.#prepare(signal));
@@ -196,7 +202,8 @@ export class TaskRunner {
     } catch (cause) {
       if (!(cause instanceof ClusterError) || cause instanceof EngineUnavailableError) throw cause;
       const before = this.#observed ?? { kind: "absent" };
-      await this.#report(refusedStatus(this.#ports.status().state, before, cause.message));
+      const { state } = this.#ports.status(this.taskId);
+      await this.#reportEnd(refusedStatus(state, before, cause.message));
     }
   }
 
@@ -219,8 +226,13 @@ export class TaskRunner {
     this.trigger();
   }
 
-  async #report(change: StatusChange): Promise<void> {
-    const { clock, engine, logger, report } = this.#ports;
+  async #reportEnd(change: StatusChange): Promise<void> {
+    this.#report(change);
+    await this.#ports.engine.release?.(this.taskId);
+  }
+
+  #report(change: StatusChange): void {
+    const { clock, logger, report } = this.#ports;
     const { taskId } = this;
     if (change.error === undefined)
       logger.debug({ taskId, state: change.state }, "task state changed");
@@ -228,8 +240,7 @@ export class TaskRunner {
       const message = isTerminal(change.state) ? "task failed" : "task is unhealthy";
       logger.warn({ taskId, state: change.state, error: change.error }, message);
     }
-    report({ ...change, atMs: clock.wallMs() });
-    if (isTerminal(change.state)) await engine.release?.(taskId);
+    report(taskId, { atMs: clock.wallMs(), ...change });
   }
 
   #stepFailed(cause: unknown, delayMs: number): void {

@@ -111,6 +111,7 @@ export function applyAssignments(known: Assignments, set: AssignmentSet): ApplyR
     tasks.set(task.id, { task, template, ...(dependencies && { dependencies }) });
   }
   for (const taskId of set.removed) tasks.delete(taskId);
+  const candidates = set.kind === "complete" ? [...known.tasks.keys()] : set.removed;
 
   return {
     kind: "applied",
@@ -122,7 +123,7 @@ export function applyAssignments(known: Assignments, set: AssignmentSet): ApplyR
       dependencies: onlyDependencies([...tasks.values()].map(({ dependencies }) => dependencies)),
     },
     changed: set.tasks.map((task) => task.id).filter((taskId) => tasks.has(taskId)),
-    removed: [...known.tasks.keys()].filter((taskId) => !tasks.has(taskId)),
+    removed: candidates.filter((taskId) => known.tasks.has(taskId) && !tasks.has(taskId)),
   };
 }
 
@@ -166,6 +167,7 @@ export function withRegistryAuths(
   assignment: Assignment,
   { registryCredentials = [] }: Pick<AssignmentSet, "registryCredentials">,
 ): Assignment {
+  if (registryCredentials.length === 0) return assignment;
   const { task, template } = assignment;
   const registry = registryOfImage(template?.template.ContainerSpec?.Image ?? "");
   const own = registryCredentials.filter(({ id }) => id === task.serviceId || id === registry);
