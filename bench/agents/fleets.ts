@@ -16,11 +16,13 @@ export class Fleets {
     join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "skep-fleets-"),
   );
   readonly #niceness: number;
+  readonly #nodeFlags: readonly string[];
   readonly #children: ChildProcess[] = [];
   readonly #stopped: ChildProcess[] = [];
 
   /** @param niceness as for `nice`: 10 leaves the processors to the managers first */
-  constructor(niceness = 0) {
+  constructor(niceness = 0, nodeFlags: readonly string[] = []) {
+    this.#nodeFlags = nodeFlags;
     this.#niceness = niceness;
   }
 
@@ -36,6 +38,7 @@ export class Fleets {
           "nice",
           `-n${this.#niceness}`,
           process.execPath,
+          ...this.#nodeFlags,
           PROGRAM,
         ];
         const child = spawn("setpriv", args, { stdio: ["ignore", "inherit", "inherit", "ipc"] });

@@ -32,7 +32,7 @@ export function queuedConnection(connect: () => ManagerStream): ManagerStream {
   async function* receive(): AsyncIterable<ManagerMessage> {
     for await (const message of (await opened).messages) {
       yield message;
-      if (message.kind === "assignments") started.abort();
+      if (message.kind === "assignments" && message.set.kind === "complete") started.abort();
     }
   }
   return {

@@ -14,6 +14,17 @@ const MANAGERS = 3;
 export const FLEETS = 10;
 /** Real managers do not share their processors with the agents. So all fleets together weigh as one. */
 const AGENTS_NICENESS = 10;
+/**
+ * Hundreds of agents share each heap, and all processes share the cores. With V8's defaults, the
+ * collection of garbage takes more than a third of their time.
+ */
+const AGENTS_FLAGS = [
+  "--min-semi-space-size=64",
+  "--max-semi-space-size=64",
+  "--initial-old-space-size=700",
+  "--no-memory-reducer",
+  "--no-parallel-scavenge",
+];
 /** Slower steps fail the benchmark. */
 export const LIMIT_MS = 1_800_000;
 const POLL_EVERY_MS = 250;
@@ -24,7 +35,7 @@ interface Tokens {
 }
 
 export class HugeCluster implements AsyncDisposable {
-  readonly fleets = new Fleets(AGENTS_NICENESS);
+  readonly fleets = new Fleets(AGENTS_NICENESS, AGENTS_FLAGS);
   /** Those that run. */
   readonly managers: ManagerProcess[] = [];
   readonly #folder = mkdtempSync(join(tmpdir(), "skep-million-"));

@@ -2,6 +2,7 @@
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { DEFAULT_COMPACTION } from "../../manager/raft/snapshots/compactor.js";
 import { MIB } from "../../shared/core/bytes.js";
 import type { ServiceStatus } from "../../shared/docker-api/service-spec.js";
 import { assert } from "../../shared/errors/assert.js";
@@ -103,17 +104,7 @@ class Scenario {
   }
 
   async addManager(): Promise<void> {
-    const leader = await this.#cluster.leader();
-    const { api } = leader;
-    // With a snapshot, the leader no longer sends its log from the start.
-    const { committedIndex } = await raftOf(leader);
-    while (((await raftOf(leader)).snapshot?.index ?? 0) < committedIndex) {
-      await inParallel(numbers(CALLERS * CALLERS), CALLERS, async (number) => {
-        const spec = serviceSpec(this.#tasks + 1 + number, 0);
-        await api.call("POST", "/services/create", spec);
-        await api.call("DELETE", `/services/${spec.Name}`);
-      });
-    }
+    await this.#causeSnapshot(await this.#cluster.leader());
     await this.#timed("catch_up_s", async () => {
       const { log } = await this.#cluster.addManager();
       assert(
@@ -123,6 +114,20 @@ class Scenario {
     });
     const wronglyDown = this.#down.size - (this.#nodes - this.#survivors);
     this.#add({ name: "other_nodes_down", value: wronglyDown, unit: "count", target: 0 });
+  }
+
+  /** After the next snapshot, the leader no longer sends its log from the start. */
+  async #causeSnapshot(leader: ManagerProcess): Promise<void> {
+    const snapshotIndex = async (): Promise<number> => (await raftOf(leader)).snapshot?.index ?? 0;
+    const dueIndex = (await snapshotIndex()) + DEFAULT_COMPACTION.snapshotInterval;
+    while ((await raftOf(leader)).committedIndex < dueIndex) {
+      await inParallel(numbers(CALLERS * CALLERS), CALLERS, async (number) => {
+        const spec = serviceSpec(this.#tasks + 1 + number, 0);
+        await leader.api.call("POST", "/services/create", spec);
+        await leader.api.call("DELETE", `/services/${spec.Name}`);
+      });
+    }
+    await until(async () => (await snapshotIndex()) >= dueIndex);
   }
 
   get #survivors(): number {
