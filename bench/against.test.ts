@@ -31,3 +31,11 @@ test("a figure of the other commit with another unit is not compared", () => {
   const theirs: Report = { bench: "api", figures: [{ name: "writes", value: 1, unit: "ms" }] };
   expect(shown([run(10, 20)], [theirs])).toMatchObject([{ peers: [{ name: "etcd" }] }]);
 });
+
+test("a goal that was set against a release is shown for that release only", () => {
+  const runs: Report[] = [
+    { bench: "agents", figures: [{ name: "joined_s", value: 9, unit: "s" }] },
+  ];
+  const targetAgainst = (commit: string) => compareRuns(runs, runs, commit)[0]?.peers?.[0]?.target;
+  expect([targetAgainst("df63b63"), targetAgainst("b8e4330")]).toEqual([0.33, undefined]);
+});

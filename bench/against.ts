@@ -3,15 +3,22 @@
  * own code, and gives each figure the other commit's as a peer.
  */
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
+import { provideCached } from "../deploy/provision/cache.mjs";
 import { InvalidArgumentError } from "../shared/errors/cluster-error.js";
 import { type Figure, median, type Progress, type Report } from "./report.js";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
+
+/** The ratios to reach against a release, by the benchmark and the figure. */
+const TO_REACH: Readonly<Record<string, number>> = {
+  "df63b63 agents joined_s": 0.33,
+  "df63b63 agents reconnected_s_median": 0.33,
+  "df63b63 agents manager_cores": 0.33,
+};
+const SHORT_HASH_LENGTH = 7;
 
 export interface Comparison {
   readonly commit: string;
@@ -22,24 +29,22 @@ export interface Comparison {
 }
 
 /** @throws InvalidArgumentError the commit is unknown, or its benchmark fails */
-export function benchAgainst({ commit, args, turns }: Comparison, progress: Progress): Report {
+export async function benchAgainst(
+  { commit, args, turns }: Comparison,
+  progress: Progress,
+): Promise<Report> {
   const hash = resolveCommit(commit);
-  const other = mkdtempSync(join(tmpdir(), "skep-bench-against-"));
-  try {
-    execFileSync("git", ["clone", "--quiet", "--shared", "--no-checkout", ROOT, other]);
-    execFileSync("git", ["checkout", "--quiet", "--detach", hash], { cwd: other });
-    const theirs: Report[] = [];
-    const ours: Report[] = [];
-    for (let turn = 1; turn <= turns; turn++) {
-      progress(`turn ${turn} of ${turns}: ${commit}`);
-      theirs.push(runIn(other, args, commit));
-      progress(`turn ${turn} of ${turns}: this checkout`);
-      ours.push(runIn(ROOT, args, "this checkout"));
-    }
-    return { bench: args[0] ?? "", figures: compareRuns(ours, theirs, commit) };
-  } finally {
-    rmSync(other, { recursive: true, force: true });
+  const other = await provideCheckout(hash);
+  const theirs: Report[] = [];
+  const ours: Report[] = [];
+  for (let turn = 1; turn <= turns; turn++) {
+    progress(`turn ${turn} of ${turns}: ${commit}`);
+    theirs.push(runIn(other, args, commit));
+    progress(`turn ${turn} of ${turns}: this checkout`);
+    ours.push(runIn(ROOT, args, "this checkout"));
   }
+  const figures = compareRuns(ours, theirs, hash.slice(0, SHORT_HASH_LENGTH));
+  return { bench: args[0] ?? "", figures };
 }
 
 /** Each value is the median of the runs that have it. */
@@ -57,7 +62,9 @@ export function compareRuns(
     const peers = (figure.peers ?? []).map((peer) => {
       return { ...peer, value: medianValue(allPeers.filter(({ name }) => name === peer.name)) };
     });
-    if (other.length > 0) peers.push({ name: commit, value: medianValue(other) });
+    const target = TO_REACH[`${commit} ${ours[0]?.bench} ${figure.name}`];
+    if (other.length > 0)
+      peers.push({ name: commit, value: medianValue(other), ...(target && { target }) });
     return { ...figure, value: medianValue(own), peers };
   });
 }
@@ -71,6 +78,16 @@ function resolveCommit(commit: string): string {
   const { status, stdout } = spawnSync("git", args, { cwd: ROOT, encoding: "utf8" });
   if (status !== 0) throw new InvalidArgumentError(`${commit} is not a commit of this clone`);
   return stdout.trim();
+}
+
+/** It is kept for the next comparison, which then installs and builds nothing. */
+function provideCheckout(hash: string): Promise<string> {
+  return provideCached(`bench-${hash}`, (scratch) => {
+    const checkout = join(scratch, "checkout");
+    execFileSync("git", ["clone", "--quiet", "--no-checkout", ROOT, checkout]);
+    execFileSync("git", ["checkout", "--quiet", "--detach", hash], { cwd: checkout });
+    return Promise.resolve(checkout);
+  });
 }
 
 /** The script installs and builds what is missing before the benchmark starts. */

@@ -94,7 +94,7 @@ async function run(): Promise<void> {
   const report =
     commit === undefined
       ? await bench(progress, encrypted ? "encrypted" : "plain", nodes?.split(",").map(Number))
-      : benchAgainst({ commit, args, turns: Number(turns) }, progress);
+      : await benchAgainst({ commit, args, turns: Number(turns) }, progress);
   console.log(flags.json === true ? jsonReport(report) : textReport(report));
 }
 
