@@ -136,6 +136,15 @@ export class Kernel {
     throw refusedError(["conntrack", ...argv], { status, stderr, stdout });
   }
 
+  /** The IPv4 addresses to which open TCP connections were translated. */
+  async openTcpBackends(): Promise<ReadonlySet<string>> {
+    // The table may have hundreds of thousands of entries, so only the addresses reach this process.
+    const backend = "/ (TIME_WAIT|CLOSE) /d; s/.* src=//; s/ .*//";
+    const script = `conntrack -L -p tcp --dst-nat | sed -E '${backend}' | sort -u`;
+    const { stdout } = await this.runOrThrow(["sh", "-c", script]);
+    return new Set(stdout.split("\n"));
+  }
+
   async setSysctl(name: string, value: string): Promise<void> {
     // In a child process, because `/proc/sys` shows the network namespace of the process that reads
     // it.

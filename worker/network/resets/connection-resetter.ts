@@ -84,9 +84,7 @@ export class ConnectionResetter {
     const ofRouter = gone.filter(({ isRouted }) => isRouted).map(({ address }) => address);
     const resets = [
       this.#destroySockets([], ofRouter),
-      ...gone
-        .filter(({ isIngress }) => isIngress && isPublished)
-        .map((one) => this.#resetPublished(one)),
+      this.#resetPublished(gone.filter(({ isIngress }) => isIngress && isPublished)),
       ...(ofClients.length === 0 ? [] : [...this.#options.pids()]).map((pid) =>
         this.#resetInside(pid, ofClients),
       ),
@@ -130,7 +128,15 @@ export class ConnectionResetter {
     }
   }
 
-  async #resetPublished({ address }: GoneAddress): Promise<void> {
+  /** Each deletion walks the table of the whole host, and a task that has ended rarely needs one. */
+  async #resetPublished(gone: readonly GoneAddress[]): Promise<void> {
+    const addresses = gone.map(({ address }) => address);
+    const checksFirst = gone.length > 1 && gone.every(({ how }) => how === "ended");
+    const open = checksFirst ? await this.#options.kernel.openTcpBackends() : new Set(addresses);
+    await Promise.all(addresses.filter((one) => open.has(one)).map((one) => this.#resetFlows(one)));
+  }
+
+  async #resetFlows(address: string): Promise<void> {
     const remove = ["conntrack", "-D", "-p", "tcp", "--reply-src", address] as const;
     const flows = parseFlows((await this.#options.kernel.run(remove)).stdout);
     await Promise.all(
