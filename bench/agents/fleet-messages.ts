@@ -21,6 +21,8 @@ export interface FleetReport {
   readonly running: number;
   /** Number of containers ever started. */
   readonly started: number;
+  /** The longest turn of the process's event loop so far. Its agents are silent for that long. */
+  readonly longestPauseMs: number;
 }
 
 /** `joined` once all agents have joined, `report` for each request after that. */

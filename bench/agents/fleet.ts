@@ -5,8 +5,10 @@
  */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { monitorEventLoopDelay } from "node:perf_hooks";
 
 import { joinCluster } from "../../node/identity/identity.js";
+import { NS_PER_MS } from "../../shared/core/time.js";
 import { silentLogger } from "../../shared/ports/logger.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
@@ -25,6 +27,7 @@ const NO_FAULTS = { lostAnswersPerMille: 0, refusalsPerMille: 0 };
 const JOIN_CONCURRENCY = 4;
 /** The manager shares its processors with all agents, and a join is not tried again. */
 const JOIN_LIMIT_MS = 30_000;
+const PAUSE_RESOLUTION_MS = 100;
 
 class FleetAgent {
   readonly engine: InstantEngine | SimulatedEngine;
@@ -105,6 +108,8 @@ class FleetAgent {
 }
 
 const fleet: FleetAgent[] = [];
+const pauses = monitorEventLoopDelay({ resolution: PAUSE_RESOLUTION_MS });
+pauses.enable();
 
 process.on("message", (order: FleetRequest | "report") => {
   if (order === "report") {
@@ -136,6 +141,7 @@ function report(): FleetReport {
     heartbeatAgesMs: lastHeartbeats.map((atMs) => nowMs - atMs),
     running: fleet.reduce((sum, { running }) => sum + running, 0),
     started: fleet.reduce((sum, { started }) => sum + started, 0),
+    longestPauseMs: pauses.max / NS_PER_MS,
   };
 }
 

@@ -58,6 +58,7 @@ export class Fleets {
       heartbeatAgesMs: reports.flatMap(({ heartbeatAgesMs }) => heartbeatAgesMs),
       running: sum(({ running }) => running),
       started: sum(({ started }) => started),
+      longestPauseMs: Math.max(...reports.map(({ longestPauseMs }) => longestPauseMs)),
     };
   }
 

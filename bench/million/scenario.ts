@@ -69,6 +69,8 @@ class Scenario {
     });
     this.#add({ name: "service_ls_ms_max", value: slowestMs, unit: "ms", target: 1_000 });
     this.#add({ name: "nodes_down", value: this.#down.size, unit: "count", target: 0 });
+    const { longestPauseMs } = await this.#cluster.fleets.report();
+    this.#add({ name: "agents_pause_ms_max", value: longestPauseMs, unit: "ms" });
     const elections = (await raftOf(leader)).term - term;
     this.#add({ name: "elections", value: elections, unit: "count", target: 0 });
     const grown = managers.map((one, i) => one.residentBytes - (beforeBytes[i] ?? 0));
