@@ -25,7 +25,8 @@ export function canonicalForm(schema: TSchema, value: unknown): unknown {
   }
   if (KindGuard.IsRecord(schema) && isPlainObject(value)) {
     const values = Object.values(schema.patternProperties)[0];
-    if (values === undefined) return value;
+    // Strings have one form, and a pass over very many labels would hold up the manager.
+    if (values === undefined || KindGuard.IsString(values)) return value;
     const entries = Object.entries(value).map(
       ([key, v]) => [key, canonicalForm(values, v)] as const,
     );

@@ -47,7 +47,8 @@ export function checkSchedule(frame: ServiceFrame): void {
 
 function labelProblem(frame: ServiceFrame): string | undefined {
   const known: readonly string[] = Object.values(SCHEDULE_LABELS);
-  for (const [label, text] of Object.entries(frame.Labels ?? {})) {
+  for (const label of Object.keys(frame.Labels ?? {})) {
+    const text = frame.Labels?.[label] ?? "";
     const form = Object.hasOwn(FORMS, label) ? FORMS[label] : undefined;
     if (form?.[0](text) === false) return `invalid label ${label}=${text}: must be ${form[1]}`;
     if (!label.startsWith(`${SCHEDULE_LABELS.cron}.`)) continue;
