@@ -39,6 +39,8 @@ releaseTest("the next leader reports the loss of the former one, and what that l
   for (const other of [b, c]) await joinAsManager(other, a);
   await expectManagers([a, b, c]);
   expect(await nodesOf(b)).toContain("Leader host-a Ready");
+  // The host of a killed daemon still answers, so its node is down only after this limit.
+  await skep(b, "swarm update --session-limit 3s");
   await createWebhook(b, receiver);
   expect(await skep(c, "webhook test ops")).toBe("Delivered: status 200");
   const failUpdate = async (name: string, action: string): Promise<void> => {
