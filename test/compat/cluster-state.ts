@@ -1,5 +1,7 @@
 /** The stored objects of a cluster as its API shows them, and which of them a later release has lost. */
-import type { SkepdProcess } from "../e2e/skepd-process.js";
+import type { BackupList } from "../../shared/docker-api/backups.js";
+import type { RouteList } from "../../shared/docker-api/routes.js";
+import type { Manager } from "./skep-line.js";
 
 /** The fields of all kinds of objects that the comparison reads. */
 export interface StoredObject {
@@ -56,7 +58,7 @@ const LISTS = {
 /** A task in one of these states never changes again. */
 const FINAL_STATES = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
 
-export async function clusterState(skepd: SkepdProcess): Promise<ClusterState> {
+export async function clusterState(skepd: Manager): Promise<ClusterState> {
   const list = (path: string): Promise<StoredObject[]> => skepd.request(path);
   const state: Record<string, StoredObject[]> = {};
   for (const [kind, path] of Object.entries(LISTS)) state[kind] = await list(path);
@@ -66,8 +68,26 @@ export async function clusterState(skepd: SkepdProcess): Promise<ClusterState> {
       history.push({ ID: `${Spec?.Name}@${one.Revision}`, ...one });
   }
   const networks = (await list("/networks")).filter(({ Scope }) => Scope === "swarm");
-  const { Volumes: backups } = await skepd.request<{ Volumes: StoredObject[] }>("/skep/v1/backups");
-  return { ...state, history, networks, backups, swarm: [await skepd.request("/swarm")] };
+  const swarm = [await skepd.request<StoredObject>("/swarm")];
+  return { ...state, history, networks, swarm, ...(await routesAndBackups(skepd)) };
+}
+
+async function routesAndBackups(skepd: Manager): Promise<ClusterState> {
+  const { Volumes, ...repository } = await skepd.request<BackupList>("/skep/v1/backups");
+  const { LocalRoot, Routes } = await skepd.request<RouteList>("/skep/v1/routes");
+  const routes = Routes.map(({ Certificate, ServiceID, Target, URL }) => ({
+    Name: URL,
+    ServiceID,
+    Target,
+    // A local certificate is renewed within three months, by the same root.
+    Certificate: Certificate.Source === "local" ? { LocalRoot } : Certificate,
+  }));
+  return {
+    routes,
+    backups: Volumes,
+    backupRuns: Volumes.flatMap(({ History }) => History),
+    repository: [{ Name: "of the backups", ...repository }],
+  };
 }
 
 /** One line for each part of `before` that is gone or changed. Additions are allowed. */
@@ -111,6 +131,8 @@ function lastingPart(kind: string, object: StoredObject, host: Circumstances): o
     case "registries":
     case "audit":
       return object;
+    case "backups": // one may be due by now
+      return without(object, "History", "NextAt", "Overdue", "Problems");
     case "history":
       return without(object, "Tasks");
     default:

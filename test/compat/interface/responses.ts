@@ -4,8 +4,9 @@ import { join } from "node:path";
 import { expect } from "vitest";
 
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import { eventually } from "../../e2e/eventually.js";
+import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
 import type { SkepdProcess } from "../../e2e/skepd-process.js";
+import { pushSample, sampleImage } from "../../samples/images.js";
 import { filtered } from "../../setup/api-client.js";
 import { isObject, type StoredObject } from "../cluster-state.js";
 import { temporaryFolder } from "../open-sample.js";
@@ -39,6 +40,9 @@ const MOUNTED_SERVICE = `--name mounted --replicas 0 --user 1:1 --update-order s
   --publish published=18081,target=81,protocol=udp --generic-resource gpu=2
   --entrypoint "sh -c" --no-healthcheck --network name=net,alias=m`;
 
+const SITE_SERVICE = `--name site --replicas 0 --route shop.test:3000
+  --mount source=data,target=/data --label skep.backup.data.keep=3`;
+
 const STACK = `
 services:
   web: { image: registry.example.com/web, secrets: [file], configs: [file], deploy: { replicas: 0 } }
@@ -64,14 +68,17 @@ export async function responses(skepd: SkepdProcess): Promise<object> {
   const { text } = await skepd.call({ path: "/metrics" });
   const metrics = [...text.matchAll(/^# TYPE (skep_\w+) (\w+)$/gm)].map((match) => match.slice(1));
   const earlierSecret = await skepd.request<StoredObject>("/secrets/file.v1");
-  const types = Object.entries(samples).map(([name, one]) => [name, typesIn(one)] as const);
+  const swarm = await skepd.request<StoredObject>("/swarm");
+  const types = Object.entries({ ...samples, ...(await siteResponses(skepd, plain)) }).map(
+    ([name, one]) => [name, typesIn(one)] as const,
+  );
   return {
     fields: Object.fromEntries(types),
     values: {
       "the spec of a service of which nothing was said": plain,
       "the spec that flags make": full,
       "the spec that more flags make": withoutNetworkIds(await spec("mounted")),
-      "the settings of a new swarm": (await skepd.request<StoredObject>("/swarm")).Spec,
+      "the settings of a new swarm": swarm.Spec,
       "the labels of an earlier version of a secret": earlierSecret.Spec?.Labels,
     },
     metrics: Object.fromEntries(metrics) as unknown,
@@ -141,6 +148,29 @@ async function secretResponses(skepd: SkepdProcess): Promise<object> {
     ...(await get(skepd, "", "/skep/v1/audit")),
     ...(await rows(skepd, "secret ls", "config ls", "stack ls", "stack services shop")),
     ...(await rows(skepd, "registry ls", "client-cert ls", "audit")),
+  };
+}
+
+/** Routes, images, schedules, backups, webhooks and plans of stacks. */
+async function siteResponses(skepd: SkepdProcess, plain: ServiceSpec): Promise<object> {
+  await pushSample(skepd.socketPath, "shop/app:1", sampleImage());
+  await skep(skepd, "router update --detach --constraint-add node.labels.router==yes");
+  await skep(skepd, `service create --detach ${SITE_SERVICE} skep.internal/shop/app:1`);
+  await skep(skepd, "service create --name report --schedule @yearly busybox true");
+  await skep(skepd, "service run report");
+  await skep(skepd, "webhook create --url-stdin ops", "http://127.0.0.1:9/hook");
+  await eventuallyPasses(async () => {
+    expect(await skepd.request("/skep/v1/routes")).toHaveProperty("Routes.0.Certificate.NotAfter");
+  });
+  const stack = { Services: [{ Spec: { ...plain, Labels: { a: "b" } } }] };
+  return {
+    "POST /skep/v1/webhooks/:id/test": await skepd.request("/skep/v1/webhooks/ops/test", {}),
+    "POST /skep/v1/stacks/plan": await skepd.request("/skep/v1/stacks/plan", stack),
+    "GET /services/:id, with a schedule": await skepd.request("/services/report"),
+    "GET /services/:id, with a route": await skepd.request("/services/site"),
+    ...(await get(skepd, "", "/skep/v1/routes", "/skep/v1/images", "/skep/v1/backups")),
+    ...(await get(skepd, "", "/skep/v1/webhooks")),
+    ...(await rows(skepd, "route ls", "image ls", "backup ls", "webhook ls")),
   };
 }
 

@@ -10,7 +10,7 @@ import { killTaskProcesses } from "../../e2e/task-processes.js";
 import { type ClusterState, clusterState, type StoredObject } from "../cluster-state.js";
 import { startHost, temporaryFolder } from "../open-sample.js";
 import { type Member, type SampleDescription, writeDescription } from "../releases.js";
-import { skep } from "../skep-line.js";
+import { type Manager, skep } from "../skep-line.js";
 
 export const SLEEPER = "busybox sleep 1000000";
 export const SHORT_DELAYS = "--restart-delay 100ms --stop-grace-period 1s --update-monitor 300ms";
@@ -32,7 +32,7 @@ interface Info {
  */
 export async function saveSample(
   sample: string,
-  hosts: readonly RecordedHost[],
+  hosts: readonly (Member & { readonly skepd: { readonly dataDir: string } })[],
   description: SampleDescription,
 ): Promise<void> {
   const folder = temporaryFolder();
@@ -45,7 +45,7 @@ export async function saveSample(
   for (const { skepd } of hosts) await killTaskProcesses(skepd.dataDir);
 }
 
-export async function nodeIdOf(skepd: SkepdProcess): Promise<string> {
+export async function nodeIdOf(skepd: Manager): Promise<string> {
   return (await skepd.request<Info>("/info")).Swarm.NodeID;
 }
 
@@ -84,7 +84,7 @@ export async function untilService(
   });
 }
 
-export async function settledState(manager: SkepdProcess): Promise<ClusterState> {
+export async function settledState(manager: Manager): Promise<ClusterState> {
   const sequence = async (): Promise<number> =>
     (await manager.request<{ sequence: number }>("/skep/v1/state")).sequence;
   await eventually("the cluster is quiet", async () => {

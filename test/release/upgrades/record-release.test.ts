@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 import { describe, expect, test } from "vitest";
 
+import { RESTIC } from "../../backups/restic-image.js";
 import { breakingChanges } from "../../compat/interface/breaking-changes.js";
 import { currentInterface } from "../../compat/interface/current-interface.js";
 import { expectSampleOpens, temporaryFolder } from "../../compat/open-sample.js";
@@ -17,6 +18,7 @@ import {
 import { recordImages } from "../../compat/record/images.js";
 import { recordSchedules } from "../../compat/record/schedules.js";
 import { recordSingleManager } from "../../compat/record/single-manager.js";
+import { recordSite } from "../../compat/record/site.js";
 import { recordThreeManagers } from "../../compat/record/three-managers.js";
 import {
   readInterface,
@@ -24,7 +26,11 @@ import {
   sampleNames,
   writeInterface,
 } from "../../compat/releases.js";
+import { useOwnLab } from "../../e2e/cluster/labs.js";
+import { CADDY } from "../../routes/router-image.js";
+import { condaObstacle } from "../../setup/conda.mjs";
 import { patienceMs } from "../../setup/patience.js";
+import { describeIf, describeWithLab } from "../../setup/requirements.js";
 
 const RELEASE = process.env["SKEP_RECORD_RELEASE"];
 
@@ -46,15 +52,24 @@ describe("recording", { timeout: patienceMs(600_000) }, () => {
     ["images", recordImages],
     ["canaries", recordCanaries],
     ["schedules", recordSchedules],
-  ])("%s", async (_part, record) => {
-    const folder = temporaryFolder();
-    await record(folder);
-    const names = sampleNames(folder);
-    expect(names).not.toEqual([]);
-    for (const name of names) await expectSampleOpens(join(folder, name));
-    keep(folder);
+  ])("%s", (_part, record) => recordAndOpen(record));
+
+  describeIf("site", condaObstacle(CADDY) ?? condaObstacle(RESTIC), () => {
+    describeWithLab("in a laboratory", () => {
+      const cluster = useOwnLab({ hosts: 1, managers: 1 });
+      test("of one host", () => recordAndOpen((folder) => recordSite(folder, cluster)));
+    });
   });
 });
+
+async function recordAndOpen(record: (folder: string) => Promise<void>): Promise<void> {
+  const folder = temporaryFolder();
+  await record(folder);
+  const names = sampleNames(folder);
+  expect(names).not.toEqual([]);
+  for (const name of names) await expectSampleOpens(join(folder, name));
+  keep(folder);
+}
 
 /** The files of a release are never replaced. */
 function keep(folder: string): void {
