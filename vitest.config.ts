@@ -16,7 +16,10 @@ const MINUTE_MS = 60_000;
  * What `npm test` leaves to the gate: further seeds, clusters of several hosts in one process, and
  * checks with programs that must be downloaded.
  */
-const SLOW_TESTS = ["test/sim/**/*.seeds.test.ts", "{node,test/aws,test/routes}/**/*.slow.test.ts"];
+const SLOW_TESTS = [
+  "test/sim/**/*.seeds.test.ts",
+  "{node,test/aws,test/package,test/routes}/**/*.slow.test.ts",
+];
 
 /** Part of `npm run check`: they need the AWS CDK, whose packages `npm test` does without. */
 const CDK_TESTS = "deploy/aws/cdk/*.test.ts";
