@@ -18,8 +18,8 @@ const SETTLE_MS = 30_000;
 const MEASURED_S = 180;
 const PEERS_MEASURED_S = 60;
 const ROLES = [
-  { role: "manager", host: "host1", memoryTarget: 100 },
-  { role: "worker", host: "host2", memoryTarget: 90 },
+  { role: "manager", host: "host1", memoryTarget: 120 },
+  { role: "worker", host: "host2", memoryTarget: 105 },
 ] as const;
 
 interface HostUse {

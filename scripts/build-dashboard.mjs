@@ -1,7 +1,6 @@
 /** Builds the dashboard into the files that `manager/api/dashboard/` serves. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { brotliCompressSync } from "node:zlib";
 
 import { build } from "vite";
 
@@ -9,14 +8,16 @@ import { ROOT } from "./bootstrap.mjs";
 
 /**
  * @param {string} folder
- * @returns {Promise<string[]>} the paths of the modules that it contains
+ * @param {import("vite").PluginOption[]} plugins
  */
-export async function buildDashboard(folder) {
+export async function buildDashboard(folder, plugins) {
   const built = await build({
     ...{ root: join(ROOT, "dashboard"), base: "./", configFile: false, logLevel: "warn" },
+    plugins,
     // The page is `/dashboard`, and its files are below it. Themes need CSS's `light-dark()`.
     build: {
       assetsDir: "dashboard",
+      minify: false,
       write: false,
       target: ["chrome123", "firefox120", "safari17.5"],
     },
@@ -25,7 +26,6 @@ export async function buildDashboard(folder) {
   mkdirSync(folder, { recursive: true });
   for (const file of built.output) {
     const content = file.type === "chunk" ? file.code : file.source;
-    writeFileSync(join(folder, `${basename(file.fileName)}.br`), brotliCompressSync(content));
+    writeFileSync(join(folder, basename(file.fileName)), content);
   }
-  return built.output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : []));
 }

@@ -12,12 +12,12 @@ import type { SshHost } from "./ssh-host.js";
 
 /** The code of the bundled `skep` is one level below the bundle's folder. */
 const BUNDLE = new URL("../", import.meta.url);
-const PROBE = "cli/cluster/port-probe-main.code.js";
+const PROBE = "cli/cluster/port-probe-main.js";
 const INSTALLED_RUNTIME = "/usr/lib/skep/node";
 
 export class Installer implements AsyncDisposable {
   readonly version: string;
-  readonly #bundle: Bundle = readBundle(fileURLToPath(BUNDLE), "code-only");
+  readonly #bundle: Bundle = readBundle(fileURLToPath(BUNDLE));
   readonly #fleet: Fleet;
   readonly #choice: RuntimeChoice;
   /** The packages, by their architecture and format. */

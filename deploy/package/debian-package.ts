@@ -1,26 +1,15 @@
 /**
- * Builds the Debian package of this commit: what `skep cluster up` installs, with manual pages, a
- * changelog, and bytecode that makes the programs start sooner.
+ * Builds the Debian package of this commit: what `skep cluster up` installs, with manual pages and a
+ * changelog.
  */
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 
 import type { Architecture } from "../../cli/cluster/core/host-facts.js";
 import type { ArchiveOptions, PackageFiles } from "../../cli/cluster/package/archives.js";
-import {
-  buildPackage,
-  type Bundle,
-  PROGRAMS,
-  readBundle,
-} from "../../cli/cluster/package/host-package.js";
-import {
-  type NodeRuntime,
-  provideRuntime,
-  type RuntimeChoice,
-} from "../../cli/cluster/package/node-runtime.js";
+import { buildPackage, PROGRAMS, readBundle } from "../../cli/cluster/package/host-package.js";
+import { provideRuntime, type RuntimeChoice } from "../../cli/cluster/package/node-runtime.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import { formatManPage } from "./man-page.js";
 import { ROOT } from "./package-error.js";
@@ -56,32 +45,13 @@ export async function buildDebianPackage(
     ...options,
     ...revision,
     runtime,
-    bundle: bundleFor(runtime, options),
+    bundle: readBundle(BUNDLE),
     format: "deb",
     moreFiles: documentation(revision),
   });
   const path = join(folder, `skep_${revision.version}_${architecture}.deb`);
   writeFileSync(path, content);
   return path;
-}
-
-/** Only the runtime itself can store its bytecode, so a package for another system has none. */
-function bundleFor({ program }: NodeRuntime, { architecture, node }: DebianPackageOptions): Bundle {
-  if (node.source === "own") return readBundle(BUNDLE, "with-bytecode");
-  if (process.platform !== "linux" || architecture !== OWN_ARCHITECTURE)
-    return readBundle(BUNDLE, "code-only");
-  const scratch = mkdtempSync(join(tmpdir(), "skep-deb-"));
-  try {
-    const [runtime, copy] = [join(scratch, "node"), join(scratch, "bundle")];
-    writeFileSync(runtime, program, { mode: 0o755 });
-    cpSync(BUNDLE, copy, { recursive: true, filter: (path) => !path.endsWith(".bytecode") });
-    const script = JSON.stringify(pathToFileURL(join(ROOT, "scripts", "store-bytecode.mjs")).href);
-    const store = `import(${script}).then((it) => it.storeBytecode(process.argv[1]))`;
-    runTool([runtime, "--eval", store, copy]);
-    return readBundle(copy, "with-bytecode");
-  } finally {
-    rmSync(scratch, { recursive: true, force: true });
-  }
 }
 
 function documentation({ time, version }: SourceRevision): PackageFiles {

@@ -202,7 +202,7 @@ function createRoutes(
   onRoute: (route: RouteOptions) => void,
 ): FastifyInstance {
   const app = fastify({
-    // No route has a schema: the compilers, which the package leaves out, are never used.
+    // No route has a schema: with these, fastify does not load its compilers.
     schemaController: {
       compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas },
     },

@@ -65,7 +65,7 @@ describeIf("dpkg", existsSync("/usr/bin/dpkg-deb") ? undefined : "dpkg is not in
     );
     expect(dpkg("--contents", "skep.deb")).toMatch(/^-rwxr-xr-x .* \.\/usr\/lib\/skep\/node$/m);
     dpkg("--extract", "skep.deb", "root");
-    expect(readdirSync(join(folder, "root/usr/bin"))).toEqual(["skep", "skepd"]);
+    expect(readdirSync(join(folder, "root/usr/bin"))).toEqual(["skep", "skep-aws", "skepd"]);
     expect(readFileSync(join(folder, "root/usr/bin/skep"), "utf8")).toBe(
       "#!/usr/lib/skep/node\ncode",
     );

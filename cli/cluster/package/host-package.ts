@@ -15,7 +15,6 @@ import { type ArchiveOptions, debianArchive, type PackageFiles, tarArchive } fro
 import type { NodeRuntime } from "./node-runtime.js";
 
 const LIBRARY = "usr/lib/skep";
-/** The npm package lacks `skep-aws`. */
 export const PROGRAMS = { skep: "cli/main.js", skepd: "node/main.js", "skep-aws": "aws/main.js" };
 
 /** Where each shell looks for the completions of `skep`. */
@@ -48,11 +47,10 @@ export interface PackageOptions extends ArchiveOptions {
   readonly moreFiles?: PackageFiles;
 }
 
-/** @param bytecode It fits only the runtime that has stored it. */
-export function readBundle(folder: string, bytecode: "with-bytecode" | "code-only"): Bundle {
-  const paths = readdirSync(folder, { recursive: true, encoding: "utf8" })
-    .filter((path) => bytecode === "with-bytecode" || !path.endsWith(".bytecode"))
-    .filter((path) => statSync(join(folder, path)).isFile());
+export function readBundle(folder: string): Bundle {
+  const paths = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((path) =>
+    statSync(join(folder, path)).isFile(),
+  );
   return new Map(paths.sort().map((path) => [path, readFileSync(join(folder, path))]));
 }
 
@@ -76,7 +74,7 @@ function installedFiles({ bundle, format, runtime }: PackageOptions): PackageFil
     files.set(path, { kind, content });
   for (const [path, content] of bundle)
     add(`${LIBRARY}/dist/bundle/${path}`, withRuntime(path, content), kindOf(path));
-  for (const [name, path] of Object.entries(PROGRAMS).filter(([, main]) => bundle.has(main)))
+  for (const [name, path] of Object.entries(PROGRAMS))
     files.set(`usr/bin/${name}`, { kind: "link", target: `../lib/skep/dist/bundle/${path}` });
   add(`${LIBRARY}/node`, runtime.program, "program");
   add(`${LIBRARY}/NODE-LICENSE`, runtime.license);

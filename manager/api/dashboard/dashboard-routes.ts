@@ -1,8 +1,6 @@
-/** `GET /dashboard`: the files of the dashboard, which the build has stored compressed. */
+/** `GET /dashboard`: the files of the dashboard. */
 import { readFile } from "node:fs/promises";
 import { extname } from "node:path";
-import { promisify } from "node:util";
-import { brotliDecompress } from "node:zlib";
 
 import type { FastifyInstance, FastifyReply } from "fastify";
 
@@ -38,8 +36,8 @@ export function serveDashboard(app: FastifyInstance, { host }: ApiContext): void
 
 async function sendFile(reply: FastifyReply, name: string, caching: string): Promise<unknown> {
   const type = FILE_NAME.test(name) ? TYPES[extname(name)] : undefined;
-  const stored = type && (await readFile(new URL(`${name}.br`, FOLDER)).catch(() => undefined));
+  const stored = type && (await readFile(new URL(name, FOLDER)).catch(() => undefined));
   if (!stored) return await reply.code(404).send({ message: "page not found" });
   const headers = { ...HEADERS, "cache-control": caching, "content-type": type };
-  return await reply.headers(headers).send(await promisify(brotliDecompress)(stored));
+  return await reply.headers(headers).send(stored);
 }

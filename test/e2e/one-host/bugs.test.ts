@@ -1,11 +1,11 @@
 // Bugs injected into skepd: how it reports them, and that end-to-end tests notice.
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { brotliDecompressSync } from "node:zlib";
 
 import { expect, test } from "vitest";
 
 import { BUNDLE } from "../../../deploy/lab/built-programs.js";
+import { ROOT } from "../../../deploy/package/package-error.js";
 import { expectNoBugs } from "../../setup/bug-watch.js";
 import { temporaryFolder } from "../../test-host.js";
 import { eventually } from "../eventually.js";
@@ -15,29 +15,40 @@ import { SkepdProcess } from "../skepd-process.js";
 async function programsWithBug(): Promise<string> {
   const dist = join(await temporaryFolder(), "bundle");
   cpSync(BUNDLE, dist, { recursive: true });
-  const call = /await this\.#[\w$]+\.reconcile\([\w$]+,[\w$]+\)/;
+  const call = /await this\.#options\.reconcile\(key, signal\)/g;
   const bug = 'globalThis.failed||(globalThis.failed=true,require("node:assert").fail("injected"))';
-  const chunks = join(dist, "daemon");
-  // The pack has names and code in turn.
-  const parts = brotliDecompressSync(readFileSync(join(chunks, "pack.br")))
-    .toString("latin1")
-    .split("\xff");
-  const at = parts.findIndex((part) => part.includes("reconcile failed; retrying"));
-  const [name = "", code = ""] = parts.slice(at - 1);
-  expect(code.match(new RegExp(call, "g"))).toHaveLength(1);
-  // The loader prefers a file that is not compressed.
-  writeFileSync(join(chunks, name), code.replace(call, `${bug},$&`), "latin1");
+  const chunks = readdirSync(join(dist, "chunks")).map((name) => join(dist, "chunks", name));
+  const chunk = chunks.find((path) => readFileSync(path).includes("reconcile failed; retrying"))!;
+  const code = readFileSync(chunk, "utf8");
+  expect(code.match(call)).toHaveLength(1);
+  writeFileSync(chunk, code.replace(call, `${bug},$&`));
   return dist;
 }
 
-test("a failed assertion in a reconciler is logged and counted, and skepd goes on", async () => {
+/** Follows each frame of a stack trace to its file, and to the source that the file names there. */
+function framesOf(stack: string): { name: string; code: string; source: string }[] {
+  return [...stack.matchAll(/([#\w$]+) \((\/.+):(\d+):\d+\)/g)].map(([, name, file, line]) => {
+    const lines = readFileSync(file!, "utf8").split("\n").slice(0, Number(line));
+    const comment = lines.findLast((text) => /^\/\/ \S+\.[jt]s$/.test(text));
+    return { name: name!, code: lines.at(-1)!, source: comment?.split(" ")[1] ?? "" };
+  });
+}
+
+test("a failed assertion in a reconciler is logged with its source and counted, and skepd goes on", async () => {
   await using skepd = await SkepdProcess.init({ engine: "process", dist: await programsWithBug() });
   await skepd.skep.output(["service", "create", "--name", "web", "none", "sleep", "600"]);
 
   const error = { stack: expect.stringMatching(/^AssertionError.*injected\n +at /) };
-  expect(skepd.logged("reconcile failed; retrying")).toMatchObject([
-    { level: 50, bug: true, error },
-  ]);
+  const logged = skepd.logged("reconcile failed; retrying");
+  expect(logged).toMatchObject([{ level: 50, bug: true, error }]);
+  const frames = framesOf((logged[0]!["error"] as { stack: string }).stack);
+  expect(frames[0]).toEqual({
+    name: "#reconcile",
+    code: expect.stringContaining("injected"),
+    source: "manager/loops/control-loop.ts",
+  });
+  for (const { name, source } of frames)
+    expect(readFileSync(join(ROOT, source), "utf8")).toContain(name);
   expect((await skepd.call({ path: "/metrics" })).text).toContain("\nskep_bugs_total 1\n");
   expect(expectNoBugs).toThrow(/injected/);
 });

@@ -58,10 +58,6 @@ skep service create --name web --network back --publish 8080:80 --secret word \\
 
 const PINNED_MAJOR = NODE_RELEASE.slice(1, 3);
 const PINNED = nodeOfLine(PINNED_MAJOR);
-/** Bytecode begins with the version of V8 that has stored it. */
-const ACCEPTS_BYTECODE = `/usr/lib/skep/node -p '
-  const stored = fs.readFileSync("/usr/lib/skep/dist/bundle/cli/main.code.js.bytecode");
-  new vm.Script("").createCachedData().subarray(0, 8).equals(stored.subarray(0, 8))'`;
 
 const ROLES = ["manager", "manager", "manager", "worker", "worker"];
 
@@ -165,7 +161,7 @@ describeIf("the Debian package", PrivateSystem.obstacle, () => {
     });
 
     describeIf("and the line of Node.js that packages carry", condaObstacle(PINNED), () => {
-      test("its sandbox permits the same, and the programs start with bytecode", async () => {
+      test("its sandbox permits the same", async () => {
         const lts = await provideConda(PINNED);
         const other = await bootForTest();
         const built = buildPackage(other.share, await runtimeFlags(lts, folder), {
@@ -176,7 +172,6 @@ describeIf("the Debian package", PrivateSystem.obstacle, () => {
         // Unlike that of nodejs.org, this runtime looks for libraries in `../lib`.
         await run(`ln -s ${lts}/lib /usr/lib/lib; dpkg --install /mnt/${basename(built)}`);
         expect(await run("/usr/lib/skep/node --version")).toMatch(`v${PINNED_MAJOR}.`);
-        expect(await run(ACCEPTS_BYTECODE)).toBe("true");
         await other.startDocker();
         await run(CREATE_WEB, WEB_SERVER);
         await eventuallyPasses(async () => {

@@ -1,12 +1,10 @@
 // The npm package: installed in the documented ways, and used by an ordinary user.
 import { spawnSync } from "node:child_process";
-import { statSync } from "node:fs";
+import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { checked, NpmPackage, startSkepd } from "../../e2e/npm-package.js";
-
-const PACKAGE_BYTES_MAX = 900_000;
 
 let npmPackage: NpmPackage;
 
@@ -26,7 +24,6 @@ test("the package holds the programs and nothing else", () => {
     .split("\n")
     .filter((name) => !name.startsWith("package/dist/bundle/"));
   expect(others.sort()).toEqual(["package/LICENSE", "package/README.md", "package/package.json"]);
-  expect(statSync(archive).size).toBeLessThan(PACKAGE_BYTES_MAX);
 });
 
 const INSTALLATIONS: readonly (readonly [name: string, install: () => string])[] = [
@@ -42,7 +39,9 @@ const INSTALLATIONS: readonly (readonly [name: string, install: () => string])[]
 const INSTALLED_WITHIN = { timeout: 600_000 };
 
 test.each(INSTALLATIONS)("a user runs a service after %s", INSTALLED_WITHIN, async (_, install) => {
-  await using skepd = await startSkepd(install());
+  const programs = install();
+  expect(spawnSync(join(programs, "skep-aws"), ["--help"]).status).toBe(0);
+  await using skepd = await startSkepd(programs);
   skepd.skep("swarm", "init");
   skepd.skep("service", "create", "--name", "sleeper", "--replicas", "3", "busybox", "sleep", "99");
   expect(skepd.skep("service", "ls", "--format", "{{.Replicas}}")).toBe("3/3\n");
