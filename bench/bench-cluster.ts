@@ -18,10 +18,6 @@ const CLEAN_UP = fileURLToPath(new URL("./clean-up.js", import.meta.url));
 /** A daemon starts within two seconds; slower steps fail the benchmark. */
 export const START_LIMIT_MS = 30_000;
 
-interface ManagerInfo {
-  readonly Swarm: { readonly Cluster: { readonly ID: string } };
-}
-
 export class BenchCluster {
   readonly daemons: readonly Daemon[];
   readonly #afterExit: AfterExit = runAfterExit([process.execPath, CLEAN_UP]);
@@ -54,9 +50,9 @@ export class BenchCluster {
     for (const daemon of this.daemons) {
       await waitUntil(() => daemon.responds(), START_LIMIT_MS);
     }
-    await this.first.call("POST", "/swarm/init", { body: init });
-    const { Swarm } = await this.first.call<ManagerInfo>("GET", "/info");
-    this.#record = { ...this.#record, clusterId: Swarm.Cluster.ID };
+    await this.first.request("POST /swarm/init", { body: init });
+    const { ID } = await this.first.request("GET /swarm");
+    this.#record = { ...this.#record, clusterId: ID };
     writeRecord(this.#record);
   }
 

@@ -76,7 +76,7 @@ async function createServices(
   const clients = Array.from({ length: AT_ONCE }, async (_, client) => {
     for (let index = client; index < SERVICES; index += AT_ONCE) {
       const body = { Name: `s${index}`, TaskTemplate, ...specOf(index) };
-      await first.call("POST", "/services/create", { body });
+      await first.request("POST /services/create", { body });
     }
   });
   await Promise.all(clients);

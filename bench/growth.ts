@@ -7,7 +7,6 @@ import { readFileSync } from "node:fs";
 import type { Daemon } from "../deploy/demo/daemon.js";
 import { DemoFailure } from "../deploy/demo/demo-failure.js";
 import { KIB, MIB } from "../shared/core/bytes.js";
-import type { RaftReport } from "../shared/docker-api/raft-report.js";
 import { assert } from "../shared/errors/assert.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { EngineCalls } from "./engine-calls.js";
@@ -33,7 +32,7 @@ export async function benchGrowth(progress: Progress): Promise<Report> {
     const before = managers.daemons.map(residentBytes);
     process.kill(away.pid, "SIGSTOP");
     await load.upTo(UPDATES);
-    const { log } = await leader.call<RaftReport>("GET", "/skep/v1/swarm/raft");
+    const { log } = await leader.request("GET /skep/v1/swarm/raft");
     const catchingUp = catchUp(away, await appliedAt(leader));
     const { slowestMs, served } = await load.during(catchingUp);
     const tookMs = await catchingUp;
@@ -119,17 +118,15 @@ async function catchUp(away: Daemon, sequence: number): Promise<number> {
 }
 
 /** 0 without a response: the daemon closes connections from before the pause when it resumes. */
+/** A manager answers this from its own state, and forwards the report of Raft to the leader. */
 async function appliedAt(daemon: Daemon): Promise<number> {
   try {
-    return (await daemon.call<{ sequence: number }>("GET", OWN_STATE)).sequence;
+    return (await daemon.request("GET /skep/v1/state")).sequence;
   } catch (error) {
     if (error instanceof DemoFailure) return 0;
     throw error;
   }
 }
-
-/** A manager answers this from its own state, and forwards the report of Raft to the leader. */
-const OWN_STATE = "/skep/v1/state";
 
 function residentBytes({ pid }: Daemon): number {
   const status = readFileSync(`/proc/${pid}/status`, "utf8");

@@ -18,7 +18,7 @@ export class OneHost {
     try {
       await host.#cluster.create({ ...LISTEN, AutoLockManagers: storage === "encrypted" });
       await waitUntil(async () => {
-        const nodes = await host.#daemon.call<{ Status: { State: string } }[]>("GET", "/nodes");
+        const nodes = await host.#daemon.request("GET /nodes");
         return nodes.some(({ Status }) => Status.State === "ready");
       }, START_LIMIT_MS);
       return host;
@@ -34,14 +34,14 @@ export class OneHost {
   }
 
   async create(spec: ServiceSpec): Promise<void> {
-    await this.#daemon.call("POST", "/services/create", { body: spec });
+    await this.#daemon.request("POST /services/create", { body: spec });
   }
 
   /** Resolves once its tasks are removed from the cluster and the engine. */
   async remove(service: string): Promise<void> {
-    await this.#daemon.call("DELETE", `/services/${service}`);
+    await this.#daemon.request("DELETE /services/:id", { id: service });
     await waitUntil(async () => {
-      return (await this.#daemon.call<unknown[]>("GET", "/tasks")).length === 0;
+      return (await this.#daemon.request("GET /tasks")).length === 0;
     }, START_LIMIT_MS);
   }
 

@@ -37,7 +37,7 @@ export class ThreeManagers {
   }
 
   raft(): Promise<RaftReport> {
-    return this.first.call<RaftReport>("GET", "/skep/v1/swarm/raft");
+    return this.first.request("GET /skep/v1/swarm/raft");
   }
 
   /** The leader's daemon. */
@@ -55,14 +55,11 @@ export class ThreeManagers {
 
   async #form(init: SwarmInitRequest): Promise<void> {
     await this.#cluster.create(init);
-    const { JoinTokens } = await this.first.call<{ JoinTokens: { Manager: string } }>(
-      "GET",
-      "/swarm",
-    );
+    const { JoinTokens } = await this.first.request("GET /swarm");
     const { members } = await this.raft();
     const RemoteAddrs = members.map(({ address }) => address);
     const body = { ...HERE, JoinToken: JoinTokens.Manager, RemoteAddrs };
-    for (const other of this.daemons.slice(1)) await other.call("POST", "/swarm/join", { body });
+    for (const other of this.daemons.slice(1)) await other.request("POST /swarm/join", { body });
     await waitUntil(async () => {
       const report = await this.raft();
       return report.members.filter(({ role }) => role !== "learner").length === NAMES.length;

@@ -189,7 +189,7 @@ async function statRemote(
   const headers = await client.head(archivePath(remote), { path }).catch(async (error: unknown) => {
     if (!(error instanceof DaemonResponseError)) throw error;
     // Responses to HEAD have no message. The container itself may be what is missing.
-    await client.call("GET", `/containers/${encodeURIComponent(remote.task)}/json`);
+    await client.request("GET /containers/:id/json", { id: remote.task });
     if (error.code === "not-found") return undefined;
     await client.download(archivePath(remote), { path });
     throw error;

@@ -68,7 +68,7 @@ const listCommand = defineCommand({
   arguments: NO_ARGUMENTS,
   flags: { format: LIST_FORMAT_FLAG },
   async run({ client, clock, stdout }, { flags }) {
-    const images = await client.call<ClusterImage[]>("GET", "/skep/v1/images");
+    const images = await client.request("GET /skep/v1/images");
     const rows = images.flatMap((image) => {
       const ageMs = clock.wallMs() - Date.parse(image.CreatedAt);
       const names = image.Names.length === 0 ? ["<none>"] : image.Names;
@@ -87,7 +87,7 @@ const removeCommand = defineCommand({
   flags: {},
   async run({ client, stdout }, { args }) {
     await forEachReference(args, async (image) => {
-      await client.call("DELETE", "/skep/v1/images", { query: { image } });
+      await client.request("DELETE /skep/v1/images", { query: { image } });
       printLine(stdout, image);
     });
   },

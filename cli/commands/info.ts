@@ -17,7 +17,7 @@ export const infoCommand = defineCommand({
   arguments: NO_ARGUMENTS,
   flags: FLAGS,
   async run({ client, stdout, stderr }, { flags }) {
-    const info = await client.call<SystemInfo>("GET", "/info");
+    const info = await client.request("GET /info");
     stdout.write(await rendered(info, flags.format));
     for (const warning of info.Warnings ?? []) printLine(stderr, warning);
   },

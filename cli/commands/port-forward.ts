@@ -38,7 +38,7 @@ export const portForwardCommand = defineCommand({
     const forwarded = ports.map(parseForwardedPort);
     const task = await containerReference(client, name);
     // Reports an unknown task now, not at the first connection.
-    await client.call("GET", `/containers/${encodeURIComponent(task)}/json`);
+    await client.request("GET /containers/:id/json", { id: task });
     for (const port of forwarded) {
       const forwarding = { ...port, address, task };
       const listen = port.protocol === "tcp" ? forwardStreams : forwardDatagrams;

@@ -1,6 +1,5 @@
 /** `skep router`: the proxies that serve the routes, and their settings. */
 import type { RouterStatus } from "../../shared/docker-api/routes.js";
-import type { Swarm } from "../../shared/docker-api/swarm-spec.js";
 import { routerSettings } from "../../shared/model/router.js";
 import { type Command, defineCommand, NO_ARGUMENTS } from "../command.js";
 import { printLine } from "../context.js";
@@ -44,7 +43,7 @@ const inspectCommand = defineCommand({
   arguments: NO_ARGUMENTS,
   flags: {},
   async run({ client, stdout }) {
-    const { Spec } = await client.call<Swarm>("GET", "/swarm");
+    const { Spec } = await client.request("GET /swarm");
     printLine(stdout, JSON.stringify(routerSettings(Spec), undefined, INDENT_SPACES));
   },
 });

@@ -1,5 +1,4 @@
 /** Commands that take a task also take the name of a service with one running task. */
-import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
 import type { Client } from "../daemon/client.js";
 import { UsageError } from "../errors.js";
@@ -17,7 +16,7 @@ const TASKS_SHOWN = 5;
 export async function containerReference(client: Client, reference: string): Promise<string> {
   const tasks = await runningTasks(client, reference);
   if (tasks === undefined) return reference;
-  const local = client.call("GET", `/containers/${encodeURIComponent(reference)}/json`);
+  const local = client.request("GET /containers/:id/json", { id: reference });
   if ((await unless("refused", local)) !== undefined) return reference;
   const [only, ...others] = tasks;
   if (only === undefined) throw new UsageError(`service ${reference} has no running task`);
@@ -32,14 +31,11 @@ export async function containerReference(client: Client, reference: string): Pro
 /** Ordered by slot. Undefined if no service has this name, or the host is no manager. */
 export async function runningTasks(client: Client, name: string): Promise<Task[] | undefined> {
   if (name.includes(".")) return undefined; // only names of tasks have one
-  const service = await unless(
-    "refused",
-    client.call<Service>("GET", `/services/${encodeURIComponent(name)}`),
-  );
+  const service = await unless("refused", client.request("GET /services/:id", { id: name }));
   if (service === undefined || (service.Spec.Name !== name && service.ID !== name))
     return undefined;
   const query = { filters: filterQuery({ service: [service.ID] }) };
-  return (await client.call<Task[]>("GET", "/tasks", { query }))
+  return (await client.request("GET /tasks", { query }))
     .filter(({ Status }) => Status.State === "running" && Status.NodeDown !== true)
     .filter(({ DesiredState: desired }) => desired === "running" || desired === "complete")
     .sort((a, b) => (a.Slot ?? 0) - (b.Slot ?? 0));

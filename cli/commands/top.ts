@@ -36,7 +36,7 @@ export const topCommand = defineCommand({
       throw new UsageError(
         "'skep top' needs a terminal; 'skep service stats --no-stream' does not",
       );
-    const first = await context.client.call<ClusterUsage>("GET", "/skep/v1/usage");
+    const first = await context.client.request("GET /skep/v1/usage");
     const restore = input.startRawMode();
     writeControls(stdout, ENTER_SCREEN);
     try {
@@ -94,7 +94,7 @@ class Console {
   /** A manager that is away for a moment does not end the display. */
   async #refresh(): Promise<void> {
     try {
-      const usage = await this.#context.client.call<ClusterUsage>("GET", "/skep/v1/usage");
+      const usage = await this.#context.client.request("GET /skep/v1/usage");
       this.#rows = usageRows(this.#usage, usage);
       this.#usage = usage;
       this.#problem = "";

@@ -34,7 +34,7 @@ export const versionCommand = defineCommand({
     };
     let server: SystemVersion | null = null;
     try {
-      server = await client.call<SystemVersion>("GET", "/version");
+      server = await client.request("GET /version");
     } finally {
       // The client version is printed even if the daemon is unreachable.
       stdout.write(await rendered({ Client: own, Server: server }, flags.format));

@@ -14,12 +14,11 @@ import { printLine } from "../context.js";
 import { namesOf, words } from "../flags/completion-sources.js";
 import { list, text } from "../flags/flag.js";
 import { toggle } from "../flags/numbers.js";
+import { omitUndefined } from "../omit-undefined.js";
 import { forEachReference } from "../operations/for-each.js";
 import { compareNaturally, humanDuration } from "../output/human.js";
 import { LIST_FORMAT_FLAG, printList } from "../output/list-format.js";
 import type { ListView } from "../output/table.js";
-
-const PATH = "/skep/v1/webhooks";
 
 /** The URL is no argument, because other users of the host and the shell's history would have it. */
 const createCommand = defineCommand({
@@ -42,8 +41,8 @@ const createCommand = defineCommand({
         ? decodeText(await context.readInput(), "the standard input")
         : await context.ask("URL (or use --url-stdin)", "hidden");
     const Events = flags.event?.flatMap((names) => names.split(","));
-    const body = { Name, URL: url.trim(), Type: flags.type, Events };
-    await context.client.call("POST", PATH, { body });
+    const body = omitUndefined({ Name, URL: url.trim(), Type: flags.type, Events });
+    await context.client.request("POST /skep/v1/webhooks", { body });
     printLine(context.stdout, Name);
   },
 });
@@ -75,7 +74,7 @@ const listCommand = defineCommand({
   arguments: NO_ARGUMENTS,
   flags: { format: LIST_FORMAT_FLAG },
   async run({ client, clock, stdout }, { flags }) {
-    const rows = (await client.call<ShownWebhook[]>("GET", PATH))
+    const rows = (await client.request("GET /skep/v1/webhooks"))
       .map((webhook) => ({ ...webhook, nowMs: clock.wallMs() }))
       .toSorted((a, b) => compareNaturally(a.Name, b.Name));
     await printList(stdout, VIEW, rows, { format: flags.format, ids: "with-columns" });
@@ -92,7 +91,7 @@ const removeCommand = defineCommand({
   flags: {},
   async run({ client, stdout }, { args }) {
     await forEachReference(args, async (name) => {
-      await client.call("DELETE", `${PATH}/${encodeURIComponent(name)}`);
+      await client.request("DELETE /skep/v1/webhooks/:id", { id: name });
       printLine(stdout, name);
     });
   },
@@ -106,8 +105,9 @@ const testCommand = defineCommand({
   completion: namesOf("webhook"),
   flags: {},
   async run({ client, stdout }, { args: [name = ""] }) {
-    const path = `${PATH}/${encodeURIComponent(name)}/test`;
-    const { Message, State } = await client.call<WebhookResult>("POST", path);
+    const { Message, State } = await client.request("POST /skep/v1/webhooks/:id/test", {
+      id: name,
+    });
     if (State !== "delivered") throw new UnavailableError(`webhook ${name} failed: ${Message}`);
     printLine(stdout, `Delivered: ${Message}`);
   },

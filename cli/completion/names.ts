@@ -1,13 +1,5 @@
 /** Fetches names of cluster objects for completion, within a short timeout. */
-import type { Config } from "../../shared/docker-api/config.js";
-import type { Network } from "../../shared/docker-api/network.js";
 import type { Node } from "../../shared/docker-api/node-spec.js";
-import type { RegistryLogin } from "../../shared/docker-api/registry.js";
-import type { Secret } from "../../shared/docker-api/secret.js";
-import type { Service } from "../../shared/docker-api/service-spec.js";
-import type { Task } from "../../shared/docker-api/task.js";
-import type { ClusterVolume } from "../../shared/docker-api/volume.js";
-import type { ShownWebhook } from "../../shared/docker-api/webhook.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { STACK_LABEL } from "../../shared/model/stack.js";
 import type { Clock } from "../../shared/ports/clock.js";
@@ -47,40 +39,39 @@ async function fetchNames(
 ): Promise<readonly string[]> {
   switch (object) {
     case "service": {
-      const services = await client.call<Service[]>("GET", "/services", { signal });
+      const services = await client.request("GET /services", { signal });
       return services.map(({ Spec: spec, ID: id }) => spec.Name ?? id);
     }
     case "stack": {
-      const services = await client.call<Service[]>("GET", "/services", { signal });
+      const services = await client.request("GET /services", { signal });
       const stacks = services.map(({ Spec: spec }) => spec.Labels?.[STACK_LABEL]);
       return [...new Set(stacks.filter((name) => name !== undefined))];
     }
     case "task": {
-      const tasks = await client.call<Task[]>("GET", "/tasks", { signal });
+      const tasks = await client.request("GET /tasks", { signal });
       return tasks.map(({ ID: id }) => id);
     }
     case "node":
-      return nodeNames(await client.call<Node[]>("GET", "/nodes", { signal }));
+      return nodeNames(await client.request("GET /nodes", { signal }));
     case "network": {
-      const networks = await client.call<Network[]>("GET", "/networks", { signal });
+      const networks = await client.request("GET /networks", { signal });
       return networks.map(({ Name: name }) => name);
     }
     case "registry": {
-      const logins = await client.call<RegistryLogin[]>("GET", "/skep/v1/registries", { signal });
+      const logins = await client.request("GET /skep/v1/registries", { signal });
       return logins.map(({ Server: server }) => server);
     }
     case "volume": {
-      const volumes = await client.call<ClusterVolume[]>("GET", "/skep/v1/volumes", { signal });
+      const volumes = await client.request("GET /skep/v1/volumes", { signal });
       return [...new Set(volumes.map(({ Name: name }) => name))];
     }
     case "webhook": {
-      const webhooks = await client.call<ShownWebhook[]>("GET", "/skep/v1/webhooks", { signal });
+      const webhooks = await client.request("GET /skep/v1/webhooks", { signal });
       return webhooks.map(({ Name: name }) => name);
     }
     case "secret":
     case "config": {
-      const path = `/${object}s`;
-      const found = await client.call<(Secret | Config)[]>("GET", path, { signal });
+      const found = await client.request(`GET /${object}s`, { signal });
       return found.map(({ Spec: spec, ID: id }) => spec.Name ?? id);
     }
   }

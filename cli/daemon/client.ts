@@ -9,12 +9,21 @@ import {
   type IncomingMessage,
   type OutgoingHttpHeaders,
   request,
-  type RequestOptions,
+  type RequestOptions as HttpOptions,
 } from "node:http";
 import { hostname, userInfo } from "node:os";
 import type { Duplex, Readable } from "node:stream";
 
 import { onAbort } from "../../shared/async/signals.js";
+import type { ApiRoute, JsonRoute, ResponseOf } from "../../shared/docker-api/api-routes.js";
+import type { JsonText } from "../../shared/docker-api/json-text.js";
+import {
+  type OptionsArgument,
+  type Query,
+  type RouteInput,
+  routeUrl,
+  splitRoute,
+} from "../../shared/docker-api/route-request.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { DaemonResponseError, DaemonUnreachableError, TlsError } from "../errors.js";
 import { type ConnectionOptions, Connector } from "./connection.js";
@@ -40,10 +49,7 @@ function userName(): string {
  */
 const RESPONSE_BYTES_MAX = 512 * 2 ** 20;
 
-/** A list gives its parameter once for each item. */
-export type Query = Readonly<
-  Record<string, string | number | boolean | readonly string[] | undefined>
->;
+export type { Query };
 
 export interface CallOptions {
   readonly query?: Query;
@@ -52,6 +58,16 @@ export interface CallOptions {
   /** Aborts this request only. */
   readonly signal?: AbortSignal;
 }
+
+interface CommonOptions {
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Aborts this request only. */
+  readonly signal?: AbortSignal;
+}
+
+export type RequestOptions<R extends ApiRoute> = RouteInput<R> & CommonOptions;
+
+export type RequestArguments<R extends ApiRoute> = OptionsArgument<RequestOptions<NoInfer<R>>>;
 
 export interface ClientOptions {
   readonly endpoint: Endpoint;
@@ -113,10 +129,29 @@ export class Client {
    *
    * @throws DaemonUnreachableError, DaemonResponseError, the signal's reason
    */
+  async request<R extends JsonRoute>(
+    route: R,
+    ...options: RequestArguments<R>
+  ): Promise<ResponseOf<R>> {
+    return parseResponse(await this.requestText(route, ...options));
+  }
+
+  /** The response body as received. @throws as `request` */
+  async requestText<R extends JsonRoute>(
+    route: R,
+    ...[options]: RequestArguments<R>
+  ): Promise<JsonText<ResponseOf<R>>> {
+    const text = await this.callRaw(splitRoute(route).method as Method, routeUrl(route, options), {
+      ...options,
+      query: {},
+    });
+    return text as JsonText<ResponseOf<R>>;
+  }
+
   async call<T>(method: Method, path: string, options: CallOptions = {}): Promise<T> {
     const text = await this.callRaw(method, path, options);
     // Responses are not validated: client and daemon share the types of shared/docker-api.
-    return parseResponse(text) as T;
+    return parseResponse(text as JsonText<T>);
   }
 
   /** The response body as received. @throws as `call` */
@@ -158,7 +193,7 @@ export class Client {
     const signal = this.#signal;
     const headers = { "content-type": type };
     const response = await this.#send(method, path, { signal, headers, query, content });
-    return parseResponse(await this.#readResponse(response, signal)) as T;
+    return parseResponse((await this.#readResponse(response, signal)) as JsonText<T>);
   }
 
   /**
@@ -212,7 +247,7 @@ export class Client {
   }
 
   /** A request on the connections of this client, whose path and errors are the caller's. */
-  open({ headers, ...options }: RequestOptions): ClientRequest {
+  open({ headers, ...options }: HttpOptions): ClientRequest {
     const { target } = this.#endpoint;
     return request({
       host: "skepd",
@@ -299,13 +334,21 @@ export class Client {
   }
 }
 
+/** For a function that passes a request on, and adds options that every route takes. */
+export function withOptions<R extends ApiRoute>(
+  [options]: RequestArguments<R>,
+  added: CommonOptions,
+): RequestArguments<R> {
+  return [{ ...options, ...added }] as RequestArguments<R>;
+}
+
 function isSuccess(status: number): boolean {
   return status >= 200 && status < 300;
 }
 
 /** Parses JSON and drops `null` properties; undefined for an empty text. */
-export function parseResponse(text: string): unknown {
-  return text === "" ? undefined : JSON.parse(text, withoutNulls);
+export function parseResponse<T>(text: JsonText<T>): T {
+  return (text === "" ? undefined : JSON.parse(text, withoutNulls)) as T;
 }
 
 function withoutNulls(_key: string, value: unknown): unknown {

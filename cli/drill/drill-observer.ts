@@ -110,7 +110,8 @@ export class DrillObserver {
   /** A manager answers this only with a leader and its quorum. */
   async #readNode(signal: AbortSignal): Promise<void> {
     const { client, clock, node, print } = this.#subject;
-    const { ManagerStatus, Status } = await client.call<Node>("GET", `/nodes/${node.ID}`, {
+    const { ManagerStatus, Status } = await client.request("GET /nodes/:id", {
+      id: node.ID,
       signal,
     });
     const atMs = clock.nowMs();
@@ -135,7 +136,7 @@ export class DrillObserver {
     const listed =
       service.length === 0
         ? []
-        : await client.call<Task[]>("GET", "/tasks", { query: { filters }, signal });
+        : await client.request("GET /tasks", { query: { filters }, signal });
     const tasks = listed.filter(({ ServiceID = "" }) => service.includes(ServiceID));
     const atMs = clock.nowMs();
     const { atMs: fromMs = Infinity, untilMs = Infinity } = this.isolation ?? {};

@@ -1,13 +1,14 @@
 /** Asks a manager what the loss of nodes would do. */
 import type { Loss } from "../../shared/docker-api/drill.js";
-import type { Client, Query } from "../daemon/client.js";
+import type { Query } from "../../shared/docker-api/route-request.js";
+import type { Client } from "../daemon/client.js";
 import { DaemonResponseError, UsageError } from "../errors.js";
 import { compareNaturally } from "../output/human.js";
 
 /** @returns them in the order of their names, as are their services and tasks */
 export async function predictLosses(client: Client, query: Query): Promise<Loss[]> {
   const losses = await client
-    .call<Loss[]>("GET", "/skep/v1/drill", { query })
+    .request("GET /skep/v1/drill", { query })
     .catch(earlierRelease("this manager"));
   const byName = (a: { Name: string }, b: { Name: string }): number =>
     compareNaturally(a.Name, b.Name);

@@ -5,9 +5,9 @@ import { Readable } from "node:stream";
 
 import dockerignore from "@balena/dockerignore";
 
+import type { EngineProgress } from "../../shared/docker-api/engine-bodies.js";
 import { jsonLines } from "../../shared/engine/engine-messages.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
-import type { EngineProgress } from "../../shared/images/engine-transfer.js";
 import { encodeHeader, padding } from "../../shared/tar/tar-header.js";
 import { packFiles } from "../archive/pack-files.js";
 import type { CommandContext } from "../context.js";

@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 
+import { fromJson } from "../../shared/docker-api/json-text.js";
 import type { Blob } from "../../shared/model/stored-image.js";
 import type { Client } from "../daemon/client.js";
 
@@ -34,8 +35,11 @@ export async function putIndex(
   const [repository = ""] = name.split(":");
   const manifests = [];
   for (const [platform, digest] of digests) {
-    const text = await client.callRaw("GET", `/v2/${repository}/manifests/${digest}`);
-    const pushed = JSON.parse(text) as { mediaType: string; manifests?: readonly object[] };
+    const text = await client.requestText("GET /v2/*name/manifests/*reference", {
+      name: repository,
+      reference: digest,
+    });
+    const pushed = fromJson(text);
     const [os, architecture, variant] = platform.split("/");
     const { mediaType } = pushed;
     const own = {

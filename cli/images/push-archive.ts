@@ -8,8 +8,8 @@ import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
 
+import type { EngineProgress } from "../../shared/docker-api/engine-bodies.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
-import type { EngineProgress } from "../../shared/images/engine-transfer.js";
 import type { Blob } from "../../shared/model/stored-image.js";
 import type { CommandContext } from "../context.js";
 import type { Client } from "../daemon/client.js";

@@ -1,11 +1,8 @@
 /** Sends an image to the cluster, from the user's own Docker or from the engine of a node. */
+import type { EngineProgress } from "../../shared/docker-api/engine-bodies.js";
 import { EngineClient } from "../../shared/engine/engine-client.js";
 import { jsonLines } from "../../shared/engine/engine-messages.js";
-import {
-  type EngineProgress,
-  LoopbackUnreachableError,
-  pushStored,
-} from "../../shared/images/engine-transfer.js";
+import { LoopbackUnreachableError, pushStored } from "../../shared/images/engine-transfer.js";
 import { relayTo } from "../../shared/images/loopback-registry.js";
 import { parseImageReference } from "../../shared/model/image-reference.js";
 import type { CommandContext } from "../context.js";
@@ -28,7 +25,7 @@ export interface PushRequest {
 
 /** Call it before a push or a build, whose errors would not name this cause. @throws ClusterError */
 export async function requireImageStore(client: Client): Promise<void> {
-  await client.call("GET", "/skep/v1/images").catch((cause: unknown) => {
+  await client.request("GET /skep/v1/images").catch((cause: unknown) => {
     if (!(cause instanceof DaemonResponseError && cause.httpStatus === 404)) throw cause;
     throw new UsageError("this manager cannot keep images: upgrade the cluster first", { cause });
   });

@@ -1,6 +1,7 @@
 /** Shows the progress of a push with a row for each layer, and finds the digest in it. */
+import type { EngineProgress } from "../../shared/docker-api/engine-bodies.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
-import { type EngineProgress, throwFailure } from "../../shared/images/engine-transfer.js";
+import { throwFailure } from "../../shared/images/engine-transfer.js";
 import { humanSize } from "../output/human.js";
 import type { ProgressRow } from "../output/progress/core/rows.js";
 import type { ProgressDisplay } from "../output/progress/display.js";

@@ -7,7 +7,6 @@ import type { Network, NetworkCreateRequest } from "../../shared/docker-api/netw
 import type { Node } from "../../shared/docker-api/node-spec.js";
 import type { Secret } from "../../shared/docker-api/secret.js";
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
-import type { SystemInfo } from "../../shared/docker-api/system.js";
 import type { Task } from "../../shared/docker-api/task.js";
 import { isBackupHelper } from "../../shared/model/backup.js";
 import { reservedPrefixOf } from "../../shared/model/reserved-secrets.js";
@@ -37,15 +36,15 @@ export interface ClusterObjects {
 
 export async function readCluster(client: Client): Promise<ClusterObjects> {
   const [info, services, networks, secrets, configs, nodes, tasks] = await Promise.all([
-    client.call<SystemInfo>("GET", "/info"),
-    client.call<Service[]>("GET", "/services"),
-    client.call<Network[]>("GET", "/networks", {
+    client.request("GET /info"),
+    client.request("GET /services"),
+    client.request("GET /networks", {
       query: { filters: filterQuery({ scope: ["swarm"] }) },
     }),
-    client.call<Secret[]>("GET", "/secrets"),
-    client.call<Config[]>("GET", "/configs"),
-    client.call<Node[]>("GET", "/nodes"),
-    client.call<Task[]>("GET", "/tasks"),
+    client.request("GET /secrets"),
+    client.request("GET /configs"),
+    client.request("GET /nodes"),
+    client.request("GET /tasks"),
   ]);
   const names = {
     networks: await networkNames(client, { services, networks }),
@@ -95,8 +94,7 @@ async function networkNames(
   for (const id of new Set(targets)) {
     if (names.has(id) || PREDEFINED.includes(id)) continue;
     try {
-      const path = `/networks/${encodeURIComponent(id)}`;
-      names.set(id, (await client.call<Network>("GET", path)).Name);
+      names.set(id, (await client.request("GET /networks/:id", { id })).Name);
     } catch (error) {
       // A network that was removed while a service still names it.
       if (!(error instanceof DaemonResponseError)) throw error;

@@ -1,11 +1,7 @@
 /** Reads a service and sends its updated spec. */
-import type {
-  Service,
-  ServiceSpec,
-  ServiceUpdateResponse,
-} from "../../shared/docker-api/service-spec.js";
+import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { type CommandContext, printLine } from "../context.js";
-import type { CallOptions, Client } from "../daemon/client.js";
+import type { Client, RequestOptions } from "../daemon/client.js";
 import type { FlagSet } from "../flags/flag.js";
 import { toggle } from "../flags/numbers.js";
 
@@ -17,7 +13,7 @@ export const WAIT_FLAGS = {
 } satisfies FlagSet;
 
 export function inspectService(client: Client, reference: string): Promise<Service> {
-  return client.call("GET", `/services/${encodeURIComponent(reference)}`);
+  return client.request("GET /services/:id", { id: reference });
 }
 
 export interface ServiceUpdate {
@@ -33,13 +29,8 @@ export async function applyUpdate(
   { client, stderr }: CommandContext,
   update: ServiceUpdate,
 ): Promise<void> {
-  const path = `/services/${update.before.ID}/update`;
-  const updated = await client.call<ServiceUpdateResponse | undefined>(
-    "POST",
-    path,
-    updateRequest(update),
-  );
-  for (const warning of updated?.Warnings ?? []) printLine(stderr, warning);
+  const updated = await client.request("POST /services/:id/update", updateRequest(update));
+  for (const warning of updated.Warnings ?? []) printLine(stderr, warning);
 }
 
 /** The request of an update, for the update itself and for its dry run. */
@@ -48,8 +39,9 @@ export function updateRequest({
   spec,
   rollback,
   registryAuth,
-}: ServiceUpdate): CallOptions {
+}: ServiceUpdate): RequestOptions<"POST /services/:id/update"> {
   return {
+    id: before.ID,
     query: {
       version: before.Version.Index,
       rollback,

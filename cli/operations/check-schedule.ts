@@ -1,5 +1,4 @@
 /** A leader of an earlier release would take a schedule for plain labels, and run the job at once. */
-import type { Node } from "../../shared/docker-api/node-spec.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { SCHEDULE_FORMAT, SCHEDULE_LABELS } from "../../shared/model/schedule.js";
 import type { Client } from "../daemon/client.js";
@@ -8,7 +7,7 @@ import { PartialFailureError } from "../errors.js";
 /** A leader that knows schedules makes the other checks itself. @throws PartialFailureError */
 export async function checkLeaderKnowsSchedules(client: Client, spec: ServiceSpec): Promise<void> {
   if (spec.Labels?.[SCHEDULE_LABELS.cron] === undefined) return;
-  const nodes = await client.call<Node[]>("GET", "/nodes");
+  const nodes = await client.request("GET /nodes");
   const leader = nodes.find(({ ManagerStatus }) => ManagerStatus?.Leader === true)?.Description;
   if (leader === undefined || (leader.Release?.StateFormat ?? 1) >= SCHEDULE_FORMAT) return;
   throw new PartialFailureError([

@@ -2,6 +2,7 @@
  * Resolves an image tag to its digest, so that every node runs the same image, and reads the
  * supported platforms.
  */
+import type { DistributionInspect } from "../../shared/docker-api/engine-bodies.js";
 import type { Platform } from "../../shared/docker-api/platform.js";
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { containerOptions } from "../../shared/model/container-options.js";
@@ -11,11 +12,6 @@ import { DaemonResponseError } from "../errors.js";
 /** Limits how long an unreachable registry delays the creation of a service. */
 const LOOKUP_TIMEOUT_MS = 15_000;
 const HTTP_NOT_IMPLEMENTED = 501;
-
-interface Distribution {
-  readonly Descriptor?: { readonly digest?: string };
-  readonly Platforms?: readonly { readonly architecture?: string; readonly os?: string }[];
-}
 
 /** `nginx` → `nginx:latest`; an image with a tag or digest is unchanged. */
 export function withDefaultTag(image: string): string {
@@ -80,13 +76,14 @@ async function lookUp(
   { client, clock }: CommandContext,
   image: string,
   registryAuth: string | undefined,
-): Promise<Distribution | "no-engine" | undefined> {
+): Promise<DistributionInspect | "no-engine" | undefined> {
   const timeout = new AbortController();
   const timer = clock.after(LOOKUP_TIMEOUT_MS, () => {
     timeout.abort(new DaemonResponseError(504, "the registry did not answer in time"));
   });
   try {
-    return await client.call<Distribution>("GET", `/distribution/${image}/json`, {
+    return await client.request("GET /distribution/*name/json", {
+      name: image,
       signal: timeout.signal,
       headers: registryAuth === undefined ? {} : { "x-registry-auth": registryAuth },
     });

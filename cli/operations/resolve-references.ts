@@ -1,13 +1,10 @@
 /** Resolves the networks, secrets and configs named in flags to the ids that the API requires. */
-import type { Config } from "../../shared/docker-api/config.js";
 import type {
   ConfigFileReference,
   ContainerSpec,
   CredentialSpec,
   SecretReference,
 } from "../../shared/docker-api/container-spec.js";
-import type { Network } from "../../shared/docker-api/network.js";
-import type { Secret } from "../../shared/docker-api/secret.js";
 import type { NetworkAttachmentConfig } from "../../shared/docker-api/task-spec.js";
 import type { Client } from "../daemon/client.js";
 import { UsageError } from "../errors.js";
@@ -15,8 +12,10 @@ import type { FileReference } from "../flags/attachments.js";
 import { filterQuery } from "../flags/filter.js";
 
 export async function networkId(client: Client, reference: string): Promise<string> {
-  const path = `/networks/${encodeURIComponent(reference)}`;
-  const network = await client.call<Network>("GET", path, { query: { scope: "swarm" } });
+  const network = await client.request("GET /networks/:id", {
+    id: reference,
+    query: { scope: "swarm" },
+  });
   return network.Id;
 }
 
@@ -100,7 +99,7 @@ export function idsIn(client: Client): FindIds {
   return async (kind, names) => {
     if (names.length === 0) return new Map();
     const query = { filters: filterQuery({ name: names }) };
-    const found = await client.call<(Secret | Config)[]>("GET", `/${kind}s`, { query });
+    const found = await client.request(`GET /${kind}s`, { query });
     return new Map(found.map(({ ID: id, Spec: spec }) => [spec.Name ?? "", id]));
   };
 }

@@ -15,7 +15,7 @@ const WAIT_MS = MINUTE_MS;
 
 /** @throws UsageError if the daemon is of a release without routes */
 export async function listRoutes(client: Client): Promise<RouteList> {
-  const list = await unless("missing", client.call<RouteList>("GET", "/skep/v1/routes"));
+  const list = await unless("missing", client.request("GET /skep/v1/routes"));
   if (list === undefined) throw new UsageError("this manager has no routes yet: update its skepd");
   return list;
 }

@@ -8,10 +8,10 @@ export async function updateNode(
   reference: string,
   change: (node: Node) => NodeSpec | undefined,
 ): Promise<"updated" | "unchanged"> {
-  const node = await client.call<Node>("GET", `/nodes/${encodeURIComponent(reference)}`);
+  const node = await client.request("GET /nodes/:id", { id: reference });
   const body = change(node);
   if (body === undefined) return "unchanged";
   const query = { version: node.Version.Index };
-  await client.call("POST", `/nodes/${node.ID}/update`, { query, body });
+  await client.request("POST /nodes/:id/update", { id: node.ID, query, body });
   return "updated";
 }

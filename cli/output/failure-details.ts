@@ -1,8 +1,7 @@
 /** Why the tasks of a service do not run: how the last one ended, its last output, and its health. */
 import type { ServiceExplanation } from "../../shared/docker-api/plan-and-explain.js";
 import { logFrames } from "../../shared/docker-api/stream-frame.js";
-import type { Task } from "../../shared/docker-api/task.js";
-import { type ContainerHealth, failedCheck } from "../../shared/model/container-health.js";
+import { failedCheck } from "../../shared/model/container-health.js";
 import { printable, withoutColours } from "../../shared/printable-text.js";
 import type { Client } from "../daemon/client.js";
 import { unless } from "../optional-answer.js";
@@ -15,8 +14,10 @@ const LINE_CHARACTERS_MAX = 400;
  * hide the failure that it is about.
  */
 export async function failureDetails(client: Client, serviceId: string): Promise<string[]> {
-  const path = `/skep/v1/services/${serviceId}/explain`;
-  const explained = await unless("failed", client.call<ServiceExplanation>("GET", path));
+  const explained = await unless(
+    "failed",
+    client.request("GET /skep/v1/services/:id/explain", { id: serviceId }),
+  );
   const lines = explained === undefined ? [] : await failureLines(client, explained);
   return lines.map((line) => `  ${line}`);
 }
@@ -29,10 +30,9 @@ export async function failureLines(
     return [printable(failure.Words), ...(await logLines(client, failure.ID))];
   const starting = tasks.find(({ State: state }) => state === "starting");
   if (starting === undefined) return [];
-  const path = `/containers/${starting.ID}/json`;
   const found = await unless(
     "failed",
-    client.call<{ State: { Health?: ContainerHealth } }>("GET", path),
+    client.request("GET /containers/:id/json", { id: starting.ID }),
   );
   const output = failedCheck(found?.State.Health);
   if (output === undefined) return [];
@@ -48,7 +48,7 @@ async function logLines(client: Client, taskId: string): Promise<string[]> {
 }
 
 async function readLog(client: Client, taskId: string): Promise<string[]> {
-  const { Spec } = await client.call<Task>("GET", `/tasks/${taskId}`);
+  const { Spec } = await client.request("GET /tasks/:id", { id: taskId });
   const query = { stdout: true, stderr: true, tail: LOG_LINES };
   const { content } = await client.download(`/tasks/${taskId}/logs`, query);
   const chunks: Buffer[] = [];

@@ -1,4 +1,5 @@
 /** Prints inspected objects: the daemon's JSON, a template's output, or a readable page. */
+import type { JsonText } from "../../shared/docker-api/json-text.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import type { OutputStream } from "../context.js";
 import { DaemonUnreachableError, PartialFailureError, UsageError } from "../errors.js";
@@ -12,24 +13,24 @@ export const INSPECT_FLAGS = {
   pretty: toggle("Print the information in a human friendly format"),
 } satisfies FlagSet;
 
-export interface Inspection {
+export interface Inspection<T> {
   readonly references: readonly string[];
   /** Returns the response body as received. */
-  readonly fetch: (reference: string) => Promise<string>;
+  readonly fetch: (reference: string) => Promise<JsonText<T>>;
   /** The object's type in `template/go-types.ts`, for templates. */
   readonly type: "Config" | "Network" | "Node" | "Secret" | "Service" | "Swarm";
   /** Undefined if `--pretty` is not supported. */
-  readonly renderPage?: (answer: string) => Promise<string>;
+  readonly renderPage?: (answer: JsonText<T>) => Promise<string>;
 }
 
 /**
  * Prints the objects that were found, then fails if others were not.
  * @throws PartialFailureError
  */
-export async function printInspected(
+export async function printInspected<T>(
   stdout: OutputStream,
   flags: FlagValues<typeof INSPECT_FLAGS>,
-  inspection: Inspection,
+  inspection: Inspection<T>,
 ): Promise<void> {
   const render = await rendererFor(flags, inspection);
   const { answers, failures } = await fetchAll(inspection);
@@ -38,13 +39,16 @@ export async function printInspected(
 }
 
 /** @param failures receives the errors of single objects, after which Docker prints the others. */
-type Renderer = (answers: readonly string[], failures: string[]) => string | Promise<string>;
+type Renderer<T> = (
+  answers: readonly JsonText<T>[],
+  failures: string[],
+) => string | Promise<string>;
 
 /** Created before the first request, so that an invalid template fails without one. */
-async function rendererFor(
+async function rendererFor<T>(
   { format, pretty }: FlagValues<typeof INSPECT_FLAGS>,
-  inspection: Inspection,
-): Promise<Renderer> {
+  inspection: Inspection<T>,
+): Promise<Renderer<T>> {
   const { renderPage } = inspection;
   if (pretty === true && format !== undefined) {
     throw new UsageError("--format is incompatible with human friendly format");
@@ -84,11 +88,11 @@ function asJson(answers: readonly string[], indentSpaces: number): string {
   return `${JSON.stringify(values, undefined, indentSpaces)}\n`;
 }
 
-async function fetchAll({ references, fetch }: Inspection): Promise<{
-  readonly answers: readonly string[];
+async function fetchAll<T>({ references, fetch }: Inspection<T>): Promise<{
+  readonly answers: readonly JsonText<T>[];
   readonly failures: string[];
 }> {
-  const answers: string[] = [];
+  const answers: JsonText<T>[] = [];
   const failures: string[] = [];
   for (const reference of references) {
     try {

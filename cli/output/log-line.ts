@@ -1,5 +1,4 @@
 /** Formats log lines as Docker does: `web.1.x4rlbiqfxbso@host1    | text`. */
-import type { Task } from "../../shared/docker-api/task.js";
 import { printable } from "../../shared/printable-text.js";
 import type { Client } from "../daemon/client.js";
 import { DaemonResponseError } from "../errors.js";
@@ -66,7 +65,7 @@ export class LogLineFormatter {
 /** 0, as of a global service, if the task was removed meanwhile. */
 async function slotOf(client: Client, taskId: string): Promise<number> {
   try {
-    const { Slot = 0 } = await client.call<Task>("GET", `/tasks/${encodeURIComponent(taskId)}`);
+    const { Slot = 0 } = await client.request("GET /tasks/:id", { id: taskId });
     return Slot;
   } catch (error) {
     if (error instanceof DaemonResponseError && error.code === "not-found") return 0;

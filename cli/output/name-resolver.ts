@@ -2,8 +2,6 @@
  * Resolves ids to names, with one request per id. An object that no longer exists is shown by its
  * id.
  */
-import type { Node } from "../../shared/docker-api/node-spec.js";
-import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Client } from "../daemon/client.js";
 import { DaemonResponseError } from "../errors.js";
 
@@ -33,15 +31,12 @@ export function createNameResolver(client: Client): NameResolver {
 }
 
 async function serviceName(client: Client, id: string): Promise<string> {
-  const path = `/services/${encodeURIComponent(id)}`;
-  const service = await undefinedIfRefused(client.call<Service>("GET", path));
+  const service = await undefinedIfRefused(client.request("GET /services/:id", { id }));
   return service?.Spec.Name ?? id;
 }
 
 async function nodeName(client: Client, id: string): Promise<string> {
-  const node = await undefinedIfRefused(
-    client.call<Node>("GET", `/nodes/${encodeURIComponent(id)}`),
-  );
+  const node = await undefinedIfRefused(client.request("GET /nodes/:id", { id }));
   const candidates = [node?.Spec.Name, node?.Description.Hostname];
   return candidates.find((name) => name !== undefined && name !== "") ?? id;
 }

@@ -1,12 +1,11 @@
 /** Says where the ports of a stack are published. */
 import type { Node } from "../../shared/docker-api/node-spec.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
-import type { Task } from "../../shared/docker-api/task.js";
 import { boundPorts } from "../../shared/model/bound-ports.js";
 import { routesOf, routeUrl } from "../../shared/model/route.js";
 import { formatHostPort } from "../../shared/rpc/host-port.js";
 import { type CommandContext, printLine } from "../context.js";
-import { findStackObjects } from "./stack-objects.js";
+import { ofStack } from "./stack-objects.js";
 
 const ADDRESSES_SHOWN = 3;
 
@@ -14,8 +13,8 @@ export async function printAddresses(
   { client, stdout }: CommandContext,
   stack: string,
 ): Promise<void> {
-  const services = await findStackObjects(client, "services", stack);
-  const nodes = await client.call<Node[]>("GET", "/nodes");
+  const services = await client.request("GET /services", ofStack(stack));
+  const nodes = await client.request("GET /nodes");
   const hostsOf = (some: readonly Node[]): string[] =>
     some.flatMap(({ Status }) => (Status.State === "ready" ? (Status.Addr ?? []) : [])).sort();
   for (const { Endpoint, ID, Spec } of services.toSorted((a, b) =>
@@ -26,7 +25,7 @@ export async function printAddresses(
       const { Protocol = "tcp", PublishedPort = 0, PublishMode } = port;
       const tasks =
         PublishMode === "host"
-          ? await client.call<Task[]>("GET", "/tasks", { query: { filters } })
+          ? await client.request("GET /tasks", { query: { filters } })
           : undefined;
       const serving = nodes.filter(
         (node) => tasks?.some(({ NodeID }) => NodeID === node.ID) ?? true,

@@ -1,11 +1,5 @@
 /** Creates the networks, secrets and configs of a stack, and removes what it no longer has. */
-import type { Config } from "../../shared/docker-api/config.js";
-import type {
-  Network,
-  NetworkCreateRequest,
-  NetworkCreateResponse,
-} from "../../shared/docker-api/network.js";
-import type { Secret } from "../../shared/docker-api/secret.js";
+import type { NetworkCreateRequest } from "../../shared/docker-api/network.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { FileStep } from "../../shared/docker-api/stack-plan.js";
 import { type CommandContext, printLine } from "../context.js";
@@ -14,7 +8,7 @@ import { UsageError } from "../errors.js";
 import { unless } from "../optional-answer.js";
 import type { StackNetworks } from "./specs/networks.js";
 import type { StackSpec } from "./specs/stack-spec.js";
-import { findStackObjects } from "./stack-objects.js";
+import { ofStack } from "./stack-objects.js";
 
 /**
  * The networks that a deployment must create.
@@ -26,8 +20,7 @@ export async function missingNetworks(
   { created, external }: StackNetworks,
 ): Promise<NetworkCreateRequest[]> {
   for (const name of external) {
-    const path = `/networks/${encodeURIComponent(name)}`;
-    const network = await unless("missing", client.call<Network>("GET", path));
+    const network = await unless("missing", client.request("GET /networks/:id", { id: name }));
     if (network?.Scope === "swarm") continue;
     throw new UsageError(
       network === undefined
@@ -35,7 +28,7 @@ export async function missingNetworks(
         : `network "${name}" is declared as external, but it is not in the right scope: "${network.Scope ?? ""}" instead of "swarm"`,
     );
   }
-  const existing = await findStackObjects(client, "networks", stack);
+  const existing = await client.request("GET /networks", ofStack(stack));
   return created.filter((network) => !existing.some(({ Name: name }) => name === network.Name));
 }
 
@@ -45,7 +38,7 @@ export async function createNetworks(
 ): Promise<void> {
   for (const network of networks) {
     printLine(stdout, `Creating network ${network.Name ?? ""}`);
-    const created = await client.call<NetworkCreateResponse>("POST", "/networks/create", {
+    const created = await client.request("POST /networks/create", {
       body: network,
     });
     if (created.Warning) printLine(stderr, `WARNING: ${created.Warning}`);
@@ -65,19 +58,21 @@ export async function deployFiles(
     if (step === "keep") continue;
     if (step === "create") {
       printLine(stdout, `Creating ${kind} ${name}`);
-      await client.call("POST", `/${kind}s/create`, { body: spec });
+      await client.request(`POST /${kind}s/create`, { body: spec });
       continue;
     }
-    const path = `/${kind}s/${encodeURIComponent(name)}`;
     if (step === "rotate") {
       printLine(stdout, `Rotating ${kind} ${name}`);
-      const Except = stack.services.map((service) => service.spec.Name);
-      await client.call("POST", `/skep/v1${path}/rotate`, { body: { Data: spec.Data, Except } });
+      const Except = stack.services.flatMap((service) => service.spec.Name ?? []);
+      await client.request(`POST /skep/v1/${kind}s/:id/rotate`, {
+        id: name,
+        body: { Data: spec.Data ?? "", Except },
+      });
     }
     // The object is read for its labels.
-    const { ID: id, Version } = await client.call<Secret | Config>("GET", path);
+    const { ID: id, Version } = await client.request(`GET /${kind}s/:id`, { id: name });
     const query = { version: Version.Index };
-    await client.call("POST", `/${kind}s/${id}/update`, { query, body: spec });
+    await client.request(`POST /${kind}s/:id/update`, { id, query, body: spec });
   }
 }
 

@@ -1,7 +1,6 @@
 /** Deploys the stack of a project: its networks, secrets and configs, then its services. */
 import { NS_PER_MS } from "../../shared/core/time.js";
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
-import type { SystemInfo } from "../../shared/docker-api/system.js";
 import { type CommandContext, printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { idsIn } from "../operations/resolve-references.js";
@@ -21,7 +20,7 @@ import { resolveServices } from "./resolve-services.js";
 import { type DeployedService, rollOut } from "./roll-out.js";
 import { ServiceDeployer } from "./service-deployer.js";
 import { type ServiceRequest, type StackSpec, stackSpec } from "./specs/stack-spec.js";
-import { findStackObjects } from "./stack-objects.js";
+import { ofStack } from "./stack-objects.js";
 
 /** The timeout is as long as Kubernetes waits for the progress of a deployment. */
 const TIMEOUT_MS = 600_000;
@@ -76,7 +75,7 @@ async function provideImages(
 
 /** Networks can be created on a host that is no manager, but then only for that host. */
 async function checkManager({ client }: CommandContext): Promise<void> {
-  const info = await client.call<SystemInfo>("GET", "/info");
+  const info = await client.request("GET /info");
   if (info.Swarm?.ControlAvailable === true) return;
   throw new UsageError(
     'this node is not a swarm manager. Use "skep swarm init" or "skep swarm join" to connect this node to swarm and try again',
@@ -114,7 +113,7 @@ async function deployStack(
 ): Promise<void> {
   const { client, stderr, stdout } = context;
   const { commit, dialect, flags, images } = source;
-  const existing = await findStackObjects(client, "services", read.name);
+  const existing = await client.request("GET /services", ofStack(read.name));
   const stack = withSource(read, source, existing);
   const deployer = new ServiceDeployer(context, {
     existing,

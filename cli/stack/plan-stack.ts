@@ -46,7 +46,7 @@ export async function planStack(
     Services,
   };
   try {
-    return await client.call<StackPlan>("POST", "/skep/v1/stacks/plan", { body });
+    return await client.request("POST /skep/v1/stacks/plan", { body });
   } catch (error) {
     if (!(error instanceof DaemonResponseError && error.message.endsWith("page not found")))
       throw error;

@@ -16,7 +16,7 @@ export async function removeObjects(
   const sorted = objects.toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const failures = await collectFailures(sorted, async ({ id, name }) => {
     printLine(stdout, `Removing ${kind} ${name}`);
-    await client.call("DELETE", `/${kind}s/${id}`);
+    await client.request(`DELETE /${kind}s/:id`, { id });
   });
   return failures.map(({ item, message }) => `Failed to remove ${kind} ${item.name}: ${message}`);
 }

@@ -3,9 +3,7 @@
  * all tasks run.
  */
 import { goDuration, NS_PER_MS } from "../../shared/core/time.js";
-import type { Node } from "../../shared/docker-api/node-spec.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
-import type { Task } from "../../shared/docker-api/task.js";
 import type { CommandContext } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { PartialFailureError } from "../errors.js";
@@ -177,9 +175,9 @@ async function observeServices(
       ? [filterQuery({ id: ids }), filterQuery({ ...upToDate, service: ids })]
       : [stackQuery(stack), stackQuery(stack, upToDate)];
   const [services, tasks, nodes] = await Promise.all([
-    client.call<Service[]>("GET", "/services", { query: { filters: servicesQuery } }),
-    client.call<Task[]>("GET", "/tasks", { query: { filters: tasksQuery } }),
-    client.call<Node[]>("GET", "/nodes"),
+    client.request("GET /services", { query: { filters: servicesQuery } }),
+    client.request("GET /tasks", { query: { filters: tasksQuery } }),
+    client.request("GET /nodes"),
   ]);
   const live = nodes.filter(({ Status: status }) => status.State !== "down");
   const liveNodes = new Set(live.map(({ ID: id }) => id));

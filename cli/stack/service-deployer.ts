@@ -1,9 +1,5 @@
 /** Creates or updates single services of a stack, as its plan says. */
-import type {
-  Service,
-  ServiceCreateResponse,
-  ServiceSpec,
-} from "../../shared/docker-api/service-spec.js";
+import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { ServiceStep } from "../../shared/docker-api/stack-plan.js";
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { containerOptions } from "../../shared/model/container-options.js";
@@ -53,7 +49,7 @@ export class ServiceDeployer {
       printLine(stdout, `Creating service ${name}`);
       const headers = registryAuth === undefined ? {} : { "x-registry-auth": registryAuth };
       const call = { body: await this.complete(spec), headers };
-      const created = await client.call<ServiceCreateResponse>("POST", "/services/create", call);
+      const created = await client.request("POST /services/create", call);
       return { id: created.ID, before: undefined };
     }
     // An update with the same spec would become the target of a rollback.
@@ -69,7 +65,7 @@ export class ServiceDeployer {
       spec: { ...frame, TaskTemplate: { ...task, ForceUpdate } },
       registryAuth,
     };
-    await client.call("POST", `/services/${id}/update`, updateRequest(update));
+    await client.request("POST /services/:id/update", updateRequest(update));
     return { id, before };
   }
 

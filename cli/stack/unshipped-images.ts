@@ -1,5 +1,4 @@
 /** An image that no registry gives: the cluster may keep it, or only some hosts may have it. */
-import type { ClusterImage, ImageHosts } from "../../shared/docker-api/stored-images.js";
 import { STORE_HOST, storeNameOf } from "../../shared/model/stored-image.js";
 import type { Client } from "../daemon/client.js";
 import { unless } from "../optional-answer.js";
@@ -13,14 +12,14 @@ export async function storedCopyOf(
 ): Promise<{ name: string; digest: string; isOfAdmin: boolean } | undefined> {
   const name = `${STORE_HOST}/${storeNameOf(image)}`;
   // A manager of an earlier release has neither this route nor the next.
-  const images = await unless("missing", client.call<ClusterImage[]>("GET", "/skep/v1/images"));
+  const images = await unless("missing", client.request("GET /skep/v1/images"));
   const found = images?.find(({ Names }) => Names.includes(name));
   return found && { name, digest: found.ID, isOfAdmin: found.AdminNames.includes(name) };
 }
 
 /** @returns undefined if all hosts have it, or none */
 export async function unshippedWarning(client: Client, image: string): Promise<string | undefined> {
-  const asked = client.call<ImageHosts>("GET", "/skep/v1/image-hosts", { query: { image } });
+  const asked = client.request("GET /skep/v1/image-hosts", { query: { image } });
   const { Having: having = [], Lacking: lacking = [] } = (await unless("missing", asked)) ?? {};
   const [first] = having;
   if (first === undefined || lacking.length === 0) return undefined;

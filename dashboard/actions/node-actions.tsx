@@ -1,9 +1,9 @@
 /** Changes of a node's availability and role. */
 import type { VNode } from "preact";
 
-import type { Node, NodeSpec } from "../../shared/docker-api/node-spec.js";
+import type { NodeSpec } from "../../shared/docker-api/node-spec.js";
 import type { NodeSummary } from "../../shared/docker-api/overview.js";
-import { get, post } from "../api/requests.js";
+import { request } from "../api/requests.js";
 import { Action, type Step } from "./action.js";
 
 const CHANGES = {
@@ -41,11 +41,11 @@ export function NodeActions({ node }: { readonly node: NodeSummary }): VNode {
 
 async function confirm(id: string, label: keyof typeof CHANGES): Promise<Step> {
   const [change, effect] = CHANGES[label];
-  const { Spec, Version } = await get<Node>(`/nodes/${id}`);
-  const path = `/nodes/${id}/update?version=${Version.Index}`;
+  const { Spec, Version } = await request("GET /nodes/:id", { id });
+  const input = { id, query: { version: Version.Index }, body: { ...Spec, ...change } };
   return {
     content: <p>{effect}</p>,
     button: "Apply",
-    submit: () => post(path, { ...Spec, ...change }).then(() => undefined),
+    submit: () => request("POST /nodes/:id/update", input),
   };
 }

@@ -8,7 +8,7 @@ import type { ServiceSummary } from "../../shared/docker-api/overview.js";
 import type { ServicePlan } from "../../shared/docker-api/plan-and-explain.js";
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { COMMIT_LABEL } from "../../shared/model/commit-label.js";
-import { get, post } from "../api/requests.js";
+import { request } from "../api/requests.js";
 import { Plan } from "../parts/plan.js";
 import { Action, type Step } from "./action.js";
 
@@ -19,7 +19,11 @@ interface ServiceProps {
 export function ServiceActions({ service: summary }: ServiceProps): VNode {
   const { ID, Mode, Name, Schedule, Update } = summary;
   const action = (label: string, step: (service: Service) => Step | Promise<Step>): VNode => (
-    <Action label={label} subject={Name} begin={() => get<Service>(`/services/${ID}`).then(step)} />
+    <Action
+      label={label}
+      subject={Name}
+      begin={() => request("GET /services/:id", { id: ID }).then(step)}
+    />
   );
   return (
     <>
@@ -27,22 +31,26 @@ export function ServiceActions({ service: summary }: ServiceProps): VNode {
       {Mode === "replicated" && action("Scale", scale)}
       {action("Update", update)}
       {Schedule ? action("Run now", runNow) : action("Restart", restart)}
-      {action("Roll back", (service) => planUpdate(service, {}, "&rollback=previous"))}
+      {action("Roll back", (service) => planUpdate(service, {}, "previous"))}
     </>
   );
 }
 
 function HoldActions({ service: { ID, Name, Revision, Version } }: ServiceProps): VNode {
-  const action = (label: string, effect: string): VNode => {
-    const path = `/skep/v1/services/${ID}/${label.toLowerCase()}?version=${Version}`;
-    const submit = (): Promise<undefined> => post(path).then(() => undefined);
+  const action = (label: string, verb: "abort" | "promote", effect: string): VNode => {
+    const submit = (): Promise<undefined> =>
+      request(`POST /skep/v1/services/:id/${verb}`, { id: ID, query: { version: Version } });
     const step = { content: <p>{effect}</p>, button: label, submit };
     return <Action label={label} subject={Name} begin={() => Promise.resolve(step)} />;
   };
   return (
     <>
-      {action("Promote", `The canaries stay, and revision ${Revision} replaces the other tasks.`)}
-      {action("Abort", "The canaries are removed, and the other tasks stay.")}
+      {action(
+        "Promote",
+        "promote",
+        `The canaries stay, and revision ${Revision} replaces the other tasks.`,
+      )}
+      {action("Abort", "abort", "The canaries are removed, and the other tasks stay.")}
     </>
   );
 }
@@ -51,15 +59,12 @@ export function RollBack({
   revision,
   service,
 }: ServiceProps & { readonly revision: number }): VNode {
-  const path = `/skep/v1/services/${service.ID}/rollback`;
-  const query = `?to=${revision}&version=${service.Version}`;
-  return (
-    <Action
-      label="Restore"
-      subject={`revision ${revision}`}
-      begin={() => confirm(`${path}/plan${query}`, path + query, {})}
-    />
-  );
+  const input = { id: service.ID, query: { to: revision, version: service.Version } };
+  const begin = async (): Promise<Step> => {
+    const plan = await request("POST /skep/v1/services/:id/rollback/plan", input);
+    return confirm(plan, () => request("POST /skep/v1/services/:id/rollback", input));
+  };
+  return <Action label="Restore" subject={`revision ${revision}`} begin={begin} />;
 }
 
 function scale(service: Service): Step {
@@ -122,7 +127,7 @@ function runNow({ ID }: Service): Step {
   return {
     content: <p>A run starts now, in addition to those of the schedule.</p>,
     button: "Run",
-    submit: () => post(`/skep/v1/services/${ID}/run`).then(() => undefined),
+    submit: () => request("POST /skep/v1/services/:id/run", { id: ID }).then(() => undefined),
   };
 }
 
@@ -133,22 +138,24 @@ function restart(service: Service): Promise<Step> {
   });
 }
 
-function planUpdate(
+async function planUpdate(
   { ID, Spec, Version }: Service,
   change: ServiceSpec,
-  options = "",
+  rollback?: "previous",
 ): Promise<Step> {
-  const query = `?version=${Version.Index}${options}`;
-  return confirm(`/skep/v1/services/${ID}/plan${query}`, `/services/${ID}/update${query}`, {
-    ...Spec,
-    ...change,
-  });
+  const input = {
+    id: ID,
+    query: { version: Version.Index, rollback },
+    body: { ...Spec, ...change },
+  };
+  const plan = await request("POST /skep/v1/services/:id/plan", input);
+  return confirm(plan, () => request("POST /services/:id/update", input));
 }
 
-async function confirm(planPath: string, path: string, body: object): Promise<Step> {
+function confirm(plan: ServicePlan, apply: () => Promise<unknown>): Step {
   return {
-    content: <Plan plan={await post<ServicePlan>(planPath, body)} />,
+    content: <Plan plan={plan} />,
     button: "Apply",
-    submit: () => post(path, body).then(() => undefined),
+    submit: () => apply().then(() => undefined),
   };
 }

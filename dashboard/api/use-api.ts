@@ -4,8 +4,7 @@
  */
 import { useEffect, useState } from "preact/hooks";
 
-import { get, messageOf, send } from "./requests.js";
-import { readLines } from "./streams.js";
+import { type Lines, messageOf, type Source } from "./requests.js";
 
 const RECONNECT_MS = 1_000;
 
@@ -15,10 +14,10 @@ export interface Polled<T> {
 }
 
 /** @param version read again at once when it changes */
-export function usePolled<T>(path: string, periodMs: number, version = 0): Polled<T> {
+export function usePolled<T>({ read, url }: Source<T>, periodMs: number, version = 0): Polled<T> {
   const [value, setValue] = useState<T>();
-  const error = useRepeated(`${path} ${version}`, periodMs, async (signal, succeeded) => {
-    setValue(await get<T>(path, signal));
+  const error = useRepeated(`${url} ${version}`, periodMs, async (signal, succeeded) => {
+    setValue(await read(signal));
     succeeded();
   });
   return { value, error };
@@ -29,16 +28,16 @@ export function usePolled<T>(path: string, periodMs: number, version = 0): Polle
  * @param version connects again when it changes
  * @returns why there is no connection
  */
-export function useStream(
-  path: string,
-  open: () => (lines: readonly string[]) => void,
+export function useStream<T>(
+  { read, url }: Source<Lines<T>>,
+  open: () => (lines: readonly T[]) => void,
   version = 0,
 ): string | undefined {
-  return useRepeated(`${path} ${version}`, RECONNECT_MS, async (signal, succeeded) => {
-    const response = await send(path, { signal });
+  return useRepeated(`${url} ${version}`, RECONNECT_MS, async (signal, succeeded) => {
+    const stream = await read(signal);
     const onLines = open();
     succeeded();
-    for await (const lines of readLines(response)) onLines(lines);
+    for await (const lines of stream) onLines(lines);
   });
 }
 

@@ -3,6 +3,8 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { NS_PER_MS } from "../../shared/core/time.js";
+import type { ShownEvent } from "../../shared/docker-api/events.js";
+import { jsonLinesOf } from "../api/requests.js";
 import { useStream } from "../api/use-api.js";
 import { formatTime } from "../parts/format.js";
 import { nodeLink, serviceLink, taskLink } from "../parts/object-lists.js";
@@ -17,20 +19,13 @@ const TYPES = { "": "All", node: "Nodes", service: "Services", task: "Tasks", au
 const EVENTS_KEPT = 10_000;
 const COLUMNS = 60;
 
-interface ClusterEvent {
-  readonly Type: string;
-  readonly Action: string;
-  readonly Actor: { readonly ID: string; readonly Attributes: Readonly<Record<string, string>> };
-  readonly timeNano: number;
-}
-
 export function EventsPage({ cluster, type }: ClusterProps & { readonly type: string }): VNode {
-  const [events, setEvents] = useState<readonly ClusterEvent[]>([]);
+  const [events, setEvents] = useState<readonly ShownEvent[]>([]);
   const filters = JSON.stringify({ scope: ["swarm"], ...(type !== "" && { type: [type] }) });
-  const error = useStream(`/events?since=1&filters=${encodeURIComponent(filters)}`, () => {
+  const error = useStream(jsonLinesOf("GET /events", { query: { since: 1, filters } }), () => {
     setEvents([]);
     return (lines) => {
-      const added = lines.map((line) => JSON.parse(line) as ClusterEvent).reverse();
+      const added = lines.toReversed();
       setEvents((kept) => [...added, ...kept].slice(0, EVENTS_KEPT));
     };
   });
@@ -63,11 +58,11 @@ export function EventsPage({ cluster, type }: ClusterProps & { readonly type: st
 }
 
 /** @param events newest first */
-function Timeline({ events }: { readonly events: readonly ClusterEvent[] }): VNode {
+function Timeline({ events }: { readonly events: readonly ShownEvent[] }): VNode {
   const times = events.map(timeOf);
   const [fromMs, untilMs] = [Math.min(...times), Math.max(...times, Date.now())];
   const columnMs = (untilMs - fromMs + 1) / COLUMNS;
-  const columns = Array.from({ length: COLUMNS }, (): ClusterEvent[] => []);
+  const columns = Array.from({ length: COLUMNS }, (): ShownEvent[] => []);
   for (const event of events) columns[Math.floor((timeOf(event) - fromMs) / columnMs)]?.push(event);
   const most = Math.max(...columns.map(({ length }) => length));
   return (
@@ -93,11 +88,11 @@ function Timeline({ events }: { readonly events: readonly ClusterEvent[] }): VNo
   );
 }
 
-function timeOf({ timeNano }: ClusterEvent): number {
+function timeOf({ timeNano }: ShownEvent): number {
   return timeNano / NS_PER_MS;
 }
 
-function toneOf({ Action, Actor }: ClusterEvent): Health["tone"] {
+function toneOf({ Action, Actor }: ShownEvent): Health["tone"] {
   const outcome = Actor.Attributes["state.new"] ?? Action;
   if (["down", "failed", "orphaned", "unhealthy"].includes(outcome)) return "bad";
   if (["disconnected", "empty-volume", "expiring", "moved", "pending"].includes(outcome))

@@ -41,7 +41,7 @@ export function MapPage({ cluster }: ClusterProps): VNode {
             {title} <b>{count.join("/")}</b>
           </div>
         ))}
-        <UsagePlots query="" />
+        <UsagePlots query={{}} />
       </div>
       <h2>Nodes</h2>
       <div class="map" aria-busy={!cluster.isComplete}>

@@ -23,7 +23,7 @@ export function NodePage({ cluster, node }: ClusterProps & { readonly node: Node
           Role <b>{node.ID === cluster.leader ? "leader" : node.Role}</b>
           <small>{node.Address}</small>
         </div>
-        <UsagePlots query={`node=${node.ID}`} />
+        <UsagePlots query={{ node: node.ID }} />
       </div>
       <h2>Tasks</h2>
       <TaskList cluster={cluster} tasks={cluster.tasksOf(node.ID)} />

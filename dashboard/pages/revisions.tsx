@@ -6,6 +6,7 @@ import type { ServiceSummary } from "../../shared/docker-api/overview.js";
 import type { ServiceRevision } from "../../shared/docker-api/service-history.js";
 import { COMMIT_LABEL } from "../../shared/model/commit-label.js";
 import { RollBack } from "../actions/service-actions.js";
+import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { formatTime, shortCommit } from "../parts/format.js";
 import { Problem, Status } from "../parts/status.js";
@@ -17,8 +18,8 @@ export function Revisions({
   cluster,
   service,
 }: ClusterProps & { readonly service: ServiceSummary }): VNode {
-  const path = `/skep/v1/services/${service.ID}/history`;
-  const { error, value = [] } = usePolled<ServiceRevision[]>(path, PERIOD_MS, service.Revision);
+  const history = jsonOf("GET /skep/v1/services/:id/history", { id: service.ID });
+  const { error, value = [] } = usePolled(history, PERIOD_MS, service.Revision);
   const revisions = value.toSorted((a, b) => b.Revision - a.Revision);
   return (
     <>

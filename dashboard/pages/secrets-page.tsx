@@ -1,6 +1,9 @@
 /** Secrets and configs, with the services that use them. */
 import type { VNode } from "preact";
 
+import type { Config } from "../../shared/docker-api/config.js";
+import type { Secret } from "../../shared/docker-api/secret.js";
+import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { formatTime } from "../parts/format.js";
 import { serviceLink } from "../parts/object-lists.js";
@@ -9,12 +12,6 @@ import { Table } from "../parts/table.js";
 import { byName, type ClusterProps } from "../state/cluster.js";
 
 const PERIOD_MS = 10_000;
-
-interface StoredFile {
-  readonly ID: string;
-  readonly CreatedAt: string;
-  readonly Spec: { readonly Name: string };
-}
 
 export function SecretsPage({ cluster }: ClusterProps): VNode {
   return (
@@ -32,8 +29,8 @@ function FileList({
   cluster,
   kind,
 }: ClusterProps & { readonly kind: "configs" | "secrets" }): VNode {
-  const { error, value } = usePolled<StoredFile[]>(`/${kind}`, PERIOD_MS);
-  const usersOf = ({ ID }: StoredFile): VNode | string => {
+  const { error, value } = usePolled(jsonOf(`GET /${kind}`), PERIOD_MS);
+  const usersOf = ({ ID }: Config | Secret): VNode | string => {
     const users = cluster.services.sorted.filter(({ Files }) => Files.includes(ID));
     return users.length === 0 ? "unused" : <span class="row">{users.map(serviceLink)}</span>;
   };
@@ -43,7 +40,7 @@ function FileList({
       {value && (
         <Table
           label={kind}
-          rows={value.map((file) => ({ ...file, Name: file.Spec.Name })).sort(byName)}
+          rows={value.map((file) => ({ ...file, Name: file.Spec.Name ?? "" })).sort(byName)}
           columns={{
             Name: ({ Name }) => Name,
             "Used by": usersOf,

@@ -2,9 +2,9 @@
 import type { VNode } from "preact";
 
 import type { ServiceSummary } from "../../shared/docker-api/overview.js";
-import type { ServiceExplanation } from "../../shared/docker-api/plan-and-explain.js";
 import { nextRunText } from "../../shared/model/schedule-text.js";
 import { ServiceActions } from "../actions/service-actions.js";
+import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { Backups } from "../parts/backup-list.js";
 import { Canaries } from "../parts/canaries.js";
@@ -52,7 +52,7 @@ export function ServicePage({ cluster, service, tab }: ServicePageProps): VNode 
           Running <b>{`${Running}/${Desired}`}</b>
           <small>{`${Mode}, revision ${Revision}`}</small>
         </div>
-        <UsagePlots query={`service=${ID}`} />
+        <UsagePlots query={{ service: ID }} />
       </div>
       <Facts {...service} />
       <Routes serviceId={ID} />
@@ -63,7 +63,7 @@ export function ServicePage({ cluster, service, tab }: ServicePageProps): VNode 
       {tab === "" && <TaskList cluster={cluster} tasks={cluster.tasksOf(ID)} />}
       {tab === "update" && <Waterfall cluster={cluster} service={service} />}
       {tab === "revisions" && <Revisions cluster={cluster} service={service} />}
-      {tab === "logs" && <Logs cluster={cluster} path={`/services/${ID}`} />}
+      {tab === "logs" && <Logs cluster={cluster} kind="service" id={ID} />}
     </>
   );
 }
@@ -97,8 +97,8 @@ function Facts({ Commit, Image, Ports, Schedule, Stack, Volumes }: ServiceSummar
 }
 
 function Explanation({ ID, Version }: ServiceSummary): VNode {
-  const { error, value } = usePolled<ServiceExplanation>(
-    `/skep/v1/services/${ID}/explain`,
+  const { error, value } = usePolled(
+    jsonOf("GET /skep/v1/services/:id/explain", { id: ID }),
     EXPLAIN_EVERY_MS,
     Version,
   );

@@ -2,7 +2,7 @@
 import type { VNode } from "preact";
 
 import type { TaskSummary } from "../../shared/docker-api/overview.js";
-import type { TaskExplanation } from "../../shared/docker-api/plan-and-explain.js";
+import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { formatTime } from "../parts/format.js";
 import { Logs } from "../parts/logs.js";
@@ -41,15 +41,15 @@ export function TaskPage({ cluster, tab, task }: TaskProps & { readonly tab: str
       </p>
       <Tabs label="Views of the task" base={["tasks", task.ID]} tabs={tabs} current={tab} />
       {tab === "" && <History cluster={cluster} task={task} />}
-      {tab === "logs" && <Logs cluster={cluster} path={`/tasks/${task.ID}`} />}
+      {tab === "logs" && <Logs cluster={cluster} kind="task" id={task.ID} />}
       {tab === "shell" && <Shell taskId={task.ID} />}
     </>
   );
 }
 
 function History({ cluster, task }: TaskProps): VNode {
-  const { error, value } = usePolled<TaskExplanation>(
-    `/skep/v1/tasks/${task.ID}/explain`,
+  const { error, value } = usePolled(
+    jsonOf("GET /skep/v1/tasks/:id/explain", { id: task.ID }),
     EXPLAIN_EVERY_MS,
   );
   const successor = taskLink(cluster.tasks.get(value?.SuccessorID ?? ""));

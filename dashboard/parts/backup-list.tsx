@@ -1,7 +1,8 @@
 /** The backups of the cluster, or of one service's volumes. Without any it shows nothing. */
 import type { VNode } from "preact";
 
-import type { BackupList, BackupStatus } from "../../shared/docker-api/backups.js";
+import type { BackupStatus } from "../../shared/docker-api/backups.js";
+import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { linkTo } from "../state/route.js";
 import { formatAge, formatTime } from "./format.js";
@@ -11,7 +12,7 @@ import { Table } from "./table.js";
 const PERIOD_MS = 5_000;
 
 export function Backups({ serviceId }: { readonly serviceId?: string }): VNode | null {
-  const { error, value } = usePolled<BackupList>("/skep/v1/backups", PERIOD_MS);
+  const { error, value } = usePolled(jsonOf("GET /skep/v1/backups"), PERIOD_MS);
   const rows = value?.Volumes.filter(({ ServiceID }) => ServiceID === (serviceId ?? ServiceID));
   if (!rows?.length) return null;
   return (

@@ -3,13 +3,12 @@ import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
 import type { TaskFailure } from "../../shared/docker-api/plan-and-explain.js";
-import { type ContainerHealth, failedCheck } from "../../shared/model/container-health.js";
+import { failedCheck } from "../../shared/model/container-health.js";
 import { withoutColours } from "../../shared/printable-text.js";
-import { send } from "../api/requests.js";
-import { readLines } from "../api/streams.js";
+import { jsonOf, textLinesOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 
-const QUERY = "stdout=1&stderr=1&tail=10";
+const QUERY = { stdout: 1, stderr: 1, tail: 10 };
 const CHECK_EVERY_MS = 3_000;
 
 export function Failure({
@@ -40,10 +39,7 @@ export function FailedCheck({
   readonly ID: string;
   readonly Name: string;
 }): VNode | null {
-  const { value } = usePolled<{ State: { Health?: ContainerHealth } }>(
-    `/containers/${ID}/json`,
-    CHECK_EVERY_MS,
-  );
+  const { value } = usePolled(jsonOf("GET /containers/:id/json", { id: ID }), CHECK_EVERY_MS);
   const output = failedCheck(value?.State.Health);
   if (output === undefined) return null;
   return <Failure failure={{ ID, Words: `${Name} is not healthy yet: ${output}` }} />;
@@ -51,7 +47,7 @@ export function FailedCheck({
 
 async function readLog(taskId: string, signal: AbortSignal): Promise<string> {
   const all: string[] = [];
-  const response = await send(`/tasks/${taskId}/logs?${QUERY}`, { signal });
-  for await (const lines of readLines(response)) all.push(...lines);
+  const log = textLinesOf("GET /tasks/:id/logs", { id: taskId, query: QUERY });
+  for await (const lines of await log.read(signal)) all.push(...lines);
   return withoutColours(all.join("\n"));
 }

@@ -3,6 +3,7 @@ import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import { withoutColours } from "../../shared/printable-text.js";
+import { textLinesOf } from "../api/requests.js";
 import { useStream } from "../api/use-api.js";
 import type { Cluster, ClusterProps } from "../state/cluster.js";
 import { formatTime } from "./format.js";
@@ -11,7 +12,7 @@ import { Problem } from "./status.js";
 const LINES_KEPT = 1_000;
 /** Lines that arrive within this time are drawn together. */
 const DRAW_MS = 100;
-const QUERY = "follow=1&stdout=1&stderr=1&timestamps=1&details=1&tail=100";
+const QUERY = { follow: 1, stdout: 1, stderr: 1, timestamps: 1, details: 1, tail: 100 };
 const LINE = /^(\S+) \S*swarm\.task\.id=(\w+)\S* (.*)$/s;
 
 interface LogLine {
@@ -22,13 +23,17 @@ interface LogLine {
   readonly element: VNode;
 }
 
-/** @param path `/services/ID` or `/tasks/ID` */
-export function Logs({ cluster, path }: ClusterProps & { readonly path: string }): VNode {
+interface LogsProps extends ClusterProps {
+  readonly kind: "service" | "task";
+  readonly id: string;
+}
+
+export function Logs({ cluster, id, kind }: LogsProps): VNode {
   const [lines, setLines] = useState<readonly LogLine[]>([]);
   const [filter, setFilter] = useState("");
   const current = useRef(cluster);
   current.current = cluster;
-  const error = useStream(`${path}/logs?${QUERY}`, () => {
+  const error = useStream(textLinesOf(`GET /${kind}s/:id/logs`, { id, query: QUERY }), () => {
     let count = 0;
     const received: string[] = [];
     const draw = (): void => {

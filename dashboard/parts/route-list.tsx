@@ -1,7 +1,8 @@
 /** The routes of the cluster, or of one service. Without routes it shows nothing. */
 import type { VNode } from "preact";
 
-import type { RouteList, RouteStatus } from "../../shared/docker-api/routes.js";
+import type { RouteStatus } from "../../shared/docker-api/routes.js";
+import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { linkTo } from "../state/route.js";
 import { formatTime } from "./format.js";
@@ -12,7 +13,7 @@ const PERIOD_MS = 5_000;
 const TONES = { ready: "good", pending: "busy", failing: "bad" } as const;
 
 export function Routes({ serviceId }: { readonly serviceId?: string }): VNode | null {
-  const { error, value } = usePolled<RouteList>("/skep/v1/routes", PERIOD_MS);
+  const { error, value } = usePolled(jsonOf("GET /skep/v1/routes"), PERIOD_MS);
   const rows = value?.Routes.filter(({ ServiceID }) => ServiceID === (serviceId ?? ServiceID));
   if (!rows?.length) return null;
   return (

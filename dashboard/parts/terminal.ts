@@ -4,7 +4,7 @@ import "@xterm/xterm/css/xterm.css";
 import { FitAddon } from "@xterm/addon-fit";
 import { Terminal } from "@xterm/xterm";
 
-import { post } from "../api/requests.js";
+import { openWebSocket, request } from "../api/requests.js";
 
 const SHELL = {
   AttachStdin: true,
@@ -27,7 +27,7 @@ export async function openTerminal(
   { onLeave, parent, taskId }: TerminalOptions,
   closed: AbortSignal,
 ): Promise<void> {
-  const { Id } = await post<{ readonly Id: string }>(`/containers/${taskId}/exec`, SHELL);
+  const { Id } = await request("POST /containers/:id/exec", { id: taskId, body: SHELL });
   if (closed.aborted) return;
   const terminal = new Terminal({ fontFamily: "monospace", fontSize: 14, screenReaderMode: true });
   const fit = new FitAddon();
@@ -50,12 +50,12 @@ export async function openTerminal(
 }
 
 function connect(terminal: Terminal, execId: string): WebSocket {
-  const { href } = new URL(`./skep/v1/exec/${execId}/ws`, location.href);
-  const socket = new WebSocket(href.replace(/^http/, "ws"));
+  const socket = openWebSocket("GET /skep/v1/exec/:id/ws", { id: execId });
   socket.binaryType = "arraybuffer";
   const resize = (): void => {
+    const query = { h: terminal.rows, w: terminal.cols };
     // Refused after the end of the shell.
-    post(`/exec/${execId}/resize?h=${terminal.rows}&w=${terminal.cols}`).catch(() => undefined);
+    request("POST /exec/:id/resize", { id: execId, query }).catch(() => undefined);
   };
   const onFirstOutput = (): void => {
     resize();

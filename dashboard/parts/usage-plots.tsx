@@ -2,6 +2,8 @@
 import type { VNode } from "preact";
 
 import type { UsagePoint } from "../../shared/docker-api/cluster-usage.js";
+import type { Query } from "../../shared/docker-api/route-request.js";
+import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { formatBytes, formatTime } from "./format.js";
 
@@ -9,10 +11,10 @@ const PERIOD_MS = 3_000;
 /** Points that are further apart are not connected: measurements are missing. */
 const GAP_MS = 60_000;
 
-/** @param query `node=ID`, `service=ID`, or empty for the cluster */
-export function UsagePlots({ query }: { readonly query: string }): VNode {
-  const { value: points = [] } = usePolled<UsagePoint[]>(
-    `/skep/v1/usage/history?${query}`,
+/** @param query has the id of a `node` or of a `service`, or is empty for the cluster */
+export function UsagePlots({ query }: { readonly query: Query }): VNode {
+  const { value: points = [] } = usePolled(
+    jsonOf("GET /skep/v1/usage/history", { query }),
     PERIOD_MS,
   );
   return (

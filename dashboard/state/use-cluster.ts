@@ -1,7 +1,7 @@
 /** Follows the overview of the cluster. */
 import { useEffect, useState } from "preact/hooks";
 
-import { OVERVIEW_PATH, type OverviewUpdate } from "../../shared/docker-api/overview.js";
+import { jsonLinesOf } from "../api/requests.js";
 import { useStream } from "../api/use-api.js";
 import { Cluster } from "./cluster.js";
 
@@ -16,11 +16,11 @@ export function useCluster(): { readonly cluster: Cluster; readonly problem: str
   const [isSilent, setSilent] = useState(false);
   const [attempt, setAttempt] = useState(0);
   const error = useStream(
-    `${OVERVIEW_PATH}?follow=1`,
+    jsonLinesOf("GET /skep/v1/overview", { query: { follow: 1 } }),
     () => {
       const cluster = new Cluster();
-      return (lines) => {
-        for (const line of lines) cluster.apply(JSON.parse(line) as OverviewUpdate);
+      return (updates) => {
+        for (const update of updates) cluster.apply(update);
         // After a reconnection the former state stays until the new one is whole, and so does an open shell.
         show((former) => (former.cluster.isComplete && !cluster.isComplete ? former : { cluster }));
       };

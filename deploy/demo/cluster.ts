@@ -22,17 +22,6 @@ const POLL_MS = 50;
 /** Port 0: the system chooses a free one. */
 const LISTEN: SwarmInitRequest = { ListenAddr: "127.0.0.1:0", AdvertiseAddr: "127.0.0.1" };
 
-interface ManagerInfo {
-  readonly Swarm: {
-    readonly Cluster: { readonly ID: string };
-    readonly RemoteManagers: readonly { readonly Addr: string }[];
-  };
-}
-
-interface JoinableSwarm {
-  readonly JoinTokens: { readonly Worker: string };
-}
-
 export class DemoCluster {
   readonly #clock: Clock;
   readonly #signal: AbortSignal;
@@ -78,19 +67,19 @@ export class DemoCluster {
       const answers = await Promise.all(this.#daemons.map((daemon) => daemon.responds()));
       return { holds: !answers.includes(false), seen: answers };
     });
-    await this.manager.call("POST", "/swarm/init", { body: LISTEN });
-    const { Swarm } = await this.manager.call<ManagerInfo>("GET", "/info");
-    this.#updateRecord({ clusterId: Swarm.Cluster.ID });
-    const { JoinTokens } = await this.manager.call<JoinableSwarm>("GET", "/swarm");
+    await this.manager.request("POST /swarm/init", { body: LISTEN });
+    const { Swarm } = await this.manager.request("GET /info");
+    const { ID, JoinTokens } = await this.manager.request("GET /swarm");
+    this.#updateRecord({ clusterId: ID });
     const body: SwarmJoinRequest = {
       ...LISTEN,
-      RemoteAddrs: Swarm.RemoteManagers.map(({ Addr }) => Addr),
+      RemoteAddrs: (Swarm?.RemoteManagers ?? []).flatMap(({ Addr }) => Addr ?? []),
       JoinToken: JoinTokens.Worker,
     };
-    await Promise.all(this.workers.map((worker) => worker.call("POST", "/swarm/join", { body })));
+    await Promise.all(this.workers.map((worker) => worker.request("POST /swarm/join", { body })));
     await Promise.all(this.workers.map((worker) => this.#fetchNodeId(worker)));
     await this.waitUntil("four ready nodes", async () => {
-      const nodes = await this.manager.call<{ Status: { State: string } }[]>("GET", "/nodes");
+      const nodes = await this.manager.request("GET /nodes");
       const states = nodes.map(({ Status }) => Status.State);
       return { holds: states.filter((state) => state === "ready").length === 4, seen: states };
     });
@@ -153,8 +142,8 @@ export class DemoCluster {
   }
 
   async #fetchNodeId(daemon: Daemon): Promise<void> {
-    const { Swarm } = await daemon.call<{ Swarm: { NodeID: string } }>("GET", "/info");
-    this.#nodeIds.set(daemon, Swarm.NodeID);
+    const { Swarm } = await daemon.request("GET /info");
+    this.#nodeIds.set(daemon, Swarm?.NodeID ?? "");
   }
 
   #updateRecord(change: Partial<DemoRecord>): void {

@@ -3,7 +3,13 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { API_VERSION, type CallOptions, Client, type Method } from "../../cli/daemon/client.js";
+import {
+  API_VERSION,
+  Client,
+  type RequestArguments,
+  withOptions,
+} from "../../cli/daemon/client.js";
+import type { JsonRoute, ResponseOf } from "../../shared/docker-api/api-routes.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { SKEPD } from "../lab/built-programs.js";
 import { DemoFailure } from "./demo-failure.js";
@@ -59,12 +65,15 @@ export class Daemon {
   }
 
   /** @throws DemoFailure the call failed or timed out. */
-  async call<T>(method: Method, path: string, options: CallOptions = {}): Promise<T> {
+  async request<R extends JsonRoute>(
+    route: R,
+    ...options: RequestArguments<R>
+  ): Promise<ResponseOf<R>> {
     const timeout = AbortSignal.timeout(CALL_TIMEOUT_MS);
     try {
-      return await this.#api.call<T>(method, path, { ...options, signal: timeout });
+      return await this.#api.request(route, ...withOptions<R>(options, { signal: timeout }));
     } catch (cause) {
-      const call = `${method} ${path} on ${this.name}`;
+      const call = `${route} on ${this.name}`;
       if (timeout.aborted) {
         throw new DemoFailure(`${call} timed out after ${CALL_TIMEOUT_MS / 1000} s`, { cause });
       }
@@ -76,7 +85,7 @@ export class Daemon {
 
   async responds(): Promise<boolean> {
     try {
-      const { Version } = await this.call<{ Version: string }>("GET", "/version");
+      const { Version } = await this.request("GET /version");
       return Version !== "";
     } catch (error) {
       if (error instanceof DemoFailure) return false; // not yet

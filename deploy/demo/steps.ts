@@ -39,7 +39,7 @@ export const MAIN_STEPS: readonly DemoStep[] = [
     doing: "creating a service of six replicas",
     done: "a service of six replicas runs, two on each worker",
     act: async (stage) => {
-      await stage.cluster.manager.call("POST", "/services/create", { body: serviceSpec(stage) });
+      await stage.cluster.manager.request("POST /services/create", { body: serviceSpec(stage) });
       await untilSpread(stage, [2, 2, 2]);
     },
   },
@@ -83,7 +83,7 @@ export const REMOVAL_STEPS: readonly DemoStep[] = [
     doing: "removing the service",
     done: "the service and its tasks were removed",
     act: async ({ cluster }) => {
-      await cluster.manager.call("DELETE", `/services/${SERVICE}`);
+      await cluster.manager.request("DELETE /services/:id", { id: SERVICE });
       await cluster.waitUntil("no task to be left", async () => {
         const count = await cluster.tasks.count();
         return { holds: count === 0, seen: `${count} left` };
@@ -118,12 +118,9 @@ async function killOne(stage: DemoContext): Promise<void> {
 }
 
 async function scale({ cluster }: DemoContext, replicas: number): Promise<void> {
-  const service = await cluster.manager.call<{
-    ID: string;
-    Version: { Index: number };
-    Spec: ServiceSpec;
-  }>("GET", `/services/${SERVICE}`);
-  await cluster.manager.call("POST", `/services/${service.ID}/update`, {
+  const service = await cluster.manager.request("GET /services/:id", { id: SERVICE });
+  await cluster.manager.request("POST /services/:id/update", {
+    id: service.ID,
     query: { version: service.Version.Index },
     body: { ...service.Spec, Mode: { Replicated: { Replicas: replicas } } },
   });

@@ -1,11 +1,6 @@
 /** Joins the hosts into one cluster through the API that `swarm init` and `swarm join` use. */
 import { Client } from "../../cli/daemon/client.js";
-import type { Node } from "../../shared/docker-api/node-spec.js";
-import type {
-  Swarm,
-  SwarmInitRequest,
-  SwarmJoinRequest,
-} from "../../shared/docker-api/swarm-spec.js";
+import type { SwarmJoinRequest } from "../../shared/docker-api/swarm-spec.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { CLUSTER_PORT } from "../../shared/rpc/host-port.js";
 import { LabError } from "./lab-error.js";
@@ -34,22 +29,22 @@ export async function formCluster(
   if (first === undefined) return;
   const api = apiOf(first, wait.signal);
   await withContext(`${first.name} could not create a cluster`, () =>
-    api.call("POST", "/swarm/init", { body: addressesOf(first) satisfies SwarmInitRequest }),
+    api.request("POST /swarm/init", { body: addressesOf(first) }),
   );
-  const { JoinTokens } = await api.call<Swarm>("GET", "/swarm");
+  const { JoinTokens } = await api.request("GET /swarm");
   const join = (host: LabHost, role: "manager" | "worker"): Promise<void> => {
     const JoinToken = role === "manager" ? JoinTokens.Manager : JoinTokens.Worker;
     const RemoteAddrs = [`${first.address}:${CLUSTER_PORT}`];
     const body: SwarmJoinRequest = { ...addressesOf(host), RemoteAddrs, JoinToken };
     return withContext(`${host.name} could not join as a ${role}`, () =>
-      apiOf(host, wait.signal).call("POST", "/swarm/join", { body }),
+      apiOf(host, wait.signal).request("POST /swarm/join", { body }),
     );
   };
   // Managers join sequentially, because each join is a Raft configuration change.
   for (const host of others.slice(0, managers - 1)) await join(host, "manager");
   await Promise.all(others.slice(managers - 1).map((host) => join(host, "worker")));
   await pollUntil(`all ${hosts.length} nodes to be ready`, wait, async () => {
-    const nodes = await api.call<Node[]>("GET", "/nodes");
+    const nodes = await api.request("GET /nodes");
     const ready = nodes.filter(({ Status }) => Status.State === "ready");
     return ready.length === hosts.length ? "ready" : undefined;
   });
@@ -59,7 +54,7 @@ function addressesOf({ address }: LabHost): { ListenAddr: string; AdvertiseAddr:
   return { ListenAddr: `0.0.0.0:${CLUSTER_PORT}`, AdvertiseAddr: address };
 }
 
-async function withContext(context: string, act: () => Promise<void>): Promise<void> {
+async function withContext(context: string, act: () => Promise<unknown>): Promise<void> {
   try {
     await act();
   } catch (cause) {

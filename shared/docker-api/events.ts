@@ -28,3 +28,9 @@ export const EventMessage = struct({
   timeNano: Int64,
 });
 export type EventMessage = Static<typeof EventMessage>;
+
+/** An event as it is sent. Skep has more types of events than Docker. */
+export interface ShownEvent extends Required<Omit<EventMessage, "Actor" | "Type">> {
+  readonly Type: string;
+  readonly Actor: Required<EventActor>;
+}

@@ -1,6 +1,7 @@
 /** Makes a local engine pull from the cluster's registry, or push to it. */
 import type { RequestListener } from "node:http";
 
+import type { EngineProgress } from "../docker-api/engine-bodies.js";
 import { type EngineClient, EngineResponseError } from "../engine/engine-client.js";
 import { jsonLines } from "../engine/engine-messages.js";
 import { engineImageName } from "../model/image-name.js";
@@ -12,18 +13,6 @@ import { LoopbackRegistry } from "./loopback-registry.js";
  * layer to the same address before. So all pushes try the same port.
  */
 const PUSH_PORT = 23_770;
-
-/** A line of the answer to a pull, a push or a build. */
-export interface EngineProgress {
-  readonly id?: string;
-  readonly status?: string;
-  readonly stream?: string;
-  readonly progressDetail?: { readonly current?: number; readonly total?: number };
-  /** Deprecated since API 1.48. */
-  readonly error?: string;
-  readonly errorDetail?: { readonly message?: string };
-  readonly aux?: { readonly ID?: string };
-}
 
 export interface Transfer {
   readonly engine: EngineClient;

@@ -1,10 +1,5 @@
 /** The results of a container's health check, as its engine reports them. */
-
-export interface ContainerHealth {
-  readonly Status: string;
-  /** The last checks, oldest first. */
-  readonly Log?: readonly { readonly ExitCode: number; readonly Output: string }[] | null;
-}
+import type { ContainerHealth } from "../docker-api/engine-bodies.js";
 
 /** The output becomes part of a task's status. Programs print the cause of a failure last. */
 const OUTPUT_CHARACTERS_MAX = 300;

@@ -7,11 +7,9 @@ import { PartialFailureError, UsageError } from "../../errors.js";
 import { unless } from "../../optional-answer.js";
 import { Poller } from "../../output/progress/poller.js";
 
-export const REPOSITORY_PATH = "/skep/v1/backup-repository";
-
 /** @throws UsageError if the daemon is of a release without backups */
 export async function listBackups(client: Client): Promise<BackupList> {
-  const list = await unless("missing", client.call<BackupList>("GET", "/skep/v1/backups"));
+  const list = await unless("missing", client.request("GET /skep/v1/backups"));
   if (list === undefined) throw new UsageError("this manager has no backups yet: update its skepd");
   return list;
 }

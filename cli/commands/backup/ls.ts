@@ -1,7 +1,6 @@
 /** `skep backup ls`: the volumes with backups, or the backups of one volume. */
 import type {
   BackupStatus,
-  BegunOperation,
   EndedBackupRun,
   ShownSnapshot,
 } from "../../../shared/docker-api/backups.js";
@@ -14,7 +13,7 @@ import { toggle } from "../../flags/numbers.js";
 import { humanDuration, humanSize } from "../../output/human.js";
 import { LIST_FORMAT_FLAG, printList } from "../../output/list-format.js";
 import type { ListView } from "../../output/table.js";
-import { follow, listBackups, REPOSITORY_PATH } from "./follow.js";
+import { follow, listBackups } from "./follow.js";
 
 /** As restic shows it. */
 const ID_WIDTH = 8;
@@ -35,7 +34,7 @@ export const listCommand = defineCommand({
     const { client, clock, stderr, stdout } = context;
     if (history === true && volume === undefined) throw new UsageError("--history needs a volume");
     if (refresh === true) {
-      const begun = await client.call<BegunOperation>("POST", `${REPOSITORY_PATH}/refresh`);
+      const begun = await client.request("POST /skep/v1/backup-repository/refresh");
       await follow(context, CLUSTER_BACKUP, begun, "quiet");
     }
     const { Repository, Volumes } = await listBackups(client);

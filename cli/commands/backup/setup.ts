@@ -1,5 +1,5 @@
 /** `skep backup setup`: gives the cluster its repository, and takes the first backup of its state. */
-import type { BegunOperation, RepositoryRequest } from "../../../shared/docker-api/backups.js";
+import type { RepositoryRequest } from "../../../shared/docker-api/backups.js";
 import { CLUSTER_BACKUP, DEFAULT_RESTIC_IMAGE } from "../../../shared/model/backup.js";
 import { DEFAULT_KEEP } from "../../../shared/model/backup-policy.js";
 import { AT_MOST_ONE_ARGUMENT, defineCommand } from "../../command.js";
@@ -9,7 +9,7 @@ import { type Flag, type FlagSet, text } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { omitUndefined } from "../../omit-undefined.js";
 import { readPassphrase } from "../swarm/backup-key.js";
-import { follow, listBackups, REPOSITORY_PATH } from "./follow.js";
+import { follow, listBackups } from "./follow.js";
 
 const file = (summary: string): Flag<string> => text(summary, { completion: { kind: "files" } });
 
@@ -38,7 +38,7 @@ export const setUpCommand = defineCommand({
     const hasSettings = repository !== undefined || Object.keys(flags).length > 0;
     if (remove === true) {
       if (hasSettings) throw new UsageError("--remove takes no repository and no settings");
-      await client.call("DELETE", REPOSITORY_PATH);
+      await client.request("DELETE /skep/v1/backup-repository");
       printLine(stdout, `No backups are taken any more. Those in ${before.Repository ?? ""} stay.`);
       return;
     }
@@ -59,12 +59,15 @@ export const setUpCommand = defineCommand({
     await follow(
       context,
       CLUSTER_BACKUP,
-      await client.call<BegunOperation>("POST", REPOSITORY_PATH, { body }),
+      await client.request("POST /skep/v1/backup-repository", { body }),
     );
     const state = (await listBackups(client)).Volumes.find(({ Name }) => Name === CLUSTER_BACKUP);
     if (state?.Snapshots.length === 0 && state.Running === undefined) {
-      const path = `/skep/v1/backups/${encodeURIComponent(CLUSTER_BACKUP)}/run`;
-      await follow(context, CLUSTER_BACKUP, await client.call<BegunOperation>("POST", path));
+      await follow(
+        context,
+        CLUSTER_BACKUP,
+        await client.request("POST /skep/v1/backups/:id/run", { id: CLUSTER_BACKUP }),
+      );
     }
     if (passwordFile !== undefined)
       printLine(

@@ -6,7 +6,6 @@ import { createCertificateRequest } from "../../../shared/certificate-request.js
 import type {
   ClientCertificateRequest,
   ClientRole,
-  IssuedClientCertificate,
 } from "../../../shared/docker-api/client-certificate.js";
 import { CLIENT_ROLES } from "../../../shared/model/client-certificate.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
@@ -65,8 +64,7 @@ async function issueInto(
   }
   try {
     const body = { ...request, CSR: csrPem } satisfies ClientCertificateRequest;
-    const path = "/skep/v1/client-certs";
-    const issued = await client.call<IssuedClientCertificate>("POST", path, { body });
+    const issued = await client.request("POST /skep/v1/client-certs", { body });
     await writeFile(join(folder, "cert.pem"), issued.Certificate);
     await writeFile(join(folder, "ca.pem"), issued.CA);
   } catch (error) {

@@ -32,8 +32,7 @@ export const listCommand = defineCommand({
   arguments: NO_ARGUMENTS,
   flags: { format: LIST_FORMAT_FLAG },
   async run({ client, clock, stdout }, { flags }) {
-    const path = "/skep/v1/client-certs";
-    const certificates = await client.call<ShownClientCertificate[]>("GET", path);
+    const certificates = await client.request("GET /skep/v1/client-certs");
     const rows = certificates
       .toSorted((a, b) => compareNaturally(a.Name, b.Name))
       .map((one) => ({ ...one, nowMs: clock.wallMs() }));

@@ -12,7 +12,7 @@ export const revokeCommand = defineCommand({
   flags: {},
   async run({ client, stdout }, { args }) {
     await forEachReference(args, async (reference) => {
-      await client.call("DELETE", `/skep/v1/client-certs/${encodeURIComponent(reference)}`);
+      await client.request("DELETE /skep/v1/client-certs/:id", { id: reference });
       printLine(stdout, reference);
     });
   },

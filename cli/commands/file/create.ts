@@ -67,7 +67,7 @@ async function create(
     Driver: driver === undefined ? undefined : { Name: driver },
     Templating: templateDriver === undefined ? undefined : { Name: templateDriver },
   });
-  const { ID } = await context.client.call<{ ID: string }>("POST", `/${kind}s/create`, { body });
+  const { ID } = await context.client.request(`POST /${kind}s/create`, { body });
   printLine(context.stdout, ID);
 }
 

@@ -21,10 +21,10 @@ export function inspectCommand(kind: "secret" | "config"): Command {
     async run({ client, stdout }, { flags, args }) {
       await printInspected(stdout, flags, {
         references: args,
-        fetch: (reference) => client.callRaw("GET", `/${kind}s/${encodeURIComponent(reference)}`),
+        fetch: (reference) => client.requestText(`GET /${kind}s/:id`, { id: reference }),
         type,
         renderPage: (answer) => {
-          const file = parseResponse(answer) as Secret & Config;
+          const file = parseResponse(answer);
           return Promise.resolve(kind === "secret" ? secretPage(file) : configPage(file));
         },
       });

@@ -49,7 +49,7 @@ export function listCommand(kind: "secret" | "config"): Command {
     flags: FLAGS,
     async run({ client, clock, stdout }, { flags }) {
       const query = { filters: filterQuery(flags.filter ?? {}) };
-      const files = await client.call<(Secret & Config)[]>("GET", `/${kind}s`, { query });
+      const files = await client.request(`GET /${kind}s`, { query });
       const rows = files
         .map((file) => ({ file, wallMs: clock.wallMs() }))
         .toSorted((a, b) => compareNaturally(a.file.Spec.Name ?? "", b.file.Spec.Name ?? ""));

@@ -16,7 +16,7 @@ export function removeCommand(kind: "secret" | "config"): Command {
     flags: {},
     async run({ client, stdout }, { args }) {
       await forEachReference(args, async (reference) => {
-        await client.call("DELETE", `/${kind}s/${encodeURIComponent(reference)}`);
+        await client.request(`DELETE /${kind}s/:id`, { id: reference });
         printLine(stdout, reference);
       });
     },

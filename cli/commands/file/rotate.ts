@@ -21,9 +21,11 @@ export function rotateCommand(kind: "secret" | "config"): Command {
     completion: { kind: "positions", sources: [namesOf(kind), { kind: "files" }] },
     flags: WAIT_FLAGS,
     async run(context, { flags, args: [reference = "", file = ""] }) {
-      const path = `/skep/v1/${kind}s/${encodeURIComponent(reference)}/rotate`;
       const body = { Data: await readData(context, file) };
-      const rotated = await context.client.call<FileRotateResponse>("POST", path, { body });
+      const rotated = await context.client.request(`POST /skep/v1/${kind}s/:id/rotate`, {
+        id: reference,
+        body,
+      });
       printLine(context.stdout, rotated.ID);
       for (const job of rotated.SkippedJobs)
         printLine(context.stderr, `${job} is a job and keeps the earlier version of ${reference}`);

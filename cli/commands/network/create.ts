@@ -2,10 +2,7 @@
  * `skep network create`: creates an overlay network, or with `--driver bridge` and the like a
  * network of this host's engine.
  */
-import type {
-  NetworkCreateRequest,
-  NetworkCreateResponse,
-} from "../../../shared/docker-api/network.js";
+import type { NetworkCreateRequest } from "../../../shared/docker-api/network.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
 import { namesOf, words } from "../../flags/completion-sources.js";
@@ -64,7 +61,7 @@ export const createCommand = defineCommand({
       Options: toMap(flags.opt ?? []),
       Labels: toMap(flags.label ?? []),
     });
-    const created = await client.call<NetworkCreateResponse>("POST", "/networks/create", { body });
+    const created = await client.request("POST /networks/create", { body });
     if (created.Warning !== "") printLine(stderr, `WARNING: ${created.Warning}`);
     printLine(stdout, created.Id);
   },

@@ -24,8 +24,7 @@ export const inspectCommand = defineCommand({
     const query = { verbose: verbose === true ? true : undefined };
     await printInspected(stdout, flags, {
       references: args,
-      fetch: (reference) =>
-        client.callRaw("GET", `/networks/${encodeURIComponent(reference)}`, { query }),
+      fetch: (reference) => client.requestText("GET /networks/:id", { id: reference, query }),
       type: "Network",
     });
   },

@@ -43,7 +43,7 @@ export const listCommand = defineCommand({
   flags: FLAGS,
   async run({ client, stdout }, { flags }) {
     const query = { filters: filterQuery(flags.filter ?? {}) };
-    const networks = await client.call<Network[]>("GET", "/networks", { query });
+    const networks = await client.request("GET /networks", { query });
     const rows = networks
       .map((network) => ({
         network,

@@ -24,7 +24,7 @@ export const removeCommand = defineCommand({
   async run({ client, stdout }, { flags, args }) {
     await forEachReference(args, async (reference) => {
       try {
-        await client.call("DELETE", `/networks/${encodeURIComponent(reference)}`);
+        await client.request("DELETE /networks/:id", { id: reference });
       } catch (error) {
         const isNotFound = error instanceof DaemonResponseError && error.httpStatus === NOT_FOUND;
         if (!isNotFound || flags.force !== true) throw error;

@@ -5,12 +5,7 @@
 import {
   PROBED_ADDRESSES_MAX,
   type ProbedConnection,
-  type ProbeResponse,
 } from "../../../shared/docker-api/container-routes.js";
-import type { NetworkInspect } from "../../../shared/docker-api/network.js";
-import type { Node } from "../../../shared/docker-api/node-spec.js";
-import type { TaskExplanation } from "../../../shared/docker-api/plan-and-explain.js";
-import type { SystemInfo } from "../../../shared/docker-api/system.js";
 import type { Task } from "../../../shared/docker-api/task.js";
 import { defineCommand } from "../../command.js";
 import { printLine } from "../../context.js";
@@ -39,7 +34,7 @@ export const traceCommand = defineCommand({
   async run({ client, stdout }, { args: [reference = "", to = ""] }) {
     const { host, port } = targetOf(to);
     const task = await taskOf(client, reference);
-    const { Description } = await client.call<Node>("GET", `/nodes/${task.NodeID ?? ""}`);
+    const { Description } = await client.request("GET /nodes/:id", { id: task.NodeID ?? "" });
     const fromHost = Description.Hostname ?? "";
     const networks = await networksOf(client, task);
     const names = networks.map(({ name }) => name).join(", ");
@@ -77,21 +72,24 @@ function targetOf(text: string): { readonly host: string; readonly port: number 
 async function taskOf(client: Client, reference: string): Promise<Task> {
   const tasks = await runningTasks(client, reference);
   if (tasks?.[0] !== undefined) {
-    const { Swarm } = await client.call<SystemInfo>("GET", "/info");
+    const { Swarm } = await client.request("GET /info");
     return tasks.find(({ NodeID }) => NodeID === Swarm?.NodeID) ?? tasks[0];
   }
   if (tasks !== undefined) throw new BadValueError(`service ${reference} has no running task`);
   // This route also knows the names of slots.
-  const path = `/skep/v1/tasks/${encodeURIComponent(reference)}/explain`;
-  const { ID: id, Name: name, NodeID: node } = await client.call<TaskExplanation>("GET", path);
+  const {
+    ID: id,
+    Name: name,
+    NodeID: node,
+  } = await client.request("GET /skep/v1/tasks/:id/explain", { id: reference });
   if (node === undefined) throw new BadValueError(`${name} has no node yet`);
-  return await client.call<Task>("GET", `/tasks/${id}`);
+  return await client.request("GET /tasks/:id", { id });
 }
 
 async function networksOf(client: Client, task: Task): Promise<readonly TracedNetwork[]> {
   const ids = (task.NetworksAttachments ?? []).flatMap(({ Network }) => Network?.ID ?? []);
   const shown = ids.map((id) =>
-    client.call<NetworkInspect>("GET", `/networks/${id}`, { query: { verbose: true } }),
+    client.request("GET /networks/:id", { id, query: { verbose: true } }),
   );
   return (await Promise.all(shown))
     .filter(({ Ingress }) => Ingress !== true)
@@ -117,8 +115,10 @@ async function runProbes(
   const all = [...(vip === undefined ? [] : [vip]), ...endpoints.map(({ address }) => address)];
   const addresses = all.slice(0, PROBED_ADDRESSES_MAX);
   const query = { port, vip, addresses: addresses.join() };
-  const path = `/skep/v1/containers/${task.ID}/probe`;
-  const { Backends, Connections } = await client.call<ProbeResponse>("POST", path, { query });
+  const { Backends, Connections } = await client.request("POST /skep/v1/containers/:id/probe", {
+    id: task.ID,
+    query,
+  });
   const untested = {
     text: `packets  to ${all.length - addresses.length} more tasks not tested`,
     isLost: false,

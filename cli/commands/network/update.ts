@@ -26,7 +26,7 @@ export const updateCommand = defineCommand({
   async run({ client, stdout }, { flags: { "subnet-add": subnet, ...parts }, args: [name = ""] }) {
     if (subnet === undefined) throw new UsageError("nothing to update: --subnet-add is required");
     const body: NetworkUpdateRequest = { AddSubnets: subnetsFrom({ ...parts, subnet }) };
-    await client.call("POST", `/skep/v1/networks/${encodeURIComponent(name)}/update`, { body });
+    await client.request("POST /skep/v1/networks/:id/update", { id: name, body });
     printLine(stdout, name);
   },
 });

@@ -20,9 +20,11 @@ export const drainCommand = defineCommand({
   },
   async run({ client, stderr, stdout }, { flags, args }) {
     await forEachReference(args, async (reference) => {
-      const path = `/skep/v1/nodes/${encodeURIComponent(reference)}/drain`;
       const effects = await volumeEffects(client, reference, "drain");
-      await client.call("POST", path, { body: omitUndefined({ Within: flags.deadline }) });
+      await client.request("POST /skep/v1/nodes/:id/drain", {
+        id: reference,
+        body: omitUndefined({ Within: flags.deadline }),
+      });
       for (const effect of effects) printLine(stderr, effect);
       printLine(stdout, reference);
     });

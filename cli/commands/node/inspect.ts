@@ -1,5 +1,4 @@
 /** `skep node inspect`: nodes as JSON, through a template, or as a readable page. */
-import type { Node } from "../../../shared/docker-api/node-spec.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { parseResponse } from "../../daemon/client.js";
 import { namesOf } from "../../flags/completion-sources.js";
@@ -18,12 +17,12 @@ export const inspectCommand = defineCommand({
       references: args,
       fetch: async (input) => {
         const reference = await nodeReference(client, input);
-        return client.callRaw("GET", `/nodes/${encodeURIComponent(reference)}`);
+        return client.requestText("GET /nodes/:id", { id: reference });
       },
       type: "Node",
       renderPage: async (answer) => {
         const { nodePage } = await import("../../output/node-page.js");
-        return nodePage(parseResponse(answer) as Node);
+        return nodePage(parseResponse(answer));
       },
     });
   },

@@ -1,6 +1,5 @@
 /** `skep node ls`: lists the nodes of the swarm and marks this one. */
 import type { Node } from "../../../shared/docker-api/node-spec.js";
-import type { SystemInfo } from "../../../shared/docker-api/system.js";
 import type { TLSInfo } from "../../../shared/docker-api/tls-info.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { printLine } from "../../context.js";
@@ -59,9 +58,9 @@ export const listCommand = defineCommand({
   flags: FLAGS,
   async run({ client, stderr, stdout }, { flags }) {
     const query = { filters: filterQuery(flags.filter ?? {}) };
-    const nodes = await client.call<Node[]>("GET", "/nodes", { query });
+    const nodes = await client.request("GET /nodes", { query });
     const ids = flags.quiet === true ? "only" : "with-columns";
-    const info = ids === "only" ? {} : await client.call<SystemInfo>("GET", "/info");
+    const info = ids === "only" ? {} : await client.request("GET /info");
     const rows = nodes
       .map((node) => ({
         node,

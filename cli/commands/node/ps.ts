@@ -1,5 +1,4 @@
 /** `skep node ps`: lists the tasks of nodes, by default of this one. */
-import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { Task } from "../../../shared/docker-api/task.js";
 import { ANY_ARGUMENTS, defineCommand } from "../../command.js";
 import { PartialFailureError } from "../../errors.js";
@@ -21,10 +20,9 @@ export const psCommand = defineCommand({
     const tasks: Task[] = [];
     const failures = await collectFailures(args.length === 0 ? ["self"] : args, async (input) => {
       const reference = await nodeReference(client, input);
-      const path = `/nodes/${encodeURIComponent(reference)}`;
-      const { ID: nodeId } = await client.call<Node>("GET", path);
+      const { ID: nodeId } = await client.request("GET /nodes/:id", { id: reference });
       const filters = filterQuery(withFilter(flags.filter ?? {}, "node", nodeId));
-      tasks.push(...(await client.call<Task[]>("GET", "/tasks", { query: { filters } })));
+      tasks.push(...(await client.request("GET /tasks", { query: { filters } })));
     });
     if (failures.length === 0 || tasks.length > 0) {
       const names = flags["no-resolve"] === true ? IDS_AS_NAMES : createNameResolver(client);

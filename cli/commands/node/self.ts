@@ -1,5 +1,4 @@
 /** Resolves `self` to the id of the node that the daemon runs on. */
-import type { SystemInfo } from "../../../shared/docker-api/system.js";
 import type { Client } from "../../daemon/client.js";
 import { UsageError } from "../../errors.js";
 import type { Filters } from "../../flags/filter.js";
@@ -9,11 +8,11 @@ const SELF = "self";
 /** @throws UsageError if this host is not part of a swarm */
 export async function nodeReference(client: Client, reference: string): Promise<string> {
   if (reference !== SELF) return reference;
-  const info = await client.call<SystemInfo>("GET", "/info");
+  const info = await client.request("GET /info");
   const id = info.Swarm?.NodeID ?? "";
   if (id !== "") return id;
   // A request for managers only fails with the reason why there is no id.
-  await client.call("GET", "/nodes");
+  await client.request("GET /nodes");
   throw new UsageError("node ID not found in /info: use the node's name instead of self");
 }
 

@@ -1,6 +1,4 @@
 /** What happens to the services with local volumes on a node that is drained or removed. */
-import type { BackupList } from "../../../shared/docker-api/backups.js";
-import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError } from "../../errors.js";
@@ -13,13 +11,13 @@ export async function volumeEffects(
   change: "drain" | "remove",
 ): Promise<string[]> {
   try {
-    const all = await client.call<ClusterVolume[]>("GET", "/skep/v1/volumes");
+    const all = await client.request("GET /skep/v1/volumes");
     if (all.length === 0) return [];
-    const { ID } = await client.call<Node>("GET", `/nodes/${encodeURIComponent(reference)}`);
+    const { ID } = await client.request("GET /nodes/:id", { id: reference });
     const own = all.filter(({ NodeID }) => NodeID === ID);
     if (change === "drain") return own.flatMap(ofDrain);
     if (own.length === 0) return [];
-    const backups = await unless("missing", client.call<BackupList>("GET", "/skep/v1/backups"));
+    const backups = await unless("missing", client.request("GET /skep/v1/backups"));
     const saved = backups?.Volumes.filter(({ LastGoodAt }) => LastGoodAt).map(({ Name }) => Name);
     return own.flatMap((volume) =>
       saved?.includes(volume.Name) ? ofSavedRemoval(volume) : ofRemoval(volume),

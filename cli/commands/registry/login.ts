@@ -35,7 +35,7 @@ export const loginCommand = defineCommand({
     const entered = { ...(await readLogin(context, flags)), serveraddress };
     const isChecked = flags["no-check"] !== true;
     const login = isChecked ? await checkedLogin(context, entered) : entered;
-    await context.client.call("POST", "/skep/v1/registries/login", { body: login });
+    await context.client.request("POST /skep/v1/registries/login", { body: login });
     printLine(context.stdout, "Login Succeeded");
   },
 });
@@ -87,7 +87,7 @@ async function checkedLogin(
 /** @throws DaemonResponseError the registry refuses the login, or the engine cannot reach it */
 async function identityToken(client: Client, body: RegistryAuth): Promise<string> {
   try {
-    const reply = await client.call<{ IdentityToken?: string } | undefined>("POST", "/auth", {
+    const reply = await client.request("POST /auth", {
       body,
     });
     return reply?.IdentityToken ?? "";

@@ -13,7 +13,7 @@ export const logoutCommand = defineCommand({
   flags: {},
   async run({ client, stdout }, { args }) {
     const server = registryHost(args[0] ?? "");
-    await client.call("DELETE", `/skep/v1/registries/${encodeURIComponent(server)}`);
+    await client.request("DELETE /skep/v1/registries/:id", { id: server });
     printLine(stdout, `Removed the login to ${server}`);
   },
 });

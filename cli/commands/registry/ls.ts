@@ -38,7 +38,7 @@ export const listCommand = defineCommand({
   arguments: NO_ARGUMENTS,
   flags: { format: LIST_FORMAT_FLAG },
   async run({ client, clock, stdout }, { flags }) {
-    const logins = await client.call<RegistryLogin[]>("GET", "/skep/v1/registries");
+    const logins = await client.request("GET /skep/v1/registries");
     const rows = logins
       .map((login) => ({ ...login, ageMs: clock.wallMs() - Date.parse(login.UpdatedAt) }))
       .toSorted((a, b) => compareNaturally(a.Server, b.Server));

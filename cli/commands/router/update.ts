@@ -1,7 +1,7 @@
 /** `skep router update`: changes the labels of the cluster that hold the routers' settings. */
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
-import type { Swarm, SwarmSpec } from "../../../shared/docker-api/swarm-spec.js";
+import type { SwarmSpec } from "../../../shared/docker-api/swarm-spec.js";
 import {
   ROUTER_LABELS,
   ROUTER_SERVICE,
@@ -60,9 +60,9 @@ export const updateCommand = defineCommand({
     // An earlier release would store the labels unchecked.
     await listRoutes(client);
     const before = await unless("missing", inspectService(client, ROUTER_SERVICE));
-    const { Spec, Version } = await client.call<Swarm>("GET", "/swarm");
+    const { Spec, Version } = await client.request("GET /swarm");
     const body = withSettings(context, Spec, flags);
-    await client.call("POST", "/swarm/update", { query: { version: Version.Index }, body });
+    await client.request("POST /swarm/update", { query: { version: Version.Index }, body });
     printLine(stdout, "Router updated.");
     if (detach === true || before === undefined || taskSettings(Spec) === taskSettings(body))
       return;
@@ -87,13 +87,13 @@ async function restore(
   former: SwarmSpec,
   sent: SwarmSpec,
 ): Promise<void> {
-  const { Spec, Version } = await client.call<Swarm>("GET", "/swarm");
+  const { Spec, Version } = await client.request("GET /swarm");
   if (former.Labels?.[ROUTER_LABELS.image] === sent.Labels?.[ROUTER_LABELS.image]) return;
   const Labels = {
     ...Spec.Labels,
     [ROUTER_LABELS.image]: former.Labels?.[ROUTER_LABELS.image] ?? "",
   };
-  await client.call("POST", "/swarm/update", {
+  await client.request("POST /swarm/update", {
     query: { version: Version.Index },
     body: { ...Spec, Labels },
   });

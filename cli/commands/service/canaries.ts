@@ -23,7 +23,7 @@ function endingHold(name: "promote" | "abort", summary: string): Command {
       const [reference = ""] = args;
       const before = await inspectService(context.client, reference);
       const query = { version: before.Version.Index };
-      await context.client.call("POST", `/skep/v1/services/${before.ID}/${name}`, { query });
+      await context.client.request(`POST /skep/v1/services/:id/${name}`, { id: before.ID, query });
       printLine(context.stdout, reference);
       if (flags.detach === true) return;
       await waitForService(context, {

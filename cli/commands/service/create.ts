@@ -1,13 +1,10 @@
 /** `skep service create`: creates a service and shows its progress. */
 import type { ContainerSpec } from "../../../shared/docker-api/container-spec.js";
-import type {
-  ServiceCreateResponse,
-  ServiceSpec,
-} from "../../../shared/docker-api/service-spec.js";
+import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
-import type { CallOptions, Client } from "../../daemon/client.js";
+import type { Client, RequestOptions } from "../../daemon/client.js";
 import { collectVariables } from "../../flags/key-values.js";
 import { checkLeaderKnowsSchedules } from "../../operations/check-schedule.js";
 import { registryAuthFor } from "../../operations/registry-auth.js";
@@ -36,11 +33,7 @@ export const createCommand = defineCommand({
   flagPosition: "before-arguments",
   async run(context, { flags, args }) {
     const call = await createRequest(context, flags, args);
-    const created = await context.client.call<ServiceCreateResponse>(
-      "POST",
-      "/services/create",
-      call,
-    );
+    const created = await context.client.request("POST /services/create", call);
     for (const warning of created.Warnings ?? []) printLine(context.stderr, warning);
     printLine(context.stdout, created.ID);
     if (flags.detach === true) return;
@@ -64,7 +57,7 @@ export async function createRequest(
   context: CommandContext,
   flags: CreateFlags,
   args: readonly string[],
-): Promise<Pick<CallOptions, "headers"> & { readonly body: ServiceSpec }> {
+): Promise<RequestOptions<"POST /services/create">> {
   const spec = await resolvedSpec(context, flags, args);
   const image = spec.TaskTemplate?.ContainerSpec?.Image ?? "";
   const auth = flags["with-registry-auth"] === true ? registryAuthFor(image, context) : undefined;

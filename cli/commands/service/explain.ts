@@ -1,5 +1,4 @@
 /** `skep service explain`: a service's state, pending conditions and next steps. */
-import type { ServiceExplanation } from "../../../shared/docker-api/plan-and-explain.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { parseResponse } from "../../daemon/client.js";
 import { namesOf } from "../../flags/completion-sources.js";
@@ -14,8 +13,7 @@ export const explainCommand = defineCommand({
   flags: RESPONSE_FORMAT_FLAGS,
   async run({ client, stdout }, { flags, args }) {
     const [reference = ""] = args;
-    const path = `/skep/v1/services/${encodeURIComponent(reference)}/explain`;
-    const body = await client.callRaw("GET", path);
+    const body = await client.requestText("GET /skep/v1/services/:id/explain", { id: reference });
     await printResponse(stdout, flags.format, {
       body,
       loadSchema: async () =>
@@ -23,7 +21,7 @@ export const explainCommand = defineCommand({
       renderPage: async () => {
         const { serviceExplanationPage } = await import("../../output/explanation-page.js");
         const { failureLines } = await import("../../output/failure-details.js");
-        const explained = parseResponse(body) as ServiceExplanation;
+        const explained = parseResponse(body);
         return serviceExplanationPage(explained, await failureLines(client, explained));
       },
     });

@@ -1,5 +1,4 @@
 /** `skep service history`: the revisions of a service, their authors and changes. */
-import type { ServiceRevision } from "../../../shared/docker-api/service-history.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { inspectService } from "../../operations/apply-update.js";
@@ -15,8 +14,7 @@ export const historyCommand = defineCommand({
   async run({ client, stdout, clock }, { args }) {
     const [reference = ""] = args;
     const { ID: id } = await inspectService(client, reference);
-    const path = `/skep/v1/services/${id}/history`;
-    const revisions = await client.call<ServiceRevision[]>("GET", path);
+    const revisions = await client.request("GET /skep/v1/services/:id/history", { id });
     stdout.write(historyPage(revisions, clock.wallMs()));
   },
 });

@@ -1,6 +1,5 @@
 /** `skep service inspect`: services as JSON, through a template, or as a readable page. */
-import type { Network } from "../../../shared/docker-api/network.js";
-import type { ServiceExplanation } from "../../../shared/docker-api/plan-and-explain.js";
+import type { JsonText } from "../../../shared/docker-api/json-text.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { type Client, parseResponse } from "../../daemon/client.js";
@@ -22,15 +21,12 @@ export const inspectCommand = defineCommand({
       type: "Service",
       renderPage: async (answer) => {
         const { servicePage } = await import("../../output/service-page.js");
-        const service = parseResponse(answer) as Service;
+        const service = parseResponse(answer);
         const networkNames = await networkNamesOf(client, service);
         const { Canaries: canaries } =
           service.UpdateStatus?.Canaries === undefined
             ? {}
-            : await client.call<ServiceExplanation>(
-                "GET",
-                `/skep/v1/services/${service.ID}/explain`,
-              );
+            : await client.request("GET /skep/v1/services/:id/explain", { id: service.ID });
         return servicePage(service, { networkNames, canaries, wallMs: clock.wallMs() });
       },
     });
@@ -42,8 +38,7 @@ async function networkNamesOf(client: Client, service: Service): Promise<Map<str
   const names = new Map<string, string>();
   for (const { Target: id = "" } of service.Spec.TaskTemplate?.Networks ?? []) {
     try {
-      const path = `/networks/${encodeURIComponent(id)}`;
-      const network = await client.call<Network>("GET", path, { query: { scope: "swarm" } });
+      const network = await client.request("GET /networks/:id", { id, query: { scope: "swarm" } });
       names.set(network.Id, network.Name);
     } catch (error) {
       if (!(error instanceof DaemonResponseError)) throw error;
@@ -52,10 +47,12 @@ async function networkNamesOf(client: Client, service: Service): Promise<Map<str
   return names;
 }
 
-async function fetchService(client: Client, reference: string): Promise<string> {
-  const path = `/services/${encodeURIComponent(reference)}`;
+async function fetchService(client: Client, reference: string): Promise<JsonText<Service>> {
   try {
-    return await client.callRaw("GET", path, { query: { insertDefaults: true } });
+    return await client.requestText("GET /services/:id", {
+      id: reference,
+      query: { insertDefaults: true },
+    });
   } catch (error) {
     if (!(error instanceof DaemonResponseError) || error.httpStatus !== 404) throw error;
     throw new UsageError(`no such service: ${reference}`, { cause: error });

@@ -50,7 +50,7 @@ export const listCommand = defineCommand({
       filters: filterQuery(flags.filter ?? {}),
       status: ids === "only" ? undefined : true,
     };
-    const services = await client.call<Service[]>("GET", "/services", { query });
+    const services = await client.request("GET /services", { query });
     await printServices(stdout, services, { format: flags.format, ids });
   },
 });

@@ -1,5 +1,4 @@
 /** The flags of `service create` and `service update` for the options that Swarm lacks. */
-import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import {
   type ContainerOptions,
@@ -167,7 +166,7 @@ function withPlainMounts(task: TaskSpec, flags: OptionFlags): TaskSpec {
 
 /** A leader of an earlier release would accept the labels, and ignore them. */
 async function checkManagers({ client }: CommandContext): Promise<void> {
-  const nodes = await client.call<Node[]>("GET", "/nodes");
+  const nodes = await client.request("GET /nodes");
   const managers = nodes.filter(({ ManagerStatus }) => ManagerStatus !== undefined);
   const obstacle = managersObstacle(managers.map(({ Description }) => Description));
   if (obstacle !== undefined) throw new UsageError(obstacle);

@@ -1,4 +1,5 @@
 /** `skep service plan`: a dry run of `service create` and `service update` with the same flags. */
+import type { JsonText } from "../../../shared/docker-api/json-text.js";
 import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
 import {
   AT_LEAST_ONE_ARGUMENT,
@@ -7,7 +8,7 @@ import {
   ONE_ARGUMENT,
 } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
-import { type CallOptions, parseResponse } from "../../daemon/client.js";
+import { parseResponse } from "../../daemon/client.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { updateRequest } from "../../operations/apply-update.js";
 import { printResponse, RESPONSE_FORMAT_FLAGS } from "../../output/print-response.js";
@@ -26,7 +27,8 @@ const planCreateCommand = defineCommand({
   async run(context, { flags, args }) {
     const { format, ...own } = flags;
     const call = await createRequest(context, own, args);
-    await printPlan(context, { path: "/skep/v1/services/plan", call, format });
+    const body = await context.client.requestText("POST /skep/v1/services/plan", call);
+    await printPlan(context, body, format);
   },
 });
 
@@ -41,8 +43,11 @@ const planUpdateCommand = defineCommand({
     const { format, ...own } = flags;
     const [reference = ""] = args;
     const update = await buildUpdate(context, own, reference);
-    const path = `/skep/v1/services/${update.before.ID}/plan`;
-    await printPlan(context, { path, call: updateRequest(update), format });
+    const body = await context.client.requestText(
+      "POST /skep/v1/services/:id/plan",
+      updateRequest(update),
+    );
+    await printPlan(context, body, format);
   },
 });
 
@@ -54,17 +59,13 @@ export const PLAN_COMMANDS: CommandGroup = {
 };
 
 async function printPlan(
-  { client, stdout, stderr }: CommandContext,
-  request: {
-    readonly path: string;
-    readonly call: CallOptions;
-    readonly format: string | undefined;
-  },
+  { stdout, stderr }: CommandContext,
+  body: JsonText<ServicePlan>,
+  format: string | undefined,
 ): Promise<void> {
-  const body = await client.callRaw("POST", request.path, request.call);
-  const plan = parseResponse(body) as ServicePlan;
+  const plan = parseResponse(body);
   for (const warning of plan.Warnings) printLine(stderr, warning);
-  await printResponse(stdout, request.format, {
+  await printResponse(stdout, format, {
     body,
     loadSchema: async () =>
       (await import("../../../shared/docker-api/plan-and-explain.js")).ServicePlan,

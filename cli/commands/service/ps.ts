@@ -1,6 +1,5 @@
 /** `skep service ps`: lists the tasks of services with their nodes, states and errors. */
 import type { Service } from "../../../shared/docker-api/service-spec.js";
-import type { Task } from "../../../shared/docker-api/task.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import type { Client } from "../../daemon/client.js";
 import { PartialFailureError } from "../../errors.js";
@@ -23,7 +22,7 @@ export const psCommand = defineCommand({
     let filters = await resolveSelf(client, flags.filter ?? {});
     for (const { ID: id } of found) filters = withFilter(filters, "service", id);
     const query = { filters: filterQuery(filters) };
-    const tasks = await client.call<Task[]>("GET", "/tasks", { query });
+    const tasks = await client.request("GET /tasks", { query });
     const names = flags["no-resolve"] === true ? IDS_AS_NAMES : createNameResolver(client);
     await printTasks({ stdout, names, wallMs: clock.wallMs() }, tasks, flags);
     if (missing.length > 0) throw new PartialFailureError(missing);
@@ -37,9 +36,9 @@ interface FoundServices {
 }
 
 async function findServices(client: Client, references: readonly string[]): Promise<FoundServices> {
-  const listed = async (key: "id" | "name"): Promise<Service[]> => {
+  const listed = async (key: "id" | "name"): Promise<readonly Service[]> => {
     const filters = references.reduce((all, one) => withFilter(all, key, one), {});
-    return client.call("GET", "/services", { query: { filters: filterQuery(filters) } });
+    return client.request("GET /services", { query: { filters: filterQuery(filters) } });
   };
   const [byId, byName] = await Promise.all([listed("id"), listed("name")]);
   const found: Service[] = [];

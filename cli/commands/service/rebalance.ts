@@ -15,7 +15,7 @@ export const rebalanceCommand = defineCommand({
   async run(context, { flags, args }) {
     const [reference = ""] = args;
     const before = await inspectService(context.client, reference);
-    await context.client.call("POST", `/skep/v1/services/${before.ID}/rebalance`);
+    await context.client.request("POST /skep/v1/services/:id/rebalance", { id: before.ID });
     printLine(context.stdout, reference);
     if (flags.detach === true) return;
     await waitForService(context, {

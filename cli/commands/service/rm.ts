@@ -14,7 +14,7 @@ export const removeCommand = defineCommand({
   flags: {},
   async run({ client, stdout }, { args }) {
     await forEachReference(args, async (reference) => {
-      await client.call("DELETE", `/services/${encodeURIComponent(reference)}`);
+      await client.request("DELETE /services/:id", { id: reference });
       printLine(stdout, reference);
     });
   },

@@ -23,8 +23,7 @@ export const rollbackCommand = defineCommand({
       await applyUpdate(context, { before, spec: before.Spec, rollback: "previous" });
     } else {
       const query = { version: before.Version.Index, to: flags.to };
-      const path = `/skep/v1/services/${before.ID}/rollback`;
-      await context.client.call("POST", path, { query });
+      await context.client.request("POST /skep/v1/services/:id/rollback", { id: before.ID, query });
     }
     printLine(context.stdout, reference);
     if (flags.detach === true) return;

@@ -65,7 +65,7 @@ export const statsCommand = defineCommand({
   },
   async run(context, { flags, args }) {
     const { client, clock, interrupted, stdout } = context;
-    const read = (): Promise<ClusterUsage> => client.call("GET", "/skep/v1/usage");
+    const read = (): Promise<ClusterUsage> => client.request("GET /skep/v1/usage");
     let before = await read();
     const unknown = args.find((name) => !before.Tasks.some(({ Service }) => Service === name));
     if (unknown !== undefined) throw new UsageError(`no tasks of a service ${unknown}`);

@@ -5,7 +5,7 @@ import { printLine } from "../../context.js";
 import { PartialFailureError, UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { scopedName } from "../../stack/specs/stack-names.js";
-import { findStackObjects } from "../../stack/stack-objects.js";
+import { ofStack } from "../../stack/stack-objects.js";
 import { LOG_FLAGS, logTargetOf, printLogs } from "../service/logs.js";
 
 export const logsCommand = defineCommand({
@@ -16,7 +16,7 @@ export const logsCommand = defineCommand({
   completion: { kind: "positions", sources: [namesOf("stack")] },
   flags: LOG_FLAGS,
   async run(context, { flags, args: [stack = "", ...names] }) {
-    const all = await findStackObjects(context.client, "services", stack);
+    const all = await context.client.request("GET /services", ofStack(stack));
     if (all.length === 0) throw new PartialFailureError([`nothing found in stack: ${stack}`]);
     const named = names.map((name) => {
       const found = all.find(({ Spec }) =>

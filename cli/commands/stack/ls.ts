@@ -1,5 +1,4 @@
 /** `skep stack ls`: lists the stacks with their number of services. */
-import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { filterQuery } from "../../flags/filter.js";
@@ -29,7 +28,7 @@ export const listCommand = defineCommand({
   flags: { format: LIST_FORMAT_FLAG },
   async run({ client, stdout }, { flags }) {
     const query = { filters: filterQuery({ label: [STACK_LABEL] }) };
-    const services = await client.call<Service[]>("GET", "/services", { query });
+    const services = await client.request("GET /services", { query });
     const counts = new Map<string, number>();
     for (const { Spec: spec } of services) {
       const stack = spec.Labels?.[STACK_LABEL] ?? "";

@@ -1,5 +1,4 @@
 /** `skep stack ps`: lists the tasks of a stack. */
-import type { Task } from "../../../shared/docker-api/task.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { PartialFailureError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
@@ -17,7 +16,7 @@ export const psCommand = defineCommand({
   flags: TASK_LIST_FLAGS,
   async run({ client, stdout, clock }, { flags, args: [stack = ""] }) {
     const filters = stackQuery(stack, await resolveSelf(client, flags.filter ?? {}));
-    const tasks = await client.call<Task[]>("GET", "/tasks", { query: { filters } });
+    const tasks = await client.request("GET /tasks", { query: { filters } });
     if (tasks.length === 0) throw new PartialFailureError([`nothing found in stack: ${stack}`]);
     const names = flags["no-resolve"] === true ? IDS_AS_NAMES : createNameResolver(client);
     await printTasks({ stdout, names, wallMs: clock.wallMs() }, tasks, flags);

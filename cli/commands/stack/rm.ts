@@ -1,5 +1,4 @@
 /** `skep stack rm`: removes the services, secrets, configs and networks of stacks. */
-import type { Task } from "../../../shared/docker-api/task.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { PartialFailureError } from "../../errors.js";
@@ -7,7 +6,7 @@ import { namesOf } from "../../flags/completion-sources.js";
 import { toggle } from "../../flags/numbers.js";
 import { Poller } from "../../output/progress/poller.js";
 import { removeObjects } from "../../stack/remove-objects.js";
-import { findStackObjects, stackQuery } from "../../stack/stack-objects.js";
+import { ofStack, stackQuery } from "../../stack/stack-objects.js";
 
 const ENDED = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
 
@@ -33,10 +32,10 @@ export const removeCommand = defineCommand({
 async function removeStack(context: CommandContext, stack: string): Promise<string[]> {
   const { client, stderr } = context;
   const [services, secrets, configs, networks] = await Promise.all([
-    findStackObjects(client, "services", stack),
-    findStackObjects(client, "secrets", stack),
-    findStackObjects(client, "configs", stack),
-    findStackObjects(client, "networks", stack),
+    client.request("GET /services", ofStack(stack)),
+    client.request("GET /secrets", ofStack(stack)),
+    client.request("GET /configs", ofStack(stack)),
+    client.request("GET /networks", ofStack(stack)),
   ]);
   if (services.length + secrets.length + configs.length + networks.length === 0) {
     printLine(stderr, `Nothing found in stack: ${stack}`);
@@ -65,9 +64,7 @@ async function waitForTasks(context: CommandContext, stack: string): Promise<voi
   const poller = new Poller(context);
   const query = { filters: stackQuery(stack) };
   for (;;) {
-    const tasks = await poller.observe(() =>
-      context.client.call<Task[]>("GET", "/tasks", { query }),
-    );
+    const tasks = await poller.observe(() => context.client.request("GET /tasks", { query }));
     if (tasks?.every(({ Status: status }) => ENDED.includes(status.State)) === true) return;
     await poller.wait();
   }

@@ -1,5 +1,4 @@
 /** `skep stack services`: lists the services of a stack. */
-import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
 import { namesOf } from "../../flags/completion-sources.js";
@@ -15,7 +14,7 @@ export const servicesCommand = defineCommand({
   flags: SERVICE_LIST_FLAGS,
   async run({ client, stdout, stderr }, { flags, args: [stack = ""] }) {
     const query = { filters: stackQuery(stack, flags.filter), status: true };
-    const services = await client.call<Service[]>("GET", "/services", { query });
+    const services = await client.request("GET /services", { query });
     if (services.length === 0) {
       printLine(stderr, `Nothing found in stack: ${stack}`);
       return;

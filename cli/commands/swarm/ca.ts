@@ -1,5 +1,5 @@
 /** `skep swarm ca`: prints the root certificate of the swarm, or replaces it. */
-import type { CAConfig, Swarm } from "../../../shared/docker-api/swarm-spec.js";
+import type { CAConfig } from "../../../shared/docker-api/swarm-spec.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
@@ -47,7 +47,7 @@ export const caCommand = defineCommand({
       if ((await waitForRotation(context, { progress })) === "interrupted") return;
       if (flags.quiet === true) return;
     }
-    const { TLSInfo: tls } = await context.client.call<Swarm>("GET", "/swarm");
+    const { TLSInfo: tls } = await context.client.request("GET /swarm");
     const root = tls?.TrustRoot?.trim() ?? "";
     if (root === "") throw new UsageError("no CA information available");
     printLine(context.stdout, root);
@@ -80,7 +80,7 @@ async function requestRotation(
   { client }: Pick<CommandContext, "client">,
   flags: FlagValues<typeof FLAGS>,
 ): Promise<void> {
-  const { Version: version, Spec: spec } = await client.call<Swarm>("GET", "/swarm");
+  const { Version: version, Spec: spec } = await client.request("GET /swarm");
   const { "ca-cert": certificate, "ca-key": key, "cert-expiry": expiry } = flags;
   // As Docker's command line does: without a certificate, an authority is that of the present root.
   const external = flags["external-ca"]?.map((one) => ({ CACert: certificate ?? "", ...one }));
@@ -94,5 +94,5 @@ async function requestRotation(
     ...(!isOwn && { ForceRotate: (spec.CAConfig?.ForceRotate ?? 0) + 1 }),
   };
   const body = { ...spec, CAConfig: ca };
-  await client.call("POST", "/swarm/update", { query: { version: version.Index }, body });
+  await client.request("POST /swarm/update", { query: { version: version.Index }, body });
 }

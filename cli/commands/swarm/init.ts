@@ -56,7 +56,7 @@ export const initCommand = defineCommand({
       Spec: withSettings({}, flags),
       Availability: flags.availability,
     });
-    const nodeId = await client.call<string>("POST", "/swarm/init", { body });
+    const nodeId = await client.request("POST /swarm/init", { body });
     printLine(stdout, `Swarm initialized: current node (${nodeId}) is now a manager.\n`);
     await printJoinCommands({ client, stdout }, nodeId, ["worker"]);
     printLine(

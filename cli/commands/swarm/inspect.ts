@@ -17,7 +17,7 @@ export const inspectCommand = defineCommand({
   async run({ client, stdout }, { flags }) {
     await printInspected(stdout, flags, {
       references: ["swarm"],
-      fetch: () => client.callRaw("GET", "/swarm"),
+      fetch: () => client.requestText("GET /swarm"),
       type: "Swarm",
     });
   },

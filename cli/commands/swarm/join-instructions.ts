@@ -1,6 +1,4 @@
 /** Prints the command that joins another host to the swarm. */
-import type { Node } from "../../../shared/docker-api/node-spec.js";
-import type { Swarm } from "../../../shared/docker-api/swarm-spec.js";
 import type { CommandContext } from "../../context.js";
 
 export type JoinRole = "worker" | "manager";
@@ -11,8 +9,8 @@ export async function printJoinCommands(
   roles: readonly JoinRole[],
 ): Promise<void> {
   const [node, swarm] = await Promise.all([
-    client.call<Node>("GET", `/nodes/${encodeURIComponent(nodeId)}`),
-    client.call<Swarm>("GET", "/swarm"),
+    client.request("GET /nodes/:id", { id: nodeId }),
+    client.request("GET /swarm"),
   ]);
   const address = node.ManagerStatus?.Addr;
   if (address === undefined) return;

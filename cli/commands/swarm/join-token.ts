@@ -1,6 +1,4 @@
 /** `skep swarm join-token`: prints or rotates the join tokens. */
-import type { Swarm } from "../../../shared/docker-api/swarm-spec.js";
-import type { SystemInfo } from "../../../shared/docker-api/system.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
@@ -24,20 +22,20 @@ export const joinTokenCommand = defineCommand({
   async run({ client, stdout }, { flags, args }) {
     const role = parseRole(args[0] ?? "");
     if (flags.rotate === true) {
-      const { Version: version, Spec: body } = await client.call<Swarm>("GET", "/swarm");
+      const { Version: version, Spec: body } = await client.request("GET /swarm");
       const which = role === "worker" ? "rotateWorkerToken" : "rotateManagerToken";
       const query = { version: version.Index, [which]: true };
-      await client.call("POST", "/swarm/update", { query, body });
+      await client.request("POST /swarm/update", { query, body });
       if (flags.quiet !== true) {
         printLine(stdout, `Successfully rotated ${role} join token.\n`);
       }
     }
     if (flags.quiet === true) {
-      const { JoinTokens: tokens } = await client.call<Swarm>("GET", "/swarm");
+      const { JoinTokens: tokens } = await client.request("GET /swarm");
       printLine(stdout, role === "worker" ? tokens.Worker : tokens.Manager);
       return;
     }
-    const info = await client.call<SystemInfo>("GET", "/info");
+    const info = await client.request("GET /info");
     await printJoinCommands({ client, stdout }, info.Swarm?.NodeID ?? "", [role]);
   },
 });

@@ -1,6 +1,5 @@
 /** `skep swarm join`: joins this host to a swarm; the token determines its role. */
 import type { SwarmJoinRequest } from "../../../shared/docker-api/swarm-spec.js";
-import type { SystemInfo } from "../../../shared/docker-api/system.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
 import { DEFAULT_LISTEN_ADDRESS, listenAddress } from "../../flags/addresses.js";
@@ -35,8 +34,8 @@ export const joinCommand = defineCommand({
       JoinToken: flags.token ?? "",
       Availability: flags.availability,
     });
-    await client.call("POST", "/swarm/join", { body });
-    const info = await client.call<SystemInfo>("GET", "/info");
+    await client.request("POST /swarm/join", { body });
+    const info = await client.request("GET /info");
     const role = info.Swarm?.ControlAvailable === true ? "manager" : "worker";
     printLine(stdout, `This node joined a swarm as a ${role}.`);
   },

@@ -15,7 +15,7 @@ export const leaveCommand = defineCommand({
   arguments: NO_ARGUMENTS,
   flags: FLAGS,
   async run({ client, stdout }, { flags }) {
-    await client.call("POST", "/swarm/leave", {
+    await client.request("POST /swarm/leave", {
       query: { force: flags.force === true ? true : undefined },
     });
     printLine(stdout, "Node left the swarm.");

@@ -37,7 +37,7 @@ export const raftCommand = defineCommand({
   arguments: NO_ARGUMENTS,
   flags: FLAGS,
   async run({ client, stdout }, { flags }) {
-    const report = await client.call<RaftReport>("GET", "/skep/v1/swarm/raft");
+    const report = await client.request("GET /skep/v1/swarm/raft");
     const { lastIndex } = report;
     if (flags.format === undefined) for (const line of summary(report)) printLine(stdout, line);
     const rows = report.members.toSorted(byHostname).map((member) => ({ member, lastIndex }));

@@ -3,7 +3,6 @@
  */
 import { Readable } from "node:stream";
 
-import type { ShownClientCertificate } from "../../../shared/docker-api/client-certificate.js";
 import { BACKUP_TYPE } from "../../../shared/docker-api/raft-report.js";
 import {
   decryptStream,
@@ -65,7 +64,7 @@ export const restoreCommand = defineCommand({
 
 /** The backup does not know which certificates were revoked after it was taken. */
 async function printClients({ client, clock, stdout }: CommandContext): Promise<void> {
-  const listing = client.call<ShownClientCertificate[]>("GET", "/skep/v1/client-certs");
+  const listing = client.request("GET /skep/v1/client-certs");
   const all = (await unless("missing", listing)) ?? []; // release 0.1.0 has none
   const valid = all.filter(
     ({ ExpiresAt, RevokedAt }) => RevokedAt === undefined && Date.parse(ExpiresAt) > clock.wallMs(),

@@ -1,5 +1,4 @@
 /** Prints the unlock key of a swarm with autolock, and what to do with it. */
-import type { UnlockKeyResponse } from "../../../shared/docker-api/swarm-spec.js";
 import type { CommandContext } from "../../context.js";
 import { unless } from "../../optional-answer.js";
 
@@ -12,7 +11,7 @@ export async function printUnlockKey(
   format: (key: string) => string = unlockInstructions,
 ): Promise<boolean> {
   const fetchKey = async (): Promise<string> =>
-    (await client.call<UnlockKeyResponse>("GET", "/swarm/unlockkey")).UnlockKey;
+    (await client.request("GET /swarm/unlockkey")).UnlockKey;
   let shown = "";
   // The manager answers again once it has recorded that the key was shown. Each answer counts as
   // shown, so that of a rotation in between is printed, too.

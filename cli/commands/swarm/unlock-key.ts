@@ -1,5 +1,4 @@
 /** `skep swarm unlock-key`: prints or rotates the key that unlocks managers. */
-import type { Swarm } from "../../../shared/docker-api/swarm-spec.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
@@ -20,12 +19,12 @@ export const unlockKeyCommand = defineCommand({
   flags: FLAGS,
   async run({ client, stdout }, { flags }) {
     if (flags.rotate === true) {
-      const { Version: version, Spec: body } = await client.call<Swarm>("GET", "/swarm");
+      const { Version: version, Spec: body } = await client.request("GET /swarm");
       if (body.EncryptionConfig?.AutoLockManagers !== true) {
         throw new UsageError("cannot rotate because autolock is not turned on");
       }
       const query = { version: version.Index, rotateManagerUnlockKey: true };
-      await client.call("POST", "/swarm/update", { query, body });
+      await client.request("POST /swarm/update", { query, body });
       if (flags.quiet !== true) printLine(stdout, "Successfully rotated manager unlock key.\n");
     }
     const format = flags.quiet === true ? (key: string): string => `${key}\n` : unlockInstructions;

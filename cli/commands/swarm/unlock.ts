@@ -1,5 +1,4 @@
 /** `skep swarm unlock`: asks for the unlock key, and unlocks this host's manager. */
-import type { SystemInfo } from "../../../shared/docker-api/system.js";
 import { decodeText } from "../../../shared/text-file.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import type { CommandContext } from "../../context.js";
@@ -13,14 +12,14 @@ export const unlockCommand = defineCommand({
   flags: {},
   async run(context) {
     const { client } = context;
-    const { Swarm: swarm } = await client.call<SystemInfo>("GET", "/info");
+    const { Swarm: swarm } = await client.request("GET /info");
     const state = swarm?.LocalNodeState ?? "";
     if (state === "" || state === "inactive") {
       throw new UsageError("This node is not part of a swarm");
     }
     if (state !== "locked") throw new UsageError("swarm is not locked");
     const body = { UnlockKey: (await readKey(context)).trim() };
-    await client.call("POST", "/swarm/unlock", { body });
+    await client.request("POST /swarm/unlock", { body });
   },
 });
 

@@ -1,5 +1,4 @@
 /** `skep swarm update`: changes the swarm's settings. */
-import type { Swarm } from "../../../shared/docker-api/swarm-spec.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
@@ -16,9 +15,9 @@ export const updateCommand = defineCommand({
     if (Object.keys(flags).length === 0) {
       throw new UsageError("nothing to change (see 'skep swarm update --help')");
     }
-    const { Version: version, Spec: before } = await client.call<Swarm>("GET", "/swarm");
+    const { Version: version, Spec: before } = await client.request("GET /swarm");
     const body = withSettings(before, flags);
-    await client.call("POST", "/swarm/update", { query: { version: version.Index }, body });
+    await client.request("POST /swarm/update", { query: { version: version.Index }, body });
     printLine(stdout, "Swarm updated.");
     const wasLocked = before.EncryptionConfig?.AutoLockManagers === true;
     if (flags.autolock === true && !wasLocked) await printUnlockKey({ client, stdout });

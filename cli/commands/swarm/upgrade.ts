@@ -1,6 +1,4 @@
 /** `skep swarm upgrade`: which hosts to upgrade, and what stands in the way. */
-import type { Node } from "../../../shared/docker-api/node-spec.js";
-import type { RaftReport } from "../../../shared/docker-api/raft-report.js";
 import { SKEP_VERSION } from "../../../shared/skep-version.js";
 import { type HostState, upgradeState } from "../../cluster/upgrade-state.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
@@ -35,8 +33,8 @@ export const upgradeCommand = defineCommand({
   arguments: NO_ARGUMENTS,
   flags: FLAGS,
   async run({ client, stderr, stdout }, { flags }) {
-    const nodes = await client.call<Node[]>("GET", "/nodes");
-    const raft = await client.call<RaftReport>("GET", "/skep/v1/swarm/raft");
+    const nodes = await client.request("GET /nodes");
+    const raft = await client.request("GET /skep/v1/swarm/raft");
     const { hosts, obstacles } = upgradeState(nodes, raft, { Version: SKEP_VERSION });
     await printList(stdout, VIEW, hosts, { format: flags.format, ids: "with-columns" });
     if (flags.check === true && obstacles.length > 0) throw new PartialFailureError(obstacles);

@@ -1,7 +1,6 @@
 /**
  * `skep task explain`: a task's history, pending conditions, and the next steps of its slot.
  */
-import type { TaskExplanation } from "../../../shared/docker-api/plan-and-explain.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { parseResponse } from "../../daemon/client.js";
 import { namesOf } from "../../flags/completion-sources.js";
@@ -16,15 +15,14 @@ export const explainCommand = defineCommand({
   flags: RESPONSE_FORMAT_FLAGS,
   async run({ client, stdout, clock }, { flags, args }) {
     const [reference = ""] = args;
-    const path = `/skep/v1/tasks/${encodeURIComponent(reference)}/explain`;
-    const body = await client.callRaw("GET", path);
+    const body = await client.requestText("GET /skep/v1/tasks/:id/explain", { id: reference });
     await printResponse(stdout, flags.format, {
       body,
       loadSchema: async () =>
         (await import("../../../shared/docker-api/plan-and-explain.js")).TaskExplanation,
       renderPage: async () => {
         const { taskExplanationPage } = await import("../../output/explanation-page.js");
-        return taskExplanationPage(parseResponse(body) as TaskExplanation, clock.wallMs());
+        return taskExplanationPage(parseResponse(body), clock.wallMs());
       },
     });
   },

@@ -24,7 +24,7 @@ export const listCommand = defineCommand({
   arguments: NO_ARGUMENTS,
   flags: { format: LIST_FORMAT_FLAG },
   async run({ client, stdout }, { flags }) {
-    const volumes = await client.call<ClusterVolume[]>("GET", "/skep/v1/volumes");
+    const volumes = await client.request("GET /skep/v1/volumes");
     const rows = volumes.toSorted(
       (a, b) => compareNaturally(a.Name, b.Name) || compareNaturally(a.Hostname, b.Hostname),
     );

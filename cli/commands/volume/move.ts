@@ -15,7 +15,7 @@ import { toggle } from "../../flags/numbers.js";
 import { humanSize } from "../../output/human.js";
 import { copyVolume, removeOriginal } from "./copy-volume.js";
 import { untilUnused, whileStopped } from "./stop-services.js";
-import { NODE_FLAG, volumePath } from "./volume-path.js";
+import { NODE_FLAG } from "./volume-path.js";
 
 const FLAGS = {
   ...NODE_FLAG,
@@ -73,9 +73,9 @@ async function findMove(
   nodes: { readonly from: string | undefined; readonly to: string },
 ): Promise<Move> {
   const nodeOf = (reference: string): Promise<Node> =>
-    client.call("GET", `/nodes/${encodeURIComponent(reference)}`);
+    client.request("GET /nodes/:id", { id: reference });
   const [all, to, from] = await Promise.all([
-    client.call<ClusterVolume[]>("GET", "/skep/v1/volumes"),
+    client.request("GET /skep/v1/volumes"),
     nodeOf(nodes.to),
     nodes.from === undefined ? undefined : nodeOf(nodes.from),
   ]);
@@ -110,7 +110,10 @@ async function moveVolume(client: Client, { volume, target }: Move): Promise<num
         { cause: error },
       );
     }
-    await client.call("DELETE", volumePath(volume.Name), { query: { node: target.id } });
+    await client.request("DELETE /skep/v1/volumes/:id", {
+      id: volume.Name,
+      query: { node: target.id },
+    });
     throw error;
   }
 }

@@ -2,7 +2,7 @@
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
 import { namesOf } from "../../flags/completion-sources.js";
-import { NODE_FLAG, volumePath } from "./volume-path.js";
+import { NODE_FLAG } from "./volume-path.js";
 
 export const removeCommand = defineCommand({
   name: "rm",
@@ -13,7 +13,7 @@ export const removeCommand = defineCommand({
   completion: namesOf("volume"),
   flags: NODE_FLAG,
   async run({ client, stdout }, { flags, args: [name = ""] }) {
-    await client.call("DELETE", volumePath(name), { query: { node: flags.node } });
+    await client.request("DELETE /skep/v1/volumes/:id", { id: name, query: { node: flags.node } });
     printLine(stdout, name);
   },
 });

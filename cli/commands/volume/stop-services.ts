@@ -1,5 +1,4 @@
 /** Stops services while their volumes are moved. */
-import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import { isScheduled } from "../../../shared/model/schedule.js";
@@ -66,7 +65,7 @@ export async function untilUnused(
   tasks: "all" | "stopping",
 ): Promise<void> {
   for (;;) {
-    const volumes = await client.call<ClusterVolume[]>("GET", "/skep/v1/volumes");
+    const volumes = await client.request("GET /skep/v1/volumes");
     const volume = volumes.find((one) => one.Name === Name && one.NodeID === NodeID);
     if ((volume?.Tasks ?? []).length === 0) return;
     if (tasks === "stopping" && volume?.Stopping !== true) return;
@@ -80,7 +79,7 @@ async function requireNodeUp(
   client: Client,
   { Hostname, Name, NodeID }: Pick<ClusterVolume, "Hostname" | "Name" | "NodeID">,
 ): Promise<void> {
-  const { Status } = await client.call<Node>("GET", `/nodes/${NodeID}`);
+  const { Status } = await client.request("GET /nodes/:id", { id: NodeID });
   if (Status.State === "down")
     throw new UsageError(`volume ${Name} is on ${Hostname}, which is down`);
 }

@@ -8,6 +8,7 @@ import { expect, test } from "vitest";
 
 import { differences } from "../../../shared/differences.js";
 import type { Config } from "../../../shared/docker-api/config.js";
+import type { JsonText } from "../../../shared/docker-api/json-text.js";
 import type { Network } from "../../../shared/docker-api/network.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { findDockerCli } from "../../../test/setup/cli.mjs";
@@ -35,7 +36,7 @@ const cli = findDockerCli();
 
 describeStackCases("the stack file that is written for", (cases) => {
   const deployed = cases.flatMap((one) => {
-    const { state } = parseResponse(one.text("golden.json")) as Golden;
+    const { state } = parseResponse(one.text("golden.json") as JsonText<Golden>);
     if (state === undefined) return [];
     const specs = Object.values(state.services).map(({ Spec }) => withNamedReferences(Spec, NAMES));
     const networks = Object.values(state.networks).map((network) =>
@@ -56,7 +57,10 @@ describeStackCases("the stack file that is written for", (cases) => {
     const requested = await deployWithDocker(stack, file);
     for (const spec of specs) {
       const found = requested.find(({ Name: name }) => name === spec.Name) ?? {};
-      const named = withNamedReferences(parseResponse(JSON.stringify(found)) as ServiceSpec, NAMES);
+      const named = withNamedReferences(
+        parseResponse(JSON.stringify(found) as JsonText<ServiceSpec>),
+        NAMES,
+      );
       expect(differences(ownSettings(stack, spec), ownSettings(stack, named))).toEqual([]);
     }
   });

@@ -1,11 +1,5 @@
 /** Creates in Skep what an import has planned. */
-import type { Config } from "../../../shared/docker-api/config.js";
-import type { Secret } from "../../../shared/docker-api/secret.js";
-import type {
-  Service,
-  ServiceCreateResponse,
-  ServiceSpec,
-} from "../../../shared/docker-api/service-spec.js";
+import type { Service, ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { isJob } from "../../../shared/model/service.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
@@ -54,13 +48,13 @@ export async function applyImport(
   }
   for (const { action, name, network } of plan.networks) {
     if (action !== "create") continue;
-    const create = () => client.call("POST", "/networks/create", { body: network });
+    const create = () => client.request("POST /networks/create", { body: network });
     await attempt(`Creating network ${name}`, create);
   }
   for (const planned of [...plan.configs, ...plan.secrets]) {
     if (planned.action !== "create") continue;
     const body = { ...planned.file.Spec, Data: dataOf(planned, values) };
-    const create = () => client.call("POST", `/${planned.kind}s/create`, { body });
+    const create = () => client.request(`POST /${planned.kind}s/create`, { body });
     await attempt(`Creating ${planned.kind} ${planned.name}`, create);
   }
   for (const { action, name, spec } of plan.services) {
@@ -98,7 +92,7 @@ export async function deployService(
   }
   const headers = auth === undefined ? {} : { "x-registry-auth": auth };
   const call = { body, headers };
-  const created = await client.call<ServiceCreateResponse>("POST", "/services/create", call);
+  const created = await client.request("POST /services/create", call);
   for (const warning of created.Warnings ?? []) printLine(stderr, warning);
   return created.ID;
 }
@@ -108,6 +102,6 @@ export function findService(client: Client, name: string): Promise<Service | und
 }
 
 async function idsOf(client: Client, kind: "secrets" | "configs"): Promise<Map<string, string>> {
-  const files = await client.call<(Secret | Config)[]>("GET", `/${kind}`);
+  const files = await client.request(`GET /${kind}`);
   return new Map(files.map(({ ID: id, Spec: { Name: name = "" } }) => [name, id]));
 }

@@ -3,7 +3,6 @@
  * service there, and keeps the service.
  */
 import type { Service, ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import type { SystemInfo } from "../../../shared/docker-api/system.js";
 import type { CommandContext } from "../../context.js";
 import { Client } from "../../daemon/client.js";
 import { parseAddress } from "../../daemon/endpoint.js";
@@ -21,7 +20,7 @@ export class SourceSwarm {
     const endpoint = parseAddress(address.startsWith("/") ? `unix://${address}` : address);
     const client = new Client({ endpoint, apiVersion: "", signal: context.interrupted });
     try {
-      const info = await client.call<SystemInfo>("GET", "/info");
+      const info = await client.request("GET /info");
       if (info.Swarm?.ControlAvailable !== true) {
         throw new UsageError(`${address} is not a manager of a Docker Swarm`);
       }
@@ -72,7 +71,7 @@ async function checkTarget(
   { client }: CommandContext,
   source: { readonly address: string; readonly clusterId: string | undefined },
 ): Promise<void> {
-  const info = await client.call<SystemInfo>("GET", "/info");
+  const info = await client.request("GET /info");
   if (info.Swarm?.Cluster?.ID !== source.clusterId) return;
   throw new UsageError(
     `${client.address} and ${source.address} are the same swarm: set SKEP_HOST to the socket of skepd, such as unix:///run/skep/skep.sock`,

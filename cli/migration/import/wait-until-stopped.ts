@@ -1,5 +1,4 @@
 /** Waits for the end of tasks, in either swarm. */
-import type { Task } from "../../../shared/docker-api/task.js";
 import type { CommandContext } from "../../context.js";
 import { UsageError } from "../../errors.js";
 import { filterQuery } from "../../flags/filter.js";
@@ -19,7 +18,7 @@ export async function waitUntilStopped(
   const poller = new Poller(context);
   const query = { filters: filterQuery({ service: serviceIds }) };
   for (;;) {
-    const tasks = await client.call<Task[]>("GET", "/tasks", { query });
+    const tasks = await client.request("GET /tasks", { query });
     const running = tasks.filter(({ Status: status }) => !ENDED.includes(status.State));
     if (running.length === 0) return;
     if (clock.nowMs() >= untilMs) {

@@ -1,7 +1,6 @@
 /** Shows the progress of a rotation of the root certificate, and returns when it is complete. */
 import { createHash } from "node:crypto";
 
-import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { Swarm } from "../../../shared/docker-api/swarm-spec.js";
 import type { CommandContext } from "../../context.js";
 import { rotationProgress } from "./core/rotation-rows.js";
@@ -20,8 +19,8 @@ export async function waitForRotation(
   try {
     for (;;) {
       const observed = await poller.observe(async () => {
-        const swarm = await client.call<Swarm>("GET", "/swarm");
-        return { swarm, nodes: await client.call<Node[]>("GET", "/nodes") };
+        const swarm = await client.request("GET /swarm");
+        return { swarm, nodes: await client.request("GET /nodes") };
       });
       const { isDone, rows } =
         observed === undefined

@@ -1,7 +1,5 @@
 /** Shows the progress of a change to a service, and returns when it has converged. */
-import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
-import type { Task } from "../../../shared/docker-api/task.js";
 import type { CommandContext } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
 import { PartialFailureError } from "../../errors.js";
@@ -109,9 +107,9 @@ class ServiceWatch {
 async function observe(client: Client, serviceId: string): Promise<Observation> {
   const filters = filterQuery({ service: [serviceId], "_up-to-date": ["true"] });
   const [service, tasks, nodes] = await Promise.all([
-    client.call<Service>("GET", `/services/${serviceId}`),
-    client.call<Task[]>("GET", "/tasks", { query: { filters } }),
-    client.call<Node[]>("GET", "/nodes"),
+    client.request("GET /services/:id", { id: serviceId }),
+    client.request("GET /tasks", { query: { filters } }),
+    client.request("GET /nodes"),
   ]);
   const available = nodes.filter(({ Status: status }) => status.State !== "down");
   return { service, tasks, liveNodes: new Set(available.map(({ ID: id }) => id)) };

@@ -2,7 +2,6 @@
 import { machine } from "node:os";
 
 import type { Node } from "../../../shared/docker-api/node-spec.js";
-import type { ClusterImage } from "../../../shared/docker-api/stored-images.js";
 import { canonicalArchitecture } from "../../../shared/model/constraint.js";
 import { STORE_HOST } from "../../../shared/model/stored-image.js";
 import { type CommandContext, printLine } from "../../context.js";
@@ -34,7 +33,7 @@ export async function shipBuilds(
   await requireImageStore(client);
   const builder = node === undefined ? await findBuilder(context) : "classic";
   if (builder === "classic") requireClassic(builds, node);
-  const ofNodes = platformsOf(await client.call<Node[]>("GET", "/nodes"));
+  const ofNodes = platformsOf(await client.request("GET /nodes"));
   const ship = async (service: string, name: string, request: BuildRequest): Promise<string> => {
     const [image, what] = [
       `${STORE_HOST}/${name}`,
@@ -76,7 +75,7 @@ export async function lastBuilds(
     stdout,
     `A plan builds nothing, so it does not show changes of the sources of ${services}.`,
   );
-  const stored = await client.call<ClusterImage[]>("GET", "/skep/v1/images");
+  const stored = await client.request("GET /skep/v1/images");
   return new Map(
     builds.map(({ name }) => {
       const image = `${STORE_HOST}/${name}`;

@@ -1,23 +1,19 @@
 /** Removes the shipped files of a stack to which no rollback of its services can return. */
-import type { ServiceRevision } from "../../../shared/docker-api/service-history.js";
 import { SHIPPED_LABEL } from "../../../shared/model/secret.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { removeObjects } from "../remove-objects.js";
-import { findStackObjects } from "../stack-objects.js";
+import { ofStack } from "../stack-objects.js";
 
 /** A failure is printed, and the next deployment tries again. */
 export async function removeUnusedFiles(context: CommandContext, stack: string): Promise<void> {
   const { client, stderr } = context;
   const used = new Set<string | undefined>();
   const stored = {
-    secret: await findStackObjects(client, "secrets", stack),
-    config: await findStackObjects(client, "configs", stack),
+    secret: await client.request("GET /secrets", ofStack(stack)),
+    config: await client.request("GET /configs", ofStack(stack)),
   };
-  for (const { ID } of await findStackObjects(client, "services", stack)) {
-    const revisions = await client.call<ServiceRevision[]>(
-      "GET",
-      `/skep/v1/services/${ID}/history`,
-    );
+  for (const { ID } of await client.request("GET /services", ofStack(stack))) {
+    const revisions = await client.request("GET /skep/v1/services/:id/history", { id: ID });
     for (const {
       TaskTemplate: { ContainerSpec },
     } of revisions) {

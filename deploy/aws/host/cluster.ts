@@ -5,12 +5,7 @@ import { DaemonResponseError } from "../../../cli/errors.js";
 import { updateNode } from "../../../cli/operations/update-node.js";
 import { MINUTE_NS } from "../../../shared/core/time.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
-import type { RaftReport } from "../../../shared/docker-api/raft-report.js";
 import type { RegistryLogin } from "../../../shared/docker-api/registry.js";
-import type { Service } from "../../../shared/docker-api/service-spec.js";
-import type { Swarm } from "../../../shared/docker-api/swarm-spec.js";
-import type { SystemInfo } from "../../../shared/docker-api/system.js";
-import type { Task } from "../../../shared/docker-api/task.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import { ROUTER_LABELS } from "../../../shared/model/router.js";
 import { isTerminal, observedRank, type ObservedState } from "../../../shared/model/task-state.js";
@@ -32,18 +27,18 @@ export class Cluster {
 
   /** This host: `manager` once it has a vote. */
   async state(): Promise<"outside" | "joining" | "worker" | "manager"> {
-    const { Swarm: swarm } = await this.client.call<SystemInfo>("GET", "/info");
+    const { Swarm: swarm } = await this.client.request("GET /info");
     if (swarm?.LocalNodeState === "pending") return "joining";
     if (swarm?.LocalNodeState !== "active") return "outside";
     if (!swarm.ControlAvailable) return "worker";
-    const node = await this.client.call<Node>("GET", `/nodes/${swarm.NodeID}`);
+    const node = await this.client.request("GET /nodes/:id", { id: swarm.NodeID });
     return node.ManagerStatus?.Reachability === "reachable" ? "manager" : "worker";
   }
 
   /** Cheap, unlike `state`, for which `skepd` asks the engine. */
   async leads(): Promise<boolean> {
     try {
-      const { role } = await this.client.call<RaftReport>("GET", "/skep/v1/swarm/raft");
+      const { role } = await this.client.request("GET /skep/v1/swarm/raft");
       return role === "leader";
     } catch (error) {
       // This host is not in a cluster yet, or is not a manager.
@@ -54,7 +49,7 @@ export class Cluster {
 
   /** Lists the nodes, without their volumes and the numbers of their tasks. */
   async nodes(): Promise<readonly ClusterNode[]> {
-    const nodes = await this.client.call<readonly Node[]>("GET", "/nodes");
+    const nodes = await this.client.request("GET /nodes");
     return nodes.map((node) => {
       const { [SUCCESSOR_LABEL]: successor, ...labels } = node.Spec.Labels ?? {};
       return {
@@ -74,7 +69,7 @@ export class Cluster {
 
   async withTasks(node: ClusterNode): Promise<ClusterNode> {
     const query = { filters: JSON.stringify({ node: [node.id] }) };
-    const tasks = await this.client.call<readonly Task[]>("GET", "/tasks", { query });
+    const tasks = await this.client.request("GET /tasks", { query });
     const states = tasks.map(({ Status }) => Status.State as ObservedState);
     // A task that waits for this node, because its volumes are or were there, does not run on it.
     const placed = states.filter((state) => observedRank(state) >= observedRank("assigned"));
@@ -82,7 +77,7 @@ export class Cluster {
   }
 
   async withVolumes(nodes: readonly ClusterNode[]): Promise<readonly ClusterNode[]> {
-    const services = await this.client.call<readonly Service[]>("GET", "/services");
+    const services = await this.client.request("GET /services");
     const specs = services.map(({ Spec }) => Spec);
     const all = await this.volumes();
     return nodes.map((node) => ({
@@ -98,7 +93,7 @@ export class Cluster {
   }
 
   async volumes(): Promise<readonly ClusterVolume[]> {
-    return await this.client.call<readonly ClusterVolume[]>("GET", "/skep/v1/volumes");
+    return await this.client.request("GET /skep/v1/volumes");
   }
 
   async appoint({ id }: ClusterNode, { hostname }: ClusterNode): Promise<void> {
@@ -116,7 +111,7 @@ export class Cluster {
 
   async drain({ id }: ClusterNode): Promise<void> {
     const body = { Within: DRAIN_DEADLINE_MINUTES * MINUTE_NS };
-    await this.client.call("POST", `/skep/v1/nodes/${id}/drain`, { body });
+    await this.client.request("POST /skep/v1/nodes/:id/drain", { id, body });
   }
 
   async demote({ id }: ClusterNode): Promise<void> {
@@ -124,26 +119,26 @@ export class Cluster {
   }
 
   async remove({ id }: ClusterNode): Promise<void> {
-    await this.client.call("DELETE", `/nodes/${id}`, { query: { force: true } });
+    await this.client.request("DELETE /nodes/:id", { id, query: { force: true } });
   }
 
   /** Ranges that a user has set stay as they are. */
   async trustProxiesByDefault(ranges: readonly string[]): Promise<void> {
     if (ranges.length === 0) return;
-    const { Spec, Version } = await this.client.call<Swarm>("GET", "/swarm");
+    const { Spec, Version } = await this.client.request("GET /swarm");
     const label = ROUTER_LABELS.trustedProxies;
     if (Spec.Labels?.[label] !== undefined) return;
     const body = { ...Spec, Labels: { ...Spec.Labels, [label]: ranges.join("\n") } };
-    await this.client.call("POST", "/swarm/update", { query: { version: Version.Index }, body });
+    await this.client.request("POST /swarm/update", { query: { version: Version.Index }, body });
   }
 
   async registryLogins(): Promise<readonly RegistryLogin[]> {
-    return await this.client.call<readonly RegistryLogin[]>("GET", "/skep/v1/registries");
+    return await this.client.request("GET /skep/v1/registries");
   }
 
   async logIn(registry: string, username: string, password: string): Promise<void> {
     const body = { username, password, serveraddress: registry };
-    await this.client.call("POST", "/skep/v1/registries/login", { body });
+    await this.client.request("POST /skep/v1/registries/login", { body });
   }
 }
 

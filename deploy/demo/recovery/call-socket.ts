@@ -1,22 +1,22 @@
 /** Requests to a daemon that may be broken: Skep, Docker Swarm or an engine. */
-import { type CallOptions, Client, type Method } from "../../../cli/daemon/client.js";
+import { Client, type RequestArguments } from "../../../cli/daemon/client.js";
+import type { JsonRoute, ResponseOf } from "../../../shared/docker-api/api-routes.js";
 import { DemoFailure } from "../demo-failure.js";
 
 const TIMEOUT_MS = 5_000;
 
 /** @throws DemoFailure */
-export async function callSocket<T>(
+export async function callSocket<R extends JsonRoute>(
   socketPath: string,
-  method: Method,
-  path: string,
-  options: CallOptions = {},
-): Promise<T> {
+  route: R,
+  ...options: RequestArguments<R>
+): Promise<ResponseOf<R>> {
   const endpoint = { address: socketPath, target: { kind: "unix", socketPath } } as const;
   const client = new Client({ endpoint, apiVersion: "", signal: AbortSignal.timeout(TIMEOUT_MS) });
   try {
-    return await client.call<T>(method, path, options);
+    return await client.request(route, ...options);
   } catch (cause) {
-    throw new DemoFailure(`${method} ${path} failed: ${(cause as Error).message}`, { cause });
+    throw new DemoFailure(`${route} failed: ${(cause as Error).message}`, { cause });
   } finally {
     client.close();
   }

@@ -1,7 +1,7 @@
 /** One run of a demonstration: a new service under load, what a scenario does to it, and its removal. */
 import { randomUUID } from "node:crypto";
 
-import type { CallOptions, Method } from "../../../cli/daemon/client.js";
+import { type RequestArguments, withOptions } from "../../../cli/daemon/client.js";
 import {
   describeIncident,
   type Fault,
@@ -9,6 +9,7 @@ import {
   type Recording,
 } from "../../../cli/report/core/recording.js";
 import { SECOND_NS } from "../../../shared/core/time.js";
+import type { JsonRoute, ResponseOf } from "../../../shared/docker-api/api-routes.js";
 import type { Service, ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { pollUntil } from "../../lab/poll-until.js";
@@ -22,7 +23,7 @@ const LIMIT_MS = 180_000;
 /** The pause before and after each incident, to show the usual state. */
 export const CALM_MS = 1_000;
 const ATTEMPTS = 10;
-const SERVICE = "/services/web";
+const SERVICE = "web";
 
 export type Scenario = (experiment: Experiment) => Promise<void>;
 
@@ -51,7 +52,7 @@ export class Experiment {
       this.#play(scenario).finally(() => done.abort()),
       this.observer.run(done.signal),
     ]);
-    await this.#call("DELETE", SERVICE);
+    await this.#call("DELETE /services/:id", { id: SERVICE });
     await this.waitUntil("the service to be removed", async () => {
       const running = await Promise.all(HOSTS.map((host) => this.#testbed.runningOn(host)));
       return running.flat().length === 0;
@@ -93,10 +94,11 @@ export class Experiment {
 
   /** Resolves when all tasks run the next version. */
   async update(): Promise<void> {
-    const read = (): Promise<Service> => this.#call("GET", SERVICE);
+    const read = (): Promise<Service> => this.#call("GET /services/:id", { id: SERVICE });
     const query = { version: (await read()).Version.Index };
     const end = this.begin("update");
-    await this.#call("POST", `${SERVICE}/update`, {
+    await this.#call("POST /services/:id/update", {
+      id: SERVICE,
       query,
       body: this.#nextSpec(),
     });
@@ -140,7 +142,7 @@ export class Experiment {
       "all managers",
       () => observer.samples.at(-1)?.readyHosts.length === HOSTS.length,
     );
-    await this.#call("POST", "/services/create", { body: this.#nextSpec() });
+    await this.#call("POST /services/create", { body: this.#nextSpec() });
     await this.waitUntilWhole();
     this.#fromMs = Date.now();
     this.print(
@@ -156,9 +158,12 @@ export class Experiment {
   }
 
   /** Repeated while there is no leader; the request id keeps a change from being made twice. */
-  async #call<T>(method: Method, path: string, options: CallOptions = {}): Promise<T> {
-    const request = { ...options, headers: { "x-skep-request-id": randomUUID() } };
-    const send = (): Promise<T> => callSocket(this.observer.socket, method, path, request);
+  async #call<R extends JsonRoute>(
+    route: R,
+    ...options: RequestArguments<R>
+  ): Promise<ResponseOf<R>> {
+    const request = withOptions<R>(options, { headers: { "x-skep-request-id": randomUUID() } });
+    const send = (): Promise<ResponseOf<R>> => callSocket(this.observer.socket, route, ...request);
     for (let attempt = 1; attempt < ATTEMPTS; attempt++) {
       const answer = await send().then((value) => ({ value }), ignoreFailure);
       if (answer !== undefined) return answer.value;

@@ -75,12 +75,7 @@ export class LabTestbed implements Testbed {
   }
 
   async runningOn(host: string): Promise<readonly string[]> {
-    type Containers = readonly { readonly Labels: Readonly<Record<string, string>> }[];
-    const listed = await callSocket<Containers>(
-      this.#lab.host(host).dockerSocket,
-      "GET",
-      "/containers/json",
-    );
+    const listed = await callSocket(this.#lab.host(host).dockerSocket, "GET /containers/json");
     return listed.flatMap(({ Labels }) => Labels["com.docker.swarm.task.id"] ?? []);
   }
 

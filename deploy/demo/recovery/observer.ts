@@ -7,7 +7,6 @@ import { fileURLToPath } from "node:url";
 
 import type { RequestOutcome, Sample } from "../../../cli/report/core/recording.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
-import type { Task } from "../../../shared/docker-api/task.js";
 import { DemoFailure } from "../demo-failure.js";
 import { callSocket, ignoreFailure } from "./call-socket.js";
 import type { LoadSettings, Target } from "./load-main.js";
@@ -78,11 +77,11 @@ export class Observer {
 
   async #write(): Promise<void> {
     const body = { Name: `write-${Date.now()}`, Data: "eA==" };
-    const { ID } = await callSocket<{ ID: string }>(this.socket, "POST", "/configs/create", {
+    const { ID } = await callSocket(this.socket, "POST /configs/create", {
       body,
     });
     this.writesAtMs.push(Date.now());
-    await callSocket(this.socket, "DELETE", `/configs/${ID}`);
+    await callSocket(this.socket, "DELETE /configs/:id", { id: ID });
   }
 
   async #readCluster(): Promise<void> {
@@ -90,10 +89,7 @@ export class Observer {
     const query = { filters: JSON.stringify({ "desired-state": ["running"] }) };
     const [nodes, tasks] = await this.#untilBroken(
       [this.#manager],
-      Promise.all([
-        callSocket<Node[]>(socket, "GET", "/nodes"),
-        callSocket<Task[]>(socket, "GET", "/tasks", { query }),
-      ]),
+      Promise.all([callSocket(socket, "GET /nodes"), callSocket(socket, "GET /tasks", { query })]),
     );
     this.nodes = nodes;
     this.targets = tasks.flatMap((task) => {

@@ -7,8 +7,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import type { Fault } from "../../../cli/report/core/recording.js";
-import type { RaftReport } from "../../../shared/docker-api/raft-report.js";
-import type { Swarm } from "../../../shared/docker-api/swarm-spec.js";
 import type { Task } from "../../../shared/docker-api/task.js";
 import { assert } from "../../../shared/errors/assert.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
@@ -106,15 +104,15 @@ export class ProcessTestbed implements Testbed {
   async #formCluster(): Promise<void> {
     await Promise.all(HOSTS.map((host) => this.#startDaemon(host)));
     const first = this.#daemon(HOSTS[0]);
-    await first.call("POST", "/swarm/init", { body: LISTEN });
-    const { JoinTokens } = await first.call<Swarm>("GET", "/swarm");
-    const { members } = await first.call<RaftReport>("GET", "/skep/v1/swarm/raft");
+    await first.request("POST /swarm/init", { body: LISTEN });
+    const { JoinTokens } = await first.request("GET /swarm");
+    const { members } = await first.request("GET /skep/v1/swarm/raft");
     const RemoteAddrs = members.map(({ address }) => address);
     const body = { ...LISTEN, JoinToken: JoinTokens.Manager, RemoteAddrs };
     for (const daemon of this.#daemons.values()) {
-      if (daemon !== first) await daemon.call("POST", "/swarm/join", { body });
-      const info = await daemon.call<{ Swarm: { NodeID: string } }>("GET", "/info");
-      this.#nodeIds.set(daemon.name, info.Swarm.NodeID);
+      if (daemon !== first) await daemon.request("POST /swarm/join", { body });
+      const info = await daemon.request("GET /info");
+      this.#nodeIds.set(daemon.name, info.Swarm?.NodeID ?? "");
     }
   }
 

@@ -1,5 +1,6 @@
 /** Converts the engine's container state to a task observation: a pure function. */
-import { type ContainerHealth, failedCheck } from "../../../shared/model/container-health.js";
+import type { ContainerHealth } from "../../../shared/docker-api/engine-bodies.js";
+import { failedCheck } from "../../../shared/model/container-health.js";
 import { PORT_PROTOCOLS, type PublishedPort } from "../../../shared/model/task.js";
 import { type Health, HEALTH_STATES, type TaskObservation } from "../core/observation.js";
 

@@ -4,6 +4,7 @@
  * same image; if the registry is unavailable, the local image is used.
  */
 import { abortable } from "../../../shared/async/signals.js";
+import type { EngineProgress } from "../../../shared/docker-api/engine-bodies.js";
 import {
   type EngineClient,
   EngineResponseError,
@@ -11,11 +12,7 @@ import {
 } from "../../../shared/engine/engine-client.js";
 import { jsonLines } from "../../../shared/engine/engine-messages.js";
 import { ImageUnavailableError } from "../../../shared/errors/engine-errors.js";
-import {
-  type EngineProgress,
-  pullStored,
-  throwFailure,
-} from "../../../shared/images/engine-transfer.js";
+import { pullStored, throwFailure } from "../../../shared/images/engine-transfer.js";
 import { engineImageName } from "../../../shared/model/image-name.js";
 import type { ImageRequest } from "../../../shared/model/image-request.js";
 import { registryOfImage } from "../../../shared/model/registry-host.js";

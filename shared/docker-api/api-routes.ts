@@ -1,0 +1,258 @@
+/**
+ * The table of the API's routes. The compiler holds the clients, the server's handlers and the table of
+ * roles to it. Clients do not validate responses, so a field that an earlier release lacks is optional.
+ *
+ * In a path, `:id` is one segment, which clients escape. `*name` is sent as it is and may have several
+ * segments, as the names of images do.
+ *
+ * A request may have a JSON `body`, or an `upload` of other bytes. A route answers in one of four ways:
+ * - `response`: JSON; `undefined` for an empty body, and `unknown` if none of our clients reads it;
+ * - `lines`: a stream with one JSON value in each line;
+ * - `download`: other bytes;
+ * - `connection`: the request turns into a connection.
+ */
+import type { ShownAuditEntry } from "./audit.js";
+import type { BackupList, BegunOperation, RepositoryRequest } from "./backups.js";
+import type {
+  ClientCertificateRequest,
+  IssuedClientCertificate,
+  ShownClientCertificate,
+} from "./client-certificate.js";
+import type { ClusterUsage, UsagePoint } from "./cluster-usage.js";
+import type { Config, ConfigSpec } from "./config.js";
+import type { ProbeResponse } from "./container-routes.js";
+import type { IsolationRequest, Loss } from "./drill.js";
+import type {
+  ContainerInspect,
+  ContainerSummary,
+  DistributionInspect,
+  EngineProgress,
+  ExecConfig,
+  ExecInspect,
+  ExecStartConfig,
+  ImageManifest,
+} from "./engine-bodies.js";
+import type { ShownEvent } from "./events.js";
+import type { FileRotateRequest, FileRotateResponse } from "./file-rotation.js";
+import type {
+  Network,
+  NetworkCreateRequest,
+  NetworkCreateResponse,
+  NetworkInspect,
+  NetworkPruneResponse,
+  NetworkUpdateRequest,
+} from "./network.js";
+import type { Node, NodeDrainRequest, UncheckedNodeSpec } from "./node-spec.js";
+import type { OverviewUpdate } from "./overview.js";
+import type { ServiceExplanation, ServicePlan, TaskExplanation } from "./plan-and-explain.js";
+import type { RaftReport } from "./raft-report.js";
+import type { RegistryAuth, RegistryLogin } from "./registry.js";
+import type { IDResponse } from "./replies.js";
+import type { RouteList } from "./routes.js";
+import type { Secret, SecretSpec } from "./secret.js";
+import type { ServiceRevision } from "./service-history.js";
+import type {
+  JobRun,
+  Service,
+  ServiceCreateResponse,
+  ServiceSpec,
+  ServiceUpdateResponse,
+} from "./service-spec.js";
+import type { StackPlan, StackPlanRequest } from "./stack-plan.js";
+import type { ClusterImage, ImageHosts } from "./stored-images.js";
+import type {
+  Swarm,
+  SwarmInitRequest,
+  SwarmJoinRequest,
+  SwarmSpec,
+  SwarmUnlockRequest,
+  UnlockKeyResponse,
+} from "./swarm-spec.js";
+import type { SystemInfo, SystemVersion } from "./system.js";
+import type { Task } from "./task.js";
+import type { ClusterVolume, VolumeCreateResponse } from "./volume.js";
+import type { ShownWebhook, WebhookRequest, WebhookResult } from "./webhook.js";
+
+/** The routes whose handlers are registered in `manager/api/server.ts`. */
+export interface ServedRoutes {
+  "GET /_ping": { download: true };
+  "GET /version": { response: SystemVersion };
+  "GET /info": { response: SystemInfo };
+  "GET /dashboard": { download: true };
+  "GET /dashboard/:id": { download: true };
+  "GET /skep/v1/overview": { lines: OverviewUpdate };
+  "GET /skep/v1/usage": { response: ClusterUsage };
+  "GET /skep/v1/usage/history": { response: readonly UsagePoint[] };
+
+  "GET /swarm": { response: Swarm };
+  /** The response is the id of the node. */
+  "POST /swarm/init": { body: SwarmInitRequest; response: string };
+  "POST /swarm/join": { body: SwarmJoinRequest; response: undefined };
+  "POST /swarm/leave": { response: undefined };
+  "POST /swarm/update": { body: SwarmSpec; response: undefined };
+  "GET /swarm/unlockkey": { response: UnlockKeyResponse };
+  "POST /swarm/unlock": { body: SwarmUnlockRequest; response: undefined };
+  "GET /skep/v1/state": { response: { sequence: number; stateHash: string } };
+  "GET /skep/v1/swarm/raft": { response: RaftReport };
+  "GET /skep/v1/swarm/backup": { download: true };
+  "POST /skep/v1/swarm/restore": { upload: true; response: { NodeID: string } };
+
+  "GET /skep/v1/client-certs": { response: readonly ShownClientCertificate[] };
+  "POST /skep/v1/client-certs": {
+    body: ClientCertificateRequest;
+    response: IssuedClientCertificate;
+  };
+  "DELETE /skep/v1/client-certs/:id": { response: { Revoked: readonly string[] } };
+  "GET /skep/v1/audit": { response: readonly ShownAuditEntry[] };
+  "POST /skep/v1/audit": { body: unknown[]; response: undefined };
+  "GET /skep/v1/webhooks": { response: readonly ShownWebhook[] };
+  "POST /skep/v1/webhooks": { body: WebhookRequest; response: undefined };
+  "DELETE /skep/v1/webhooks/:id": { response: undefined };
+  "POST /skep/v1/webhooks/:id/test": { response: WebhookResult };
+
+  "GET /nodes": { response: readonly Node[] };
+  "GET /nodes/:id": { response: Node };
+  "POST /nodes/:id/update": { body: UncheckedNodeSpec; response: undefined };
+  "DELETE /nodes/:id": { response: undefined };
+  "POST /skep/v1/nodes/:id/drain": { body: NodeDrainRequest; response: undefined };
+  "POST /skep/v1/nodes/:id/isolate": { body: IsolationRequest; response: undefined };
+  "POST /skep/v1/nodes/:id/isolate/plan": { body: IsolationRequest; response: undefined };
+  "GET /skep/v1/drill": { response: readonly Loss[] };
+
+  "GET /services": { response: readonly Service[] };
+  "GET /services/:id": { response: Service };
+  "GET /services/:id/logs": { download: true };
+  "POST /services/create": { body: ServiceSpec; response: ServiceCreateResponse };
+  "POST /services/:id/update": { body: ServiceSpec; response: ServiceUpdateResponse };
+  "DELETE /services/:id": { response: undefined };
+  "GET /skep/v1/services/:id/explain": { response: ServiceExplanation };
+  "GET /skep/v1/services/:id/history": { response: readonly ServiceRevision[] };
+  "POST /skep/v1/services/plan": { body: ServiceSpec; response: ServicePlan };
+  "POST /skep/v1/services/:id/plan": { body: ServiceSpec; response: ServicePlan };
+  "POST /skep/v1/services/:id/promote": { response: undefined };
+  "POST /skep/v1/services/:id/abort": { response: undefined };
+  "POST /skep/v1/services/:id/rebalance": { response: undefined };
+  "POST /skep/v1/services/:id/run": { response: JobRun };
+  "POST /skep/v1/services/:id/rollback": { response: ServiceUpdateResponse };
+  "POST /skep/v1/services/:id/rollback/plan": { response: ServicePlan };
+  "POST /skep/v1/stacks/plan": { body: StackPlanRequest; response: StackPlan };
+  "GET /skep/v1/routes": { response: RouteList };
+
+  "GET /tasks": { response: readonly Task[] };
+  "GET /tasks/:id": { response: Task };
+  "GET /tasks/:id/logs": { download: true };
+  "GET /skep/v1/tasks/:id/explain": { response: TaskExplanation };
+
+  "GET /configs": { response: readonly Config[] };
+  "GET /configs/:id": { response: Config };
+  "POST /configs/create": { body: ConfigSpec; response: IDResponse };
+  "POST /configs/:id/update": { body: ConfigSpec; response: undefined };
+  "DELETE /configs/:id": { response: undefined };
+  "POST /skep/v1/configs/:id/rotate": { body: FileRotateRequest; response: FileRotateResponse };
+  "GET /secrets": { response: readonly Secret[] };
+  "GET /secrets/:id": { response: Secret };
+  "POST /secrets/create": { body: SecretSpec; response: IDResponse };
+  "POST /secrets/:id/update": { body: SecretSpec; response: undefined };
+  "DELETE /secrets/:id": { response: undefined };
+  "POST /skep/v1/secrets/:id/rotate": { body: FileRotateRequest; response: FileRotateResponse };
+
+  "GET /skep/v1/registries": { response: readonly RegistryLogin[] };
+  "POST /skep/v1/registries/login": { body: RegistryAuth; response: undefined };
+  "DELETE /skep/v1/registries/:id": { response: undefined };
+  "GET /skep/v1/images": { response: readonly ClusterImage[] };
+  "DELETE /skep/v1/images": { response: undefined };
+  "GET /skep/v1/image-hosts": { response: ImageHosts };
+
+  "GET /networks": { response: readonly Network[] };
+  "GET /networks/:id": { response: NetworkInspect };
+  "POST /networks/create": { body: NetworkCreateRequest; response: NetworkCreateResponse };
+  "POST /networks/prune": { response: NetworkPruneResponse };
+  "DELETE /networks/:id": { response: undefined };
+  "POST /skep/v1/networks/:id/update": { body: NetworkUpdateRequest; response: undefined };
+
+  "GET /skep/v1/volumes": { response: readonly ClusterVolume[] };
+  "GET /skep/v1/volumes/:id/content": { download: true };
+  "POST /skep/v1/volumes/:id/content": { upload: true; response: VolumeCreateResponse };
+  "DELETE /skep/v1/volumes/:id": { response: undefined };
+  "GET /skep/v1/backups": { response: BackupList };
+  "POST /skep/v1/backups/:id/run": { response: BegunOperation };
+  "POST /skep/v1/backups/:id/restore": { response: BegunOperation };
+  "POST /skep/v1/backups/:id/verify": { response: BegunOperation };
+  "POST /skep/v1/backups/:id/cancel": { response: undefined };
+  "POST /skep/v1/backup-repository": { body: RepositoryRequest; response: BegunOperation };
+  "POST /skep/v1/backup-repository/refresh": { response: BegunOperation };
+  "DELETE /skep/v1/backup-repository": { response: undefined };
+}
+
+/**
+ * The routes that `manager/api/api-frontend.ts` passes on: to the monitoring, an engine, another node or
+ * the cluster's registry. Only those that our clients use or that have a role of their own are listed.
+ */
+interface PassedRoutes {
+  "GET /healthz": { download: true };
+  "GET /readyz": { download: true };
+  "GET /metrics": { download: true };
+  "GET /events": { lines: ShownEvent };
+  "GET /system/df": { response: unknown };
+  "GET /volumes": { response: unknown };
+  "GET /volumes/:id": { response: unknown };
+
+  "GET /containers/json": { response: readonly ContainerSummary[] };
+  "GET /containers/:id/json": { response: ContainerInspect };
+  "GET /containers/:id/logs": { download: true };
+  "GET /containers/:id/stats": { lines: unknown };
+  "GET /containers/:id/top": { response: unknown };
+  "GET /containers/:id/archive": { download: true };
+  "PUT /containers/:id/archive": { upload: true; response: undefined };
+  "GET /containers/:id/changes": { response: unknown };
+  "GET /containers/:id/export": { download: true };
+  "POST /containers/:id/attach": { connection: true };
+  "POST /containers/:id/exec": { body: ExecConfig; response: { Id: string } };
+  "POST /containers/:id/kill": { response: undefined };
+  "POST /containers/:id/resize": { response: undefined };
+  "POST /containers/:id/restart": { response: undefined };
+  "POST /containers/:id/wait": { response: unknown };
+  "POST /skep/v1/containers/:id/connect": { connection: true };
+  "POST /skep/v1/containers/:id/probe": { response: ProbeResponse };
+  "GET /exec/:id/json": { response: ExecInspect };
+  "POST /exec/:id/resize": { response: undefined };
+  /** With `Detach` there is no connection. */
+  "POST /exec/:id/start": { body: ExecStartConfig; connection: true; response: undefined };
+  "GET /skep/v1/exec/:id/ws": { connection: true };
+
+  "POST /auth": { body: RegistryAuth; response: { IdentityToken?: string } | undefined };
+  "GET /distribution/*name/json": { response: DistributionInspect };
+  "GET /images/json": { response: unknown };
+  "GET /images/*name/history": { response: unknown };
+  "GET /images/*name/json": { response: unknown };
+  "POST /skep/v1/nodes/:id/build": { upload: true; lines: EngineProgress };
+  "POST /skep/v1/nodes/:id/push": { lines: EngineProgress };
+  "GET /v2/*name/blobs/*digest": { download: true };
+  "POST /v2/*name/blobs/uploads/": { upload: true; response: undefined };
+  "GET /v2/*name/manifests/*reference": { response: ImageManifest };
+  "PUT /v2/*name/manifests/*reference": { upload: true; response: undefined };
+}
+
+export interface ApiRoutes extends ServedRoutes, PassedRoutes {}
+
+export type ApiRoute = keyof ApiRoutes;
+
+/** The routes whose entry has this key. */
+export type RouteWith<Key extends string> = {
+  [R in ApiRoute]: Key extends keyof ApiRoutes[R] ? R : never;
+}[ApiRoute];
+
+export type JsonRoute = RouteWith<"response">;
+
+export type ResponseOf<R extends JsonRoute> = ApiRoutes[R]["response"];
+
+export type LineOf<R extends RouteWith<"lines">> = ApiRoutes[R]["lines"];
+
+/** `{ id: string }` for `GET /nodes/:id`. */
+export type PathParameters<R extends ApiRoute> = Readonly<Record<ParameterNames<R>, string>>;
+
+type ParameterNames<Path> = Path extends `${infer Segment}/${infer Rest}`
+  ? ParameterNames<Segment> | ParameterNames<Rest>
+  : Path extends `${":" | "*"}${infer Name}`
+    ? Name
+    : never;
