@@ -9,6 +9,7 @@ import { setUp } from "../cluster/set-up.js";
 import type { AskPassword } from "../cluster/ssh-host.js";
 import { upgradeHosts } from "../cluster/upgrade-hosts.js";
 import { ANY_ARGUMENTS, AT_LEAST_ONE_ARGUMENT, type Command, defineCommand } from "../command.js";
+import { confirm } from "../confirm.js";
 import { type CommandContext, printLine } from "../context.js";
 import { API_VERSION, Client } from "../daemon/client.js";
 import {
@@ -235,13 +236,13 @@ async function accept(
   plan: readonly string[],
   flags: FlagValues<typeof PLAN_FLAGS>,
 ): Promise<boolean> {
-  const { ask, input } = fleet.context;
+  const { context } = fleet;
   if (plan.length === 0) fleet.print("There is nothing to change.");
   else fleet.print("Plan:", ...plan.map((line) => `  ${line}`));
   if (flags.plan === true) return false;
-  if (plan.length === 0 || flags.yes === true || !input.isTerminal) return true;
-  if (/^y(es)?$/i.test((await ask("Go on? [y/N]", "shown")).trim())) return true;
-  throw new UsageError("Nothing was changed.");
+  if (plan.length > 0 && flags.yes !== true && context.input.isTerminal)
+    await confirm(context, "Go on?");
+  return true;
 }
 
 /** Hosts usually share a password, so the last one that the user has typed is tried first. */

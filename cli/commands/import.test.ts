@@ -75,7 +75,7 @@ describe("the import", () => {
     await createShop();
     const answers = {
       "Value of secret password (empty: not now) (hidden)": "hunter2",
-      "Continue? (y/N) (shown)": "y",
+      "Continue? [y/N] (shown)": "y",
     };
     expect(await runImport([], { answers })).toMatchObject({ status: 0, stderr: "" });
     const { Spec: web } = await target.inspect("/services/web");

@@ -13,6 +13,7 @@ import type { Node } from "../../shared/docker-api/node-spec.js";
 import { assert } from "../../shared/errors/assert.js";
 import { ISOLATION_DELAY_MS, ISOLATION_TABLE, SSH_PORT } from "../../shared/model/isolation.js";
 import { printable } from "../../shared/printable-text.js";
+import { confirm } from "../confirm.js";
 import { type CommandContext, printLine } from "../context.js";
 import { anyManager } from "../daemon/any-manager.js";
 import { Client } from "../daemon/client.js";
@@ -65,7 +66,7 @@ export async function runLiveDrill(
     const path = reportPath(flags.report ?? `skep-drill-${loss.Name.replaceAll("/", "-")}.html`);
     const probes = await chooseProbes(context, flags.url);
     stdout.write(`${lossPage(loss, clock.wallMs())}\n`);
-    await confirm(context, loss.Name, body, probes.urls, flags);
+    await confirmDrill(context, loss.Name, body, probes.urls, flags);
     const date = new Date(clock.wallMs()).toISOString().slice(0, 16).replace("T", " ");
     const subject = { ...probes, client: observing, clock, loss, node, nodes };
     const record = await isolate(context, subject, `/skep/v1${nodePath}/isolate`, body);
@@ -176,7 +177,7 @@ async function chooseProbes(
   return { probe, urls: all.filter((_, at) => failures[at] === undefined) };
 }
 
-async function confirm(
+async function confirmDrill(
   { ask, input, stdout }: CommandContext,
   name: string,
   { Duration, KeepPorts = [] }: IsolationRequest,
@@ -192,8 +193,7 @@ async function confirm(
   for (const line of lines) printLine(stdout, printable(line));
   if (yes === true) return;
   if (!input.isTerminal) throw new UsageError("Without a terminal, a live drill needs --yes.");
-  if (!/^y(es)?$/i.test((await ask("Go on? [y/N]", "shown")).trim()))
-    throw new UsageError("Nothing was changed.");
+  await confirm({ ask }, "Go on?");
 }
 
 /** It is checked first, so that no drill is in vain. */

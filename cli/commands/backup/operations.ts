@@ -4,6 +4,7 @@ import type { BegunOperation } from "../../../shared/docker-api/backups.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import { ANY_ARGUMENTS, defineCommand, ONE_ARGUMENT } from "../../command.js";
+import { confirm } from "../../confirm.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { PartialFailureError, UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
@@ -60,9 +61,8 @@ export const restoreCommand = defineCommand({
   async run(context, { args: [volume = ""], flags }) {
     await listBackups(context.client);
     if (flags.yes !== true && context.input.isTerminal) {
-      const question = `What was written to ${volume} since the backup will be lost. Continue? [y/N]`;
-      if (!/^y(?:es)?$/i.test((await context.ask(question, "shown")).trim()))
-        throw new UsageError("nothing was restored");
+      const question = `What was written to ${volume} since the backup will be lost. Continue?`;
+      await confirm(context, question, "nothing was restored");
     }
     await operate(context, volume, "restore", flags);
   },

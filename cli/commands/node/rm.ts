@@ -1,7 +1,7 @@
 /** `skep node rm`: removes nodes that are down from the swarm. */
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
+import { confirm } from "../../confirm.js";
 import { printLine } from "../../context.js";
-import { UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import type { FlagSet } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
@@ -26,10 +26,8 @@ export const removeCommand = defineCommand({
     await forEachReference(args, async (reference) => {
       const effects = await volumeEffects(client, reference, "remove");
       for (const effect of effects) printLine(stderr, effect);
-      if (effects.length > 0 && input.isTerminal) {
-        const answer = await context.ask(`Remove ${reference}? [y/N]`, "shown");
-        if (!/^y(es)?$/i.test(answer.trim())) throw new UsageError(`${reference} was not removed`);
-      }
+      if (effects.length > 0 && input.isTerminal)
+        await confirm(context, `Remove ${reference}?`, `${reference} was not removed`);
       await client.call("DELETE", `/nodes/${encodeURIComponent(reference)}`, { query });
       printLine(stdout, reference);
     });

@@ -4,6 +4,7 @@ import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { ROUTE_LABEL } from "../../../shared/model/route.js";
 import { isJob } from "../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
+import { confirm } from "../../confirm.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError, PartialFailureError, UsageError } from "../../errors.js";
@@ -86,8 +87,7 @@ async function importFrom(
   if (request.mode === "ask") {
     if (moving) describeHandOvers(context, plan, source, request);
     if (handOvers.length === 0 && !hasChanges(plan)) return;
-    const answer = await context.ask("Continue? (y/N)", "shown");
-    if (!/^y(es)?$/i.test(answer.trim())) throw new UsageError("nothing was changed");
+    await confirm(context, "Continue?", "nothing was changed");
   }
   const failures = await applyImport(context, plan, { ...request, values });
   if (failures.length > 0) throw new PartialFailureError(failures);
