@@ -3,13 +3,9 @@ import { X509Certificate } from "node:crypto";
 
 import type { ShownClientCertificate } from "../../shared/docker-api/client-certificate.js";
 import type { RaftReport } from "../../shared/docker-api/raft-report.js";
+import { quorumOf } from "../../shared/model/quorum.js";
 import { PartialFailureError } from "../errors.js";
-import {
-  type Certificate,
-  certificateProblems,
-  marginOf,
-  nodeProblem,
-} from "./core/cluster-health.js";
+import { type Certificate, certificateProblems, nodeProblem } from "./core/cluster-health.js";
 import { groupProblems, systemProblems } from "./core/host-facts.js";
 import { nodeOf } from "./core/plan-set-up.js";
 import { type Fleet, get, type Host, messageOf } from "./fleet.js";
@@ -72,7 +68,7 @@ async function describeMargin(fleet: Fleet, { managers }: FoundCluster): Promise
   const raft = await fleet.onManager(managers, (client) =>
     get<RaftReport>(client, "/skep/v1/swarm/raft"),
   );
-  const { margin, voters } = marginOf(raft);
+  const { margin, voters } = quorumOf(raft.members);
   const advice = voters < 3 ? "; with three managers, one may" : "";
   return `managers: ${margin < 1 ? "none" : margin} of ${voters} may fail now${advice}`;
 }

@@ -2,6 +2,7 @@
 import type { Node, ReleaseDescription } from "../../shared/docker-api/node-spec.js";
 import type { RaftMemberReport, RaftReport } from "../../shared/docker-api/raft-report.js";
 import { releaseOf } from "../../shared/model/node.js";
+import { quorumOf } from "../../shared/model/quorum.js";
 import { compareNaturally } from "../output/human.js";
 
 export interface HostState {
@@ -57,13 +58,13 @@ export function upgradeState(
 
 function managerObstacles({ members }: RaftReport): string[] {
   const voters = members.filter(({ role }) => role !== "learner");
-  const quorum = Math.floor(voters.length / 2) + 1;
+  const { margin } = quorumOf(members);
   const unreachable = voters.filter(({ reachability }) => reachability === "unreachable");
   if (!voters.some(({ role }) => role === "leader"))
     return ["the managers have no leader: start those that are stopped"];
   const obstacles = unreachable.map((member) => {
     const risk =
-      voters.length - unreachable.length <= quorum
+      margin <= 0
         ? "without one more manager the cluster would accept no changes"
         : "new features wait for it";
     return `manager ${nameOf(member)} is unreachable, and ${risk}: start it, or remove it with skep node rm --force`;

@@ -1,6 +1,7 @@
 /** The members of the Raft group, as the manager that serves this page sees them. */
 import type { VNode } from "preact";
 
+import { quorumOf } from "../../shared/model/quorum.js";
 import { nodeLink } from "../parts/object-lists.js";
 import { Status } from "../parts/status.js";
 import { Table } from "../parts/table.js";
@@ -14,12 +15,10 @@ export function ManagersPage({ cluster }: ClusterProps): VNode {
     members = [],
     term = 0,
   } = cluster.raft ?? {};
-  const voters = members.filter(({ role }) => role !== "learner");
-  const reachable = voters.filter(({ reachability }) => reachability === "reachable");
-  const spare = reachable.length - Math.floor(voters.length / 2) - 1;
+  const { margin } = quorumOf(members);
   const figures = {
     Leader: cluster.nodes.get(cluster.leader ?? "")?.Name ?? "none",
-    "Managers that may fail": spare < 0 ? "no quorum" : spare,
+    "Managers that may fail": margin < 0 ? "no quorum" : margin,
     Term: term,
     "Committed entries": committedIndex,
   };

@@ -11,6 +11,7 @@ import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import { askManager } from "../../shared/images/manager-request.js";
 import { refusalOf } from "../../shared/images/registry-errors.js";
 import type { NodeId } from "../../shared/model/ids.js";
+import { majorityOf } from "../../shared/model/quorum.js";
 import type { Blob } from "../../shared/model/stored-image.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { IdentitySource } from "../../shared/rpc/tls-identity.js";
@@ -98,7 +99,7 @@ export class Replicator {
   spread(blobs: readonly Blob[]): Promise<readonly NodeId[]> {
     const { nameOf, nodeId } = this.#options;
     const others = this.#others;
-    const needed = Math.floor((others.length + 1) / 2) + 1;
+    const needed = majorityOf(others.length + 1);
     const [holders, failures] = [[nodeId], [] as string[]];
     return new Promise((resolve, reject) => {
       const decide = (): void => {

@@ -1,12 +1,10 @@
 import { expect, test } from "vitest";
 
 import { DAY_MS } from "../../../shared/core/time.js";
-import type { RaftReport } from "../../../shared/docker-api/raft-report.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import {
   certificateProblems,
   managersWarning,
-  marginOf,
   serviceProblem,
   volumesOnlyOn,
 } from "./cluster-health.js";
@@ -22,21 +20,6 @@ test.each([
   expect(certificateProblems([certificate], 0)).toEqual(
     problems.map((text) => expect.stringContaining(text) as unknown),
   );
-});
-
-test.each([
-  ["+", 0],
-  ["++", 0],
-  ["+++", 1],
-  ["++-", 0],
-  ["++l", 0],
-  ["++++-", 1],
-])("of the managers %s, %d may fail", (states, margin) => {
-  const members = states.split("").map((state) => ({
-    role: state === "l" ? "learner" : "follower",
-    reachability: state === "-" ? "unreachable" : "reachable",
-  }));
-  expect(marginOf({ members } as unknown as RaftReport).margin).toBe(margin);
 });
 
 test("a volume is lost unless one on a host that stays has replaced it", () => {

@@ -1,7 +1,6 @@
 /** What `cluster check` and `cluster remove` conclude from the state of a running cluster. */
 import { DAY_MS } from "../../../shared/core/time.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
-import type { RaftReport } from "../../../shared/docker-api/raft-report.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 
@@ -29,13 +28,6 @@ export function certificateProblems(all: readonly Certificate[], nowMs: number):
     const end = `${untilMs < nowMs ? "has expired" : "expires"} on ${new Date(untilMs).toISOString().slice(0, 10)}`;
     return `the certificate of ${name} ${end}: ${REMEDIES[kind]}`;
   });
-}
-
-/** How many more managers may fail before the cluster accepts no changes. */
-export function marginOf({ members }: RaftReport): { voters: number; margin: number } {
-  const voters = members.filter(({ role }) => role !== "learner");
-  const reachable = voters.filter(({ reachability }) => reachability === "reachable");
-  return { voters: voters.length, margin: reachable.length - Math.floor(voters.length / 2) - 1 };
 }
 
 /** For a plan. Two managers survive less than one, so they are named even if they are wanted. */

@@ -5,12 +5,12 @@
 import { type ClusterError, NoLeaderError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
+import { majorityOf } from "../../../shared/model/quorum.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { CertifiedNode } from "../../../shared/rpc/tls-identity.js";
 import type { MemberId } from "../../raft/core/member-id.js";
 import { votersOf } from "../../raft/core/membership.js";
 import type { RaftStatus } from "../../raft/core/node.js";
-import { majorityOf } from "../../raft/core/quorum.js";
 import type { LinkState } from "../../raft/transport/peer-link.js";
 import type { StoreReader } from "../../store/store-access.js";
 import { isRemovedMember } from "./core/member-ids.js";

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 
+import { majorityOf } from "../../../shared/model/quorum.js";
 import type { MemberId } from "./member-id.js";
-import { majorityOf, reachedByQuorum, voteResult } from "./quorum.js";
+import { reachedByQuorum, voteResult } from "./quorum.js";
 
 const ids = (letters: string): MemberId[] => letters.split("") as MemberId[];
 

@@ -2,6 +2,7 @@
  * Quorum arithmetic over one set of voters, or over two during a membership change (joint
  * consensus: Ongaro's thesis, section 4.3), where both must agree.
  */
+import { majorityOf } from "../../../shared/model/quorum.js";
 import type { MemberId } from "./member-id.js";
 
 /** The voters that form a quorum. An empty set agrees to everything. */
@@ -53,8 +54,4 @@ function majorityResult(
   const open = voters.filter((id) => !votes.has(id)).length;
   if (granted >= majorityOf(voters.length)) return "won";
   return granted + open >= majorityOf(voters.length) ? "pending" : "lost";
-}
-
-export function majorityOf(voters: number): number {
-  return Math.floor(voters / 2) + 1;
 }

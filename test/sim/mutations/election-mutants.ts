@@ -27,7 +27,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "half of an even number is a majority",
-    file: `${CORE}/quorum.ts`,
+    file: "shared/model/quorum.ts",
     find: "return Math.floor(voters / 2) + 1;",
     replace: "return Math.ceil(voters / 2);",
     caughtBy: "manager/raft/core/quorum.test.ts",

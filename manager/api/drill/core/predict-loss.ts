@@ -11,6 +11,7 @@ import { FailedPreconditionError } from "../../../../shared/errors/cluster-error
 import { isBackupHelper } from "../../../../shared/model/backup.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { quorumOf } from "../../../../shared/model/quorum.js";
 import { routeUrl } from "../../../../shared/model/route.js";
 import { isGlobal, isJob, serviceName } from "../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
@@ -23,7 +24,6 @@ import { isOnDownNode } from "../../../orchestration/orchestrator/core/node-elig
 import type { PlanTime } from "../../../orchestration/orchestrator/core/service-context.js";
 import { slotKey, tasksOfSlot } from "../../../orchestration/orchestrator/core/slot.js";
 import { describeAbsence } from "../../../orchestration/orchestrator/core/volume-node.js";
-import { majorityOf } from "../../../raft/core/quorum.js";
 import { claimedRoutes, routerService } from "../../../routes/core/claimed-routes.js";
 import { copyState } from "../../../store/core/copy-state.js";
 import { Head } from "../../../store/core/head.js";
@@ -74,12 +74,9 @@ export function* predictLosses(
 }
 
 export function quorumWithout(members: readonly RaftMemberReport[], lost: readonly Node[]): Quorum {
-  const voters = members.filter(({ role }) => role !== "learner");
-  const left = voters.filter(
-    ({ nodeId, reachability }) =>
-      reachability === "reachable" && !lost.some(({ id }) => id === nodeId),
-  );
-  return { Total: voters.length, Left: left.length, Needed: majorityOf(voters.length) };
+  const lostIds = lost.map(({ id }) => id);
+  const { needed, reachable, voters } = quorumOf(members, lostIds);
+  return { Total: voters, Left: reachable, Needed: needed };
 }
 
 function selectZones(view: StoreView, { label, nodes: references }: DrillRequest): Zone[] {

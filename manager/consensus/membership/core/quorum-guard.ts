@@ -1,7 +1,7 @@
 /** Prevents the removal of a manager that would cost the quorum. */
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
+import { majorityOf } from "../../../../shared/model/quorum.js";
 import type { MemberId } from "../../../raft/core/member-id.js";
-import { majorityOf } from "../../../raft/core/quorum.js";
 
 /**
  * @param up the reachable members of `voters`, this one included.
