@@ -1,9 +1,8 @@
 /** Flags for amounts with units: durations, bytes and CPUs. */
-import { NS_PER_UNIT } from "../../shared/core/time.js";
+import { parseGoDuration } from "../../shared/core/time.js";
 import { BadValueError } from "../errors.js";
 import { type Flag, type FlagOptions, single } from "./flag.js";
 
-const DURATION_PART = /(\d+(?:\.\d*)?|\.\d+)([a-z\u00b5\u03bc]+)/gy;
 const BYTES = /^(\d+(?:\.\d*)?|\.\d+) ?([a-z]*)$/i;
 const BYTES_PER_UNIT: Readonly<Record<string, number>> = {
   "": 1,
@@ -46,27 +45,11 @@ export function cpus(summary: string, options: FlagOptions = {}): Flag<number> {
  * @throws BadValueError
  */
 export function parseDuration(input: string): number {
-  const text = input.replace(/^[+-]/, "");
-  if (text === "0") return 0;
-  let totalNs = 0;
-  let end = 0;
-  for (const part of text.matchAll(DURATION_PART)) {
-    const perUnitNs = NS_PER_UNIT[part[2] ?? ""];
-    if (perUnitNs === undefined) {
-      throw new BadValueError(`unknown unit "${part[2] ?? ""}" (use ns, us, ms, s, m or h)`);
-    }
-    totalNs += Number(part[1]) * perUnitNs;
-    end = part.index + part[0].length;
-  }
-  if (/^(\d+(?:\.\d*)?|\.\d+)$/.test(text)) {
-    throw new BadValueError(`missing unit in duration (write ${text}s for seconds)`);
-  }
-  if (text === "" || end !== text.length) {
-    throw new BadValueError("must be a duration such as 10s or 1m30s");
-  }
-  const rounded = Math.round(totalNs);
+  const parsed = parseGoDuration(input);
+  if ("problem" in parsed) throw new BadValueError(parsed.problem);
+  const rounded = Math.round(Math.abs(parsed.ns));
   if (rounded >= PAST_INT64) throw new BadValueError("is too long (at most 2562047h47m16s)");
-  return input.startsWith("-") ? -rounded : rounded;
+  return Math.sign(parsed.ns) * rounded;
 }
 
 /**

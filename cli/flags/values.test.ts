@@ -71,6 +71,7 @@ describeTable("duration", {
     ["1s x", "must be a duration"],
     ["x1s", "must be a duration"],
     ["1d", 'unknown unit "d" (use ns, us, ms, s, m or h)'],
+    ["1constructor", 'unknown unit "constructor"'],
     ["9999999h", "too long"],
   ],
 });

@@ -2,14 +2,10 @@
  * Points in time as users write them for `--since`, `--until` and the filter `until`: a duration
  * before now, seconds since 1970, or a date, in the forms that Docker accepts.
  */
-import { NS_PER_MS, NS_PER_UNIT, SECOND_MS } from "../core/time.js";
+import { NS_PER_MS, parseGoDuration, SECOND_MS } from "../core/time.js";
 
 const NS_DIGITS = 9;
 
-const UNIT = "ns|us|µs|ms|s|m|h";
-const AMOUNT = String.raw`\d+(?:\.\d*)?|\.\d+`;
-const DURATION = new RegExp(`^[+-]?(?:(?:${AMOUNT})(?:${UNIT}))+$`);
-const PARTS = new RegExp(`(?<amount>${AMOUNT})(?<unit>${UNIT})`, "g");
 const UNIX_SECONDS = /^(?<seconds>\d{1,12})(?:\.(?<fraction>\d{1,9})\d*)?$/;
 /** RFC 3339; the time, its parts and the zone may be missing. */
 const DATE =
@@ -17,11 +13,8 @@ const DATE =
 
 /** A duration in Go's notation, such as `1h30m` or `-5s`; undefined for other texts. */
 export function parseDurationMs(text: string): number | undefined {
-  if (!DURATION.test(text)) return undefined;
-  const ns = [...text.matchAll(PARTS)].reduce((sum, { groups = {} }) => {
-    return sum + Number(groups["amount"]) * (NS_PER_UNIT[groups["unit"] ?? ""] ?? 0);
-  }, 0);
-  return (text.startsWith("-") ? -ns : ns) / NS_PER_MS;
+  const parsed = parseGoDuration(text);
+  return "ns" in parsed ? parsed.ns / NS_PER_MS : undefined;
 }
 
 /**
@@ -29,13 +22,14 @@ export function parseDurationMs(text: string): number | undefined {
  * @returns ns since 1970, exactly as written, and 0 for earlier times; undefined for other texts
  */
 export function parseTimestamp(text: string, nowMs: number): bigint | undefined {
+  // `0` is also a duration, but means 1970.
+  const unix = UNIX_SECONDS.exec(text)?.groups;
+  if (unix !== undefined) return msToNs(Number(unix["seconds"]) * SECOND_MS) + nanoseconds(unix);
   const agoMs = parseDurationMs(text);
   if (agoMs !== undefined) {
     const atMs = nowMs - agoMs;
     return Number.isFinite(atMs) ? msToNs(Math.max(0, atMs)) : undefined;
   }
-  const unix = UNIX_SECONDS.exec(text)?.groups;
-  if (unix !== undefined) return msToNs(Number(unix["seconds"]) * SECOND_MS) + nanoseconds(unix);
   const date = DATE.exec(text)?.groups;
   if (date === undefined) return undefined;
   const { day = "", hour = "00", minute = ":00", second = "", zone = "" } = date;
