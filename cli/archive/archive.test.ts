@@ -124,7 +124,7 @@ describe("an archive of a hostile container", () => {
         return;
       }
     })();
-    await expect(unpack(cut)).rejects.toThrow("the archive is incomplete");
+    await expect(unpack(cut)).rejects.toThrow("the tar archive is incomplete");
   });
 });
 

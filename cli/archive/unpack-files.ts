@@ -13,7 +13,7 @@ import { BadValueError } from "../errors.js";
 import type { CopyTarget } from "./copy-target.js";
 import { readArchive } from "./read-archive.js";
 
-/** @throws BadValueError */
+/** @throws InvalidArgumentError */
 export async function unpackFiles(
   archive: AsyncIterable<Buffer>,
   { folder, name }: CopyTarget,

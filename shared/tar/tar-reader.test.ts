@@ -14,7 +14,8 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
-import { type TarEntry, TarReader } from "./tar-reader.js";
+import { BLOCK_BYTES, encodeHeader } from "./tar-header.js";
+import { type ExtendedHeader, TarReader } from "./tar-reader.js";
 import { checkedArchive } from "./volume-archive.js";
 
 const LONG = `volume/${"folder/".repeat(20)}${"name-".repeat(30)}ü`;
@@ -37,8 +38,8 @@ function archive(format: string, ...names: string[]): Buffer {
   return execFileSync("tar", ["-c", "-C", folder, ...flags, ...names]);
 }
 
-function read(bytes: Buffer, pieceBytes: number): { entries: TarEntry[]; content: string } {
-  const entries: TarEntry[] = [];
+function read(bytes: Buffer, pieceBytes: number): { entries: ExtendedHeader[]; content: string } {
+  const entries: ExtendedHeader[] = [];
   let content = "";
   const reader = new TarReader({
     entry: (entry) => entries.push(entry),
@@ -54,11 +55,11 @@ describe.each(["pax", "gnu"])("format %s", (format) => {
   test.each([1, 511, 512, 10_000, 1_000_000])("in pieces of %d bytes", (pieceBytes) => {
     const { entries, content } = read(archive(format, "volume"), pieceBytes);
     const owned = { uid: 999, gid: 99 };
-    const named = new Map(entries.map((entry) => [entry.name, entry]));
+    const named = new Map(entries.map((entry) => [entry.path, entry]));
     expect(named.get("volume/")).toMatchObject({ type: "5", ...owned });
     expect(named.get("volume/a")).toMatchObject({ type: "0", mode: 0o4750, size: 1_000, ...owned });
-    expect(named.get("volume/link")).toMatchObject({ type: "2", link: "/elsewhere" });
-    expect(named.get("volume/z")).toMatchObject({ type: "1", link: "volume/a" });
+    expect(named.get("volume/link")).toMatchObject({ type: "2", target: "/elsewhere" });
+    expect(named.get("volume/z")).toMatchObject({ type: "1", target: "volume/a" });
     expect(named.get(LONG)).toMatchObject({ type: "0", size: 4 });
     expect(content).toBe(`${"x".repeat(1_000)}long`);
   });
@@ -72,6 +73,15 @@ async function check(bytes: Buffer): Promise<Buffer> {
 
 function renamed(expression: string): Buffer {
   return archive("gnu", "--absolute-names", `--transform=${expression}`, "volume");
+}
+
+function folderWithSize(): Buffer {
+  const common = { mode: 0o755, uid: 0, gid: 0, mtime: 0, target: "" };
+  return Buffer.concat([
+    encodeHeader({ ...common, kind: "directory", path: "volume/", size: BLOCK_BYTES }),
+    encodeHeader({ ...common, kind: "file", path: "other", size: 0 }),
+    Buffer.alloc(2 * BLOCK_BYTES),
+  ]);
 }
 
 async function* pieces(bytes: Buffer): AsyncIterable<Buffer> {
@@ -97,6 +107,7 @@ test.each<[string, () => Buffer, string]>([
     () => renamed("s,volume/z,volume/link/z,"),
     "behind one of its symbolic links",
   ],
+  ["whose folder claims the next entry as its content", folderWithSize, 'contains "other"'],
   ["cut within a file", () => archive("gnu", "volume/a").subarray(0, 900), "is incomplete"],
   ["cut between two files", () => archive("gnu", "volume/a").subarray(0, 1_536), "is incomplete"],
   ["that is none", () => Buffer.from("{}".repeat(600)), "this is not a tar archive"],

@@ -12,22 +12,14 @@ import {
   textAt,
 } from "./tar-header.js";
 
-export interface TarEntry {
-  readonly name: string;
-  /** The type flag: `0` file, `1` hard link, `2` symbolic link, `5` folder. */
-  readonly type: string;
-  readonly mode: number;
-  readonly uid: number;
-  readonly gid: number;
-  readonly size: number;
-  /** Target of a link. */
-  readonly link: string;
+/** The header of an entry, with the pax records and long names before it applied. */
+export interface ExtendedHeader extends RawHeader {
   /** Records of the pax header without a field here, such as extended attributes. */
   readonly attributes: Readonly<Record<string, string>>;
 }
 
 export interface TarHandler {
-  entry(entry: TarEntry): void;
+  entry(header: ExtendedHeader): void;
   /** A part of the content of the last entry. */
   content?(bytes: Uint8Array): void;
 }
@@ -38,6 +30,8 @@ const EXTENSION_LIMIT_BYTES = 4 * 2 ** 20;
 /** Headers that describe the next entry. */
 const EXTENSIONS = ["x", "L", "K"];
 const GLOBAL_HEADER = "g";
+/** Links, devices, folders and pipes. The engine reads no content after them, whatever size they state. */
+const WITHOUT_CONTENT = ["1", "2", "3", "4", "5", "6"];
 
 export class TarReader {
   readonly #handler: TarHandler;
@@ -107,7 +101,8 @@ export class TarReader {
     const { type } = header;
     const { size: paxSize, ...others } = this.#fields;
     const isExtension = EXTENSIONS.includes(type) || type === GLOBAL_HEADER;
-    const size = isExtension || paxSize === undefined ? header.size : Number(paxSize);
+    const statedSize = isExtension || paxSize === undefined ? header.size : Number(paxSize);
+    const size = WITHOUT_CONTENT.includes(type) ? 0 : statedSize;
     if (!(Number.isSafeInteger(size) && size >= 0))
       throw new InvalidArgumentError("the tar archive has an entry without a valid size");
     this.#contentBytes = size;
@@ -123,15 +118,16 @@ export class TarReader {
     }
     this.#fields = {};
     this.#extensionBytes = 0;
-    const { path, linkpath, uid, gid, ...attributes } = others;
+    const { path, linkpath, uid, gid, mtime, ...attributes } = others;
     this.#handler.entry({
       type,
       size,
       mode: header.mode,
-      name: path ?? header.path,
+      path: path ?? header.path,
       uid: Number(uid ?? header.uid),
       gid: Number(gid ?? header.gid),
-      link: linkpath ?? header.target,
+      mtime: Number(mtime ?? header.mtime),
+      target: linkpath ?? header.target,
       attributes,
     });
   }

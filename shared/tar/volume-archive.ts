@@ -44,10 +44,10 @@ export async function* checkedArchive(
     return path;
   };
   const reader = new TarReader({
-    entry: ({ link, name, type }) => {
-      const path = check(name);
-      if (kindOf(type) === "hard-link") check(link);
-      if (kindOf(type) === "symbolic-link") links.add(path);
+    entry: ({ path, target, type }) => {
+      const normalized = check(path);
+      if (kindOf(type) === "hard-link") check(target);
+      if (kindOf(type) === "symbolic-link") links.add(normalized);
     },
   });
   for await (const chunk of content) {

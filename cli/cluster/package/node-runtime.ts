@@ -143,7 +143,7 @@ async function unpack(archive: Buffer): Promise<NodeRuntime> {
   const files = new Map<string, Uint8Array[]>();
   let parts: Uint8Array[] = [];
   const reader = new TarReader({
-    entry: ({ name }) => files.set(name.replace(/^(\.\/)?[^/]+\//, ""), (parts = [])),
+    entry: ({ path }) => files.set(path.replace(/^(\.\/)?[^/]+\//, ""), (parts = [])),
     content: (bytes) => parts.push(bytes),
   });
   const tar = await promisify(gunzip)(archive).catch((cause: unknown) => {

@@ -69,11 +69,11 @@ export async function digestOf(archive: AsyncIterable<Uint8Array>): Promise<Arch
   const hash = createHash("sha256");
   let contentBytes = 0;
   const reader = new TarReader({
-    entry: ({ name, type, mode, uid, gid, size, link, attributes }) => {
+    entry: ({ path, type, mode, uid, gid, size, target, attributes }) => {
       const extended = Object.entries(attributes).filter(([key]) =>
         key.startsWith("SCHILY.xattr."),
       );
-      hash.update(JSON.stringify([name, type, mode, uid, gid, size, link, extended.sort()]));
+      hash.update(JSON.stringify([path, type, mode, uid, gid, size, target, extended.sort()]));
     },
     content: (bytes) => {
       hash.update(bytes);
