@@ -20,7 +20,7 @@ import { benchLarge } from "./large.js";
 import { benchMillion } from "./million.js";
 import { benchNetwork } from "./network.js";
 import { benchRaft } from "./raft.js";
-import { benchRecover } from "./recover.js";
+import { benchRecover, benchRecoverShort } from "./recover.js";
 import { jsonReport, type Progress, type Report, type Storage, textReport } from "./report.js";
 import { benchRoutes } from "./routes.js";
 import { benchSchedule } from "./schedule.js";
@@ -58,6 +58,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   network: benchNetwork,
   raft: benchRaft,
   recover: benchRecover,
+  "recover-short": benchRecoverShort,
   routes: benchRoutes,
   shells: benchShells,
   steady: benchSteady,

@@ -11,7 +11,13 @@ import { Laboratory } from "../deploy/lab/laboratory.js";
 import { peerIf } from "./peer-cluster.js";
 import { type ClientRound, loseServers } from "./recover/client-loss.js";
 import { LeaderLoss, type LeaderRound } from "./recover/leader-loss.js";
-import { losePeerHosts, type PeerLoss } from "./recover/peer-loss.js";
+import {
+  ALL_PEERS,
+  losePeerHosts,
+  type PeerLoss,
+  type RecoveryPeer,
+  TUNED_SWARM,
+} from "./recover/peer-loss.js";
 import { WorkerLoss, type WorkerRound } from "./recover/worker-loss.js";
 import { type Figure, median, type Progress, type Report } from "./report.js";
 
@@ -19,6 +25,7 @@ import { type Figure, median, type Progress, type Report } from "./report.js";
 const HOSTS = 5;
 const MANAGERS = 3;
 const ROUNDS = 20;
+const SHORT_ROUNDS = 5;
 
 interface Losses<Round> {
   readonly rounds: readonly Round[];
@@ -26,23 +33,40 @@ interface Losses<Round> {
 }
 
 export async function benchRecover(progress: Progress): Promise<Report> {
+  const losses = await loseHosts(ROUNDS, ALL_PEERS, progress);
+  // One more, because a client needs a host that stays.
+  const clients = await withLaboratory({ hosts: HOSTS + 1, managers: 1 }, progress, (lab) =>
+    loseServers(lab, ROUNDS, progress),
+  );
+  return { bench: "recover", figures: [...losses, ...clientFigures(clients)] };
+}
+
+/** Fewer rounds, no clients, and only Docker Swarm with short heartbeats. */
+export async function benchRecoverShort(progress: Progress): Promise<Report> {
+  return {
+    bench: "recover-short",
+    figures: await loseHosts(SHORT_ROUNDS, [TUNED_SWARM], progress),
+  };
+}
+
+async function loseHosts(
+  count: number,
+  peers: readonly RecoveryPeer[],
+  progress: Progress,
+): Promise<Figure[]> {
   const workers = await withLaboratory({ hosts: HOSTS, managers: 1 }, progress, async (lab) => ({
-    rounds: await loseWorkers(lab, progress),
-    peers: await losePeerHosts(lab, 1, progress),
+    rounds: await loseWorkers(lab, count, progress),
+    peers: await losePeerHosts(lab, peers, 1, progress),
   }));
   const leaders = await withLaboratory(
     { hosts: HOSTS, managers: MANAGERS },
     progress,
     async (lab) => ({
-      rounds: await loseLeaders(lab, progress),
-      peers: await losePeerHosts(lab, MANAGERS, progress),
+      rounds: await loseLeaders(lab, count, progress),
+      peers: await losePeerHosts(lab, peers, MANAGERS, progress),
     }),
   );
-  // One more, because a client needs a host that stays.
-  const clients = await withLaboratory({ hosts: HOSTS + 1, managers: 1 }, progress, (lab) =>
-    loseServers(lab, ROUNDS, progress),
-  );
-  return { bench: "recover", figures: [...figuresOf(workers, leaders), ...clientFigures(clients)] };
+  return figuresOf(workers, leaders);
 }
 
 async function withLaboratory<T>(
@@ -59,9 +83,13 @@ async function withLaboratory<T>(
   }
 }
 
-async function loseWorkers(lab: Laboratory, progress: Progress): Promise<WorkerRound[]> {
+async function loseWorkers(
+  lab: Laboratory,
+  count: number,
+  progress: Progress,
+): Promise<WorkerRound[]> {
   const rounds: WorkerRound[] = [];
-  for (let round = 0; round < ROUNDS; round++) {
+  for (let round = 0; round < count; round++) {
     const victim = `host${2 + (round % (HOSTS - 1))}`;
     const result = await new WorkerLoss(lab, `recover-${round}`, victim).measure();
     rounds.push(result);
@@ -73,9 +101,13 @@ async function loseWorkers(lab: Laboratory, progress: Progress): Promise<WorkerR
   return rounds;
 }
 
-async function loseLeaders(lab: Laboratory, progress: Progress): Promise<LeaderRound[]> {
+async function loseLeaders(
+  lab: Laboratory,
+  count: number,
+  progress: Progress,
+): Promise<LeaderRound[]> {
   const rounds: LeaderRound[] = [];
-  for (let round = 0; round < ROUNDS; round++) {
+  for (let round = 0; round < count; round++) {
     const result = await new LeaderLoss(lab, `leader-${round}`).measure();
     rounds.push(result);
     progress(
@@ -91,8 +123,8 @@ function figuresOf(workers: Losses<WorkerRound>, leaders: Losses<LeaderRound>): 
   const surplus = workers.rounds.map(({ surplusS }) => surplusS);
   const write = leaders.rounds.map(({ writeS }) => writeS);
   const tasks = leaders.rounds.map(({ tasksS }) => tasksS);
-  const workerPeers = workers.peers.flatMap(({ name, tasksS }) =>
-    peerIf(name, tasksS, name === "Docker Swarm" ? 0.1 : undefined),
+  const workerPeers = workers.peers.flatMap(({ name, tasksS, workerTarget }) =>
+    peerIf(name, tasksS, workerTarget),
   );
   return [
     { name: "worker_lost_s_median", value: median(lost), unit: "s", target: 2, peers: workerPeers },

@@ -1,5 +1,6 @@
 /** The same loss of a host in Docker Swarm and in Nomad, on the same engines. */
 import type { Laboratory } from "../../deploy/lab/laboratory.js";
+import { SECOND_NS } from "../../shared/core/time.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { HostContainers } from "../host-containers.js";
 import { SHORT_HEARTBEATS } from "../nomad/agent-config.js";
@@ -17,8 +18,35 @@ const RECOVERY_LIMIT_MS = 420_000;
 const SETTLE_MS = 2_000;
 const WRITE_EVERY_MS = 250;
 
+export interface RecoveryPeer {
+  readonly form: (
+    lab: Laboratory,
+    managers: number,
+    progress: Progress,
+  ) => Promise<PeerCluster | undefined>;
+  /** The ratio that Skep is to reach when a worker is lost. */
+  readonly workerTarget?: number;
+}
+
+export const TUNED_SWARM: RecoveryPeer = {
+  form: (lab, managers) => SwarmMode.form(lab.hosts, managers, SECOND_NS),
+  workerTarget: 0.5,
+};
+
+export const ALL_PEERS: readonly RecoveryPeer[] = [
+  { form: (lab, managers) => SwarmMode.form(lab.hosts, managers), workerTarget: 0.1 },
+  TUNED_SWARM,
+  { form: (lab, servers, progress) => NomadCluster.form(lab, progress, { servers }) },
+  {
+    form: (lab, servers, progress) =>
+      NomadCluster.form(lab, progress, { servers, heartbeats: SHORT_HEARTBEATS }),
+    workerTarget: 0.5,
+  },
+];
+
 export interface PeerLoss {
   readonly name: string;
+  readonly workerTarget?: number | undefined;
   readonly tasksS: number;
   /** Only after the loss of the leader. */
   readonly writeS: number | undefined;
@@ -27,21 +55,17 @@ export interface PeerLoss {
 /** Each peer loses a worker if there is one manager, and else its leader. Once, because it takes long. */
 export async function losePeerHosts(
   lab: Laboratory,
+  peers: readonly RecoveryPeer[],
   managers: number,
   progress: Progress,
 ): Promise<PeerLoss[]> {
-  const forms = [
-    () => SwarmMode.form(lab.hosts, managers),
-    () => NomadCluster.form(lab, progress, { servers: managers }),
-    () => NomadCluster.form(lab, progress, { servers: managers, heartbeats: SHORT_HEARTBEATS }),
-  ];
   const losses: PeerLoss[] = [];
-  for (const form of forms) {
-    await using peer = await form();
+  for (const { form, workerTarget } of peers) {
+    await using peer = await form(lab, managers, progress);
     if (peer === undefined) continue;
     const loss = await loseHost(lab, peer, managers === 1 ? "worker" : "leader");
     progress(`${peer.name}: the tasks ran elsewhere after ${loss.tasksS.toFixed(2)} s`);
-    losses.push(loss);
+    losses.push({ ...loss, workerTarget });
   }
   return losses;
 }

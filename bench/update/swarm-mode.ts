@@ -3,6 +3,7 @@
  * cluster on the same hosts, on other ports.
  */
 import type { LabHost } from "../../deploy/lab/layout.js";
+import { goDuration } from "../../shared/core/time.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { assert } from "../../shared/errors/assert.js";
 import { EngineCalls } from "../engine-calls.js";
@@ -21,15 +22,22 @@ interface SwarmNode {
 }
 
 export class SwarmMode implements PeerCluster {
-  readonly name = "Docker Swarm";
+  readonly name: string;
   readonly #hosts: readonly LabHost[];
   readonly #engines: readonly EngineCalls[];
 
-  /** Resolves once all hosts are ready; the first one is the leader. */
-  static async form(hosts: readonly LabHost[], managers = 1): Promise<SwarmMode> {
-    const swarm = new SwarmMode(hosts);
+  /**
+   * Resolves once all hosts are ready; the first one is the leader.
+   * @param heartbeatNs as `--dispatcher-heartbeat`, whose default is 5 s
+   */
+  static async form(
+    hosts: readonly LabHost[],
+    managers = 1,
+    heartbeatNs?: number,
+  ): Promise<SwarmMode> {
+    const swarm = new SwarmMode(hosts, heartbeatNs);
     try {
-      await swarm.#form(hosts, managers);
+      await swarm.#form(hosts, managers, heartbeatNs);
     } catch (error) {
       await swarm[Symbol.asyncDispose]();
       throw error;
@@ -37,7 +45,11 @@ export class SwarmMode implements PeerCluster {
     return swarm;
   }
 
-  private constructor(hosts: readonly LabHost[]) {
+  private constructor(hosts: readonly LabHost[], heartbeatNs: number | undefined) {
+    this.name =
+      heartbeatNs === undefined
+        ? "Docker Swarm"
+        : `Docker Swarm, heartbeat ${goDuration(heartbeatNs)}`;
     this.#hosts = hosts;
     this.#engines = hosts.map(({ dockerSocket }) => new EngineCalls(dockerSocket));
   }
@@ -73,10 +85,11 @@ export class SwarmMode implements PeerCluster {
     }
   }
 
-  async #form(hosts: readonly LabHost[], managers: number): Promise<void> {
+  async #form(hosts: readonly LabHost[], managers: number, heartbeatNs?: number): Promise<void> {
     const [first, ...others] = hosts;
     assert(first !== undefined, "there is a host");
-    const init = { ...addressesOf(first), DataPathPort: DATA_PATH_PORT };
+    const Spec = { Dispatcher: { HeartbeatPeriod: heartbeatNs } };
+    const init = { ...addressesOf(first), DataPathPort: DATA_PATH_PORT, Spec };
     await this.api.call("POST", "/swarm/init", init);
     const { JoinTokens } = await this.api.call<{ JoinTokens: { Manager: string; Worker: string } }>(
       "GET",
