@@ -1,6 +1,11 @@
 /** Routes as the values of flags, and the label that stores them. */
-import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
-import { parseRoute, ROUTE_LABEL, routeAddress, routeTexts } from "../../shared/model/route.js";
+import {
+  InvalidRouteError,
+  parseRoute,
+  ROUTE_LABEL,
+  routeAddress,
+  routeTexts,
+} from "../../shared/model/route.js";
 import { BadValueError, UsageError } from "../errors.js";
 import { type Flag, repeatable } from "./flag.js";
 
@@ -12,8 +17,8 @@ export function routeFlag(summary: string): Flag<string[]> {
       parseRoute(text);
       return text;
     } catch (cause) {
-      if (!(cause instanceof InvalidArgumentError)) throw cause;
-      throw new BadValueError(cause.message.replace(/^invalid route ".*?": /s, ""), { cause });
+      if (!(cause instanceof InvalidRouteError)) throw cause;
+      throw new BadValueError(cause.problem, { cause });
     }
   });
 }

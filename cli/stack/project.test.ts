@@ -203,6 +203,7 @@ describe("an error names file, line and what was expected:", () => {
       "enviroment is not a key of the Compose specification (did you mean environment?)",
     ],
     ["deploy: { replicas: two }", 'deploy.replicas must be a whole number of 0 or more, not "two"'],
+    ["dns: 1", 'dns must be text or a list of text, not 1 (write "1" with quotes)'],
     ["user: 1000", 'user must be text, not 1000 (write "1000" with quotes)'],
     ["ports: 80", "ports must be a list of ports, not 80"],
     [

@@ -82,7 +82,7 @@ export function drawScreen(rows: UsageRows, state: ScreenState, size: ScreenSize
 }
 
 function summaryOf({ nodes, tasks }: UsageRows, { filter, view }: ScreenState): string {
-  const ready = nodes.filter(({ state }) => state.startsWith("ready")).length;
+  const ready = nodes.filter(({ isReady }) => isReady).length;
   const running = tasks.filter(({ state }) => state === "running").length;
   const waiting = tasks.filter(({ state }) => state === "pending").length;
   const parts = [

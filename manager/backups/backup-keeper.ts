@@ -107,7 +107,9 @@ export class BackupKeeper implements LeaderLoop {
     const node = nodeId === undefined ? undefined : view.node(nodeId);
     if (running?.id !== id) running?.abort(new FailedPreconditionError("it was cancelled"));
     else if (nodeId !== undefined && !restored && (node?.status.state ?? "down") === "down")
-      running?.abort(new UnavailableError(`node ${node ? nodeHostname(node) : nodeId} is down`));
+      running?.abort(
+        new FailedPreconditionError(`node ${node ? nodeHostname(node) : nodeId} is down`),
+      );
   }
 
   async #reconcile(work: Work): Promise<void> {
@@ -208,6 +210,6 @@ export class BackupKeeper implements LeaderLoop {
 function describeFailure({ record, view }: Operation, error: Error): string {
   const node = record.run?.nodeId && view.node(record.run.nodeId);
   const isOfNode = error instanceof ClusterError && error.code === "unavailable";
-  if (!node || !isOfNode || error.message.includes(nodeHostname(node))) return error.message;
+  if (!node || !isOfNode) return error.message;
   return `on node ${nodeHostname(node)}: ${error.message}`;
 }

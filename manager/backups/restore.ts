@@ -39,8 +39,7 @@ export async function restore(operation: Operation): Promise<string> {
   const state = await waitForServices(operation);
   if (state.kind === "blocked" || state.kind === "idle")
     return describeRestored(restored, state.text);
-  if (state.kind !== "running")
-    throw new FailedPreconditionError(describeRestored(restored, state.text));
+  if (state.kind !== "running") throw new FailedPreconditionError(state.text);
   if (restored.former !== undefined && nodeId !== undefined)
     await operation.step("removing the former content", { nodeId, name: restored.former });
   return restored.message;

@@ -8,7 +8,8 @@ import type { NetworkCapability } from "../../worker/network/core/network-capabi
 
 /** The error of a failed listener, with the program that has the port and the flag to change it. */
 export async function explainListenError(error: unknown, address: HostPort): Promise<unknown> {
-  if (!(error instanceof UnavailableError) || !error.message.includes("EADDRINUSE")) return error;
+  if (!(error instanceof UnavailableError)) return error;
+  if ((error.cause as NodeJS.ErrnoException | undefined)?.code !== "EADDRINUSE") return error;
   const holder = await portHolder("tcp", address.port);
   const other = formatHostPort({ ...address, port: address.port + 1 });
   return new UnavailableError(
@@ -34,9 +35,15 @@ export async function checkDataPathPort(port: number, network: NetworkCapability
   );
 }
 
-function described(protocol: string, port: number, holder = "another program"): string {
-  const swarm = holder.startsWith("dockerd ") ? ", for a Docker Swarm on this host" : "";
-  return `${protocol} port ${port} is in use by ${holder}${swarm}`;
+interface PortHolder {
+  readonly program: string;
+  readonly pid: string;
+}
+
+function described(protocol: string, port: number, holder: PortHolder | undefined): string {
+  const name = holder === undefined ? "another program" : `${holder.program} (pid ${holder.pid})`;
+  const swarm = holder?.program === "dockerd" ? ", for a Docker Swarm on this host" : "";
+  return `${protocol} port ${port} is in use by ${name}${swarm}`;
 }
 
 const LISTENING = "0A";
@@ -48,17 +55,17 @@ const INODE = 9;
 
 /**
  * Finds the program that has a port open.
- * @returns such as `dockerd (pid 21)`; undefined if no program has it open, the kernel has (for a VXLAN device), or
+ * @returns undefined if no program has it open, the kernel has (for a VXLAN device), or
  * the host does not say.
  */
-async function portHolder(protocol: "tcp" | "udp", port: number): Promise<string | undefined> {
+async function portHolder(protocol: "tcp" | "udp", port: number): Promise<PortHolder | undefined> {
   const tables = [protocol, `${protocol}6`].map((name) => textOf(`/proc/net/${name}`));
   const inodes = (await Promise.all(tables)).flatMap((table) => inodesOf(table, protocol, port));
   if (inodes.length === 0) return undefined;
   const sockets = new Set(inodes.map((inode) => `socket:[${inode}]`));
   for (const pid of (await entriesOf("/proc")).filter((name) => /^\d+$/.test(name))) {
     if (!(await hasOpen(pid, sockets))) continue;
-    return `${(await textOf(`/proc/${pid}/comm`)).trim()} (pid ${pid})`;
+    return { program: (await textOf(`/proc/${pid}/comm`)).trim(), pid };
   }
   return undefined;
 }

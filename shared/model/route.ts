@@ -51,13 +51,22 @@ const OPTIONS = ["auth", "caddy", "cert", "h2c", "redirect", "strip", "tls"];
 /** No public authority certifies these (RFC 6761, RFC 6762, RFC 8375, and ICANN's `.internal`). */
 const LOCAL_HOST = /(?:^|\.)(?:test|localhost|local|internal|example|invalid|home\.arpa)$|^[^.]+$/;
 
+export class InvalidRouteError extends InvalidArgumentError {
+  readonly problem: string;
+
+  constructor(text: string, problem: string) {
+    super(`invalid route ${JSON.stringify(text)}: ${problem}`);
+    this.problem = problem;
+  }
+}
+
 /**
  * @param text `HOST[/PATH]:PORT[,OPTION]…`, or `HOST[/PATH],redirect=URL[,OPTION]…`
- * @throws InvalidArgumentError
+ * @throws InvalidRouteError
  */
 export function parseRoute(text: string): Route {
   const refuse = (problem: string): never => {
-    throw new InvalidArgumentError(`invalid route ${JSON.stringify(text)}: ${problem}`);
+    throw new InvalidRouteError(text, problem);
   };
   if (/^https?:\/\//i.test(text)) refuse("leave out the scheme, as in shop.example.com:3000");
   const [address = "", ...words] = text.split(",");

@@ -33,6 +33,8 @@ export type ServiceState =
       readonly earlierFailures: ReadonlySet<string> | undefined;
       /** The most failures in one slot since then, while no task runs. */
       readonly crashes: number;
+      /** Its tasks exit with 0 and are restarted, which also counts as a crash. */
+      readonly isRepeating: boolean;
       readonly dialect: Dialect | undefined;
     }
   | {
@@ -64,6 +66,7 @@ export function justDeployed(before: Service | undefined, dialect?: Dialect): Se
     lastError: "",
     earlierFailures: before === undefined ? new Set() : undefined,
     crashes: 0,
+    isRepeating: false,
     dialect,
   };
 }
@@ -89,10 +92,9 @@ export function observed(
   if (verdict.kind !== "failed" && hasFinalResult(observation, "complete"))
     return { kind: "converged", met, progress: "completed", runningMax };
   const repeated = state.dialect === "compose" ? repeatedTasks(observation) : [];
-  const lastError =
-    errorOf(observation) ??
-    rollbackCause(observation) ??
-    (repeated.length > 0 ? REPEATED : state.lastError);
+  const error = errorOf(observation) ?? rollbackCause(observation);
+  const isRepeating = error === undefined && (repeated.length > 0 || state.isRepeating);
+  const lastError = error ?? (isRepeating ? REPEATED : state.lastError);
   if (hasFinalResult(observation, "failed"))
     return { kind: "failed", reason: joined("its tasks do not run again", lastError) };
   switch (verdict.kind) {
@@ -113,6 +115,7 @@ export function observed(
         progress,
         runningMax,
         lastError,
+        isRepeating,
         dialect: state.dialect,
         ...countCrashes(observation, repeated, state.earlierFailures),
       };
@@ -153,7 +156,7 @@ export function withoutCrashing(states: ServiceStates): ServiceStates {
       if (isOtherStarting) return [name, { ...state, earlierFailures: undefined }];
       if (state.crashes < CRASHES_MAX) return [name, state];
       const reason = joined(
-        `its task has ${state.lastError === REPEATED ? "ended" : "failed"} ${state.crashes} times in a row`,
+        `its task has ${state.isRepeating ? "ended" : "failed"} ${state.crashes} times in a row`,
         state.lastError,
       );
       return [name, { kind: "failed", reason }];

@@ -58,14 +58,22 @@ export function inside(reading: Reading, key: string): Reading {
   return { ...reading, key, path: reading.path === "" ? key : `${reading.path}.${key}` };
 }
 
-/** Reports that `node` is not what was expected. */
-export function refuse(node: YamlNode, reading: Reading, expected: string): YamlNode {
+/**
+ * Reports that `node` is not what was expected.
+ * @param acceptsText whether a text would do, for the advice to quote a number or a boolean
+ */
+export function refuse(
+  node: YamlNode,
+  reading: Reading,
+  expected: string,
+  acceptsText?: (text: string) => boolean,
+): YamlNode {
   const { path, problems, keepsVariables } = reading;
   if (keepsVariables && textOf(node)?.includes("$") === true) return node;
   const hint =
     node.kind === "scalar" &&
-    expected.startsWith("text") &&
-    /^(number|boolean)$/.test(typeof node.value)
+    /^(number|boolean)$/.test(typeof node.value) &&
+    acceptsText?.(String(node.value)) === true
       ? ` (write "${String(node.value)}" with quotes)`
       : "";
   const subject = path === "" ? "a Compose file" : path;
@@ -101,7 +109,8 @@ export function plain<T extends Plain>(
     expected,
     read(node, reading) {
       const value = node.kind === "scalar" ? convert(node.value) : undefined;
-      return value === undefined ? refuse(node, reading, expected) : scalar(value, node);
+      if (value !== undefined) return scalar(value, node);
+      return refuse(node, reading, expected, (quoted) => convert(quoted) !== undefined);
     },
     merge: (base, over, rules) => (rules === "v3" && isZero(over) ? base : over),
     // Canonical, hence of the type that `convert` returns.
@@ -201,13 +210,15 @@ export function withShortForm<T>(
   shape: Shape<T>,
   expected: string,
   convert: (node: YamlNode, reading: Reading) => YamlNode | undefined,
+  acceptsText?: (text: string) => boolean,
 ): Shape<T> {
   return {
     ...shape,
     expected,
     read(node, reading) {
       const long = convert(node, reading) ?? node;
-      if (long === node && node.kind === "scalar") return refuse(node, reading, expected);
+      if (long === node && node.kind === "scalar")
+        return refuse(node, reading, expected, acceptsText);
       return shape.read(long, reading);
     },
   };

@@ -83,6 +83,7 @@ export const textOrTexts: Shape<readonly string[]> = withShortForm(
   texts,
   "text or a list of text",
   (node) => (typeof scalarValue(node) === "string" ? list([node], node) : undefined),
+  () => true,
 );
 
 const commandWords = replacedList(text);

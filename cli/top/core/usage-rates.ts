@@ -9,6 +9,7 @@ import type {
 export interface NodeRow {
   readonly name: string;
   readonly state: string;
+  readonly isReady: boolean;
   readonly tasks: number;
   /** The share of all CPUs; undefined before the second report. */
   readonly cpuPercent?: number;
@@ -110,6 +111,7 @@ function nodeRow(
     problem,
     tasks: own.length,
     state: Availability === "active" ? State : `${State}, ${Availability}`,
+    isReady: State === "ready",
     restarts: own.reduce((sum, { Restarts }) => sum + Restarts, 0),
     ...percent(before, Usage, overMs === undefined ? undefined : overMs * cpus),
     ...(Usage !== undefined && {

@@ -48,8 +48,8 @@ export function withEnd(
   if (run === undefined) return record;
   const { by, id, operation, startedAtMs } = run;
   // Whatever ends a restore late, such as a cancellation, the user must learn that the volume is replaced.
-  const lacksResult = run.restored !== undefined && !message.startsWith(run.restored.message);
-  const text = lacksResult ? describeRestored(run.restored, message) : message;
+  const text =
+    result === "failed" && run.restored ? describeRestored(run.restored, message) : message;
   const outcome = { endedAtMs, result, message: text.slice(0, MESSAGE_LENGTH_MAX) };
   const all = [{ id, operation, by, startedAtMs, ...outcome }, ...record.history];
   // The last result of a weekly verification outlasts the hourly backups.

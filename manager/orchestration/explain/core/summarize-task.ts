@@ -60,10 +60,11 @@ function statusMessage({ status: { message } }: Node): string {
   return message === "" ? "" : ` (${message})`;
 }
 
-function summarizeUnplaced({ status: { state, error } }: Task): string {
+function summarizeUnplaced({ nodeId, status: { state, error } }: Task): string {
+  if (error === undefined || error === "")
+    return state === "new" ? "new; waiting for IP addresses" : "pending; waiting to be scheduled";
   // The filters are listed separately, node by node.
-  if (error !== undefined && error !== "") return `${state}; ${error.replace(/ \(.*\)$/, "")}`;
-  return state === "new" ? "new; waiting for IP addresses" : "pending; waiting to be scheduled";
+  return `${state}; ${state === "pending" && nodeId === undefined ? "no suitable node" : error}`;
 }
 
 function summarizeEnded(task: Task, context: ServiceContext): string {

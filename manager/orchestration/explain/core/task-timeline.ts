@@ -48,8 +48,9 @@ export function timelineWithoutService(task: Task): readonly TimelineEntry[] {
 function describeStatus({ status }: Task): string {
   const { state, message, error, container } = status;
   const detail = error !== undefined && error !== "" ? error : message;
-  const exit = isTerminal(state) && container?.exitCode !== undefined;
-  const code = exit && !detail.includes("exit") ? ` (exit code ${container.exitCode ?? 0})` : "";
+  // The error of a failed task already names its exit code.
+  const exitCode = isTerminal(state) && state !== "failed" ? container?.exitCode : undefined;
+  const code = exitCode === undefined ? "" : ` (exit code ${exitCode})`;
   return detail === "" || detail === state ? `${state}${code}` : `${state}: ${detail}${code}`;
 }
 
@@ -80,7 +81,7 @@ export function creationReason(task: Task, context: StoredService): string {
   const restarts = task.restartsAtMs ?? [];
   if (restarts.at(-1) === task.createdAtMs) {
     const end = before === undefined ? "task ended" : describeTaskEnd(before);
-    return `restart ${restarts.length}, ${end.replace(/^task /, "previous task ")}`;
+    return `restart ${restarts.length}, previous ${end}`;
   }
   if (task.relieves !== undefined) return "rebalanced to a node with fewer tasks of the service";
   if (before === undefined && task.run !== undefined) return `run ${task.run} of the schedule`;
@@ -99,7 +100,7 @@ function replacementReason(before: Task, { view }: StoredService): string {
   const { nodeId } = before;
   const { state } = before.status;
   if (state === "failed" || state === "rejected") {
-    return describeTaskEnd(before).replace(/^task /, "previous task ");
+    return `previous ${describeTaskEnd(before)}`;
   }
   if (nodeId === undefined) return "the previous task was never scheduled";
   const node = view.node(nodeId);
