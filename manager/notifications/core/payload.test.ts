@@ -34,10 +34,21 @@ test.each([
   expect(defaultType({ hostname, pathname })).toBe(type);
 });
 
-test("an error mentions nobody in a chat", () => {
-  expect(bodyOf("chat", "<!channel> @all web@sha256")).toEqual({
-    text: "[ops] ‹!channel› @\u200ball web@sha256",
-  });
+test.each([
+  ["<!channel> <at>Al</at> <https://a.test|b>", "‹!channel› ‹at›Al‹/at› ‹https://a.test|b›"],
+  ["_@all_ a@everyone web@sha256:1", "_@\u200ball_ a@\u200beveryone web@sha256:1"],
+  ["![a](https://a.test) *b* ~town :fire: ||c||", "![a](https://a.test) *b* ~town :fire: ||c||"],
+  ["` [a](b) ```", "' [a](b) '''"],
+  ["a\u202eb", "ab"],
+])("the error %j is neither markup nor a mention in a chat", (error, code) => {
+  const message = `Job shop_db failed: ${error}`;
+  const line = `[ops] Job shop_db failed: \`${code}\``;
+  expect(bodyOf("chat", message)).toEqual({ text: line });
+  expect(bodyOf("discord", message)).toMatchObject({ content: line });
+});
+
+test.each(["*a*", "_a_", "a__b__c", "a:fire:b"])("nor is the name %s", (name) => {
+  expect(bodyOf("chat", `Node ${name} is up`)).toEqual({ text: `[ops] \`Node ${name} is up\`` });
 });
 
 test("the longest messages fit into one of Discord", () => {

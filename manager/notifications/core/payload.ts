@@ -6,6 +6,8 @@ import type { Webhook } from "./webhook.js";
 /** Discord takes 2,000 characters, and the others more. The rest is for the last line. */
 const TEXT_LENGTH_MAX = 1_700;
 const LINES_MAX = 10;
+/** Words, names and times that are markup in no chat, up to the cause or the end. */
+const PLAIN_SUBJECT = /^(?:[a-z\d ,.-]|(?<=[a-z\d])_(?=[a-z\d])|(?<=\d):(?=\d))+(?:: |$)/i;
 
 export function payload(
   { facts, name }: Pick<Webhook, "facts" | "name">,
@@ -38,7 +40,7 @@ function shown({ atMs, event, id, message, name }: Notification): object {
 function chatText(webhook: string, notifications: readonly Notification[]): string {
   const lines = notifications
     .slice(0, LINES_MAX)
-    .map(({ message }) => `[${webhook}] ${withoutMentions(message)}`);
+    .map(({ message }) => `[${webhook}] ${asText(message)}`);
   while (lines.join("\n").length > TEXT_LENGTH_MAX) lines.pop();
   const counts = new Map<string, number>();
   for (const { event } of notifications.slice(lines.length))
@@ -48,9 +50,18 @@ function chatText(webhook: string, notifications: readonly Notification[]): stri
 }
 
 /**
- * An error of a task must not alert a whole channel. Slack and Google Chat write mentions in angle
- * brackets, and Mattermost as `@all`, which a space of zero width breaks.
+ * The cause of a failure may be any output of a task. Chats have no escape character in common, but none
+ * reads markup in a code span. Some still read mentions and links there: those in angle brackets, and those
+ * with `@`, which a space of zero width breaks.
  */
-function withoutMentions(text: string): string {
-  return text.replaceAll("<", "‹").replaceAll(">", "›").replace(/\B@/g, "@\u200b");
+function asText(message: string): string {
+  const [subject = ""] = PLAIN_SUBJECT.exec(message) ?? [];
+  const code = message
+    .slice(subject.length)
+    .replace(/\p{Bidi_Control}/gu, "")
+    .replaceAll("`", "'")
+    .replaceAll("<", "‹")
+    .replaceAll(">", "›")
+    .replace(/@(?!sha256:)/g, "@\u200b");
+  return code === "" ? subject : `${subject}\`${code}\``;
 }
