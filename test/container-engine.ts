@@ -1,5 +1,5 @@
 /**
- * A stub of Docker's engine with a few containers. Its exec instances return their input in capitals;
+ * A stub of Docker's engine with a few containers, each also an image. Its exec instances return their input in capitals;
  * an archive that is uploaded can be downloaded again.
  */
 import { once } from "node:events";
@@ -15,6 +15,7 @@ export interface StubContainer {
   readonly Id: string;
   readonly Name: string;
   readonly Labels?: Readonly<Record<string, string>>;
+  readonly Env?: readonly string[];
   readonly Networks?: Readonly<Record<string, object>>;
 }
 
@@ -79,7 +80,7 @@ export class ContainerEngine implements AsyncDisposable {
       return;
     }
     const [, version, kind, id, action] =
-      /^(\/v[\d.]+)?\/(containers|exec)\/([^/]+)\/(\w+)/.exec(url) ?? [];
+      /^(\/v[\d.]+)?\/(containers|exec|images)\/([^/]+)\/(\w+)/.exec(url) ?? [];
     if (version !== undefined) this.requests.push(`${request.method ?? ""} ${url}`);
     const [first] = this.containers;
     const container = this.containers.find(({ Id, Name }) => Id === id || Name === id);
@@ -88,9 +89,10 @@ export class ContainerEngine implements AsyncDisposable {
     } else if (container === undefined) {
       reply(response, 404, { message: `No such container: ${id ?? ""}` });
     } else if (action === "json") {
-      const { Labels = {}, Networks = {} } = container;
-      const details = { Config: { Labels }, NetworkSettings: { Networks }, State: RUNNING };
-      reply(response, 200, { ...container, ...details });
+      const { Env, ...shown } = container;
+      const { Labels = {}, Networks = {} } = shown;
+      const details = { Config: { Env, Labels }, NetworkSettings: { Networks }, State: RUNNING };
+      reply(response, 200, { ...shown, ...details });
     } else if (action === "exec") {
       const created = await text(request);
       this.requests.push(created);

@@ -18,7 +18,13 @@ import { splitVersion, type VersionedPath } from "../../shared/docker-api/core/v
 import { responseOn } from "../../shared/http-proxy.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
-import { type ApiClient, requireRole, setClient, unknownClient } from "./access/api-client.js";
+import {
+  type ApiClient,
+  clientOf,
+  requireRole,
+  setClient,
+  unknownClient,
+} from "./access/api-client.js";
 import { forbidScripts, requireSameOrigin } from "./access/browser-requests.js";
 import { roleOfPath } from "./access/core/route-roles.js";
 import type { MonitoringHandler } from "./api-host.js";
@@ -39,6 +45,7 @@ import type {
   TaskContainerHandler,
   TaskRequest,
 } from "./task-containers/task-container-handler.js";
+import { isTopWithUnknownOptions } from "./access/core/ps-options.js";
 
 export interface ApiFrontendOptions {
   /** Serves the API's own paths; they arrive without their version prefix. */
@@ -220,6 +227,11 @@ export class ApiFrontend {
       });
       return;
     }
+    // An upgrade is passed on unread, and so would show what a plain answer hides from the role.
+    if (request.method === "GET" && clientOf(request).role !== "admin") {
+      answerPlainly();
+      return;
+    }
     audit?.upgraded(request, { path: target.path, isForTask: taskRequest !== undefined });
     if (taskRequest === undefined) upgradeHere();
     else taskContainers?.upgrade(request, client, taskRequest, upgradeHere);
@@ -247,7 +259,8 @@ export class ApiFrontend {
     const client = this.#identify(request);
     const { method = "GET" } = request;
     const role = roleOfPath(method, target.path);
-    const what = `${method} ${target.path.replace(/\?.*/s, "")}`;
+    const detail = isTopWithUnknownOptions(target.path) ? " with these options of ps" : "";
+    const what = `${method} ${target.path.replace(/\?.*/s, "")}${detail}`;
     requireRole(client, role === "task-operator" ? "operator" : role, what);
     const isLimited = role === "task-operator" && client.role !== "admin";
     const found = taskContainers?.find(method, target, isLimited ? "confined" : "all");

@@ -8,15 +8,14 @@ import { keyOfPassphrase, newScryptParameters } from "../../shared/encryption/pa
 import { ClusterError, FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { type BackupSnapshot, CLUSTER_BACKUP } from "../../shared/model/backup.js";
 import type { NodeId } from "../../shared/model/ids.js";
-import { type Service, serviceName } from "../../shared/model/service.js";
-import { shouldRun } from "../../shared/model/task-state.js";
 import { nodeForRepository } from "./core/choose-node.js";
-import { nodeOfVolume, type OwnedPolicy } from "./core/policies.js";
+import { nodeOfVolume, type OwnedPolicy, policyOf } from "./core/policies.js";
 import { shellCommand } from "./core/shell-command.js";
 import { CONTENT_PATHS, withSnapshots } from "./core/snapshots.js";
-import { containerOf, stream } from "./helper-services.js";
+import { stream } from "./helper-services.js";
 import { type Operation, putRecord, released } from "./operation.js";
 import { repositoryOf, type Restic, withRestic } from "./restic.js";
+import { dumpContainer } from "./dump-container.js";
 
 /** All volumes may have the same schedule, and restic uses every core of its node. */
 const BACKUPS_AT_ONCE = 4;
@@ -32,18 +31,18 @@ export class Backups {
     return await this.#limiter.run(() => this.#take(operation, owned), operation.signal);
   }
 
-  async #take(operation: Operation, { policy, service }: OwnedPolicy): Promise<string> {
+  async #take(operation: Operation, { policy }: OwnedPolicy): Promise<string> {
     const { view, volume } = operation;
     const { dump, keep, stopMs } = policy;
     const node = volume === CLUSTER_BACKUP ? nodeForRepository(view) : nodeOfVolume(view, volume);
     const nodeId = node.id;
     await operation.useNode(node);
     await operation.step("opening the repository");
-    const hasDump = dump !== undefined && service !== undefined;
+    const hasDump = dump !== undefined;
     if (volume === CLUSTER_BACKUP || hasDump) {
       return await withRestic(operation, { nodeId }, async (restic) => {
         await restic.recordSnapshots();
-        if (hasDump) await writeDump(operation, restic, { dump, nodeId, service });
+        if (hasDump) await writeDump(operation, restic, nodeId);
         else await writeState(operation, restic);
         return await this.#upload(operation, restic, hasDump ? "dump" : "state", keep);
       });
@@ -97,24 +96,15 @@ async function writeState(operation: Operation, restic: Restic): Promise<void> {
   await restic.writeFile(CONTENT_PATHS.state, encryptStream(state(), key, random, scrypt));
 }
 
-async function writeDump(
-  operation: Operation,
-  restic: Restic,
-  {
-    dump,
-    nodeId,
-    service,
-  }: { readonly dump: string; readonly nodeId: NodeId; readonly service: Service },
-): Promise<void> {
+async function writeDump(operation: Operation, restic: Restic, nodeId: NodeId): Promise<void> {
   await operation.step("dumping");
-  const [container] = operation.view
-    .tasksOfService(service.id)
-    .filter((task) => task.nodeId === nodeId && shouldRun(task.desired))
-    .flatMap((task) => containerOf(task) ?? []);
-  if (container === undefined)
-    throw new FailedPreconditionError(
-      `service ${serviceName(service.frame)} has no running task for the dump`,
-    );
+  // The command and the task come from the same state: the service may have changed while the backup waited.
+  const { view, volume } = operation;
+  const { policy, service } = policyOf(view, volume) ?? {};
+  const dump = policy?.dump;
+  if (dump === undefined || service === undefined)
+    throw new FailedPreconditionError("its dump command was removed");
+  const container = dumpContainer(view, service, volume, nodeId);
   const output = stream(operation, container, { title: "the dump", command: shellCommand(dump) });
   if ((await restic.writeFile(CONTENT_PATHS.dump, output)) === 0)
     throw new FailedPreconditionError(

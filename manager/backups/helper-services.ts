@@ -104,6 +104,8 @@ export async function removeHelpers(work: Work, ids: readonly ServiceId[]): Prom
 export interface HelperCommand extends ExecRequest {
   /** What messages call it. */
   readonly title: string;
+  /** These are removed from its error output, which viewers and chats get. */
+  readonly credentials?: readonly string[];
 }
 
 export class CommandFailedError extends FailedPreconditionError {
@@ -137,14 +139,17 @@ export async function* stream(
   command: HelperCommand,
 ): AsyncGenerator<Uint8Array, void> {
   const result: ExecResult = { errors: "" };
+  const errors = (): string =>
+    (command.credentials ?? []).reduce((text, one) => text.replaceAll(one, "***"), result.errors);
   try {
     yield* execInTask({ ...options, signal }, container, command, result);
   } catch (cause) {
     if (!signal.aborted || result.errors === "") throw cause;
     // A command that runs out of time has often said what it waits for.
-    throw new FailedPreconditionError((cause as Error).message + causeOf(result.errors), { cause });
+    throw new FailedPreconditionError((cause as Error).message + causeOf(errors()), { cause });
   }
-  if (result.exitCode !== 0) throw new CommandFailedError(command.title, result);
+  if (result.exitCode !== 0)
+    throw new CommandFailedError(command.title, { ...result, errors: errors() });
 }
 
 /** @returns the end of the command's output @throws CommandFailedError */

@@ -204,10 +204,11 @@ export class Restic {
   }
 
   #command(args: readonly string[], password = this.#repository.nodeKey): HelperCommand {
-    const { caCerts, env, settings, sshKey } = this.#repository;
+    const { caCerts, env, nodeKey, settings, sshKey } = this.#repository;
     return {
       title: `restic ${args[0] ?? ""}`,
       command: ["restic", ...(sshKey === "" ? [] : [`--option=sftp.args=${SSH_ARGS}`]), ...args],
+      credentials: [...env.flatMap(credentialsIn), nodeKey],
       env: [
         ...env,
         ...(caCerts === "" ? [] : [`RESTIC_CACERT=${FILES.caCerts}`]),
@@ -217,6 +218,16 @@ export class Restic {
       ],
     };
   }
+}
+
+/**
+ * Errors quote URLs, which have a token escaped, and the parameters of a signature in any order. A short value
+ * would also match restic's own words.
+ */
+function credentialsIn(variable: string): readonly string[] {
+  const [, name = "", value = ""] = /^(\w+)=(.{8,})/s.exec(variable) ?? [];
+  if (!/KEY|PASSWORD|SAS|SECRET|TOKEN/i.test(name)) return [];
+  return [value, encodeURIComponent(value), ...(/\bsig=[^&]+/.exec(value) ?? [])];
 }
 
 /** @throws the error, unless restic has ended with one of these statuses */

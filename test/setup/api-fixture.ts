@@ -2,6 +2,8 @@
  * Test fixture for the public API: one manager with an in-memory store, a fake cluster membership,
  * and a real server on its own unix socket.
  */
+import { once } from "node:events";
+import { createServer } from "node:net";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -35,9 +37,10 @@ import type { Node } from "../../shared/model/node.js";
 import type { Task } from "../../shared/model/task.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { seededRandom } from "../../shared/ports/random.js";
-import { type ApiAnswer, callApi } from "./api-client.js";
+import { type ApiAnswer, type ApiCall, callApi } from "./api-client.js";
 import { testLogger } from "./bug-watch.js";
 import { patientClock } from "./patient-clock.js";
+import type { ClientRole } from "../../shared/docker-api/client-certificate.js";
 
 const random = seededRandom("api-fixture");
 
@@ -148,6 +151,29 @@ export class ApiFixture {
 
   post(path: string, body: unknown, headers: Record<string, string> = {}): Promise<ApiAnswer> {
     return callApi(this.socketPath, { path, body, headers });
+  }
+
+  /** Calls as a client with a certificate of this role. */
+  async callAs(role: ClientRole, call: ApiCall): Promise<ApiAnswer> {
+    const client = { name: `a-${role}`, role, address: "192.0.2.1" };
+    const path = join(this.#folder, `${role}.sock`);
+    const door = createServer({ allowHalfOpen: true }, (socket) =>
+      this.server.accept(socket, () => client),
+    );
+    await once(door.listen(path), "listening");
+    return await callApi(path, call).finally(() => door.close());
+  }
+
+  /** The answers of every route that reads, also about each service, secret and network. */
+  async readEverything(): Promise<string> {
+    const view = this.store.committed;
+    const objects = [...view.services(), ...view.secrets(), ...view.networks()];
+    const paths = this.server.routes
+      .filter((route) => route.startsWith("GET ") && !/\/(?:logs|overview)$/.test(route))
+      .map((route) => route.slice("GET ".length))
+      .flatMap((path) => [path, ...objects.map(({ id }) => path.replace(":id", id))]);
+    const answers = await Promise.all([...new Set(paths)].map((path) => this.get(path)));
+    return answers.map(({ text }) => text).join("\n");
   }
 
   /** Creates a service. @returns its id */

@@ -18,6 +18,7 @@ import { AssignmentHandler } from "./assignment-handler.js";
 import { RunnerSet } from "./runner-set.js";
 import { StatusReporter } from "./status-reporter.js";
 import { TaskDb } from "./task-db.js";
+import { revealed } from "../../test/setup/revealed.js";
 
 const REGISTRY = "registry.test:5000";
 const PASSWORD = "hunter2";
@@ -84,7 +85,7 @@ test("a pull uses the credentials of the assignment, which are not written to di
   const files = await readdir(folder);
   const stored = await Promise.all(files.map((name) => readFile(join(folder, name), "utf8")));
   expect(stored.join("")).toContain(REGISTRY);
-  expect(stored.join("")).not.toContain(PASSWORD);
+  expect(revealed(stored.join(""), PASSWORD)).toEqual([]);
   await scripted.close();
   await rm(folder, { recursive: true });
 });

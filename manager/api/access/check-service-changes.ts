@@ -2,14 +2,13 @@
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
 import { addedPorts } from "../../../shared/model/added-ports.js";
-import { stableRevision } from "../../../shared/model/canary.js";
 import { nodeHostname } from "../../../shared/model/node.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import { checkBackupPolicies } from "../../backups/core/check-policies.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import { checkServiceRoutes } from "../routes/check-routes.js";
-import { hostAccessOf } from "./host-access.js";
+import { checkNotHelper, checkService } from "./check-tasks.js";
 
 interface ClientWithRole {
   readonly role: ClientRole;
@@ -26,9 +25,11 @@ export function checkServiceChanges(
   changes: readonly StoreEvent[],
   client: ClientWithRole,
 ): void {
-  for (const change of changes)
-    if (change.type === "service" && change.after !== undefined)
-      checkServiceChange(view, change.after, change.before, client);
+  for (const { after, before, type } of changes) {
+    if (type !== "service") continue;
+    if (after === undefined) checkNotHelper(before, client);
+    else checkServiceChange(view, after, before, client);
+  }
 }
 
 /** @param unread see `checkServiceRoutes` @throws PermissionDeniedError, InvalidArgumentError */
@@ -39,6 +40,7 @@ export function checkServiceChange(
   client: ClientWithRole,
   unread: ReadonlySet<string> = new Set(),
 ): void {
+  if (before !== undefined) checkService(view, before, client);
   checkService(view, after, client);
   checkServiceRoutes(view, after, before, unread);
   checkBackupPolicies(view, after);
@@ -66,17 +68,4 @@ function checkNewPorts(
       `service ${serviceName(frame)} needs the role admin: a program on ${nodeHostname(node)} listens on port ${port}`,
     );
   }
-}
-
-/** @throws PermissionDeniedError the client may not change this service. */
-export function checkService(view: StoreView, service: Service, { role }: ClientWithRole): void {
-  if (role === "admin") return;
-  const { frame, id, revision } = service;
-  const accessOf = (number = revision) => hostAccessOf(view.revision(id, number)?.template ?? {});
-  // While an update holds at canaries, scaling creates tasks of the stable revision.
-  const access = accessOf() ?? accessOf(stableRevision(service));
-  if (access === undefined) return;
-  throw new PermissionDeniedError(
-    `service ${serviceName(frame)} needs the role admin: its tasks ${access}`,
-  );
 }

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { ShownAuditEntry } from "../../../shared/docker-api/audit.js";
 import { callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
+import { revealed } from "../../../test/setup/revealed.js";
 
 let api: ApiFixture;
 let door: Server;
@@ -46,7 +47,7 @@ test("a change is in the log when it is answered, with its user and without any 
       ...{ Fields: ["Labels"], Outcome: "done", Attempts: 1 },
     },
   ]);
-  expect(JSON.stringify(log)).not.toContain("hunter");
+  expect(revealed(log, "hunter")).toEqual([]);
   expect(api.events.past()).toContainEqual(
     expect.objectContaining({
       type: "audit",

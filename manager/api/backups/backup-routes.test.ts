@@ -1,4 +1,6 @@
 /** What the API accepts of policies, repositories and operations. */
+import { createHash } from "node:crypto";
+
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
@@ -7,6 +9,7 @@ import type { ApiAnswer } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
 import { recordOf } from "../../backups/core/records.js";
 import { putRepository, readRepository } from "../../backups/repository.js";
+import { revealed } from "../../../test/setup/revealed.js";
 
 const S3 = { Repository: "s3:https://s3.test/bucket", Password: "hunter2", Env: ["KEY=hunter3"] };
 
@@ -79,17 +82,33 @@ test.each([
 ])("the repository %j is refused", async (change, message) => {
   const answer = await setUp({ ...S3, ...change });
   expect(answer).toContain(message);
-  expect(answer).not.toContain("hunter");
+  expect(revealed(answer, "hunter")).toEqual([]);
 });
 
 test("credentials are shown nowhere, and stay only for the same repository", async () => {
   expect(await setUp(S3)).toContain("accepted");
   await finishSetUp();
-  for (const path of ["/skep/v1/backups", "/secrets", "/skep/v1/audit"])
-    expect((await api.get(path)).text).not.toContain("hunter");
+  const credentials = ["hunter2", "hunter3", next().nodeKey];
+  expect(revealed(api.store.committed.secrets(), ...credentials)).toEqual(credentials);
+  expect(revealed([await api.readEverything(), api.events.past()], ...credentials)).toEqual([]);
   expect(await setUp({ Repository: "s3:https://other.test/bucket" })).toContain("needs a password");
   expect(await setUp({ Keep: "3" })).toContain("accepted");
   expect(next()).toMatchObject({ password: "hunter2", env: S3.Env, settings: { keep: "3" } });
+});
+
+test("no answer says whether a guess of the credentials is right", async () => {
+  await setUp(S3);
+  await finishSetUp();
+  const { data, id, spec, version } = api.store.committed.secretByName("skep-backup.repository")!;
+  for (const Data of [data, btoa("wrong")]) {
+    const Sha256 = createHash("sha256").update(Data, "base64").digest("hex");
+    for (const [path, body] of [
+      ["/skep/v1/stacks/plan", { Secrets: [{ Spec: spec, Sha256, Bytes: 1 }] }],
+      [`/skep/v1/secrets/${id}/rotate`, { Data }],
+      [`/secrets/${id}/update?version=${version}`, { ...spec, Data }],
+    ] as const)
+      expect.soft(await textOf(api.post(path, body)), path).toContain("the backups");
+  }
 });
 
 test("a volume has one operation at a time, which can be cancelled", async () => {

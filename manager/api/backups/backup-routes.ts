@@ -30,6 +30,8 @@ import { MalformedRequestError } from "../core/malformed-request.js";
 import { idempotent, pathId, queryText, readJson } from "../request-input.js";
 import { showBackups } from "./core/show-backups.js";
 import { acceptRepository } from "./repository-request.js";
+import { clientOf } from "../access/api-client.js";
+import { checkBackupTasks } from "../access/check-tasks.js";
 
 type Choice = Pick<BackupRequest, "nodeId" | "snapshotId" | "untilMs">;
 
@@ -58,6 +60,7 @@ export function serveBackups(app: FastifyInstance, context: ApiContext): void {
         const volume = pathId(request);
         return await begin(request, context, volume, operation, ({ view }) => {
           checkOperation(view, volume, operation);
+          checkBackupTasks(view, volume, operation, clientOf(request));
           return operation === "backup" ? {} : readChoice(request, view, volume);
         });
       },

@@ -48,7 +48,7 @@ export class AttachmentHandler {
     this.#passThrough = passThrough;
     this.#engineNetworks = new EngineNetworks(context.engine);
     this.#connecting = new ConnectHandler(context.engine, this.#engineNetworks, passThrough);
-    this.#views = new InspectHandler(this.#engineNetworks, passThrough);
+    this.#views = new InspectHandler(context.host, this.#engineNetworks, passThrough);
   }
 
   /** Whether the request may refer to a cluster network or to containers of services. */

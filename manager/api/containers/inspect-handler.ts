@@ -1,6 +1,7 @@
 /**
  * Lists and inspections of containers, with the engine's names of cluster networks replaced by the
- * users' names, and with filters that know the cluster's networks and tasks.
+ * users' names, and with filters that know the cluster's networks and tasks. Inspections of containers
+ * and images have only the variables that the client's role may read.
  */
 import type { IncomingMessage } from "node:http";
 
@@ -11,29 +12,35 @@ import { translateList } from "./container-list.js";
 import type { Fields } from "./core/container-request.js";
 import { mayDiffer, showContainer } from "./core/show-container.js";
 import type { EngineNetworks } from "./engine-networks.js";
+import { clientOf } from "../access/api-client.js";
+import { containerFor, imageForViewer } from "./core/hide-environment.js";
+import type { ApiHost } from "../api-host.js";
 
-const LIST_OR_INSPECT = /^\/containers\/(?:[^/?]+\/)?json(?=\?|$)/;
+const LIST = /^\/containers\/json(?=\?|$)/;
+const CONTAINER = /^\/containers\/[^/?]+\/json(?=\?|$)/;
+const IMAGE = /^\/images\/[^?]+\/json(?=\?|$)/;
 /** Lists with a filter that the engine cannot answer for the cluster. */
 const FILTERED_LIST = /^\/containers\/json\?.*(?:network|is-task)/;
 
 export function isListOrInspect(path: string): boolean {
-  return LIST_OR_INSPECT.test(path);
+  return [LIST, CONTAINER, IMAGE].some((route) => route.test(path));
 }
 
 export class InspectHandler {
+  readonly #host: ApiHost;
   readonly #engineNetworks: EngineNetworks;
   readonly #passThrough: PassThrough;
 
-  constructor(engineNetworks: EngineNetworks, passThrough: PassThrough) {
+  constructor(host: ApiHost, engineNetworks: EngineNetworks, passThrough: PassThrough) {
+    this.#host = host;
     this.#engineNetworks = engineNetworks;
     this.#passThrough = passThrough;
   }
 
-  /** The engine's response, changed only for tasks and containers on cluster networks. */
   async handle(request: IncomingMessage, target: VersionedPath): Promise<EngineResponse> {
     if (FILTERED_LIST.test(target.path)) return await this.#filteredList(request, target);
-    const answer = await this.#passThrough.send(request, target, "");
-    if (answer.status !== 200 || !mayDiffer(answer.body)) return answer;
+    const answer = await this.#readForRole(request, target);
+    if (answer.status !== 200 || IMAGE.test(target.path) || !mayDiffer(answer.body)) return answer;
     const names = await this.#engineNetworks.clusterNetworks();
     const shown = JSON.parse(answer.body.toString("utf8")) as Fields | readonly Fields[];
     return withBody(
@@ -42,6 +49,16 @@ export class InspectHandler {
         ? (shown as readonly Fields[]).map((one) => showContainer(one, names))
         : showContainer(shown as Fields, names),
     );
+  }
+
+  async #readForRole(request: IncomingMessage, target: VersionedPath): Promise<EngineResponse> {
+    const answer = await this.#passThrough.send(request, target, "");
+    const { role } = clientOf(request);
+    if (answer.status !== 200 || role === "admin" || LIST.test(target.path)) return answer;
+    const inspected = JSON.parse(answer.body.toString("utf8")) as Fields;
+    if (CONTAINER.test(target.path))
+      return withBody(answer, containerFor(role, inspected, this.#host.manager().store.committed));
+    return role === "viewer" ? withBody(answer, imageForViewer(inspected)) : answer;
   }
 
   async #filteredList(request: IncomingMessage, target: VersionedPath): Promise<EngineResponse> {

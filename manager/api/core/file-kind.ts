@@ -5,6 +5,7 @@ import type { ConfigId, SecretId } from "../../../shared/model/ids.js";
 import type { Config, Secret } from "../../../shared/model/secret.js";
 import type { Change } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
+import { checkNotReserved } from "../../../shared/model/reserved-secrets.js";
 
 export type StoredFile = Secret | Config;
 
@@ -19,6 +20,8 @@ export interface FileKind {
   readonly bytesLimit: number;
   /** Whether the API returns the data. */
   readonly isReadable: boolean;
+  /** Comes before any comparison with the data, whose result would confirm a guess. */
+  readonly checkNotReserved: (name: string | undefined) => void;
   readonly all: (view: StoreView) => readonly StoredFile[];
   readonly byName: (view: StoreView, name: string) => StoredFile | undefined;
   readonly create: (file: StoredFile) => Change;
@@ -35,6 +38,7 @@ export const SECRET: FileKind = {
   kind: "secret",
   bytesLimit: 500 * 1024,
   isReadable: false,
+  checkNotReserved,
   all: (view) => view.secrets(),
   byName: (view, name) => view.secretByName(name),
   create: (file) => ({ kind: "create-secret", secret: file as Secret }),
@@ -60,6 +64,7 @@ export const CONFIG: FileKind = {
   kind: "config",
   bytesLimit: 1000 * 1024,
   isReadable: true,
+  checkNotReserved: () => undefined,
   all: (view) => view.configs(),
   byName: (view, name) => view.configByName(name),
   create: (file) => ({ kind: "create-config", config: file as Config }),

@@ -28,6 +28,7 @@ import {
 } from "../services/service-request.js";
 import { dryRunChange } from "./core/dry-run-change.js";
 import { showServiceExplanation, showTaskExplanation } from "./core/show-explanation.js";
+import { checkService } from "../access/check-tasks.js";
 
 export function serveExplain(app: FastifyInstance, context: ApiContext): void {
   app.post(
@@ -76,6 +77,8 @@ async function plan(
     const simulation = new SimulatedState(input.copyState(), input.time);
     const planned = dryRunChange(input, (view) => changeOf(view, input.time.atMs), simulation);
     const before = committed.serviceByName(planned.Name);
+    // The dry run has replaced the tasks that the real change would find.
+    if (before !== undefined) checkService(committed, before, clientOf(request));
     const after = findService(simulation.view, planned.Name);
     checkServiceChange(simulation.view, after, before, clientOf(request));
     return planned;

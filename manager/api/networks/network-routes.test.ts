@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { type ApiAnswer, callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
+import { revealed } from "../../../test/setup/revealed.js";
 
 let api: ApiFixture;
 beforeAll(async () => {
@@ -52,10 +53,8 @@ test("an encrypted network shows the option as it was given, and never its keys"
   expect(shown.json).toMatchObject({ Options });
   const { networkKeys = [] } = api.store.committed.cluster() ?? {};
   expect(networkKeys.map(({ number }) => number)).toEqual([1, 2]);
-  for (const path of ["/networks", "/networks/vault", "/swarm", "/info", "/nodes"]) {
-    const { text } = await api.get(path);
-    for (const { secret } of networkKeys) expect(text).not.toContain(secret);
-  }
+  const secrets = networkKeys.map(({ secret }) => secret);
+  expect(revealed(await api.readEverything(), ...secrets)).toEqual([]);
   await remove("/networks/vault");
 
   // Hosts that have left meanwhile may know the former keys.

@@ -5,6 +5,7 @@ import type { ServiceId } from "../../../shared/model/ids.js";
 import { reply, ScriptedEngine } from "../../../test/scripted-engine.js";
 import { type ApiAnswer, callApi, openRaw } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
+import { revealed } from "../../../test/setup/revealed.js";
 
 const SERVER = "registry.test:5000";
 const IMAGE = `${SERVER}/team/app:1`;
@@ -73,7 +74,7 @@ test.each([
 ])("a login is refused without its secret: %#", async (body, message) => {
   const { status, text } = await api.post("/skep/v1/registries/login", body);
   expect([status, text]).toEqual([400, expect.stringContaining(message)]);
-  expect(text).not.toMatch(/hunter2|1234567/);
+  expect(revealed(text, "hunter2", "1234567")).toEqual([]);
 });
 
 test("a login that is not JSON is refused without quoting it", async () => {
@@ -86,7 +87,7 @@ test("a login that is not JSON is refused without quoting it", async () => {
   const answer = await raw.closed;
   expect(answer).toContain("400 Bad Request");
   expect(answer).toContain("a login must be JSON");
-  expect(answer).not.toContain("hunter2");
+  expect(revealed(answer, "hunter2")).toEqual([]);
 });
 
 describe("the digest of an image is looked up", () => {
@@ -162,7 +163,7 @@ describe("the credential of a service", () => {
     );
     expect(shown.map(({ status }) => status)).toEqual([200, 200, 200, 200]);
     expect(JSON.stringify(api.store.committed.registryCredential(id))).toContain("hunter2");
-    expect(shown.map(({ text }) => text).join("")).not.toContain("hunter2");
+    expect(revealed(shown.map(({ text }) => text).join(""), "hunter2")).toEqual([]);
     await callApi(api.socketPath, { method: "DELETE", path: `/services/${id}` });
     expect(api.store.committed.registryCredentials()).toEqual([]);
   });

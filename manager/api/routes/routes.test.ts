@@ -7,6 +7,7 @@ import { sampleNode } from "../../../test/samples/objects.js";
 import { type ApiAnswer, callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
 import { planRouter } from "../../routes/router-service.js";
+import { revealed } from "../../../test/setup/revealed.js";
 
 const HASH = `$2y$05$${"a".repeat(53)}`;
 
@@ -137,7 +138,7 @@ test("the secret of a route must have users, and stays while the route uses it",
   await storeSecret("/secrets/create", "plain", "ann:hunter2");
   const refusal = await create("web", "shop.test:80,auth=plain");
   expect(refusal).toContain("line 1 of the secret plain is not USER:HASH");
-  expect(refusal).not.toContain("hunter2");
+  expect(revealed(refusal, "hunter2")).toEqual([]);
   await storeSecret("/secrets/create", "users", `\ufeff# staff\r\nann:${HASH}\r\n\r\n`);
   expect(await create("web", "shop.test:80,auth=users")).toBe("accepted");
   expect(await remove("/secrets/users")).toContain(

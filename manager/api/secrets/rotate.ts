@@ -11,7 +11,7 @@ import { planServiceCredential } from "../../orchestration/orchestrator/core/upd
 import { updateInBatches } from "../../store/batches.js";
 import type { StoreWriter, Transaction } from "../../store/store-access.js";
 import type { ApiClient } from "../access/api-client.js";
-import { checkService } from "../access/check-service-changes.js";
+import { checkService } from "../access/check-tasks.js";
 import type { ApiContext } from "../api-context.js";
 import type { FileKind, StoredFile } from "../core/file-kind.js";
 import { findFile } from "../core/find-object.js";
@@ -43,6 +43,7 @@ export async function rotate(
   const next = { id: newId<SecretId>(context.random), data: data.base64 };
   const name = await writer.update((tx) => {
     const current = findFile(kind.kind, kind.all(tx.view), reference);
+    kind.checkNotReserved(current.spec.Name);
     checkIsCurrent(kind, current);
     // Now, because the services are updated by later commands.
     for (const service of usersOf(kind, tx.view, current.spec.Name ?? "", except).services)

@@ -33,7 +33,7 @@ import { SimulatedState } from "../../orchestration/explain/core/simulated-state
 import { isUpdatePaused } from "../../orchestration/orchestrator/core/updater/update-settings.js";
 import type { Change } from "../../store/core/change.js";
 import { type ApiClient, clientOf } from "../access/api-client.js";
-import { checkService, checkServiceChange } from "../access/check-service-changes.js";
+import { checkServiceChange } from "../access/check-service-changes.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { CONFIG, type FileKind, SECRET, withCurrentFiles } from "../core/file-kind.js";
 import { findService } from "../core/find-object.js";
@@ -47,6 +47,7 @@ import { planNewVersion, usersOf } from "../secrets/core/rotation.js";
 import { checkIsCurrent } from "../secrets/rotate.js";
 import { acceptSpec, createChange, updateChange } from "../services/service-request.js";
 import { hasFailedForGood, namedSpec } from "./core/stack-changes.js";
+import { checkService } from "../access/check-tasks.js";
 
 export function serveStackPlan(app: FastifyInstance, context: ApiContext): void {
   app.post("/skep/v1/stacks/plan", async (request) => {
@@ -111,6 +112,7 @@ class StackDryRun {
     const { Spec: sent = {}, Sha256: digest = "", Bytes: bytes = 0 } = file;
     const spec = checkFileSpec(kind, sent, { base64: "", bytes });
     const { Name = "" } = spec;
+    kind.checkNotReserved(Name);
     // The digest stands for the data, which no dry run reads.
     const next = { id: newId<SecretId>(this.#random), data: btoa(digest) };
     this.#unread.add(next.id);
@@ -146,6 +148,8 @@ class StackDryRun {
     const before = view.serviceByName(serviceName(frame));
     if (before !== undefined && before.frame.Labels?.[STACK_LABEL] !== frame.Labels?.[STACK_LABEL])
       throw new InvalidArgumentError("it exists, and is not of this stack");
+    // The dry run replaces the tasks that the real change would find.
+    if (before !== undefined) checkService(view, before, this.#client);
     const Forced =
       before !== undefined &&
       (restartWith.some((name) => this.#replaced.has(name)) || hasFailedForGood(view, before));

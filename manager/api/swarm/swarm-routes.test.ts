@@ -6,6 +6,7 @@ import { checkShape } from "../../../shared/docker-api/validate.js";
 import { type ApiAnswer, callApi } from "../../../test/setup/api-client.js";
 import type { ShownObject } from "../../../test/setup/api-fixture.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
+import { revealed } from "../../../test/setup/revealed.js";
 
 let api: ApiFixture;
 beforeAll(async () => {
@@ -140,7 +141,7 @@ describe("swarm", () => {
     const second = await keyAfter(true, "&rotateManagerUnlockKey=true");
     expect([first, ""]).not.toContain(second);
     expect(await keyAfter(false)).toBe("");
-    expect(JSON.stringify((await api.get("/swarm")).json)).not.toContain("SWMKEY");
+    expect(revealed((await api.get("/swarm")).json, "SWMKEY")).toEqual([]);
     expect(await keyAfter(true)).not.toBe(second);
     await keyAfter(false);
 

@@ -7,6 +7,7 @@ import { SystemInfo, SystemVersion } from "../../../shared/docker-api/system.js"
 import { checkShape } from "../../../shared/docker-api/validate.js";
 import { callApi, openRaw } from "../../../test/setup/api-client.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
+import { revealed } from "../../../test/setup/revealed.js";
 
 let api: ApiFixture;
 beforeAll(async () => {
@@ -76,8 +77,8 @@ describe("on every host", () => {
         Cluster: { ID: cluster.id, TLSInfo: { TrustRoot: cluster.authority.certificatePem } },
       },
     });
-    expect(JSON.stringify(json)).not.toContain(cluster.joinTokens.worker);
-    expect(JSON.stringify(json)).not.toContain("PRIVATE KEY");
+    expect(revealed(json, cluster.joinTokens.worker)).toEqual([]);
+    expect(revealed(json, "PRIVATE KEY")).toEqual([]);
   });
 
   test("the socket is accessible to its owner and group only", () => {

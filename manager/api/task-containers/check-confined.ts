@@ -3,11 +3,13 @@ import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
 import type { Task } from "../../../shared/model/task.js";
 import { taskName } from "../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../store/core/view.js";
-import { hostAccessOf } from "../access/host-access.js";
+import { hostAccessOf } from "../../node-access/host-access.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
+import { checkNotHelper } from "../access/check-tasks.js";
 
 /** @throws PermissionDeniedError */
 export function checkConfined(view: StoreView, task: Task): void {
+  checkNotHelper(view.service(task.serviceId), { role: "operator" });
   const revision = view.revision(task.serviceId, task.revision);
   // Without its template nothing is known about the task.
   const access = revision === undefined ? "are unknown" : hostAccessOf(revision.template);

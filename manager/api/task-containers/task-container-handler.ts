@@ -40,10 +40,12 @@ import { accessAction } from "./core/access-action.js";
 import { formatExecId, parseExecId } from "./core/exec-id.js";
 import { findContainerTasks, NoContainerError, onlyTask } from "./core/find-container-task.js";
 import { proxyToNode } from "./node-proxy.js";
+import { clientOf } from "../access/api-client.js";
+import { containerFor } from "../containers/core/hide-environment.js";
 
 /**
  * Which containers a client may use. `confined`: those of tasks without access to their host
- * (`access/host-access.ts`).
+ * (`node-access/host-access.ts`).
  */
 export type ContainerAccess = "all" | "confined";
 
@@ -203,7 +205,9 @@ export class TaskContainerHandler {
   ): Promise<EngineResponse> {
     const answer = await proxy.send(request, target, "");
     const named = task?.id.startsWith(route.id) === true ? task : undefined;
-    if (answer.status !== 200 || (named === undefined && !mayDiffer(answer.body))) return answer;
+    const { role } = clientOf(request);
+    const isUnchanged = role === "admin" && named === undefined && !mayDiffer(answer.body);
+    if (answer.status !== 200 || isUnchanged) return answer;
     const view = manager.store.committed;
     const names = new Map(
       [...answer.body.toString("utf8").matchAll(ENGINE_NETWORK)].flatMap(([engineName, id]) => {
@@ -212,7 +216,7 @@ export class TaskContainerHandler {
         return [[engineName, { id: network.id, name: networkName(network.spec) }] as const];
       }),
     );
-    const container = showContainer(parse(answer), names);
+    const container = showContainer(containerFor(role, parse(answer), view), names);
     if (named === undefined) return withBody(answer, container);
     // For these fields the CLI applies a template to the JSON, where a missing one is an error.
     const ofTask = withZeroValues(TaskSchema, showTask(view, named)) as Fields;

@@ -25,7 +25,7 @@ export interface TaskContainer {
 
 export interface ExecRequest {
   readonly command: readonly string[];
-  /** `NAME=VALUE`. Unlike a command, the engine shows them to no client. */
+  /** `NAME=VALUE`. Unlike a command, only `docker top` of an administrator shows them. */
   readonly env?: readonly string[];
   /** An error that it throws is thrown by the output. */
   readonly input?: AsyncIterable<Uint8Array> | Iterable<Uint8Array>;

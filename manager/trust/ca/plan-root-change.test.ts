@@ -26,6 +26,7 @@ import { createCertificateRequest, issueCertificate } from "./authority.js";
 import { Issuer } from "./issuer.js";
 import { planRootChange } from "./plan-root-change.js";
 import { openSigner } from "./signer.js";
+import { revealed } from "../../../test/setup/revealed.js";
 
 const NODE = "n1" as NodeId;
 const RELEASE = { Version: "1", StateFormat: STATE_FORMAT };
@@ -127,7 +128,7 @@ test("a rotation is replaced by another, and ended by the present root", async (
   await update({ SigningCACert: certificatePem, SigningCAKey: keyPem });
   expect(cluster().rootRotation).toBeUndefined();
   expect(cluster().authority).toEqual(world.authority);
-  expect(JSON.stringify(cluster().spec)).not.toContain("PRIVATE KEY");
+  expect(revealed(cluster().spec, "PRIVATE KEY")).toEqual([]);
 });
 
 test("a root of the user takes over, and can be followed by another", async () => {

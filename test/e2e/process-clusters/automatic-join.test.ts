@@ -12,6 +12,7 @@ import { RELAXED_NODE_FLAGS } from "../failure-detection.js";
 import { expectManagers, nodesOf } from "../nodes.js";
 import type { SkepdProcess } from "../skepd-process.js";
 import { useDaemons } from "./shared-daemons.js";
+import { revealed } from "../../setup/revealed.js";
 
 const MANAGERS = ["m1", "m2", "m3"];
 /** After three, no manager is left that had the first write. */
@@ -73,7 +74,7 @@ test("the documents follow a new root certificate, also those of an earlier rele
     if (writer === "an earlier one") await writeFile(path, text.replace(/^# cluster.*\n/m, ""));
     await skep.output(["swarm", "ca", "--rotate", "--quiet"]);
     const token = await skep.output(["swarm", "join-token", "--quiet", "worker"]);
-    expect(text).not.toContain(token);
+    expect(revealed(text, token)).toEqual([]);
     await eventuallyPasses(async () => expect(await readFile(path, "utf8")).toContain(token));
   }
 });

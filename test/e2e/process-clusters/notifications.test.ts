@@ -7,6 +7,7 @@ import { TOKEN, WebhookReceiver } from "../../webhook-receiver.js";
 import { eventuallyPasses } from "../eventually.js";
 import { expectManagers, joinAsManager, nodesOf } from "../nodes.js";
 import { SkepdProcess } from "../skepd-process.js";
+import { revealed } from "../../setup/revealed.js";
 
 function skep(skepd: SkepdProcess, line: string): Promise<string> {
   return skepd.skep.output(line.split(" "));
@@ -76,5 +77,5 @@ releaseTest("the next leader reports the loss of the former one, and what that l
     "Node host-a is up again",
   ]);
   expect(receiver.notifications[3]).toEqual(receiver.notifications[2]);
-  for (const skepd of [a, b, c]) expect(skepd.readLog()).not.toContain(TOKEN);
+  for (const skepd of [a, b, c]) expect(revealed(skepd.readLog(), TOKEN)).toEqual([]);
 });

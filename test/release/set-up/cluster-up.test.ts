@@ -9,6 +9,7 @@ import type { CommandResult } from "../../setup/command-line.js";
 import { condaObstacle, DOCKER_29, provideConda } from "../../setup/conda.mjs";
 import { describeIf } from "../../setup/requirements.js";
 import { expectLatency } from "../../setup/tier.js";
+import { revealed } from "../../setup/revealed.js";
 
 const NAMES = ["host1", "host2", "host3"];
 const LOGINS = NAMES.map((name) => `admin@${name}`);
@@ -127,7 +128,7 @@ describeIf("skep cluster", obstacle, () => {
         ...NAMES.map((name) => hosts.on(name, "cat /run/sudo.log; journalctl --no-pager")),
       ]);
       for (const log of logs) expect(log).toContain("until [");
-      expect(logs.join()).not.toMatch(/SWMTKN|sesame/);
+      expect(revealed(logs.join(), "SWMTKN", "sesame")).toEqual([]);
     });
 
     test("up changes nothing the second time", LONG, async () => {

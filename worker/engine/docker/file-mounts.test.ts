@@ -12,6 +12,7 @@ import { sampleConfig, sampleSecret } from "../../../test/store/samples.js";
 import type { TaskRun } from "../engine.js";
 import { DockerEngine } from "./docker-engine.js";
 import { containerRoot, type EngineInfo } from "./engine-description.js";
+import { revealed } from "../../../test/setup/revealed.js";
 
 const TASK = "t1" as TaskId;
 const IDENTITY = {
@@ -86,7 +87,7 @@ describeIf("secrets and configs of a container", NO_MEMORY, () => {
     const mounts = created?.HostConfig.Mounts ?? [];
     expect(mounts.map(({ Target }) => Target)).toEqual(["/run/secrets/x", "/etc/y", "/sub/z"]);
     for (const { Source } of mounts) expect(await readFile(Source, "utf8")).toBe("hunter2");
-    expect(JSON.stringify(created)).not.toContain("hunter2");
+    expect(revealed(created, "hunter2")).toEqual([]);
 
     await engine.observe(TASK, NEVER);
     for (const { Source } of mounts) expect(await readFile(Source, "utf8")).toBe("");

@@ -3,6 +3,7 @@
  * the host's engine, is for administrators.
  */
 import type { ClientRole } from "../../../../shared/docker-api/client-certificate.js";
+import { isTopWithUnknownOptions } from "./ps-options.js";
 
 /**
  * `task-operator`: an operator, for the container of a task that has no access to its host; an
@@ -120,7 +121,8 @@ const ROUTE_ROLES: Readonly<Record<string, RouteRole>> = {
 
   "GET /distribution/*/json": "viewer",
   "GET /images/json": "viewer",
-  "GET /images/*/history": "viewer",
+  // It has the variables of the image and the arguments of its build.
+  "GET /images/*/history": "operator",
   "GET /images/*/json": "viewer",
   "GET /system/df": "viewer",
 };
@@ -139,7 +141,7 @@ export function roleOfPath(method: string, path: string): RouteRole {
   const bare = queryAt === -1 ? path : path.slice(0, queryAt);
   // The content of an image may hold secrets. Only the cluster's registry answers these paths.
   if (bare.startsWith("/v2/")) return "operator";
-  if (AMBIGUOUS.test(bare)) return "admin";
+  if (AMBIGUOUS.test(bare) || isTopWithUnknownOptions(path)) return "admin";
   // A `HEAD` request reads what `GET` reads.
   const request = `${method === "HEAD" ? "GET" : method} ${bare}`;
   return (

@@ -65,6 +65,7 @@ export function planFileUpdate(
   sent: { readonly spec: SecretSpec & ConfigSpec; readonly data: FileData },
   expectedVersion: number,
 ): Change {
+  kind.checkNotReserved(spec.Name);
   const isSameData = sent.data.bytes === 0 || sent.data.base64 === data;
   if (sent.spec.Name !== spec.Name || !isSameData)
     throw new InvalidArgumentError("only updates to Labels are allowed");

@@ -1,10 +1,7 @@
 import { expect, test } from "vitest";
 
-import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
-import {
-  type ContainerOptions,
-  withOptionLabels,
-} from "../../../shared/model/container-options.js";
+import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
+import { type ContainerOptions, withOptionLabels } from "../../shared/model/container-options.js";
 import { hostAccessOf } from "./host-access.js";
 
 const driver = { Name: "local", Options: { type: "none", o: "bind", device: "/" } };

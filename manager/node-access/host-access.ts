@@ -4,15 +4,15 @@
  */
 import { KindGuard, type TSchema } from "@sinclair/typebox";
 
-import type { ContainerSpec, Privileges } from "../../../shared/docker-api/container-spec.js";
-import type { Mount } from "../../../shared/docker-api/mount.js";
-import { TaskSpec } from "../../../shared/docker-api/task-spec.js";
-import { isZero } from "../../../shared/model/comparable-spec.js";
+import type { ContainerSpec, Privileges } from "../../shared/docker-api/container-spec.js";
+import type { Mount } from "../../shared/docker-api/mount.js";
+import { TaskSpec } from "../../shared/docker-api/task-spec.js";
+import { isZero } from "../../shared/model/comparable-spec.js";
 import {
   type ContainerOptions,
   containerOptions,
   privilegedOption,
-} from "../../../shared/model/container-options.js";
+} from "../../shared/model/container-options.js";
 
 /** Capabilities that containers have without asking for them. */
 const USUAL_CAPABILITIES: ReadonlySet<string> = new Set([
