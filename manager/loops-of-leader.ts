@@ -10,6 +10,7 @@ import type { LeaderLoop } from "./loops/leader-loops.js";
 import { TaskStartMeter } from "./monitoring/metrics/task-start-meter.js";
 import { KeyRotator } from "./networks/keys/key-rotator.js";
 import type { NodeAccess } from "./node-access/node-access.js";
+import { RecordMigrator } from "./records/record-migrator.js";
 import { CertificateKeeper } from "./routes/certificates/certificate-keeper.js";
 import { RouterKeeper } from "./routes/router-keeper.js";
 import { RootRotator } from "./trust/ca/root-rotator.js";
@@ -41,6 +42,7 @@ export function loopsOfLeader(
       logger,
     }),
     new NodeReplacer({ store, managers, clock, logger }),
+    new RecordMigrator({ store, clock, logger }),
     new KeyRotator({ store, clock, random: random.fork("network keys"), logger }),
     new RouterKeeper({ store, clock, random: random.fork("router"), logger }),
     new RootRotator({ store, clock, random: random.fork("join tokens"), logger }),

@@ -4,12 +4,12 @@
  */
 import type { ServiceId } from "../../shared/model/ids.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
+import type { Cursor } from "../../shared/records/webhook.js";
 import type { ClusterEvent } from "../monitoring/events/core/cluster-event.js";
 import type { EventSource } from "../monitoring/events/event-log.js";
 import type { StoreReader } from "../store/store-access.js";
 import { type Notification, notificationOf } from "./core/notification.js";
 import { CHECK_PERIOD_MS, CHECKED_FOR_MS, stalledDeployment } from "./core/stalled-deployment.js";
-import type { Cursor } from "./core/webhook.js";
 
 /** The limit of this log, and of the queue of each webhook. It also limits the size of a request. */
 export const NOTIFICATIONS_MAX = 1_000;

@@ -8,23 +8,25 @@ import type { NodeState } from "../../shared/model/node.js";
 import { WEBHOOK_EVENTS } from "../../shared/model/webhook.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { seededRandom } from "../../shared/ports/random.js";
+import type { Facts } from "../../shared/records/record.js";
 import { testLogger } from "../../test/setup/bug-watch.js";
 import { waitFor } from "../../test/setup/wait-for.js";
+import { ADD_OLD_MANAGER, migrateRecords } from "../../test/store/old-manager.js";
 import {
   createNode,
   createService,
   createTask,
   idOf,
   sampleCluster,
-  sampleSecret,
   sampleStatus,
 } from "../../test/store/samples.js";
 import { change } from "../../test/store/writes.js";
 import { WebhookReceiver } from "../../test/webhook-receiver.js";
 import { EventLog } from "../monitoring/events/event-log.js";
+import { findRecord } from "../records/core/read-records.js";
+import { createRecord, removeRecord } from "../records/write-records.js";
 import { createMemoryStore } from "../store/memory-store.js";
 import type { Store } from "../store/store.js";
-import { allWebhooks, type WebhookFacts, webhookSpec } from "./core/webhook.js";
 import { Notifier } from "./notifier.js";
 
 /** Records the delays, so that a test advances to the next request and no further. */
@@ -70,13 +72,14 @@ function startManager(): () => () => Promise<void> {
   };
 }
 
-async function addWebhook(name: string, facts: Partial<WebhookFacts> = {}) {
+async function addWebhook(name: string, given: Partial<Facts<"webhook">> = {}) {
   const receiver = await WebhookReceiver.start();
   onTestFinished(() => receiver[Symbol.dispose]());
   const cursor = { sequence: store.committed.sequence };
-  const spec = webhookSpec(name, { type: "json", events: WEBHOOK_EVENTS, cursor, ...facts });
-  const secret = sampleSecret(name, { spec, data: btoa(receiver.url) });
-  await change(store, { kind: "create-secret", secret });
+  const facts = { type: "json" as const, events: [...WEBHOOK_EVENTS], cursor, ...given };
+  await store.update((tx) =>
+    createRecord(tx, { kind: "webhook", key: name, facts, privateText: receiver.url }),
+  );
   return receiver;
 }
 
@@ -91,7 +94,7 @@ async function setNodes(state: NodeState, ...names: string[]): Promise<void> {
 }
 
 function resultOf(name: string): string {
-  const { result } = allWebhooks(store.committed).find((one) => one.name === name)?.facts ?? {};
+  const { result } = findRecord(store.committed, "webhook", name)?.facts ?? {};
   return result === undefined ? "none" : `${result.State}: ${result.Message}`;
 }
 
@@ -146,6 +149,21 @@ test("a new leader sends what the former one did not deliver, with the same id",
   expect(new Set(notifications.map(({ id }) => id)).size).toBe(3);
 });
 
+test("the move of a webhook out of its secret loses no notification, and repeats none", async () => {
+  await change(store, ADD_OLD_MANAGER);
+  startManager()();
+  const receiver = await addWebhook("ops");
+  await setNodes("down", "a");
+  await nextAttempt();
+  await setNodes("down", "b");
+  await migrateRecords(store);
+  await nextAttempt();
+  const { notifications } = receiver;
+  expect(notifications.map(({ name }) => name)).toEqual(["a", "b"]);
+  const cursor = { id: notifications[1]?.id };
+  expect(store.committed.records()).toMatchObject([{ facts: { cursor } }]);
+});
+
 test("a leader that has restarted does not claim to retry what it has lost", async () => {
   const depose = startManager()();
   const receiver = await addWebhook("ops");
@@ -196,7 +214,7 @@ test("a removed webhook makes no further attempt", async () => {
   await setNodes("down", "a");
   await nextAttempt();
   await waitFor(() => expect(clock.pending).toBe(1));
-  await change(store, { kind: "remove-secret", secretId: sampleSecret("ops").id });
+  await store.update((tx) => removeRecord(tx, "webhook", "ops"));
   expect(clock.pending).toBe(0);
 });
 

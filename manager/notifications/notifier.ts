@@ -1,9 +1,9 @@
 /** Runs a sender for each webhook while this manager leads, so that none waits for another. */
 import { childController, whenAborted } from "../../shared/async/signals.js";
-import type { SecretId } from "../../shared/model/ids.js";
+import type { StoredRecord } from "../../shared/records/record.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
 import type { EventSource } from "../monitoring/events/event-log.js";
-import { allWebhooks, type Webhook, webhookOf } from "./core/webhook.js";
+import { listRecords, recordChange } from "../records/core/read-records.js";
 import { NotificationLog } from "./notification-log.js";
 import { type SenderOptions, WebhookSender } from "./webhook-sender.js";
 
@@ -18,7 +18,8 @@ export class Notifier implements LeaderLoop {
   readonly name = "notifier";
   readonly #options: SenderOptions;
   readonly #log: NotificationLog;
-  readonly #running = new Map<SecretId, RunningSender>();
+  /** By the `uid` of the webhook. */
+  readonly #running = new Map<string, RunningSender>();
 
   constructor(events: EventSource, options: SenderOptions) {
     this.#options = { ...options, random: options.random.fork("webhooks") };
@@ -27,14 +28,10 @@ export class Notifier implements LeaderLoop {
 
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     const { store } = this.#options;
-    for (const webhook of allWebhooks(store.committed)) this.#start(webhook, signal);
+    this.#reconcile(signal);
     this.#log.onAdded = (entry) => this.#running.forEach(({ sender }) => sender.add(entry));
     const watch = store.watch(({ events }) => {
-      for (const { after, before, type } of events) {
-        if (type !== "secret") continue;
-        if (before === undefined) this.#start(webhookOf(after), signal);
-        else if (after === undefined) this.#running.get(before.id)?.stop.abort();
-      }
+      if (events.some((event) => recordChange(event)?.kind === "webhook")) this.#reconcile(signal);
     });
     await whenAborted(signal);
     watch.close();
@@ -42,15 +39,22 @@ export class Notifier implements LeaderLoop {
     await Promise.all([...this.#running.values()].map(({ ended }) => ended));
   }
 
-  #start(webhook: Webhook | undefined, signal: AbortSignal): void {
-    if (webhook === undefined) return;
+  #reconcile(signal: AbortSignal): void {
+    const webhooks = listRecords(this.#options.store.committed, "webhook");
+    for (const [uid, { stop }] of this.#running)
+      if (!webhooks.some((webhook) => webhook.uid === uid)) stop.abort();
+    for (const webhook of webhooks)
+      if (!this.#running.has(webhook.uid)) this.#start(webhook, signal);
+  }
+
+  #start(webhook: StoredRecord<"webhook">, signal: AbortSignal): void {
     const sender = new WebhookSender(webhook, this.#options);
     for (const entry of this.#log.after(webhook.facts.cursor)) sender.add(entry);
     const stop = childController(signal);
     const ended = sender.run(stop.signal).finally(() => {
       stop[Symbol.dispose]();
-      this.#running.delete(webhook.secret.id);
+      this.#running.delete(webhook.uid);
     });
-    this.#running.set(webhook.secret.id, { sender, stop, ended });
+    this.#running.set(webhook.uid, { sender, stop, ended });
   }
 }

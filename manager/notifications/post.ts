@@ -4,8 +4,9 @@ import https from "node:https";
 
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { Clock } from "../../shared/ports/clock.js";
+import type { StoredRecord } from "../../shared/records/record.js";
+import { privateText } from "../records/private-text.js";
 import { type Outcome, outcomeOf } from "./core/delivery.js";
-import type { Webhook } from "./core/webhook.js";
 
 /** It is shorter than the time for which a follower waits for the leader's result of a test. */
 const TIMEOUT_MS = 10 * SECOND_MS;
@@ -20,12 +21,12 @@ const PROBLEMS: Readonly<Record<string, string>> = {
 
 /** Only the head of the response is read, which Node limits to 16 KiB. An abort is a failure. */
 export function post(
-  { secret }: Webhook,
+  webhook: StoredRecord<"webhook">,
   body: object,
   clock: Clock,
   signal?: AbortSignal,
 ): Promise<Outcome> {
-  const url = new URL(Buffer.from(secret.data, "base64").toString());
+  const url = new URL(privateText(webhook));
   const request = (url.protocol === "https:" ? https : http).request(url, {
     method: "POST",
     headers: { "content-type": "application/json; charset=utf-8", "user-agent": "Skep" },

@@ -7,10 +7,11 @@ import type { Measurements } from "../../shared/metrics/measurements.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
+import type { StoredRecord } from "../../shared/records/record.js";
+import { type ChangedFacts, updateRecord } from "../records/write-records.js";
 import type { StoreAccess } from "../store/store-access.js";
 import { gatherMs, RETRY, stateAfter, STORM_MS } from "./core/delivery.js";
 import { payload } from "./core/payload.js";
-import { planProgress, type Progress, type Webhook } from "./core/webhook.js";
 import { type LoggedNotification, NOTIFICATIONS_MAX } from "./notification-log.js";
 import { post } from "./post.js";
 
@@ -23,21 +24,21 @@ export interface SenderOptions {
 }
 
 export class WebhookSender {
-  readonly #webhook: Webhook;
+  readonly #webhook: StoredRecord<"webhook">;
   readonly #options: SenderOptions;
   readonly #queue: LoggedNotification[] = [];
   readonly #wakeup = new Wakeup();
 
-  constructor(webhook: Webhook, options: SenderOptions) {
+  constructor(webhook: StoredRecord<"webhook">, options: SenderOptions) {
     this.#webhook = webhook;
-    this.#options = { ...options, logger: options.logger.child({ webhook: webhook.name }) };
+    this.#options = { ...options, logger: options.logger.child({ webhook: webhook.key }) };
     // An alert on the increase needs a sample from before the first failure.
     this.#count("webhookFailures", 0);
     this.#count("webhookDrops", 0);
   }
 
   add(entry: LoggedNotification): void {
-    if (!this.#webhook.facts.events.some((event) => event === entry.event)) return;
+    if (!this.#webhook.facts.events.includes(entry.event)) return;
     if (this.#queue.push(entry) > NOTIFICATIONS_MAX) {
       this.#queue.shift();
       this.#count("webhookDrops", 1);
@@ -103,17 +104,15 @@ export class WebhookSender {
   }
 
   /** A failure does not stop the notifications. The next leader may then repeat some of them. */
-  async #record(progress: Progress, signal: AbortSignal): Promise<void> {
+  async #record(progress: ChangedFacts<"webhook">, signal: AbortSignal): Promise<void> {
     const { logger, store } = this.#options;
-    const written = store.update((tx) => {
-      for (const change of planProgress(tx.view, this.#webhook, progress)) tx.apply(change);
-    });
+    const written = store.update((tx) => updateRecord(tx, this.#webhook, progress));
     await abortable(written, signal).catch((error: unknown) => {
       if (!signal.aborted) logger.warn({ error }, "failed to store the result of a webhook");
     });
   }
 
   #count(counter: "webhookDrops" | "webhookFailures", amount: number): void {
-    this.#options.measurements?.[counter].inc({ webhook: this.#webhook.name }, amount);
+    this.#options.measurements?.[counter].inc({ webhook: this.#webhook.key }, amount);
   }
 }

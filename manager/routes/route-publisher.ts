@@ -12,6 +12,8 @@ import { shouldRun } from "../../shared/model/task-state.js";
 import type { RevisionTraffic } from "../../shared/model/traffic.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
+import { CERTIFICATE_KINDS } from "../../shared/records/certificates.js";
+import { recordChange } from "../records/core/read-records.js";
 import type { StoreEvent } from "../store/core/change.js";
 import type { StoreReader, StoreWatcher, Watch } from "../store/store-access.js";
 import { changesRoutes, routerService } from "./core/claimed-routes.js";
@@ -148,5 +150,7 @@ export class RoutePublisher implements RouterObservations {
 }
 
 function changesTable(event: StoreEvent): boolean {
+  const kind = recordChange(event)?.kind;
+  if (kind !== undefined) return kind in CERTIFICATE_KINDS;
   return ["cluster", "config", "secret"].includes(event.type) || changesRoutes(event);
 }

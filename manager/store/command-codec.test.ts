@@ -6,6 +6,7 @@ import type { ClusterId, ConfigId, NetworkId, SecretId, TaskId } from "../../sha
 import type { Network } from "../../shared/model/network.js";
 import type { Config, Secret } from "../../shared/model/secret.js";
 import { sampleNode, sampleService, sampleTask } from "../../test/samples/objects.js";
+import { sampleRecord } from "../../test/store/samples.js";
 import { decodeCommand, encodeCommand } from "./command-codec.js";
 import type { Change } from "./core/change.js";
 
@@ -305,29 +306,41 @@ const CHANGES: { readonly [Kind in Change["kind"]]: readonly Extract<Change, { k
     },
   ],
   "remove-backup": [{ kind: "remove-backup", backupId: "data" }],
+  "put-record": [
+    { kind: "put-record", storedRecord: sampleRecord("local-root", "", {}) },
+    {
+      kind: "put-record",
+      storedRecord: {
+        ...sampleRecord("acme-order", "a", { account: "b" }),
+        data: "YQ==",
+        isMigrated: true,
+      },
+    },
+  ],
+  "remove-record": [{ kind: "remove-record", recordId: "webhook/ops" }],
 };
+
+/** The first pattern that a change matches gives its format. */
+const FORMATS = [
+  [/-record"/, 9],
+  [/-backup"|observe-schedule|"run"/, 8],
+  [/-image"/, 6],
+  [/crossSignedPem|clientCert/, 4],
+  [/unlockKey/, 3],
+  [/secret|config|credential|networkKeys/, 2],
+] as const;
 
 describe("a decoded command equals the proposed one", () => {
   test.each(Object.values(CHANGES).flat())("$kind", (change) => {
     const text = JSON.stringify(change);
-    const isSecond = /secret|config|credential|networkKeys/.test(text);
-    const isThird = text.includes("unlockKey");
-    const format = /crossSignedPem|clientCert/.test(text) ? 4 : isThird ? 3 : isSecond ? 2 : 1;
-    const command = {
-      format: /-backup"|observe-schedule|"run"/.test(text)
-        ? 8
-        : change.kind.endsWith("-image")
-          ? 6
-          : format,
-      atMs: 1_700_000_000_000.5,
-      changes: [change],
-    };
+    const [, format = 1] = FORMATS.find(([pattern]) => pattern.test(text)) ?? [];
+    const command = { format, atMs: 1_700_000_000_000.5, changes: [change] };
     expect(decodeCommand(encodeCommand(command))).toEqual(command);
   });
 
   test("the order of changes and the request id are preserved", () => {
     const changes = Object.values(CHANGES).flat();
-    const command = { format: 8, atMs: 1, requestId: "request", changes };
+    const command = { format: 9, atMs: 1, requestId: "request", changes };
     expect(decodeCommand(encodeCommand(command))).toEqual(command);
   });
 });

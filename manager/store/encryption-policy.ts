@@ -10,7 +10,7 @@ import type { EncryptionPolicy } from "../raft/encryption/disk-encryption.js";
 
 const FIRST_ENCRYPTED_FORMAT = 2;
 
-/** Field numbers in `state.proto`. */
+/** Field numbers in `state.proto` and `snapshot.proto`. */
 const COMMAND_FORMAT = 1;
 const ITEM_HEADER = 1;
 const HEADER_FORMAT = 1;

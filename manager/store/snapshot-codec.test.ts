@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 
 import { UnimplementedError } from "../../shared/errors/cluster-error.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
+import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { queryResults } from "../../test/store/naive-state.js";
 import { ALL_QUERIES } from "../../test/store/queries.js";
 import {
@@ -146,7 +147,7 @@ describe("a damaged snapshot is rejected and leaves the state unchanged", () => 
     ],
     [
       "an object of an unknown kind",
-      (bytes) => Buffer.concat([bytes, Buffer.from([2, 0, 0, 0, 0x7a, 0])]),
+      (bytes) => Buffer.concat([bytes, Buffer.from([3, 0, 0, 0, 0xfa, 0x7f, 0])]), // field 2047
       /unknown kind/,
     ],
   ];
@@ -163,7 +164,7 @@ describe("a damaged snapshot is rejected and leaves the state unchanged", () => 
 
   test("a snapshot of a later release", async () => {
     const bytes = Buffer.concat(await drain((await storeWithTasks(1)).snapshot().chunks));
-    bytes[bytes.indexOf(Buffer.from([0x08, 0x01])) + 1] = 9;
+    bytes[bytes.indexOf(Buffer.from([0x08, 0x01])) + 1] = STATE_FORMAT + 1;
     await expect(restored(bytes)).rejects.toThrow(UnimplementedError);
   });
 });

@@ -1,6 +1,8 @@
 /** A transaction on the speculative head: all of its changes become one command, or none do. */
 import { assert } from "../../shared/errors/assert.js";
+import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import type { AuditEntry } from "../../shared/model/audit-entry.js";
+import { recordProblem } from "../../shared/records/record.js";
 import type { ProtoWriter } from "../../shared/rpc/proto-writer.js";
 import { type CommandHeader, CommandWriter, type EncodedCommand } from "./command-codec.js";
 import { applyChange } from "./core/apply/change.js";
@@ -50,6 +52,9 @@ export class HeadTransaction implements Transaction {
     try {
       const added = this.#writer.add(change);
       if (this.#writer.format > 1) checkReadableByManagers(this.view, this.#writer.format);
+      // Only the proposer validates, because the schemas of releases differ.
+      const problem = added.kind === "put-record" ? recordProblem(added.storedRecord) : undefined;
+      if (problem !== undefined) throw new InvalidArgumentError(problem);
       applyChange(this.#draft, added);
     } catch (error) {
       this.#failure = { error };

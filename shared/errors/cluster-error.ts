@@ -61,6 +61,7 @@ export type ObjectKind =
   | "volume"
   | "image"
   | "webhook"
+  | "record"
   | "registry credential"
   | "client certificate";
 

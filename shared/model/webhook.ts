@@ -1,6 +1,6 @@
 /** The choices that a webhook has. */
 
-/** The secret of a webhook has this reserved prefix before the webhook's name. */
+/** Release 0.3.0 keeps a webhook in a secret, which has this reserved prefix before the webhook's name. */
 export const WEBHOOK_SECRET_PREFIX = "skep.webhook.";
 
 export const WEBHOOK_EVENTS = [

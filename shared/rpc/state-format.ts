@@ -122,6 +122,12 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
     Service: 11,
     Task: 16,
   },
+  {
+    Change: 42,
+    RemoveRecord: 1,
+    SnapshotItem: 15,
+    StoredRecord: 10,
+  },
 ];
 
 /** The newest format that this release reads and writes. */

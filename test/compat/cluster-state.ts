@@ -55,6 +55,9 @@ const LISTS = {
   webhooks: "/skep/v1/webhooks",
 };
 
+/** These secrets of release 0.3.0 become records, which the routes and the webhooks show. */
+const MOVED_SECRET = /^secrets skep\.(router|webhook)\./;
+
 /** A task in one of these states never changes again. */
 const FINAL_STATES = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
 
@@ -97,7 +100,7 @@ export function lostState(before: ClusterState, now: ClusterState, host: Circums
     return objects.flatMap((one) => {
       const place = `${kind} ${one.Spec?.Name ?? one.Name ?? idOf(one)}`;
       const found = present.get(idOf(one));
-      if (found === undefined) return [`${place} is gone`];
+      if (found === undefined) return MOVED_SECRET.test(place) ? [] : [`${place} is gone`];
       return lostValues(lastingPart(kind, one, host), found, place);
     });
   });

@@ -10,6 +10,8 @@ import { systemClock } from "../../shared/ports/system-clock.js";
 import { describeIf } from "../setup/requirements.js";
 import { releaseTest } from "../setup/tier.js";
 import { waitFor } from "../setup/wait-for.js";
+import { ADD_OLD_MANAGER, migrateRecords } from "../store/old-manager.js";
+import { change } from "../store/writes.js";
 import { KeeperWorld } from "./keeper-world.js";
 import { Pebble, type PebbleOptions } from "./pebble.js";
 
@@ -85,12 +87,40 @@ describeIf("certificates from Pebble", hasApt() ? undefined : "there is no apt",
       true,
     ]);
     expect(issuer!.verify(new X509Certificate(pebble.issuingRootPem).publicKey)).toBe(true);
-    expect(world.kinds()).toEqual(["account", "acme", "acme", "acme", "acme", "directory"]);
+    expect(world.kinds()).toEqual([
+      "acme-account",
+      "acme-certificate",
+      "acme-certificate",
+      "acme-certificate",
+      "acme-certificate",
+      "acme-directory",
+    ]);
     expect(world.events.map(({ action }) => action)).toEqual(hosts.map(() => "issued"));
-    const secrets = world.store.committed.secrets();
-    const shown = JSON.stringify([world.events, world.lines, secrets.map(({ spec }) => spec)]);
+    const records = world.store.committed.records();
+    const shown = JSON.stringify([world.events, world.lines, records.map(({ facts }) => facts)]);
     expect(shown).not.toContain("PRIVATE KEY");
-    expect(secrets.filter(({ data }) => data.length > 4 && shown.includes(data))).toEqual([]);
+    expect(records.filter(({ data }) => data !== "" && shown.includes(data))).toEqual([]);
+  });
+
+  test("certificates are issued during an upgrade, and outlast their move out of secrets", async () => {
+    await using world = await KeeperWorld.create(systemClock);
+    await using pebble = await startPebble(world);
+    await change(world.store, ADD_OLD_MANAGER);
+    const routes = [ROUTE, "shop.test:80"];
+    const ids = () => Promise.all(routes.map((route) => issued(world, undefined, route)));
+    await world.route(...routes);
+    await world.elect();
+    const before = await ids();
+    expect(world.kinds()).toEqual([]);
+
+    await migrateRecords(world.store);
+    expect(world.store.committed.secrets()).toEqual([]);
+    await world.route(...routes, "example.com:80");
+    await world.elect();
+    await issued(world, undefined, "example.com:80");
+    expect(await ids()).toEqual(before);
+    expect(pebble.orders()).toEqual({ [HOST]: 1, "example.com": 1 });
+    expect(world.actions()).toEqual(["issued", "issued", "issued"]);
   });
 
   test.each([
@@ -212,7 +242,7 @@ describeIf("certificates from Pebble", hasApt() ? undefined : "there is no apt",
     }
     await using second = await startPebble(world, { port });
     await world.route(ROUTE);
-    await waitFor(() => expect(world.kinds()).not.toContain("account"));
+    await waitFor(() => expect(world.kinds()).not.toContain("acme-account"));
     clock.skippedMs = MINUTE_MS;
     await world.elect();
     await issued(world);

@@ -7,7 +7,6 @@ import { ACME_CLIENT } from "../../deploy/lab/built-programs.js";
 import type { ClusterEvent } from "../../manager/monitoring/events/core/cluster-event.js";
 import { describeChange } from "../../manager/monitoring/events/core/describe-change.js";
 import { CertificateKeeper } from "../../manager/routes/certificates/certificate-keeper.js";
-import { allRecords } from "../../manager/routes/certificates/core/records.js";
 import {
   type CertificateStatus,
   type RouteCertificates,
@@ -162,7 +161,8 @@ export class KeeperWorld implements AsyncDisposable {
 
   /** The kinds of the stored records, sorted. */
   kinds(): string[] {
-    return allRecords(this.store.committed)
+    return this.store.committed
+      .records()
       .map(({ kind }) => kind)
       .sort();
   }

@@ -1,9 +1,16 @@
-/** Random changes of secrets and configs, and services that use them, from the same small pools. */
+/** Random changes of secrets, configs and records, and services that use them, from the same small pools. */
 import fc from "fast-check";
 
 import type { Change } from "../../manager/store/core/change.js";
 import type { ConfigId, SecretId, ServiceId } from "../../shared/model/ids.js";
-import { idOf, sampleConfig, sampleRevision, sampleSecret, sampleService } from "./samples.js";
+import {
+  idOf,
+  sampleConfig,
+  sampleRecord,
+  sampleRevision,
+  sampleSecret,
+  sampleService,
+} from "./samples.js";
 
 const FILES = ["f1", "f2", "f3"];
 
@@ -68,9 +75,19 @@ const useFiles = fc
     };
   });
 
+const recordChange = fc
+  .tuple(file, fc.string(), data, fc.boolean())
+  .map(([key, account, bytes, isPut]): Change => {
+    const storedRecord = { ...sampleRecord("acme-order", key, { account }), data: bytes };
+    return isPut
+      ? { kind: "put-record", storedRecord }
+      : { kind: "remove-record", recordId: storedRecord.id };
+  });
+
 export const fileChange: fc.Arbitrary<Change> = fc.oneof(
   { weight: 4, arbitrary: createFile },
   { weight: 2, arbitrary: updateFile },
   { weight: 2, arbitrary: removeFile },
   { weight: 1, arbitrary: useFiles },
+  { weight: 2, arbitrary: recordChange },
 );

@@ -21,6 +21,7 @@ import type { Config, Secret } from "../../shared/model/secret.js";
 import type { Service } from "../../shared/model/service.js";
 import type { Task } from "../../shared/model/task.js";
 import { OBSERVED_STATES } from "../../shared/model/task-state.js";
+import type { StoredRecord } from "../../shared/records/record.js";
 
 export class NaiveState {
   #objects: { readonly type: StoreEvent["type"]; readonly object: object }[] = [];
@@ -58,6 +59,7 @@ export class NaiveState {
       secrets,
       secret: queries.secrets.map((id) => secrets.find((secret) => secret.id === id)),
       secretByName: queries.fileNames.map((name) => secrets.find((one) => isNamed(one, name))),
+      records: this.#all<StoredRecord>("record").sort(byId),
       configs,
       config: queries.configs.map((id) => configs.find((config) => config.id === id)),
       configByName: queries.fileNames.map((name) => configs.find((one) => isNamed(one, name))),
@@ -114,6 +116,7 @@ export function queryResults(view: StoreView, queries: Queries): unknown {
     secrets: view.secrets(),
     secret: queries.secrets.map((id) => view.secret(id)),
     secretByName: queries.fileNames.map((name) => view.secretByName(name)),
+    records: view.records(),
     configs: view.configs(),
     config: queries.configs.map((id) => view.config(id)),
     configByName: queries.fileNames.map((name) => view.configByName(name)),

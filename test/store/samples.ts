@@ -20,6 +20,7 @@ import type { Config, Secret } from "../../shared/model/secret.js";
 import type { Service } from "../../shared/model/service.js";
 import type { Task, TaskStatus } from "../../shared/model/task.js";
 import type { ObservedState } from "../../shared/model/task-state.js";
+import type { Facts, RecordKind, StoredRecord } from "../../shared/records/record.js";
 
 /** A readable id: `attachmentIdOf<TaskId>("t1")` has 25 characters and starts with "t1". */
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- named at the call
@@ -139,4 +140,13 @@ export function sampleConfig(name: string, changes: Partial<Config> = {}): Confi
     data: "aHVudGVyMg==",
     ...changes,
   };
+}
+
+export function sampleRecord<Kind extends RecordKind>(
+  kind: Kind,
+  key: string,
+  facts: Facts<Kind>,
+): StoredRecord<Kind> {
+  const times = { version: 0, createdAtMs: 0, updatedAtMs: 0 };
+  return { id: `${kind}/${key}`, kind, key, uid: key, facts, data: "", ...times };
 }

@@ -4,16 +4,16 @@ import type { FastifyRequest } from "fastify";
 import { WebhookRequest } from "../../../shared/docker-api/webhook.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { WEBHOOK_EVENTS, WEBHOOK_TYPES } from "../../../shared/model/webhook.js";
+import type { Facts } from "../../../shared/records/record.js";
 import { defaultType } from "../../notifications/core/payload.js";
-import type { WebhookFacts } from "../../notifications/core/webhook.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import { readJson } from "../request-input.js";
 
-/** With its prefix, the name is that of a secret, which has at most 64 characters. */
+/** In release 0.3.0 the name, with a prefix, is that of a secret, which has at most 64 characters. */
 const NAME = /^[a-z\d]([\w.-]{0,38}[a-z\d])?$/i;
 const URL_LENGTH_MAX = 4_096;
 
-export interface NewWebhook extends Pick<WebhookFacts, "events" | "type"> {
+export interface NewWebhook extends Pick<Facts<"webhook">, "events" | "type"> {
   readonly name: string;
   readonly url: URL;
 }

@@ -5,6 +5,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
 import { closedAddress } from "../../../test/setup/closed-address.js";
+import { ADD_OLD_MANAGER } from "../../../test/store/old-manager.js";
 import { createNode } from "../../../test/store/samples.js";
 import { change } from "../../../test/store/writes.js";
 import { TOKEN, WebhookReceiver } from "../../../test/webhook-receiver.js";
@@ -30,32 +31,36 @@ async function sendTest(): Promise<unknown> {
   return (await api.post(`${PATH}/ops/test`, {})).json;
 }
 
-test("a webhook is created, tested and removed, and nothing shows its URL", async () => {
-  const URL = receiver.url.replace("//", "//me:p%40ss@");
-  expect(await create({ URL, Events: ["job.failed", "node.down"] })).toBe("created");
-  expect(await create({ Name: "OPS" })).toContain("webhook OPS already exists");
-  const LastResult = await sendTest();
-  expect(LastResult).toMatchObject({ State: "delivered", Message: "status 200" });
-  expect(receiver.messages).toEqual(["This is a test from Skep"]);
-  expect(receiver.headers.authorization).toBe(`Basic ${btoa("me:p@ss")}`);
-  expect((await api.get(PATH)).json).toEqual([
-    { Name: "ops", Type: "json", Events: ["node.down", "job.failed"], LastResult },
-  ]);
+test.each([
+  ["a record", []],
+  ["a secret, for a manager of release 0.3.0", [ADD_OLD_MANAGER]],
+])(
+  "a webhook is created, tested and removed as %s, and nothing shows its URL",
+  async (_, changes) => {
+    await change(api.store, ...changes);
+    const URL = receiver.url.replace("//", "//me:p%40ss@");
+    expect(await create({ URL, Events: ["job.failed", "node.down"] })).toBe("created");
+    expect(await create({ Name: "OPS" })).toContain("webhook OPS already exists");
+    const LastResult = await sendTest();
+    expect(LastResult).toMatchObject({ State: "delivered", Message: "status 200" });
+    expect(receiver.messages).toEqual(["This is a test from Skep"]);
+    expect(receiver.headers.authorization).toBe(`Basic ${btoa("me:p@ss")}`);
+    expect((await api.get(PATH)).json).toEqual([
+      { Name: "ops", Type: "json", Events: ["node.down", "job.failed"], LastResult },
+    ]);
 
-  const secret = await api.get("/secrets/skep.webhook.ops");
-  expect(secret.status).toBe(200);
-  const shown = JSON.stringify([secret.text, api.store.audit(), api.events.past()]);
-  for (const part of [TOKEN, "127.0.0.1", btoa(URL)]) expect(shown).not.toContain(part);
+    const secrets = await api.get("/secrets");
+    const shown = JSON.stringify([secrets.text, api.store.audit(), api.events.past()]);
+    for (const part of [TOKEN, "127.0.0.1", btoa(URL)]) expect(shown).not.toContain(part);
 
-  const remove = () => callApi(api.socketPath, { method: "DELETE", path: `${PATH}/ops` });
-  expect((await remove()).status).toBe(204);
-  expect((await remove()).text).toContain("webhook ops not found");
-  expect(
-    api.store.audit().map((one) => `${one.action} ${one.objectType} ${one.objectName}`),
-  ).toEqual(["create webhook ops", "test webhook ops", "remove webhook ops"]);
-  const ofSecrets = api.events.past().filter(({ type }) => type === "secret");
-  expect(ofSecrets.map(({ action }) => action)).toEqual(["create", "remove"]);
-});
+    const remove = () => callApi(api.socketPath, { method: "DELETE", path: `${PATH}/ops` });
+    expect((await remove()).status).toBe(204);
+    expect((await remove()).text).toContain("webhook ops not found");
+    expect(
+      api.store.audit().map((one) => `${one.action} ${one.objectType} ${one.objectName}`),
+    ).toEqual(["create webhook ops", "test webhook ops", "remove webhook ops"]);
+  },
+);
 
 test("invalid requests are refused with their cause, and without the URL", async () => {
   for (const [fields, problem] of [

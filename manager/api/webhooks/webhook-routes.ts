@@ -7,18 +7,14 @@ import {
   NameConflictError,
   NotFoundError,
 } from "../../../shared/errors/cluster-error.js";
-import { newId, type SecretId } from "../../../shared/model/ids.js";
+import { newId } from "../../../shared/model/ids.js";
 import { WEBHOOK_SECRET_PREFIX } from "../../../shared/model/webhook.js";
+import type { StoredRecord } from "../../../shared/records/record.js";
 import { notification } from "../../notifications/core/notification.js";
 import { payload } from "../../notifications/core/payload.js";
-import {
-  allWebhooks,
-  planProgress,
-  type Webhook,
-  webhookOf,
-  webhookSpec,
-} from "../../notifications/core/webhook.js";
 import { post } from "../../notifications/post.js";
+import { listRecords } from "../../records/core/read-records.js";
+import { createRecord, removeRecord, updateRecord } from "../../records/write-records.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
@@ -34,24 +30,25 @@ const WEBHOOKS_MAX = 20;
 /** A manager that does not read this format would let an operator mount the secret. */
 const WEBHOOKS_FORMAT = 7;
 
+type Webhook = StoredRecord<"webhook">;
+
 const replay = (): void => undefined;
 
 export function serveWebhooks(app: FastifyInstance, context: ApiContext): void {
-  app.get("/skep/v1/webhooks", () => readCommitted(context, (view) => allWebhooks(view).map(show)));
+  app.get("/skep/v1/webhooks", () =>
+    readCommitted(context, (view) => listRecords(view, "webhook").map(show)),
+  );
 
   app.post("/skep/v1/webhooks", async (request, reply) => {
     const store = writerFor(request, context, WEBHOOK_SECRET_PREFIX);
     const webhook = readWebhook(request);
-    await store.update(
-      (tx) => create(tx, newId<SecretId>(context.random), webhook),
-      idempotent(request, "create-webhook", replay),
-    );
+    await store.update((tx) => create(tx, webhook), idempotent(request, "create-webhook", replay));
     return await reply.code(201).send();
   });
 
   app.delete("/skep/v1/webhooks/:id", async (request, reply) => {
     await writerFor(request, context, WEBHOOK_SECRET_PREFIX).update(
-      (tx) => tx.apply({ kind: "remove-secret", secretId: find(tx.view, request).secret.id }),
+      (tx) => removeRecord(tx, "webhook", find(tx.view, request).key),
       idempotent(request, "remove-webhook", replay),
     );
     return await reply.code(204).send();
@@ -60,21 +57,18 @@ export function serveWebhooks(app: FastifyInstance, context: ApiContext): void {
   app.post("/skep/v1/webhooks/:id/test", (request) => sendTest(request, context));
 }
 
-function show({ facts: { events, result, type }, name }: Webhook): ShownWebhook {
-  return { Name: name, Type: type, Events: events, ...(result && { LastResult: result }) };
+function show({ facts: { events, result, type }, key }: Webhook): ShownWebhook {
+  return { Name: key, Type: type, Events: events, ...(result && { LastResult: result }) };
 }
 
-function create(tx: Transaction, id: SecretId, { name, url, ...settings }: NewWebhook): void {
-  const { atMs, view } = tx;
+function create(tx: Transaction, { name, url, ...settings }: NewWebhook): void {
+  const { view } = tx;
   checkReadableByManagers(view, WEBHOOKS_FORMAT);
-  if (view.secretByName(WEBHOOK_SECRET_PREFIX + name) !== undefined)
-    throw new NameConflictError("webhook", name);
-  if (allWebhooks(view).length >= WEBHOOKS_MAX)
+  if (named(view, name) !== undefined) throw new NameConflictError("webhook", name);
+  if (listRecords(view, "webhook").length >= WEBHOOKS_MAX)
     throw new FailedPreconditionError(`a cluster can have at most ${WEBHOOKS_MAX} webhooks`);
-  const spec = webhookSpec(name, { ...settings, cursor: { sequence: view.sequence } });
-  const data = Buffer.from(url.href).toString("base64");
-  const times = { version: 0, createdAtMs: atMs, updatedAtMs: atMs };
-  tx.apply({ kind: "create-secret", secret: { id, ...times, spec, data } });
+  const facts = { ...settings, cursor: { sequence: view.sequence } };
+  createRecord(tx, { kind: "webhook", key: name, facts, privateText: url.href });
 }
 
 /** Makes one attempt. A follower fails at the first write, and forwards the request to the leader. */
@@ -83,26 +77,28 @@ async function sendTest(request: FastifyRequest, context: ApiContext): Promise<W
   const { store, writer } = host.manager();
   const webhook = await writer.update((tx) => {
     const found = find(tx.view, request);
-    const object = { objectType: "webhook", objectId: found.secret.id, objectName: found.name };
+    const object = { objectType: "webhook", objectId: found.uid, objectName: found.key };
     const done = { action: "test", fields: "", outcome: "done", attempts: 1 } as const;
     tx.record({ ...auditedClient(request), ...object, ...done });
     return found;
   });
-  const content = { name: webhook.name, message: "This is a test from Skep", atMs: clock.wallMs() };
+  const content = { name: webhook.key, message: "This is a test from Skep", atMs: clock.wallMs() };
   const test = notification({ event: "test", ...content }, newId(random));
   const body = payload(webhook, store.committed.cluster()?.id ?? "", [test]);
   const { kind, message } = await post(webhook, body, clock);
   const State = kind === "delivered" ? kind : "failed";
   const result: WebhookResult = { At: formatTime(clock.wallMs()), State, Message: message };
-  await writer.update((tx) => {
-    for (const change of planProgress(tx.view, webhook, { result })) tx.apply(change);
-  });
+  await writer.update((tx) => updateRecord(tx, webhook, { result }));
   return result;
 }
 
 /** @throws NotFoundError */
 function find(view: StoreView, request: FastifyRequest): Webhook {
-  const webhook = webhookOf(view.secretByName(WEBHOOK_SECRET_PREFIX + pathId(request)));
+  const webhook = named(view, pathId(request));
   if (webhook === undefined) throw new NotFoundError("webhook", pathId(request));
   return webhook;
+}
+
+function named(view: StoreView, name: string): Webhook | undefined {
+  return listRecords(view, "webhook").find(({ key }) => key.toLowerCase() === name.toLowerCase());
 }

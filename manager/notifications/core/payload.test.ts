@@ -4,7 +4,7 @@ import type { WebhookType } from "../../../shared/model/webhook.js";
 import { defaultType, payload } from "./payload.js";
 
 function bodyOf(type: WebhookType, ...messages: string[]): object {
-  const webhook = { name: "ops", facts: { type, events: [], cursor: { sequence: 0 } } };
+  const webhook = { key: "ops", facts: { type, events: [], cursor: { sequence: 0 } } };
   const common = { id: "1", event: "job.failed", name: "web", atMs: 0 } as const;
   return payload(
     webhook,

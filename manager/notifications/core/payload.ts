@@ -1,7 +1,7 @@
 /** The body of a request to a webhook. One request has all notifications that were waiting. */
 import type { WebhookType } from "../../../shared/model/webhook.js";
+import type { StoredRecord } from "../../../shared/records/record.js";
 import type { Notification } from "./notification.js";
-import type { Webhook } from "./webhook.js";
 
 /** Discord takes 2,000 characters, and the others more. The rest is for the last line. */
 const TEXT_LENGTH_MAX = 1_700;
@@ -10,7 +10,7 @@ const LINES_MAX = 10;
 const PLAIN_SUBJECT = /^(?:[a-z\d ,.-]|(?<=[a-z\d])_(?=[a-z\d])|(?<=\d):(?=\d))+(?:: |$)/i;
 
 export function payload(
-  { facts, name }: Pick<Webhook, "facts" | "name">,
+  { facts, key: name }: Pick<StoredRecord<"webhook">, "facts" | "key">,
   clusterId: string,
   notifications: readonly Notification[],
 ): object {

@@ -10,9 +10,12 @@ import { Limiter } from "../../../shared/async/limiter.js";
 import { HOUR_MS } from "../../../shared/core/time.js";
 import { assert } from "../../../shared/errors/assert.js";
 import type { Logger } from "../../../shared/ports/logger.js";
-import type { Random } from "../../../shared/ports/random.js";
+import type { FailedCheck } from "../../../shared/records/certificates.js";
 import { ControlLoop } from "../../loops/control-loop.js";
-import type { StoreAccess, Transaction } from "../../store/store-access.js";
+import { findRecord } from "../../records/core/read-records.js";
+import { privateText } from "../../records/private-text.js";
+import { createRecord, removeRecord, updateRecord } from "../../records/write-records.js";
+import type { StoreAccess } from "../../store/store-access.js";
 import {
   type AcmeFailure,
   type AcmeReply,
@@ -22,15 +25,13 @@ import {
 } from "./acme-program.js";
 import { type NameState, nextCheck, nextFailure, nextStep, recentOrders } from "./core/attempts.js";
 import { judgeRouters } from "./core/check-verdict.js";
-import type { FactsOf } from "./core/records.js";
 import { covers, readKeyPair } from "./key-pair.js";
 import { checkName, type NameCheckOptions } from "./name-check.js";
 import { acmeState } from "./name-state.js";
-import { findRecord, putRecord, removeRecord, textOf } from "./record-store.js";
+import { noteStatus } from "./note-status.js";
 
 export interface AcmeOrdersOptions extends NameCheckOptions {
   readonly store: Pick<StoreAccess, "committed" | "update" | "watch">;
-  readonly random: Random;
   readonly logger: Logger;
   /** The path of the built `acme-main.ts`. */
   readonly acmeProgram: string;
@@ -97,7 +98,7 @@ export class AcmeOrders {
     const state = before.of(host);
     const step = nextStep(state, clock.wallMs());
     if (step.kind === "wait") {
-      if (state.name?.check) await store.update((tx) => this.#note(tx, host, { check: undefined }));
+      if (state.name?.facts.check) await this.#noteCheck(host, undefined);
       return Math.max(1, step.untilMs - clock.wallMs());
     }
     const checked =
@@ -106,12 +107,12 @@ export class AcmeOrders {
         : undefined;
     const verdict = judgeRouters(store.committed, checked, clock.wallMs());
     if ("problem" in verdict) {
-      const { check, delayMs } = nextCheck(state.name?.check, verdict, clock.wallMs());
-      if (JSON.stringify(check) !== JSON.stringify(state.name?.check))
-        await store.update((tx) => this.#note(tx, host, { check }));
+      const { check, delayMs } = nextCheck(state.name?.facts.check, verdict, clock.wallMs());
+      if (JSON.stringify(check) !== JSON.stringify(state.name?.facts.check))
+        await this.#noteCheck(host, check);
       return delayMs;
     }
-    if (state.name?.check) await store.update((tx) => this.#note(tx, host, { check: undefined }));
+    if (state.name?.facts.check) await this.#noteCheck(host, undefined);
     await (step.kind === "register" ? this.#registrations : this.#programs).run(async () => {
       const now = acmeState(store.committed);
       const { acmeEmail: email, acmeRoots: roots, acmeBinding: binding } = now.settings;
@@ -132,10 +133,11 @@ export class AcmeOrders {
   }
 
   async #register(attempt: Attempt): Promise<AcmeFailure | undefined> {
-    const { random, store } = this.#options;
+    const { store } = this.#options;
     const { binding: name, directory: key, email } = attempt;
     const secret = store.committed.secretByName(name);
-    const [, kid, hmacKey] = /^(\S+):([\w-]+)=*$/.exec(secret ? textOf(secret).trim() : "") ?? [];
+    const [, kid, hmacKey] =
+      /^(\S+):([\w-]+)=*$/.exec(secret ? privateText(secret).trim() : "") ?? [];
     const binding = kid && hmacKey ? { kid, hmacKey } : undefined;
     if (name !== "" && !binding)
       return {
@@ -146,13 +148,9 @@ export class AcmeOrders {
     if ("problem" in reply) return reply;
     await store.update((tx) => {
       const { keyPem, suffix, url } = reply;
-      putRecord(tx, random, { kind: "account", key, url, suffix, email }, keyPem);
-      putRecord(tx, random, {
-        ...findRecord(tx.view, "directory", key),
-        kind: "directory",
-        key,
-        failure: undefined,
-      });
+      const facts = { url, suffix, email };
+      createRecord(tx, { kind: "acme-account", key, facts, privateText: keyPem });
+      noteStatus(tx, "acme-directory", key, { failure: undefined });
     });
     // They may be waiting because an earlier registration failed.
     for (const host of this.#hosts) this.#loop.enqueue(host);
@@ -160,44 +158,42 @@ export class AcmeOrders {
   }
 
   async #order(attempt: Attempt): Promise<AcmeFailure | undefined> {
-    const { random, store } = this.#options;
+    const { store } = this.#options;
     const { directory: key, email, host } = attempt;
     const account = accountOf(attempt);
-    const order = { kind: "order", key: host, account: account.url } as const;
-    const isRepeated = attempt.order?.account === account.url;
+    const order = { kind: "acme-order", key: host, facts: { account: account.url } } as const;
+    const isRepeated = attempt.order?.facts.account === account.url;
     if (!isRepeated) {
       const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
       const pem = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
-      await store.update((tx) => putRecord(tx, random, order, pem));
+      await store.update((tx) => createRecord(tx, { ...order, privateText: pem }));
     }
-    const contact = email === attempt.account?.email ? {} : { email };
+    const contact = email === attempt.account?.facts.email ? {} : { email };
     const reply = await this.#call("order", attempt, { account, host, isRepeated, ...contact });
     if ("problem" in reply) return reply;
     await store.update((tx) => {
       // The record is gone if the route was removed meanwhile.
-      if (findRecord(tx.view, "order", host)) putRecord(tx, random, { ...order, url: reply.url });
-      const usage = findRecord(tx.view, "directory", key);
-      putRecord(tx, random, {
-        ...usage,
-        kind: "directory",
-        key,
-        ordersMs: [...recentOrders(usage, tx.atMs), tx.atMs],
-      });
-      const stored = findRecord(tx.view, "account", key);
-      if (stored?.url === account.url) putRecord(tx, random, { ...stored, email });
+      const pending = findRecord(tx.view, "acme-order", host);
+      if (pending) updateRecord(tx, pending, { url: reply.url });
+      const ordersMs = [
+        ...recentOrders(findRecord(tx.view, "acme-directory", key), tx.atMs),
+        tx.atMs,
+      ];
+      noteStatus(tx, "acme-directory", key, { ordersMs });
+      if (attempt.account) updateRecord(tx, attempt.account, { email });
     });
     return undefined;
   }
 
   async #complete(attempt: Attempt): Promise<AcmeFailure | undefined> {
-    const { clock, logger, random, store } = this.#options;
+    const { clock, logger, store } = this.#options;
     const { directory, host, order } = attempt;
-    assert(order?.url !== undefined, "an order is stored before it is completed");
-    const keyPem = textOf(order.secret);
+    assert(order?.facts.url !== undefined, "an order is stored before it is completed");
+    const keyPem = privateText(order);
     const reply = await this.#call("complete", attempt, {
       account: accountOf(attempt),
       host,
-      url: order.url,
+      url: order.facts.url,
       keyPem,
     });
     if ("problem" in reply) return reply;
@@ -208,48 +204,44 @@ export class AcmeOrders {
     }
     const { chainPem, notAfterMs } = pair;
     await store.update((tx) => {
-      putRecord(tx, random, { kind: "acme", key: host, directory, notAfterMs }, chainPem + keyPem);
-      removeRecord(tx, "order", host);
-      removeRecord(tx, "name", host);
+      const facts = { directory, notAfterMs };
+      createRecord(tx, {
+        kind: "acme-certificate",
+        key: host,
+        facts,
+        privateText: chainPem + keyPem,
+      });
+      removeRecord(tx, "acme-order", host);
+      removeRecord(tx, "certificate-status", host);
     });
     logger.info({ host, directory }, "certificate issued");
     return undefined;
   }
 
   async #fail(step: AcmeStep, attempt: Attempt, failed: AcmeFailure): Promise<void> {
-    const { logger, random, store } = this.#options;
+    const { logger, store } = this.#options;
     const { directory: key, host } = attempt;
     logger.warn({ host, step, problem: failed.problem }, "no certificate was issued");
     await store.update((tx) => {
-      if (failed.lost === "order") removeRecord(tx, "order", host);
+      if (failed.lost === "order") removeRecord(tx, "acme-order", host);
       // Another name may have replaced the account already.
       if (
         failed.lost === "account" &&
-        findRecord(tx.view, "account", key)?.url === attempt.account?.url
+        findRecord(tx.view, "acme-account", key)?.uid === attempt.account?.uid
       )
-        removeRecord(tx, "account", key);
+        removeRecord(tx, "acme-account", key);
       // Without an account, all names wait.
-      const record =
-        step === "register"
-          ? ({ kind: "directory", key } as const)
-          : ({ kind: "name", key: host } as const);
-      const before = findRecord(tx.view, record.kind, record.key);
-      putRecord(tx, random, {
-        ...before,
-        ...record,
-        failure: nextFailure(before?.failure, failed, attempt, tx.atMs),
-      });
+      const kind = step === "register" ? "acme-directory" : "certificate-status";
+      const subject = step === "register" ? key : host;
+      const before = findRecord(tx.view, kind, subject)?.facts.failure;
+      noteStatus(tx, kind, subject, { failure: nextFailure(before, failed, attempt, tx.atMs) });
     });
   }
 
-  #note(tx: Transaction, key: string, facts: Pick<FactsOf<"name">, "check">): void {
-    if (this.#hosts.has(key))
-      putRecord(tx, this.#options.random, {
-        ...findRecord(tx.view, "name", key),
-        kind: "name",
-        key,
-        ...facts,
-      });
+  #noteCheck(host: string, check: FailedCheck | undefined): Promise<void> {
+    return this.#options.store.update((tx) => {
+      if (this.#hosts.has(host)) noteStatus(tx, "certificate-status", host, { check });
+    });
   }
 
   #call<Step extends AcmeStep>(
@@ -266,5 +258,5 @@ export class AcmeOrders {
 
 function accountOf({ account }: NameState): { url: string; keyPem: string } {
   assert(account !== undefined, "orders follow the registration");
-  return { url: account.url, keyPem: textOf(account.secret) };
+  return { url: account.facts.url, keyPem: privateText(account) };
 }

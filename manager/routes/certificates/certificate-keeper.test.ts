@@ -5,15 +5,14 @@ import { expect, test, vi } from "vitest";
 
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../../shared/core/time.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
-import { seededRandom } from "../../../shared/ports/random.js";
 import { KeeperWorld } from "../../../test/routes/keeper-world.js";
 import { selfSigned } from "../../../test/routes/self-signed.js";
 import { waitFor } from "../../../test/setup/wait-for.js";
 import { createService, sampleSecret } from "../../../test/store/samples.js";
 import { change } from "../../../test/store/writes.js";
 import { certificateMetrics } from "../../monitoring/metrics/certificate-metrics.js";
+import { createRecord } from "../../records/write-records.js";
 import { nextFailure } from "./core/attempts.js";
-import { putRecord } from "./record-store.js";
 
 function hasKinds(world: KeeperWorld, ...kinds: string[]): Promise<void> {
   return waitFor(() => expect(world.kinds()).toEqual(kinds));
@@ -41,7 +40,7 @@ test("local names get a certificate for servers, which is renewed under the same
   await world.route("shop.test:80", "*.shop.test:80", "plain.test:80,tls=off");
   expect(world.status("shop.test:80")).toEqual({ state: "pending" });
   await world.elect();
-  await hasKinds(world, "local", "root");
+  await hasKinds(world, "local-certificate", "local-root");
   const { localRoot } = world.certificates();
   const first = world.status("shop.test:80").served!;
   const [root, leaf] = [new X509Certificate(localRoot!), new X509Certificate(first.chainPem)];
@@ -61,7 +60,7 @@ test("local names get a certificate for servers, which is renewed under the same
   expect(world.actions()).toEqual(["issued"]);
   await clock.advance(4 * DAY_MS + HOUR_MS);
   await waitFor(() => expect(world.status("shop.test:80").served?.id).not.toBe(first.id));
-  await hasKinds(world, "local", "root");
+  await hasKinds(world, "local-certificate", "local-root");
   expect([world.certificates().localRoot, world.actions()]).toEqual([
     localRoot,
     ["issued", "issued"],
@@ -73,17 +72,17 @@ test("a new name leaves other certificates alone, and a removed name leaves its 
   await using world = await KeeperWorld.create(clock);
   await world.elect();
   await world.route("a.test:80", "b.test:80");
-  await hasKinds(world, "local", "root");
+  await hasKinds(world, "local-certificate", "local-root");
   const { served } = world.status("a.test:80");
   await world.route("a.test:80", "b.test:80", "c.test:80");
-  await hasKinds(world, "local", "local", "root");
+  await hasKinds(world, "local-certificate", "local-certificate", "local-root");
   expect(world.status("a.test:80").served).toEqual(served);
   await world.route("a.test:80");
-  await hasKinds(world, "local", "root");
+  await hasKinds(world, "local-certificate", "local-root");
   await waitFor(() => expect(world.status("b.test:80").state).toBe("pending"));
   expect(world.status("a.test:80").state).toBe("ready");
   await world.route();
-  await hasKinds(world, "root");
+  await hasKinds(world, "local-root");
   await clock.advance(HOUR_MS);
   expect(clock.pending).toBe(0);
 });
@@ -105,7 +104,7 @@ test("a name that leads elsewhere is pending, then failing once, and then causes
   world.intercept = () => "another server";
   await world.route("shop.example.com:80");
   await world.elect();
-  await hasKinds(world, "name");
+  await hasKinds(world, "certificate-status");
   const problem = expect.stringContaining("127.0.0.1 (another text)");
   expect([world.status("shop.example.com:80"), world.actions()]).toEqual([
     { state: "pending", problem },
@@ -144,7 +143,7 @@ test("without the check, nothing is resolved, and nothing is ordered before a ro
 test("unused records go: an order at once, a failure after an hour, a certificate at its end", async () => {
   const clock = new ManualClock();
   await using world = await KeeperWorld.create(clock);
-  const [key, random] = ["shop.example.com", seededRandom(1)];
+  const key = "shop.example.com";
   await world.store.update((tx) => {
     const failure = nextFailure(
       undefined,
@@ -152,14 +151,15 @@ test("unused records go: an order at once, a failure after an hour, a certificat
       { directory: "d", settings: "" },
       tx.atMs,
     );
-    putRecord(tx, random, { kind: "acme", key, directory: "d", notAfterMs: tx.atMs + DAY_MS });
-    putRecord(tx, random, { kind: "name", key, failure });
-    putRecord(tx, random, { kind: "order", key, account: "a" });
+    const facts = { directory: "d", notAfterMs: tx.atMs + DAY_MS };
+    createRecord(tx, { kind: "acme-certificate", key, facts });
+    createRecord(tx, { kind: "certificate-status", key, facts: { failure } });
+    createRecord(tx, { kind: "acme-order", key, facts: { account: "a" } });
   });
   await world.elect();
-  await hasKinds(world, "acme", "name");
+  await hasKinds(world, "acme-certificate", "certificate-status");
   await clock.advance(DAY_MS - HOUR_MS);
-  expect(world.kinds()).toEqual(["acme"]);
+  expect(world.kinds()).toEqual(["acme-certificate"]);
   await clock.advance(HOUR_MS);
   expect(world.kinds()).toEqual([]);
 });

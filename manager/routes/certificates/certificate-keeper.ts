@@ -6,31 +6,38 @@
 import { runConcurrently } from "../../../shared/async/run-concurrently.js";
 import { HOUR_MS } from "../../../shared/core/time.js";
 import { assert } from "../../../shared/errors/assert.js";
-import { newId, type SecretId } from "../../../shared/model/ids.js";
+import { newId } from "../../../shared/model/ids.js";
 import { type Route, ROUTE_LABEL } from "../../../shared/model/route.js";
+import type { Random } from "../../../shared/ports/random.js";
+import type { StoredRecord } from "../../../shared/records/record.js";
 import { ControlLoop } from "../../loops/control-loop.js";
 import type { LeaderLoop } from "../../loops/leader-loops.js";
+import { findRecord, listRecords, recordChange } from "../../records/core/read-records.js";
+import { createRecord, removeRecord } from "../../records/write-records.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import { AcmeOrders, type AcmeOrdersOptions } from "./acme-orders.js";
-import { planHousekeeping, securedRoutes } from "./core/housekeeping.js";
+import { planHousekeeping, REMOVABLE_KINDS, securedRoutes } from "./core/housekeeping.js";
 import { warningMs } from "./core/lifetime.js";
-import { allRecords, recordOf, type Stored } from "./core/records.js";
 import { keyPairOf } from "./key-pair.js";
 import { createLocalRoot, issueLocally } from "./local-authority.js";
-import { findRecord, putRecord, removeRecord } from "./record-store.js";
+import { noteStatus } from "./note-status.js";
 import { routeCertificates } from "./route-certificates.js";
 
-/** The store searches all services for each secret that is removed, so commands stay small. */
+/** Commands stay small, so that other writes do not wait long. */
 const CHANGES_PER_PASS = 100;
+
+export interface CertificateKeeperOptions extends AcmeOrdersOptions {
+  readonly random: Random;
+}
 
 export class CertificateKeeper implements LeaderLoop {
   readonly name = "certificate keeper";
-  readonly #options: AcmeOrdersOptions;
+  readonly #options: CertificateKeeperOptions;
   readonly #orders: AcmeOrders;
   readonly #loop: ControlLoop<"all">;
   #routes: ReadonlyMap<string, Route> = new Map();
 
-  constructor(options: AcmeOrdersOptions) {
+  constructor(options: CertificateKeeperOptions) {
     const logger = options.logger.child({ part: this.name });
     this.#options = { ...options, logger };
     this.#orders = new AcmeOrders(this.#options);
@@ -60,25 +67,21 @@ export class CertificateKeeper implements LeaderLoop {
   #isAffectedBy(event: StoreEvent): boolean {
     if (event.type === "service")
       return event.before?.frame.Labels?.[ROUTE_LABEL] !== event.after?.frame.Labels?.[ROUTE_LABEL];
-    if (event.type !== "secret") return event.type === "cluster" && this.#routes.size > 0;
-    const kind = recordOf(event.after ?? event.before)?.kind;
+    const kind = recordChange(event)?.kind;
     // The steps of an order change nothing here. A user's secret may be a certificate or a binding.
-    return kind === undefined ? this.#routes.size > 0 : kind === "local" || kind === "acme";
+    if (kind !== undefined) return kind === "local-certificate" || kind === "acme-certificate";
+    return (event.type === "cluster" || event.type === "secret") && this.#routes.size > 0;
   }
 
   async #reconcile(): Promise<void> {
     const { clock, store } = this.#options;
     const routes = securedRoutes(store.committed);
-    const records = allRecords(store.committed);
+    const records = listRecords(store.committed, ...REMOVABLE_KINDS);
     this.#routes = routes;
     this.#orders.keep(
       [...routes.values()].filter(({ tls }) => tls.kind === "acme").map(({ host }) => host),
     );
-    if (
-      routes.size === 0 &&
-      records.every(({ kind }) => ["root", "account", "directory"].includes(kind))
-    )
-      return;
+    if (routes.size === 0 && records.length === 0) return;
     const { issue, remove } = planHousekeeping(routes, records, clock.wallMs());
     // Timers do not follow the wall clock, and an hour is little of a local certificate's lifetime.
     this.#loop.enqueueAfter("all", HOUR_MS);
@@ -90,42 +93,48 @@ export class CertificateKeeper implements LeaderLoop {
   /** All in one command, so that routers load their configuration once. */
   async #issue(groups: readonly (readonly string[])[]): Promise<void> {
     const { clock, random, store } = this.#options;
-    const root = keyPairOf((await this.#root()).secret);
+    const root = keyPairOf(await this.#root());
     assert(typeof root !== "string", "the root of the local authority can be read");
-    const issued: { hosts: readonly string[]; pem: string; notAfterMs: number }[] = [];
+    const issued: { hosts: string[]; pem: string; notAfterMs: number }[] = [];
     // One after the other, so that the manager answers its peers in between.
     for (const hosts of groups)
-      issued.push({ hosts, ...(await issueLocally(root, hosts, clock.wallMs())) });
+      issued.push({ hosts: [...hosts], ...(await issueLocally(root, hosts, clock.wallMs())) });
     await store.update((tx) => {
       for (const { pem, ...facts } of issued)
-        putRecord(tx, random, { kind: "local", key: newId<SecretId>(random), ...facts }, pem);
+        createRecord(tx, {
+          kind: "local-certificate",
+          key: newId(random),
+          facts,
+          privateText: pem,
+        });
     });
   }
 
-  async #root(): Promise<Stored<"root">> {
-    const { clock, random, store } = this.#options;
-    const stored = findRecord(store.committed, "root", "");
+  async #root(): Promise<StoredRecord<"local-root">> {
+    const { clock, store } = this.#options;
+    const stored = findRecord(store.committed, "local-root", "");
     if (stored !== undefined) return stored;
     const cluster = store.committed.cluster();
     assert(cluster !== undefined, "services belong to a cluster");
     const pem = await createLocalRoot(cluster.id, clock.wallMs());
     await store.update((tx) => {
-      if (!findRecord(tx.view, "root", "")) putRecord(tx, random, { kind: "root", key: "" }, pem);
+      if (!findRecord(tx.view, "local-root", ""))
+        createRecord(tx, { kind: "local-root", key: "", facts: {}, privateText: pem });
     });
     return await this.#root();
   }
 
-  async #remove(records: readonly Stored[]): Promise<void> {
+  async #remove(records: readonly StoredRecord[]): Promise<void> {
     await this.#options.store.update((tx) => {
-      for (const { kind, key, secret } of records)
-        if (tx.view.secret(secret.id)?.version === secret.version) removeRecord(tx, kind, key);
+      for (const { kind, key, version } of records)
+        if (findRecord(tx.view, kind, key)?.version === version) removeRecord(tx, kind, key);
     });
     this.#loop.enqueue("all");
   }
 
   /** The change of the record is the event, so each certificate has one, whichever manager leads. */
   async #recordExpiring(): Promise<void> {
-    const { clock, random, store } = this.#options;
+    const { clock, store } = this.#options;
     const nowMs = clock.wallMs();
     const certificates = routeCertificates(store.committed, nowMs);
     const expiring: { key: string; expiringMs: number }[] = [];
@@ -134,17 +143,16 @@ export class CertificateKeeper implements LeaderLoop {
       if (served === undefined) continue;
       const leftMs = warningMs(served) - nowMs;
       if (leftMs > 0) this.#loop.enqueueAfter("all", Math.min(leftMs, HOUR_MS));
-      else if (findRecord(store.committed, "name", key)?.expiringMs !== served.notAfterMs)
+      else if (
+        findRecord(store.committed, "certificate-status", key)?.facts.expiringMs !==
+        served.notAfterMs
+      )
         expiring.push({ key, expiringMs: served.notAfterMs });
     }
     if (expiring.length === 0) return;
     await store.update((tx) => {
-      for (const facts of expiring.slice(0, CHANGES_PER_PASS))
-        putRecord(tx, random, {
-          ...findRecord(tx.view, "name", facts.key),
-          kind: "name",
-          ...facts,
-        });
+      for (const { expiringMs, key } of expiring.slice(0, CHANGES_PER_PASS))
+        noteStatus(tx, "certificate-status", key, { expiringMs });
     });
     this.#loop.enqueue("all");
   }

@@ -5,7 +5,8 @@
 import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
 
 import type { Secret } from "../../../shared/model/secret.js";
-import { textOf } from "./record-store.js";
+import type { StoredRecord } from "../../../shared/records/record.js";
+import { privateText } from "../../records/private-text.js";
 
 export interface KeyPair {
   /** The certificate of the key comes first. */
@@ -23,12 +24,12 @@ const ENCRYPTED = /BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED/;
 const CURVES = ["prime256v1", "secp384r1", "secp521r1"];
 const RSA_BITS_MIN = 2_048;
 
-const parsed = new WeakMap<Secret, KeyPair | string>();
+const parsed = new WeakMap<Secret | StoredRecord, KeyPair | string>();
 
-/** Like `readKeyPair`, but each secret is read once. */
-export function keyPairOf(secret: Secret): KeyPair | string {
-  const pair = parsed.get(secret) ?? readKeyPair(textOf(secret));
-  parsed.set(secret, pair);
+/** Like `readKeyPair`, but each secret or record is read once. */
+export function keyPairOf(stored: Secret | StoredRecord): KeyPair | string {
+  const pair = parsed.get(stored) ?? readKeyPair(privateText(stored));
+  parsed.set(stored, pair);
   return pair;
 }
 

@@ -1,9 +1,9 @@
 /** Collects the records that decide about the ACME certificate of a name. */
 import { type RouterSettings, routerSettings } from "../../../shared/model/router.js";
 import { formatHash, stableHash } from "../../../shared/model/stable-hash.js";
+import { findRecord } from "../../records/core/read-records.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { NameState } from "./core/attempts.js";
-import { findRecord } from "./record-store.js";
 
 export interface AcmeState {
   readonly settings: RouterSettings;
@@ -22,17 +22,17 @@ export function acmeState(view: StoreView): AcmeState {
       stableHash([acmeEmail, acmeRoots, acmeBinding, view.secretByName(acmeBinding)?.id]),
     ),
     check: settings.acmeCheck,
-    account: findRecord(view, "account", directory),
-    usage: findRecord(view, "directory", directory),
+    account: findRecord(view, "acme-account", directory),
+    usage: findRecord(view, "acme-directory", directory),
   };
   return {
     settings,
-    suffix: shared.account?.suffix ?? view.cluster()?.id ?? "",
+    suffix: shared.account?.facts.suffix ?? view.cluster()?.id ?? "",
     of: (host) => ({
       ...shared,
-      certificate: findRecord(view, "acme", host),
-      order: findRecord(view, "order", host),
-      name: findRecord(view, "name", host),
+      certificate: findRecord(view, "acme-certificate", host),
+      order: findRecord(view, "acme-order", host),
+      name: findRecord(view, "certificate-status", host),
     }),
   };
 }

@@ -2,17 +2,17 @@
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { Route } from "../../../shared/model/route.js";
 import { ROUTER_SECRET_PREFIX } from "../../../shared/model/router.js";
-import type { Secret } from "../../../shared/model/secret.js";
+import type { StoredRecord } from "../../../shared/records/record.js";
+import { findRecord, listRecords } from "../../records/core/read-records.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type NameState, nextStep } from "./core/attempts.js";
+import { localCertificates } from "./core/housekeeping.js";
 import { warningMs } from "./core/lifetime.js";
-import { allRecords, localCertificates, type Stored } from "./core/records.js";
 import { covers, keyPairOf } from "./key-pair.js";
 import { acmeState } from "./name-state.js";
-import { findRecord } from "./record-store.js";
 
 export interface ServedCertificate {
-  /** Of the secret. It changes with the certificate, and routes that share a certificate share it. */
+  /** It changes with the certificate, and routes that share a certificate share it. */
   readonly id: string;
   readonly chainPem: string;
   readonly keyPem: string;
@@ -40,16 +40,16 @@ export interface RouteCertificates {
 
 export function routeCertificates(view: StoreView, wallMs: number): RouteCertificates {
   const acme = acmeState(view);
-  let local: ReadonlyMap<string, Stored<"local">> | undefined;
+  let local: ReadonlyMap<string, StoredRecord<"local-certificate">> | undefined;
   return {
     challengeSuffix: acme.suffix,
-    localRoot: servedOf(findRecord(view, "root", "")?.secret)?.chainPem,
+    localRoot: servedOf(findRecord(view, "local-root", ""))?.chainPem,
     of({ host, tls }) {
       if (tls.kind === "own") return ownStatus(view, host, tls.secret, wallMs);
       if (tls.kind === "acme") return acmeStatus(acme.of(host), wallMs);
       if (tls.kind === "off") return { state: "ready" };
-      local ??= localCertificates(allRecords(view));
-      const served = servedOf(local.get(host)?.secret);
+      local ??= localCertificates(listRecords(view, "local-certificate"));
+      const served = servedOf(local.get(host));
       return served ? statusOf(served, wallMs) : { state: "pending" };
     },
   };
@@ -88,7 +88,7 @@ function ownStatus(view: StoreView, host: string, name: string, wallMs: number):
 
 function acmeStatus(state: NameState, wallMs: number): CertificateStatus {
   const obstacle = obstacleOf(state, wallMs);
-  const served = servedOf(state.certificate?.secret);
+  const served = servedOf(state.certificate);
   if (served === undefined) return obstacle;
   const status = statusOf(served, wallMs);
   if (obstacle.state === "pending") return status;
@@ -102,7 +102,8 @@ function obstacleOf(
   state: NameState,
   wallMs: number,
 ): { state: "pending" | "failing"; problem: string } {
-  const { directory, name, usage } = state;
+  const { directory } = state;
+  const [name, usage] = [state.name?.facts, state.usage?.facts];
   if (name?.check)
     return { state: name.check.isLasting ? "failing" : "pending", problem: name.check.problem };
   const step = nextStep(state, wallMs);
@@ -128,10 +129,10 @@ function statusOf(served: ServedCertificate, wallMs: number): CertificateStatus 
     : { served, state: "failing", problem: `the certificate expired at ${end}` };
 }
 
-function servedOf(secret: Secret | undefined): ServedCertificate | undefined {
-  if (secret === undefined) return undefined;
-  const pair = keyPairOf(secret);
-  return typeof pair === "string" ? undefined : { ...pair, id: secret.id };
+function servedOf(record: StoredRecord | undefined): ServedCertificate | undefined {
+  if (record === undefined) return undefined;
+  const pair = keyPairOf(record);
+  return typeof pair === "string" ? undefined : { ...pair, id: record.uid };
 }
 
 function dateOf(wallMs: number): string {

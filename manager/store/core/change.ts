@@ -43,6 +43,7 @@ import type {
 import type { StoredImage } from "../../../shared/model/stored-image.js";
 import type { GenericShare, Task, TaskStatus } from "../../../shared/model/task.js";
 import type { DesiredState } from "../../../shared/model/task-state.js";
+import type { StoredRecord } from "../../../shared/records/record.js";
 
 export interface Command {
   /** The lowest format of the state that can express the changes. */
@@ -233,7 +234,9 @@ export type Change =
   | { readonly kind: "remove-image"; readonly imageId: string }
   /** Replaces the record with this id, if there is one. */
   | { readonly kind: "put-backup"; readonly backupRecord: BackupRecord }
-  | { readonly kind: "remove-backup"; readonly backupId: string };
+  | { readonly kind: "remove-backup"; readonly backupId: string }
+  | { readonly kind: "put-record"; readonly storedRecord: StoredRecord }
+  | { readonly kind: "remove-record"; readonly recordId: string };
 
 /** One kind of change: `ChangeOf<"assign-task">`. */
 export type ChangeOf<Kind extends Change["kind"]> = Extract<Change, { readonly kind: Kind }>;
@@ -250,7 +253,8 @@ export type ObjectType =
   | "config"
   | "registryCredential"
   | "image"
-  | "backup";
+  | "backup"
+  | "record";
 
 /** One object before and after a command, as delivered to watchers. */
 export type StoreEvent =
@@ -265,7 +269,8 @@ export type StoreEvent =
   | Changed<"config", Config>
   | Changed<"registryCredential", RegistryCredential>
   | Changed<"image", StoredImage>
-  | Changed<"backup", BackupRecord>;
+  | Changed<"backup", BackupRecord>
+  | Changed<"record", StoredRecord>;
 
 /** The type of the objects that a `StoreEvent` of this type is about. */
 export type ObjectOf<Type extends ObjectType> = NonNullable<

@@ -19,6 +19,7 @@ export function* copyState(view: StoreView): Generator<undefined, Tables> {
     registryCredential: view.registryCredentials(),
     image: view.images(),
     backup: view.backups(),
+    record: view.records(),
   };
   const copy = new Tables();
   copy.advanceTo(view.sequence);

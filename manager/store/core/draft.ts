@@ -21,6 +21,7 @@ import type { Config, Secret } from "../../../shared/model/secret.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { StoredImage } from "../../../shared/model/stored-image.js";
 import type { Task } from "../../../shared/model/task.js";
+import type { StoredRecord } from "../../../shared/records/record.js";
 import type { StoreEvent } from "./change.js";
 import type { State } from "./state.js";
 
@@ -120,6 +121,11 @@ export class Draft {
   setBackup(id: string, before: BackupRecord | undefined, after: BackupRecord | undefined): void {
     this.state.setBackup(id, before, after);
     this.#record("backup", before, after);
+  }
+
+  setRecord(id: string, before: StoredRecord | undefined, after: StoredRecord | undefined): void {
+    this.state.setRecord(id, before, after);
+    this.#record("record", before, after);
   }
 
   #record<T extends Dated>(

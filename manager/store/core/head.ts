@@ -37,6 +37,7 @@ export class Head extends State {
       registryCredentials: new LayerTable(parts.registryCredentials, writer),
       images: new LayerTable(parts.images, writer),
       backups: new LayerTable(parts.backups, writer),
+      records: new LayerTable(parts.records, writer),
     };
     super(layers);
     this.#tables = tables;

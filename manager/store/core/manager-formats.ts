@@ -1,13 +1,15 @@
 /** Which format of the state all managers can read, by the releases that their nodes announced. */
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
-import { nodeHostname, readableFormat, releaseOf } from "../../../shared/model/node.js";
+import { type Node, nodeHostname, readableFormat, releaseOf } from "../../../shared/model/node.js";
 import type { StoreView } from "./view.js";
+
+export function isReadableByManagers(view: StoreView, format: number): boolean {
+  return olderManagers(view, format).length === 0;
+}
 
 /** @throws FailedPreconditionError naming the managers that cannot read the format. */
 export function checkReadableByManagers(view: StoreView, format: number): void {
-  const older = view
-    .nodes()
-    .filter((node) => node.manager !== undefined && readableFormat(node) < format);
+  const older = olderManagers(view, format);
   if (older.length === 0) return;
   const names = older.map(
     (node) =>
@@ -16,4 +18,8 @@ export function checkReadableByManagers(view: StoreView, format: number): void {
   throw new FailedPreconditionError(
     `this needs a newer release of Skep on every manager; update ${names.join(", ")} first`,
   );
+}
+
+function olderManagers(view: StoreView, format: number): Node[] {
+  return view.nodes().filter((node) => node.manager !== undefined && readableFormat(node) < format);
 }

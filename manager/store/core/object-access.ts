@@ -82,6 +82,12 @@ const ACCESS: { readonly [Type in ObjectType]: Access<ObjectOf<Type>> } = {
       state.setBackup(idOf(before, after), before, after);
     },
   },
+  record: {
+    find: (state, { id }) => state.record(id),
+    put: (state, before, after) => {
+      state.setRecord(idOf(before, after), before, after);
+    },
+  },
 };
 
 export const OBJECT_TYPES = Object.keys(ACCESS) as readonly ObjectType[];

@@ -30,6 +30,7 @@ const HASHED_TYPES = [
   "registryCredential",
   "image",
   "backup",
+  "record",
   "request",
 ] as const;
 type HashedType = (typeof HASHED_TYPES)[number];
@@ -57,6 +58,7 @@ export class StateHash {
     registryCredential: new Map(),
     image: new Map(),
     backup: new Map(),
+    record: new Map(),
     request: new Map(),
   };
 

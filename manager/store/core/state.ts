@@ -22,6 +22,7 @@ import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { StoredImage } from "../../../shared/model/stored-image.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { ObservedState } from "../../../shared/model/task-state.js";
+import type { StoredRecord } from "../../../shared/records/record.js";
 import type { StoreEvent } from "./change.js";
 import { NO_SLOT } from "./slot-index.js";
 import type { KeyValues, Rows } from "./table.js";
@@ -50,6 +51,7 @@ export interface StateParts {
   readonly registryCredentials: Rows<string, RegistryCredential>;
   readonly images: Rows<string, StoredImage>;
   readonly backups: Rows<string, BackupRecord>;
+  readonly records: Rows<string, StoredRecord>;
 }
 
 export abstract class State implements StoreView {
@@ -145,6 +147,14 @@ export abstract class State implements StoreView {
 
   backups(): readonly BackupRecord[] {
     return this.#parts.backups.all();
+  }
+
+  record(id: string): StoredRecord | undefined {
+    return this.#parts.records.get(id);
+  }
+
+  records(): readonly StoredRecord[] {
+    return this.#parts.records.all();
   }
 
   service(id: ServiceId): Service | undefined {
@@ -294,6 +304,10 @@ export abstract class State implements StoreView {
 
   setBackup(id: string, before: BackupRecord | undefined, after: BackupRecord | undefined): void {
     this.#parts.backups.put(id, before, after);
+  }
+
+  setRecord(id: string, before: StoredRecord | undefined, after: StoredRecord | undefined): void {
+    this.#parts.records.put(id, before, after);
   }
 }
 

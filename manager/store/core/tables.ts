@@ -19,6 +19,7 @@ import type { Service } from "../../../shared/model/service.js";
 import type { StoredImage } from "../../../shared/model/stored-image.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { ObservedState } from "../../../shared/model/task-state.js";
+import type { StoredRecord } from "../../../shared/records/record.js";
 import type { ObjectType, StoreEvent } from "./change.js";
 import { undo } from "./object-access.js";
 import { State, type StateParts } from "./state.js";
@@ -43,6 +44,7 @@ export interface TableParts extends StateParts {
   readonly registryCredentials: Table<string, RegistryCredential>;
   readonly images: Table<string, StoredImage>;
   readonly backups: Table<string, BackupRecord>;
+  readonly records: Table<string, StoredRecord>;
 }
 
 export class Tables extends State {
@@ -70,6 +72,7 @@ export class Tables extends State {
       registryCredentials: new Table(),
       images: new Table(),
       backups: new Table(),
+      records: new Table(),
     };
     super(parts);
     this.parts = parts;
@@ -96,7 +99,7 @@ export class Tables extends State {
   /** Unordered. The lists stay as they are while commands are applied. */
   objects(): Record<ObjectType, readonly object[]> {
     const { cluster, nodes, networks, services, revisions, tasks, attachments } = this.parts;
-    const { secrets, configs, registryCredentials, images, backups } = this.parts;
+    const { secrets, configs, registryCredentials, images, backups, records } = this.parts;
     return {
       cluster: [...cluster.values()],
       node: [...nodes.values()],
@@ -110,6 +113,7 @@ export class Tables extends State {
       registryCredential: [...registryCredentials.values()],
       image: [...images.values()],
       backup: [...backups.values()],
+      record: [...records.values()],
     };
   }
 

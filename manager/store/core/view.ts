@@ -22,6 +22,7 @@ import type { Service } from "../../../shared/model/service.js";
 import type { StoredImage } from "../../../shared/model/stored-image.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { ObservedState } from "../../../shared/model/task-state.js";
+import type { StoredRecord } from "../../../shared/records/record.js";
 import type { TaskCount } from "./task-counts.js";
 
 export interface StoreView {
@@ -59,6 +60,10 @@ export interface StoreView {
 
   backup(volume: string): BackupRecord | undefined;
   backups(): readonly BackupRecord[];
+
+  /** The whole table. `manager/records/` reads and writes it by kind. */
+  record(id: string): StoredRecord | undefined;
+  records(): readonly StoredRecord[];
 
   service(id: ServiceId): Service | undefined;
   serviceByName(name: string): Service | undefined;

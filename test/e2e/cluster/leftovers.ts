@@ -1,7 +1,6 @@
 /** Removes what a test file created in a shared laboratory, and lists what is in one. */
 import type { Laboratory } from "../../../deploy/lab/laboratory.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
-import { ROUTER_SECRET_PREFIX } from "../../../shared/model/router.js";
 import { requestApi } from "../../setup/api-client.js";
 
 /** In an order in which none is in use when it is removed. */
@@ -37,11 +36,9 @@ export async function removeFromCluster(socket: string, prefix: string): Promise
   }
 }
 
-/** One line for each object of the cluster. The root for local routes stays, and cannot be removed. */
+/** One line for each object of the cluster. */
 export async function clusterInventory(socket: string): Promise<string[]> {
-  return (await clusterObjects(socket))
-    .filter(({ name }) => !name.startsWith(ROUTER_SECRET_PREFIX))
-    .map(({ name, path }) => `${path} ${name}`);
+  return (await clusterObjects(socket)).map(({ name, path }) => `${path} ${name}`);
 }
 
 /** One line for each container, network, device, route and rule of each host. */

@@ -15,8 +15,8 @@ import {
 } from "../../compat/releases.js";
 import { byTier } from "../../setup/tier.js";
 
-/** A plain and an encrypted log that end in a crash, and a plain and an encrypted backup. */
-const GATE_SAMPLES = ["killed", "locked", "backup", "backup-key"];
+/** A plain and an encrypted log that end in a crash, a plain and an encrypted backup, and a migration. */
+const GATE_SAMPLES = ["killed", "locked", "backup", "backup-key", "site"];
 
 const SAMPLES = releaseNames().flatMap((release) =>
   sampleNames(join(RELEASES_FOLDER, release)).map((name) => ({ release, name })),

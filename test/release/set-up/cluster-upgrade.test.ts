@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { PrivateSystem } from "../../e2e/private-system.js";
-import { secondReleaseMissing, secondReleasePackage } from "../../e2e/second-release.js";
+import { releaseMissing, releasePackage } from "../../e2e/release-package.js";
 import { SshHosts } from "../../e2e/ssh-hosts.js";
 import { type Answers, requestCommand } from "../../network/requests.js";
 import { commandLine } from "../../setup/command-line.js";
@@ -15,6 +15,7 @@ import { archivesObstacle, SHOP_FOLDER } from "../../shop/archives.js";
 import { appImage, buildApp, importImages } from "../../shop/images.js";
 import { expectSuccess } from "../../shop/running-shop.js";
 
+const RELEASE = "df63b63";
 const NAMES = ["host1", "host2", "host3"];
 const LOGINS = NAMES.map((name) => `admin@${name}`);
 const LONG = { timeout: 30 * 60_000 };
@@ -32,7 +33,7 @@ const obstacle =
   PrivateSystem.obstacle ??
   PrivateSystem.dockerObstacle ??
   archivesObstacle() ??
-  secondReleaseMissing();
+  releaseMissing(RELEASE);
 
 describeIf("a cluster of release 0.2.0 with the shop", obstacle, () => {
   let hosts: SshHosts;
@@ -40,7 +41,7 @@ describeIf("a cluster of release 0.2.0 with the shop", obstacle, () => {
     Promise.all(NAMES.map((name) => hosts.on(name, script)));
 
   beforeAll(async () => {
-    const oldPackage = await secondReleasePackage();
+    const oldPackage = await releasePackage(RELEASE);
     hosts = await SshHosts.start(3);
     for (const name of NAMES) {
       const host = hosts.host(name);

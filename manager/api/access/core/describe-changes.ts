@@ -7,7 +7,7 @@ import { nodeHostname } from "../../../../shared/model/node.js";
 import { isRegistryHost } from "../../../../shared/model/registry-host.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
-import { webhookOf } from "../../../notifications/core/webhook.js";
+import { type RecordChange, recordChange } from "../../../records/core/read-records.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 
@@ -49,8 +49,11 @@ function describe({ before, after, ...object }: ObjectChange): DescribedChange {
 
 /** Tasks, revisions and allocations follow from the objects that users change. */
 function objectChanges(view: StoreView, event: StoreEvent): readonly ObjectChange[] {
+  const ofRecord = recordChange(event);
+  if (ofRecord !== undefined) return [changeOfFacts(ofRecord)];
   const { type, before, after } = event;
-  if (type === "attachment" || type === "revision" || type === "task") return [];
+  if (type === "attachment" || type === "record" || type === "revision" || type === "task")
+    return [];
   const id = (after ?? before)?.id ?? "";
   const named = (objectName: string): Omit<ObjectChange, "after" | "before"> => ({
     objectType: type,
@@ -79,10 +82,7 @@ function objectChanges(view: StoreView, event: StoreEvent): readonly ObjectChang
     case "config": {
       const name = (event.after ?? event.before)?.spec.Name ?? "";
       const specs = { before: event.before?.spec, after: event.after?.spec };
-      const webhook = type === "secret" ? webhookOf(event.after ?? event.before) : undefined;
-      return [
-        { ...named(webhook?.name ?? name), ...specs, ...(webhook && { objectType: "webhook" }) },
-      ];
+      return [{ ...named(name), ...specs }];
     }
     case "registryCredential": {
       if (!isRegistryHost(id)) return [];
@@ -106,6 +106,11 @@ function objectChanges(view: StoreView, event: StoreEvent): readonly ObjectChang
     case "cluster":
       return clusterChanges(event.before, event.after);
   }
+}
+
+function changeOfFacts({ after, before, key, kind, uid }: RecordChange): ObjectChange {
+  const facts = { before: before?.facts, after: after?.facts };
+  return { objectType: kind, objectId: uid, objectName: key, ...facts };
 }
 
 function specOf(view: StoreView, { id, revision, frame, schedule, update }: Service): object {

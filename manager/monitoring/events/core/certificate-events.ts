@@ -1,43 +1,41 @@
 /**
  * Events of the certificates of routes. Each follows from one change of a record, so it occurs once,
- * whichever manager leads. They replace the events of the secrets that hold the records.
+ * whichever manager leads.
  */
-import type { Secret } from "../../../../shared/model/secret.js";
-import { type Failure, recordOf, type Stored } from "../../../routes/certificates/core/records.js";
-import type { Attributes, Change, ClusterEvent } from "./cluster-event.js";
+import type { Facts, StoredRecord } from "../../../../shared/records/record.js";
+import type { RecordChange } from "../../../records/core/read-records.js";
+import type { Attributes, ClusterEvent } from "./cluster-event.js";
 
-/** @returns undefined for a user's secret */
-export function certificateEvents(change: Change<Secret>): readonly ClusterEvent[] | undefined {
-  const [before, after] = [recordOf(change.before), recordOf(change.after)];
-  if (after === undefined) return before && [];
-  const name = after.kind === "local" ? after.hosts.join(",") : after.key;
-  const { id, updatedAtMs: atMs } = after.secret;
+export function certificateEvents({ after, before }: RecordChange): readonly ClusterEvent[] {
+  if (after === undefined || after.isMigrated) return [];
+  const name = after.kind === "local-certificate" ? after.facts.hosts.join(",") : after.key;
   return actionsOf(before, after).map(([action, attributes]) => ({
     type: "certificate",
     action,
-    id,
+    id: after.uid,
     attributes: { name, ...attributes },
-    atMs,
+    atMs: after.updatedAtMs,
   }));
 }
 
-function actionsOf(before: Stored | undefined, after: Stored): [string, Attributes][] {
-  if (after.kind === "acme" || after.kind === "local")
-    return [["issued", { source: after.kind, expires: new Date(after.notAfterMs).toISOString() }]];
+function actionsOf(before: StoredRecord | undefined, after: StoredRecord): [string, Attributes][] {
+  if (after.kind === "acme-certificate" || after.kind === "local-certificate") {
+    const source = after.kind === "acme-certificate" ? "acme" : "local";
+    return [["issued", { source, expires: new Date(after.facts.notAfterMs).toISOString() }]];
+  }
   const actions: [string, Attributes][] = [];
-  const [earlier, failure] = [failureOf(before), failureOf(after)];
+  const [earlier, { check, expiringMs, failure }] = [statusOf(before), statusOf(after)];
   // An outage is one event, however many attempts it takes.
-  if (failure && failure.atMs !== earlier?.atMs && failure.outages <= 1)
+  if (failure && failure.atMs !== earlier.failure?.atMs && failure.outages <= 1)
     actions.push(["failed", { message: failure.problem }]);
-  if (after.kind !== "name") return actions;
-  const { check, expiringMs } = before?.kind === "name" ? before : {};
-  if (after.check?.isLasting && !check?.isLasting)
-    actions.push(["failed", { message: after.check.problem }]);
-  if (after.expiringMs !== undefined && after.expiringMs !== expiringMs)
-    actions.push(["expiring", { expires: new Date(after.expiringMs).toISOString() }]);
+  if (check?.isLasting && !earlier.check?.isLasting)
+    actions.push(["failed", { message: check.problem }]);
+  if (expiringMs !== undefined && expiringMs !== earlier.expiringMs)
+    actions.push(["expiring", { expires: new Date(expiringMs).toISOString() }]);
   return actions;
 }
 
-function failureOf(record: Stored | undefined): Failure | undefined {
-  return record && "failure" in record ? record.failure : undefined;
+function statusOf(record: StoredRecord | undefined): Facts<"certificate-status"> {
+  const hasStatus = record?.kind === "certificate-status" || record?.kind === "acme-directory";
+  return hasStatus ? record.facts : {};
 }

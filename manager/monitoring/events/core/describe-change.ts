@@ -1,11 +1,10 @@
 /** Translates the changes of the store into events, by type of object. */
 import { isRemoved, type Network } from "../../../../shared/model/network.js";
-import type { Secret } from "../../../../shared/model/secret.js";
-import { WEBHOOK_SECRET_PREFIX } from "../../../../shared/model/webhook.js";
+import { recordChange } from "../../../records/core/read-records.js";
 import type { ObjectType, StoreEvent } from "../../../store/core/change.js";
 import { backupEvents } from "./backup-events.js";
 import { certificateEvents } from "./certificate-events.js";
-import type { Change, ClusterEvent, EventContext } from "./cluster-event.js";
+import type { ClusterEvent, EventContext } from "./cluster-event.js";
 import { jobEvents } from "./job-events.js";
 import { nodeEvents, serviceEvents, specEvents } from "./object-events.js";
 import { taskEvents } from "./task-events.js";
@@ -26,25 +25,20 @@ const DESCRIBE: { readonly [Type in ObjectType]: Describe<Type> } = {
   cluster: NONE,
   revision: NONE,
   attachment: NONE,
-  secret: (change, context) =>
-    isWebhookResult(change)
-      ? []
-      : (certificateEvents(change) ?? specEvents("secret", change, context)),
+  secret: (change, context) => specEvents("secret", change, context),
   config: (change, context) => specEvents("config", change, context),
   registryCredential: NONE,
   image: NONE,
   backup: backupEvents,
+  record: NONE,
 };
 
 export function describeChange(change: StoreEvent, context: EventContext): readonly ClusterEvent[] {
+  const ofRecord = recordChange(change);
+  if (ofRecord !== undefined) return certificateEvents(ofRecord);
   // TypeScript does not relate the type of the change to that of the function.
   const describe = DESCRIBE[change.type] as Describe<ObjectType>;
   return describe(change, context);
-}
-
-/** The leader updates the secret of a webhook after each request. */
-function isWebhookResult({ after, before }: Change<Secret>): boolean {
-  return before !== undefined && after?.spec.Name?.startsWith(WEBHOOK_SECRET_PREFIX) === true;
 }
 
 /** Users see a network as removed before its last task has ended. */

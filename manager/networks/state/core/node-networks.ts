@@ -113,6 +113,7 @@ export class NodeNetworksIndex {
       case "config":
       case "registryCredential":
       case "image":
+      case "record":
       case "backup":
         return;
     }

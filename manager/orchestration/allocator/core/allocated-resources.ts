@@ -85,6 +85,7 @@ export class AllocatedResources {
       case "config":
       case "registryCredential":
       case "image":
+      case "record":
       case "backup":
         return;
     }

@@ -140,6 +140,7 @@ export class PendingAllocations {
       case "config":
       case "registryCredential":
       case "image":
+      case "record":
       case "backup":
         return;
     }

@@ -73,6 +73,7 @@ export class RecentlyReleased {
       case "config":
       case "registryCredential":
       case "image":
+      case "record":
       case "backup":
         return;
     }

@@ -48,6 +48,7 @@ export function affectedBy(
     case "config":
     case "registryCredential":
     case "image":
+    case "record":
       return NONE;
   }
 }

@@ -1,5 +1,5 @@
 /** What an error of an ACME server means for the next attempt. */
-import type { FailureKind } from "./records.js";
+import type { FailureKind } from "../../../../shared/records/certificates.js";
 
 /** RFC 8555, 6.7. */
 export interface AcmeProblem {

@@ -2,7 +2,9 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
-import { sampleSecret } from "../../../../test/store/samples.js";
+import type { FailedCheck, Failure, FailureKind } from "../../../../shared/records/certificates.js";
+import type { StoredRecord } from "../../../../shared/records/record.js";
+import { sampleRecord } from "../../../../test/store/samples.js";
 import { failureOf } from "./acme-problem.js";
 import {
   type FailedAttempt,
@@ -13,26 +15,24 @@ import {
   recentOrders,
 } from "./attempts.js";
 import { renewalMs, warningMs } from "./lifetime.js";
-import type { FailedCheck, Failure, FailureKind, Stored } from "./records.js";
 
-const secret = sampleSecret("record", { createdAtMs: 0 });
 const STATE: NameState = {
   directory: "d",
   settings: "s",
   check: "on",
-  account: { kind: "account", key: "d", url: "a", suffix: "x", email: "", secret },
+  account: sampleRecord("acme-account", "d", { url: "a", suffix: "x", email: "" }),
   certificate: undefined,
   usage: undefined,
   order: undefined,
   name: undefined,
 };
 
-function certificate(key = "n"): Stored<"acme"> {
-  return { kind: "acme", key, directory: "d", notAfterMs: 90 * DAY_MS, secret };
+function certificate(key = "n"): StoredRecord<"acme-certificate"> {
+  return sampleRecord("acme-certificate", key, { directory: "d", notAfterMs: 90 * DAY_MS });
 }
 
 function failed(failure: Failure | undefined): NameState {
-  return { ...STATE, name: { kind: "name", key: "n", failure, secret } };
+  return { ...STATE, name: sampleRecord("certificate-status", "n", failure ? { failure } : {}) };
 }
 
 function failedOnce(kind: FailureKind): NameState {
@@ -48,14 +48,14 @@ function mostWithin(timesMs: readonly number[], windowMs: number): number {
 }
 
 describe("the next step", () => {
-  const order = { kind: "order", key: "n", account: "a", secret } as const;
+  const order = (facts = {}) => sampleRecord("acme-order", "n", { account: "a", ...facts });
   test.each<[string, Partial<NameState>, string]>([
     ["no account", { account: undefined }, "register"],
     ["an account", {}, "order"],
     ["a new account without the check", { check: "off" }, "wait"],
-    ["an order without its URL", { order }, "order"],
-    ["an order", { order: { ...order, url: "u" } }, "complete"],
-    ["an order of another account", { order: { ...order, url: "u", account: "b" } }, "order"],
+    ["an order without its URL", { order: order() }, "order"],
+    ["an order", { order: order({ url: "u" }) }, "complete"],
+    ["an order of another account", { order: order({ url: "u", account: "b" }) }, "order"],
     ["a certificate", { certificate: certificate() }, "wait"],
     ["a certificate of another directory", { certificate: certificate(), directory: "e" }, "order"],
     ["a refusal", failedOnce("refused"), "wait"],
@@ -119,16 +119,13 @@ describe("the limits of Let's Encrypt", () => {
     while (timesMs.length < 1_000) {
       const step = nextStep({ ...STATE, usage }, nowMs);
       if (step.kind === "wait") nowMs = step.untilMs;
-      usage = {
-        kind: "directory",
-        key: "d",
-        secret,
+      usage = sampleRecord("acme-directory", "d", {
         ordersMs: [...recentOrders(usage, nowMs), nowMs],
-      };
+      });
       timesMs.push(nowMs);
       nowMs += SECOND_MS;
     }
-    expect([mostWithin(timesMs, 3 * HOUR_MS), usage?.ordersMs?.length]).toEqual([250, 250]);
+    expect([mostWithin(timesMs, 3 * HOUR_MS), usage?.facts.ordersMs?.length]).toEqual([250, 250]);
     expect(nowMs).toBeLessThan(10 * HOUR_MS);
   });
 });

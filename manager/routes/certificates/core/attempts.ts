@@ -4,8 +4,9 @@
  */
 import { backOffMs } from "../../../../shared/core/back-off.js";
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
+import type { FailedCheck, Failure, FailureKind } from "../../../../shared/records/certificates.js";
+import type { StoredRecord } from "../../../../shared/records/record.js";
 import { renewalMs } from "./lifetime.js";
-import type { FailedCheck, Failure, FailureKind, Stored } from "./records.js";
 
 /** Attempts at 0, 5, 15, 35 and 75 minutes: four in an hour, where five may fail. */
 const AFTER_FAILURE = { firstMs: 5 * MINUTE_MS, limitMs: DAY_MS };
@@ -30,11 +31,11 @@ export interface NameState {
   /** See `Failure.settings`. */
   readonly settings: string;
   readonly check: "on" | "off";
-  readonly certificate: Stored<"acme"> | undefined;
-  readonly account: Stored<"account"> | undefined;
-  readonly usage: Stored<"directory"> | undefined;
-  readonly order: Stored<"order"> | undefined;
-  readonly name: Stored<"name"> | undefined;
+  readonly certificate: StoredRecord<"acme-certificate"> | undefined;
+  readonly account: StoredRecord<"acme-account"> | undefined;
+  readonly usage: StoredRecord<"acme-directory"> | undefined;
+  readonly order: StoredRecord<"acme-order"> | undefined;
+  readonly name: StoredRecord<"certificate-status"> | undefined;
 }
 
 export type Step =
@@ -44,21 +45,22 @@ export type Step =
 export function nextStep(state: NameState, nowMs: number): Step {
   const { account, certificate, order, usage } = state;
   const untilMs = Math.max(
-    certificate?.directory === state.directory ? renewalMs(certificate) : 0,
-    retryMs(state.name?.failure, state),
-    retryMs(usage?.failure, state),
-    account && state.check === "off" ? account.secret.createdAtMs + SUFFIX_SPREAD_MS : 0,
+    certificate?.facts.directory === state.directory ? renewalMs(certificate) : 0,
+    retryMs(state.name?.facts.failure, state),
+    retryMs(usage?.facts.failure, state),
+    account && state.check === "off" ? account.createdAtMs + SUFFIX_SPREAD_MS : 0,
   );
   if (untilMs > nowMs) return { kind: "wait", untilMs };
   if (account === undefined) return { kind: "register" };
-  if (order?.account === account.url && order.url !== undefined) return { kind: "complete" };
+  if (order?.facts.account === account.facts.url && order.facts.url !== undefined)
+    return { kind: "complete" };
   const oldestMs = recentOrders(usage, nowMs).at(-ORDERS_MAX);
   if (oldestMs === undefined) return { kind: "order" };
   return { kind: "wait", untilMs: oldestMs + ORDERS_WINDOW_MS, reason: "orders" };
 }
 
 export function recentOrders(usage: NameState["usage"], nowMs: number): number[] {
-  return (usage?.ordersMs ?? []).filter((atMs) => Math.abs(nowMs - atMs) < ORDERS_WINDOW_MS);
+  return (usage?.facts.ordersMs ?? []).filter((atMs) => Math.abs(nowMs - atMs) < ORDERS_WINDOW_MS);
 }
 
 export interface FailedAttempt {

@@ -1,10 +1,10 @@
 /** Which certificates the local authority issues, and which records are no longer needed. */
 import { HOUR_MS } from "../../../../shared/core/time.js";
 import { longestPathFirst, type Route, routesOf } from "../../../../shared/model/route.js";
+import type { StoredRecord } from "../../../../shared/records/record.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { forgottenMs } from "./attempts.js";
 import { renewalMs } from "./lifetime.js";
-import { localCertificates, type Stored } from "./records.js";
 
 /** Signing is the cost, so names share certificates. Public authorities allow as many. */
 const NAMES_PER_CERTIFICATE = 100;
@@ -20,15 +20,34 @@ export function securedRoutes(view: StoreView): Map<string, Route> {
   );
 }
 
+/** The others stay: browsers trust the root, and the binding of an account may be valid only once. */
+export const REMOVABLE_KINDS = [
+  "acme-certificate",
+  "acme-order",
+  "certificate-status",
+  "local-certificate",
+] as const;
+type RemovableRecord = StoredRecord<(typeof REMOVABLE_KINDS)[number]>;
+
+/** The newest certificate of the local authority for each name. */
+export function localCertificates(
+  records: readonly StoredRecord[],
+): Map<string, StoredRecord<"local-certificate">> {
+  const oldestFirst = records
+    .filter((record) => record.kind === "local-certificate")
+    .sort((a, b) => a.version - b.version);
+  return new Map(oldestFirst.flatMap((record) => record.facts.hosts.map((host) => [host, record])));
+}
+
 export interface Housekeeping {
   /** The names of each certificate that the local authority must issue. */
   readonly issue: readonly (readonly string[])[];
-  readonly remove: readonly Stored[];
+  readonly remove: readonly RemovableRecord[];
 }
 
 export function planHousekeeping(
   routes: ReadonlyMap<string, Route>,
-  records: readonly Stored[],
+  records: readonly RemovableRecord[],
   nowMs: number,
 ): Housekeeping {
   const sourceOf = (host: string): string | undefined => routes.get(host)?.tls.kind;
@@ -38,7 +57,8 @@ export function planHousekeeping(
   // With a name that has another source by now, a router could choose the wrong certificate for it.
   const good = new Set(
     [...served].filter(
-      (record) => !isDue(record, nowMs) && record.hosts.every((host) => sourceOf(host) === "local"),
+      (record) =>
+        !isDue(record, nowMs) && record.facts.hosts.every((host) => sourceOf(host) === "local"),
     ),
   );
   const missing = hosts.filter((host) => {
@@ -48,26 +68,25 @@ export function planHousekeeping(
   const issue = [];
   while (missing.length > 0) issue.push(missing.splice(0, NAMES_PER_CERTIFICATE));
 
-  const isNeeded = (record: Stored): boolean => {
+  const isNeeded = (record: RemovableRecord): boolean => {
     switch (record.kind) {
-      case "local":
+      case "local-certificate":
         return served.has(record);
-      case "acme": // a route that returns must not spend an order
-        return sourceOf(record.key) === "acme" || nowMs < record.notAfterMs;
-      case "order":
+      case "acme-certificate": // a route that returns must not spend an order
+        return sourceOf(record.key) === "acme" || nowMs < record.facts.notAfterMs;
+      case "acme-order":
         return sourceOf(record.key) === "acme";
-      case "name":
-        return routes.has(record.key) || (!!record.failure && nowMs < forgottenMs(record.failure));
-      case "root": // browsers trust it
-      case "account": // a binding may be valid only once
-      case "directory":
-        return true;
+      case "certificate-status":
+        return (
+          routes.has(record.key) ||
+          (!!record.facts.failure && nowMs < forgottenMs(record.facts.failure))
+        );
     }
   };
   return { issue, remove: records.filter((record) => !isNeeded(record)) };
 }
 
 /** A certificate from the future was issued while the clock was wrong. */
-function isDue(record: Stored<"local">, nowMs: number): boolean {
-  return nowMs >= renewalMs(record) || record.secret.createdAtMs > nowMs + HOUR_MS;
+function isDue(record: StoredRecord<"local-certificate">, nowMs: number): boolean {
+  return nowMs >= renewalMs(record) || record.createdAtMs > nowMs + HOUR_MS;
 }

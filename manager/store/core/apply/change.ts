@@ -17,6 +17,7 @@ import {
   setManager,
   updateNode,
 } from "./node.js";
+import { putRecord, removeRecord } from "./record.js";
 import { putRegistryCredential, removeRegistryCredential } from "./registry-credential.js";
 import { CONFIGS, createFile, removeFile, SECRETS, updateFile } from "./secret.js";
 import {
@@ -119,6 +120,12 @@ const APPLY: Apply = {
   },
   "remove-backup": (draft, change) => {
     removeBackup(draft, change.backupId);
+  },
+  "put-record": (draft, change) => {
+    putRecord(draft, change.storedRecord);
+  },
+  "remove-record": (draft, change) => {
+    removeRecord(draft, change.recordId);
   },
 };
 

@@ -1,0 +1,40 @@
+/** Finds records by kind and key, and in the store's events. */
+import type { RecordKind, StoredRecord } from "../../../shared/records/record.js";
+import type { StoreEvent } from "../../store/core/change.js";
+import type { StoreView } from "../../store/core/view.js";
+import { recordInSecret, recordsInSecrets } from "./records-in-secrets.js";
+
+export function findRecord<Kind extends RecordKind>(
+  view: StoreView,
+  kind: Kind,
+  key: string,
+): StoredRecord<Kind> | undefined {
+  const id = `${kind}/${key}`;
+  return (view.record(id) ?? recordsInSecrets(view).get(id)) as StoredRecord<Kind> | undefined;
+}
+
+/** Ordered by kind and key. */
+export function listRecords<Kind extends RecordKind>(
+  view: StoreView,
+  ...kinds: readonly Kind[]
+): StoredRecord<Kind>[] {
+  return [...view.records(), ...recordsInSecrets(view).values()]
+    .filter((record) => kinds.some((kind) => kind === record.kind))
+    .sort((a, b) => (a.id < b.id ? -1 : 1)) as StoredRecord<Kind>[];
+}
+
+export interface RecordChange extends Pick<StoredRecord, "key" | "kind" | "uid"> {
+  readonly before: StoredRecord | undefined;
+  readonly after: StoredRecord | undefined;
+}
+
+/** @returns undefined for the events of other objects */
+export function recordChange(event: StoreEvent): RecordChange | undefined {
+  if (event.type !== "record" && event.type !== "secret") return undefined;
+  const [before, after] =
+    event.type === "record"
+      ? [event.before, event.after]
+      : [event.before, event.after].map(recordInSecret);
+  const record = after ?? before;
+  return record && { kind: record.kind, key: record.key, uid: record.uid, before, after };
+}

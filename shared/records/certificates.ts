@@ -1,0 +1,57 @@
+/** The records that the leader keeps about the certificates of routes. Their private parts are PEM. */
+import { type Static, Type } from "@sinclair/typebox";
+
+import { choice, Flag, struct, Text, TextList, Uint64 } from "../docker-api/schema.js";
+
+const WallMs = Type.Number();
+
+/** The name does not lead to the routers. */
+const FailedCheck = Type.Object({
+  problem: Text,
+  sinceMs: WallMs,
+  /** Routers that are starting no longer explain it. */
+  isLasting: Flag,
+});
+export type FailedCheck = Static<typeof FailedCheck>;
+
+const Failure = Type.Object({
+  /**
+   * `unavailable` has spent nothing of the authority's limits. `invalid` is an order that has failed,
+   * usually in its validation. `refused` is any other refusal.
+   */
+  kind: choice("unavailable", "invalid", "refused", "rate-limited"),
+  problem: Text,
+  directory: Text,
+  /** A hash of the other settings that the attempt used. */
+  settings: Text,
+  /** The failures since the last certificate, without those of the kind `unavailable`. */
+  spent: Uint64,
+  /** The failures of the kind `unavailable` in a row. */
+  outages: Uint64,
+  atMs: WallMs,
+  retryAtMs: WallMs,
+});
+export type Failure = Static<typeof Failure>;
+export type FailureKind = Failure["kind"];
+
+export const CERTIFICATE_KINDS = {
+  /** The root of the local authority, with its private key. The record's key is empty. */
+  "local-root": struct({}),
+  /** A certificate of the local authority, with its private key. The record's key is random. */
+  "local-certificate": Type.Object({ hosts: TextList, notAfterMs: WallMs }),
+  /** By host name: a certificate of an ACME directory, with its private key. */
+  "acme-certificate": Type.Object({ directory: Text, notAfterMs: WallMs }),
+  /** By directory: the account, with its private key. */
+  "acme-account": Type.Object({ url: Text, suffix: Text, email: Text }),
+  /** By directory: the recent orders, and why there is no account. */
+  "acme-directory": struct({ ordersMs: Type.Array(WallMs), failure: Failure }),
+  /** By host name, with the key to certify. Without `url`, the authority may or may not have the order. */
+  "acme-order": Type.Object({ account: Text, url: Type.Optional(Text) }),
+  /** By host name: what is wrong with its certificate. */
+  "certificate-status": struct({
+    check: FailedCheck,
+    failure: Failure,
+    /** The end of the certificate for which the event `expiring` was sent. */
+    expiringMs: WallMs,
+  }),
+};

@@ -1,0 +1,47 @@
+/**
+ * A record is the stored object for all that needs no table of its own. Records are replicated,
+ * encrypted on disk, and in backups. The store treats all kinds alike, including those of later releases.
+ */
+import type { Static } from "@sinclair/typebox";
+
+import { checkShape } from "../docker-api/validate.js";
+import { CERTIFICATE_KINDS } from "./certificates.js";
+import { WebhookFacts } from "./webhook.js";
+
+/** The schema of the public part of each kind. The names are stored, so they never change. */
+const RECORD_KINDS = {
+  ...CERTIFICATE_KINDS,
+  webhook: WebhookFacts,
+};
+
+export type RecordKind = keyof typeof RECORD_KINDS;
+export type Facts<Kind extends RecordKind> = Readonly<Static<(typeof RECORD_KINDS)[Kind]>>;
+
+interface RecordOf<Kind extends RecordKind> {
+  /** `KIND/KEY` */
+  readonly id: string;
+  readonly kind: Kind;
+  /** It is unique within the kind, and public. */
+  readonly key: string;
+  /** It distinguishes this record from earlier ones with the same key. */
+  readonly uid: string;
+  /** The public part, which responses, events and logs may show. */
+  readonly facts: Facts<Kind>;
+  /** The private part in base64, or empty. It never changes: other data makes another record. */
+  readonly data: string;
+  /** The sequence number of the last change of the facts. */
+  readonly version: number;
+  readonly createdAtMs: number;
+  readonly updatedAtMs: number;
+  /** The last write only moved the record here from a secret, so it causes no event. */
+  readonly isMigrated?: boolean;
+}
+
+/** A union that `kind` discriminates. */
+export type StoredRecord<Kind extends RecordKind = RecordKind> = { [K in Kind]: RecordOf<K> }[Kind];
+
+/** @returns what is wrong with the public part, if anything */
+export function recordProblem({ facts, id, kind }: StoredRecord): string | undefined {
+  const checked = checkShape(RECORD_KINDS[kind], facts);
+  return checked.ok ? undefined : `invalid record ${id}: ${checked.message}`;
+}

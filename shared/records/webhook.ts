@@ -1,0 +1,24 @@
+/** The record of a webhook. Its key is the webhook's name, and its private part is the URL. */
+import { type Static, Type } from "@sinclair/typebox";
+
+import { choice, Text, TextList, Timestamp, Uint64 } from "../docker-api/schema.js";
+import { WEBHOOK_TYPES } from "../model/webhook.js";
+
+/** The last notification that was delivered or given up. The next leader continues after it. */
+const Cursor = Type.Object({
+  /** Absent before the first notification. */
+  id: Type.Optional(Text),
+  /** Sequence number of the store at that notification, or when the webhook was created. */
+  sequence: Uint64,
+});
+export type Cursor = Static<typeof Cursor>;
+
+export const WebhookFacts = Type.Object({
+  type: choice(...WEBHOOK_TYPES),
+  /** It may have events that only a later release knows. */
+  events: TextList,
+  cursor: Cursor,
+  result: Type.Optional(
+    Type.Object({ At: Timestamp, State: choice("delivered", "retrying", "failed"), Message: Text }),
+  ),
+});
