@@ -2,7 +2,6 @@
 import { X509Certificate } from "node:crypto";
 
 import type { ShownClientCertificate } from "../../shared/docker-api/client-certificate.js";
-import type { RaftReport } from "../../shared/docker-api/raft-report.js";
 import { quorumOf } from "../../shared/model/quorum.js";
 import { PartialFailureError } from "../errors.js";
 import { type Certificate, certificateProblems, nodeProblem } from "./core/cluster-health.js";
@@ -65,9 +64,7 @@ export async function checkCluster(
 }
 
 async function describeMargin(fleet: Fleet, { managers }: FoundCluster): Promise<string> {
-  const raft = await fleet.onManager(managers, (client) =>
-    get<RaftReport>(client, "/skep/v1/swarm/raft"),
-  );
+  const raft = await fleet.onManager(managers, (client) => get(client, "GET /skep/v1/swarm/raft"));
   const { margin, voters } = quorumOf(raft.members);
   const advice = voters < 3 ? "; with three managers, one may" : "";
   return `managers: ${margin < 1 ? "none" : margin} of ${voters} may fail now${advice}`;
@@ -87,7 +84,7 @@ async function certificatesOf(
   { cluster, managers }: FoundCluster,
 ): Promise<Certificate[]> {
   const clients = await fleet.onManager(managers, (client) =>
-    get<ShownClientCertificate[]>(client, "/skep/v1/client-certs"),
+    get(client, "GET /skep/v1/client-certs"),
   );
   const valid = clients.filter(({ RevokedAt }) => RevokedAt === undefined);
   const isReplaced = ({ ExpiresAt, Name }: ShownClientCertificate): boolean =>

@@ -3,7 +3,7 @@
  * they are in, and a line of progress for each.
  */
 import { SECOND_MS } from "../../shared/core/time.js";
-import type { Node } from "../../shared/docker-api/node-spec.js";
+import type { JsonRoute, ResponseOf } from "../../shared/docker-api/api-routes.js";
 import type { Swarm } from "../../shared/docker-api/swarm-spec.js";
 import type { SystemInfo } from "../../shared/docker-api/system.js";
 import {
@@ -12,7 +12,7 @@ import {
   UnavailableError,
 } from "../../shared/errors/cluster-error.js";
 import type { CommandContext } from "../context.js";
-import type { Client } from "../daemon/client.js";
+import { type Client, type RequestArguments, withOptions } from "../daemon/client.js";
 import { PartialFailureError } from "../errors.js";
 import { createDisplay, type ProgressDisplay } from "../output/progress/display.js";
 import { type HostFacts, parseFacts } from "./core/host-facts.js";
@@ -84,10 +84,7 @@ export class Fleet implements Disposable {
   /** Reads the cluster from the first of these managers that answers. @throws ClusterError */
   readCluster(managers: readonly Host[]): Promise<ClusterState> {
     return this.onManager(managers, async (client) => {
-      const [swarm, nodes] = [
-        await get<Swarm>(client, "/swarm"),
-        await get<Node[]>(client, "/nodes"),
-      ];
+      const [swarm, nodes] = [await get(client, "GET /swarm"), await get(client, "GET /nodes")];
       return { id: swarm.ID, labels: swarm.Spec.Labels ?? {}, nodes, swarm };
     });
   }
@@ -155,7 +152,7 @@ export class Fleet implements Disposable {
     let swarm: SystemInfo["Swarm"];
     const limit = { label: ssh.label, limitMs: PENDING_LIMIT_MS };
     const read = async (): Promise<string | undefined> => {
-      swarm = (await get<SystemInfo>(ssh.client, "/info")).Swarm;
+      swarm = (await get(ssh.client, "GET /info")).Swarm;
       return swarm?.LocalNodeState === "pending" ? "it is joining or leaving a cluster" : undefined;
     };
     const failure = await read()
@@ -187,10 +184,14 @@ function withRemedy({ address }: SshHost, trouble: string): string {
 }
 
 /** A request that does not wait for ever. @throws ClusterError */
-export async function get<T>(client: Client, path: string): Promise<T> {
+export async function get<R extends JsonRoute>(
+  client: Client,
+  route: R,
+  ...options: RequestArguments<R>
+): Promise<ResponseOf<R>> {
   const signal = AbortSignal.timeout(REQUEST_LIMIT_MS);
   try {
-    return await client.call<T>("GET", path, { signal });
+    return await client.request(route, ...withOptions<R>(options, { signal }));
   } catch (error) {
     if (error !== signal.reason) throw error;
     throw new UnavailableError(`${client.address} does not answer`, { cause: error });

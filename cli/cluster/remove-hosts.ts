@@ -4,8 +4,6 @@
  */
 import { MINUTE_MS, NS_PER_MS } from "../../shared/core/time.js";
 import type { Node } from "../../shared/docker-api/node-spec.js";
-import type { Task } from "../../shared/docker-api/task.js";
-import type { ClusterVolume } from "../../shared/docker-api/volume.js";
 import { isTerminal, type ObservedState } from "../../shared/model/task-state.js";
 import type { Client } from "../daemon/client.js";
 import { type Context, requireWritableContexts, storeContext } from "../daemon/contexts.js";
@@ -180,9 +178,7 @@ async function volumeProblems(
   { managers }: FoundCluster,
   ids: readonly string[],
 ): Promise<string[]> {
-  const all = await fleet.onManager(managers, (client) =>
-    get<ClusterVolume[]>(client, "/skep/v1/volumes"),
-  );
+  const all = await fleet.onManager(managers, (client) => get(client, "GET /skep/v1/volumes"));
   return volumesOnlyOn(ids, all).map(
     ({ Hostname: host, Name: name }) =>
       `the volume ${name} exists only on ${host}: move it with skep volume move --stop --node ${host} --to NODE ${name}, or give it up with --discard-volumes`,
@@ -212,7 +208,7 @@ async function drain(
   for (const { name, nodeId } of running) {
     fleet.show(name, "draining");
     await fleet.onManager(managers, (client) =>
-      client.call("POST", `/skep/v1/nodes/${nodeId}/drain`, { body }),
+      client.request("POST /skep/v1/nodes/:id/drain", { id: nodeId, body }),
     );
   }
   await fleet.forEach(running, ({ name, nodeId }) =>
@@ -224,10 +220,10 @@ async function drain(
 }
 
 async function countTasks(client: Client, nodeId: string): Promise<number> {
-  const node = await get<Node>(client, `/nodes/${nodeId}`);
+  const node = await get(client, "GET /nodes/:id", { id: nodeId });
   if (node.Status.State === "down") return 0;
-  const filters = encodeURIComponent(JSON.stringify({ node: [nodeId] }));
-  const tasks = await get<Task[]>(client, `/tasks?filters=${filters}`);
+  const filters = JSON.stringify({ node: [nodeId] });
+  const tasks = await get(client, "GET /tasks", { query: { filters } });
   return tasks.filter(({ Status }) => !isTerminal(Status.State as ObservedState)).length;
 }
 
@@ -241,7 +237,7 @@ async function leave(
   if (isListed) await demoteNode(fleet, managers, { label: name, nodeId });
   if (host?.nodeId === nodeId) {
     fleet.show(name, "leaving the cluster");
-    await host.ssh.client.call("POST", "/swarm/leave", { query: { force: true } });
+    await host.ssh.client.request("POST /swarm/leave", { query: { force: true } });
   }
   if (isListed) await deleteNode(fleet, managers, nodeId);
 }

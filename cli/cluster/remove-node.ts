@@ -1,6 +1,5 @@
 /** Takes a node out of the cluster's list, through the managers that stay. */
 import { MINUTE_MS } from "../../shared/core/time.js";
-import type { Node } from "../../shared/docker-api/node-spec.js";
 import { updateNode } from "../operations/update-node.js";
 import { type Fleet, get, type Host } from "./fleet.js";
 
@@ -18,7 +17,9 @@ export async function demoteNode(
     ),
   );
   await fleet.waitUntil({ label, limitMs: DEMOTION_LIMIT_MS }, async () => {
-    const now = await fleet.onManager(managers, (client) => get<Node>(client, `/nodes/${nodeId}`));
+    const now = await fleet.onManager(managers, (client) =>
+      get(client, "GET /nodes/:id", { id: nodeId }),
+    );
     return now.ManagerStatus === undefined ? undefined : "it is still a manager";
   });
 }
@@ -29,6 +30,6 @@ export async function deleteNode(
   nodeId: string,
 ): Promise<void> {
   await fleet.onManager(managers, (client) =>
-    client.call("DELETE", `/nodes/${nodeId}`, { query: { force: true } }),
+    client.request("DELETE /nodes/:id", { id: nodeId, query: { force: true } }),
   );
 }

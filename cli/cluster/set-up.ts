@@ -5,7 +5,6 @@
 import { Limiter } from "../../shared/async/limiter.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
 import type { SwarmInitRequest, SwarmJoinRequest } from "../../shared/docker-api/swarm-spec.js";
-import type { SystemInfo } from "../../shared/docker-api/system.js";
 import { CLUSTER_PORT } from "../../shared/rpc/host-port.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import {
@@ -238,13 +237,13 @@ async function form(
     if (step === "create") {
       const Labels = { [HOSTS_LABEL]: plan.map((one) => one.host.facts.hostname).join(",") };
       const body: SwarmInitRequest = { ...own, Spec: { Labels } };
-      await client.call("POST", "/swarm/init", { body });
+      await client.request("POST /swarm/init", { body });
       managers.push(host);
     } else {
       const body = { ...own, ...(await joinRequest(fleet, managers, step)) };
-      await client.call("POST", "/swarm/join", { body });
+      await client.request("POST /swarm/join", { body });
     }
-    const nodeId = (await get<SystemInfo>(client, "/info")).Swarm?.NodeID ?? "";
+    const nodeId = (await get(client, "GET /info")).Swarm?.NodeID ?? "";
     nodeIds.set(host.ssh.address, nodeId);
     await untilReady(fleet, managers, { label, nodeId });
     fleet.show(label, step === "join-as-worker" ? "ready as a worker" : "ready as a manager");

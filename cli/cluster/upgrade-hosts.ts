@@ -1,9 +1,5 @@
 /** `cluster upgrade`: installs this program's release host by host, and stops at the first failure. */
 import type { Node } from "../../shared/docker-api/node-spec.js";
-import type { RaftReport } from "../../shared/docker-api/raft-report.js";
-import type { Service } from "../../shared/docker-api/service-spec.js";
-import type { UnlockKeyResponse } from "../../shared/docker-api/swarm-spec.js";
-import type { SystemInfo } from "../../shared/docker-api/system.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { SKEP_VERSION } from "../../shared/skep-version.js";
 import type { Client } from "../daemon/client.js";
@@ -123,16 +119,16 @@ async function upgrade(
   fleet.show(label, "checking the cluster");
   if (!isBroken(host)) await fleet.waitUntil(limit, obstacle);
   const isLocking = found.cluster.swarm.Spec.EncryptionConfig?.AutoLockManagers === true;
-  const body =
-    isLocking &&
-    (await fleet.onManager(managers, (api) => get<UnlockKeyResponse>(api, "/swarm/unlockkey")));
+  const body = isLocking
+    ? await fleet.onManager(managers, (api) => get(api, "GET /swarm/unlockkey"))
+    : {};
   fleet.show(label, "installing Skep");
   await options.installer.install(host, "always");
   fleet.show(label, "waiting for the cluster to be healthy");
   await fleet.waitUntil(limit, async () => {
-    const { Swarm: swarm } = await get<SystemInfo>(client, "/info");
-    if (swarm?.LocalNodeState === "locked") await client.call("POST", "/swarm/unlock", { body });
-    await client.callRaw("GET", "/readyz");
+    const { Swarm: swarm } = await get(client, "GET /info");
+    if (swarm?.LocalNodeState === "locked") await client.request("POST /swarm/unlock", { body });
+    await client.check("GET /readyz");
     return await obstacle();
   });
   fleet.show(label, "upgraded");
@@ -144,12 +140,12 @@ async function healthProblem(
   hosts: readonly Host[],
   { force }: UpgradeOptions,
 ): Promise<string | undefined> {
-  const nodes = await get<Node[]>(api, "/nodes");
-  const raft = await get<RaftReport>(api, "/skep/v1/swarm/raft");
+  const nodes = await get(api, "GET /nodes");
+  const raft = await get(api, "GET /skep/v1/swarm/raft");
   const own = nodes.filter(({ ID }) => hosts.some(({ nodeId }) => nodeId === ID));
   const lacking = force
     ? undefined
-    : serviceProblem(await get<Service[]>(api, "/services?status=true"));
+    : serviceProblem(await get(api, "GET /services", { query: { status: true } }));
   return (
     upgradeState(nodes, raft, { Version: SKEP_VERSION }).obstacles[0] ??
     own.map(nodeProblem).find(Boolean) ??

@@ -213,7 +213,7 @@ async function tryContext(
 ): Promise<void> {
   const endpoint = chooseEndpoint({ context: stored.name }, env);
   const client = new Client({ endpoint, apiVersion: API_VERSION, signal: interrupted });
-  const failure = await client.callRaw("GET", "/_ping").then(() => undefined, messageOf);
+  const failure = await client.check("GET /_ping").then(() => undefined, messageOf);
   client.close();
   if (failure === undefined) return;
   printLine(

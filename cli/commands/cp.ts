@@ -3,6 +3,7 @@ import { lstat, realpath, stat } from "node:fs/promises";
 import { posix, resolve } from "node:path";
 import { Readable } from "node:stream";
 
+import type { PathStat } from "../../shared/docker-api/engine-bodies.js";
 import {
   chooseTarget,
   type CopyDestination,
@@ -27,11 +28,6 @@ const GO_SYMBOLIC_LINK = 2 ** 27;
 interface RemotePath {
   readonly task: string;
   readonly path: string;
-}
-
-interface PathStat {
-  readonly mode: number;
-  readonly linkTarget: string;
 }
 
 interface CopyOptions {
@@ -84,10 +80,6 @@ function suffixOf(text: string): string {
   return /[:/]\.$/.test(text) ? "/." : "";
 }
 
-function archivePath({ task }: RemotePath): string {
-  return `/containers/${encodeURIComponent(task)}/archive`;
-}
-
 async function copyFromTask(
   { client, stderr, stdout }: CommandContext,
   remote: RemotePath,
@@ -98,7 +90,10 @@ async function copyFromTask(
   const found = await requireStat(client, remote, named);
   const isLink = (found.mode & GO_SYMBOLIC_LINK) !== 0 && links === "follow";
   const path = isLink ? posix.resolve(posix.dirname(named), found.linkTarget) : named;
-  const { content } = await client.download(archivePath(remote), { path });
+  const { content } = await client.download("GET /containers/:id/archive", {
+    id: remote.task,
+    query: { path },
+  });
   if (destination === "-") {
     if (stdout.isTerminal) throw new UsageError("refusing to write an archive to the terminal");
     for await (const chunk of content) {
@@ -122,7 +117,11 @@ async function copyToTask(
   const destination = await remoteDestination(client, remote);
   const query = { noOverwriteDirNonDir: true, copyUIDGID: owners === "keep" ? true : undefined };
   const upload = async (content: Readable, path: string): Promise<void> => {
-    await client.upload(archivePath(remote), { content, type: TAR }, { ...query, path }, "PUT");
+    await client.request("PUT /containers/:id/archive", {
+      id: remote.task,
+      query: { ...query, path },
+      upload: { content, type: TAR },
+    });
   };
   if (local === "-") {
     if (destination.kind !== "directory")
@@ -186,14 +185,17 @@ async function statRemote(
   remote: RemotePath,
   path: string,
 ): Promise<PathStat | undefined> {
-  const headers = await client.head(archivePath(remote), { path }).catch(async (error: unknown) => {
-    if (!(error instanceof DaemonResponseError)) throw error;
-    // Responses to HEAD have no message. The container itself may be what is missing.
-    await client.request("GET /containers/:id/json", { id: remote.task });
-    if (error.code === "not-found") return undefined;
-    await client.download(archivePath(remote), { path });
-    throw error;
-  });
+  const options = { id: remote.task, query: { path } };
+  const headers = await client
+    .head("GET /containers/:id/archive", options)
+    .catch(async (error: unknown) => {
+      if (!(error instanceof DaemonResponseError)) throw error;
+      // Responses to HEAD have no message. The container itself may be what is missing.
+      await client.request("GET /containers/:id/json", { id: remote.task });
+      if (error.code === "not-found") return undefined;
+      await client.download("GET /containers/:id/archive", options);
+      throw error;
+    });
   const encoded = headers?.["x-docker-container-path-stat"];
   if (encoded === undefined) return undefined;
   return JSON.parse(Buffer.from(String(encoded), "base64").toString("utf8")) as PathStat;

@@ -18,7 +18,7 @@ export const dashboardCommand = defineCommand({
     port: uint("Port on 127.0.0.1 (default: a free one)"),
   },
   async run({ client, env, interrupted, stdout }, { flags }) {
-    await client.callRaw("GET", "/dashboard").catch((cause: unknown) => {
+    await client.check("GET /dashboard").catch((cause: unknown) => {
       if (!(cause instanceof DaemonResponseError) || cause.code !== "not-found") throw cause;
       throw new UsageError(
         `${client.address} has no dashboard: it is Docker, or an earlier release of Skep`,

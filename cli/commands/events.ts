@@ -1,6 +1,4 @@
 /** `skep events`: the events of the swarm and of this host. */
-
-import { textLines } from "../../shared/text-lines.js";
 import { defineCommand, NO_ARGUMENTS } from "../command.js";
 import { printLine } from "../context.js";
 import { words } from "../flags/completion-sources.js";
@@ -48,14 +46,12 @@ export const eventsCommand = defineCommand({
   flags: FLAGS,
   async run({ client, clock, stdout }, { flags }) {
     const lineOf = await eventFormatter(flags.format);
-    const query = new URLSearchParams();
-    for (const name of ["since", "until"] as const) {
+    const [since, until] = (["since", "until"] as const).map((name) => {
       const value = flags[name] ?? "";
-      if (value !== "") query.set(name, unixTime(name, value, clock.wallMs()));
-    }
-    const filters = filterQuery(flags.filter ?? {});
-    if (filters !== undefined) query.set("filters", filters);
-    const { content } = await client.download(`/events?${query.toString()}`);
-    for await (const json of textLines(content)) printLine(stdout, lineOf(json));
+      return value === "" ? undefined : unixTime(name, value, clock.wallMs());
+    });
+    const query = { since, until, filters: filterQuery(flags.filter ?? {}) };
+    for await (const json of await client.lines("GET /events", { query }))
+      printLine(stdout, lineOf(json));
   },
 });

@@ -23,11 +23,6 @@ const RESIZE_DELAY_MS = 50;
 
 const NEVER = new AbortController().signal;
 
-interface ExecState {
-  readonly Running: boolean;
-  readonly ExitCode?: number;
-}
-
 export const execCommand = defineCommand({
   name: "exec",
   summary: "Run a command in the container of a task, on any host",
@@ -50,33 +45,30 @@ export const execCommand = defineCommand({
     const isAtTerminal = input.isTerminal && stdout.isTerminal;
     const { detach = false, interactive = isAtTerminal, tty = isAtTerminal } = flags;
     try {
-      const { Id: id } = await client.call<{ readonly Id: string }>(
-        "POST",
-        `/containers/${encodeURIComponent(await containerReference(client, task))}/exec`,
-        {
-          body: {
-            AttachStdin: interactive && !detach,
-            AttachStdout: !detach,
-            AttachStderr: !detach,
-            Tty: tty,
-            Cmd: command,
-            Env: collectVariables([], flags.env ?? [], context.env),
-            Privileged: flags.privileged,
-            User: flags.user,
-            WorkingDir: flags.workdir,
-          },
+      const { Id: id } = await client.request("POST /containers/:id/exec", {
+        id: await containerReference(client, task),
+        body: {
+          AttachStdin: interactive && !detach,
+          AttachStdout: !detach,
+          AttachStderr: !detach,
+          Tty: tty,
+          Cmd: command,
+          Env: collectVariables([], flags.env ?? [], context.env),
+          Privileged: flags.privileged,
+          User: flags.user,
+          WorkingDir: flags.workdir,
         },
-      );
-      const path = `/exec/${id}`;
+      });
       if (detach) {
-        await client.call("POST", `${path}/start`, { body: { Detach: true, Tty: tty } });
+        await client.request("POST /exec/:id/start", { id, body: { Detach: true, Tty: tty } });
         return;
       }
-      const connection = await client.hijack(`${path}/start`, {
+      const connection = await client.hijack("POST /exec/:id/start", {
+        id,
         body: { Detach: false, Tty: tty },
       });
-      await connectStreams(context, connection, { path, interactive, tty });
-      const status = await readStatus(client, clock, path);
+      await connectStreams(context, connection, { id, interactive, tty });
+      const status = await readStatus(client, clock, id);
       if (status !== 0) throw new CommandStatusError(status);
     } catch (error) {
       if (!(error instanceof ClusterError) || error instanceof CommandStatusError) throw error;
@@ -86,8 +78,8 @@ export const execCommand = defineCommand({
 });
 
 interface Streams {
-  /** The API path of the exec instance. */
-  readonly path: string;
+  /** The id of the exec instance. */
+  readonly id: string;
   readonly interactive: boolean;
   readonly tty: boolean;
 }
@@ -96,12 +88,12 @@ interface Streams {
 async function connectStreams(
   context: CommandContext,
   connection: Duplex,
-  { path, interactive, tty }: Streams,
+  { id, interactive, tty }: Streams,
 ): Promise<void> {
   const { input, interrupted, stderr, stdout } = context;
   const restore = tty && input.isTerminal ? input.startRawMode() : (): void => undefined;
   const resize = (): void => {
-    if (tty) void resizeTerminal(context, path);
+    if (tty) void resizeTerminal(context, id);
   };
   const stopResizing = input.onResize(resize);
   resize();
@@ -135,14 +127,14 @@ async function connectStreams(
 /** The engine refuses it until the command has started, and after its end. */
 async function resizeTerminal(
   { client, clock, input, interrupted }: CommandContext,
-  path: string,
+  id: string,
 ): Promise<void> {
   for (let attempt = 0; attempt < RESIZE_ATTEMPTS; attempt++) {
     const size = input.windowSize();
     if (size === undefined) return;
     try {
       const query = { h: size.rows, w: size.columns };
-      await client.call("POST", `${path}/resize`, { query });
+      await client.request("POST /exec/:id/resize", { id, query });
       return;
     } catch {
       if (interrupted.aborted) return;
@@ -152,9 +144,9 @@ async function resizeTerminal(
 }
 
 /** @throws CommandLostError the command still runs, or nobody can say */
-async function readStatus(client: Client, clock: Clock, path: string): Promise<number> {
+async function readStatus(client: Client, clock: Clock, id: string): Promise<number> {
   for (let attempt = 0; attempt < STATUS_ATTEMPTS; attempt++) {
-    const state = await client.call<ExecState>("GET", `${path}/json`).catch((error: unknown) => {
+    const state = await client.request("GET /exec/:id/json", { id }).catch((error: unknown) => {
       throw lost((error as Error).message);
     });
     if (!state.Running && state.ExitCode !== undefined) return state.ExitCode;

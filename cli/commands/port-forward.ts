@@ -58,8 +58,10 @@ function parseAddress(text: string): string {
 }
 
 function open({ client }: CommandContext, { protocol, remote, task }: Forwarding): Promise<Duplex> {
-  const path = `/skep/v1/containers/${encodeURIComponent(task)}/connect`;
-  return client.hijack(path, { query: { port: remote, protocol } });
+  return client.hijack("POST /skep/v1/containers/:id/connect", {
+    id: task,
+    query: { port: remote, protocol },
+  });
 }
 
 /** @returns the local port */

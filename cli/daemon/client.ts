@@ -15,7 +15,13 @@ import { hostname, userInfo } from "node:os";
 import type { Duplex, Readable } from "node:stream";
 
 import { onAbort } from "../../shared/async/signals.js";
-import type { ApiRoute, JsonRoute, ResponseOf } from "../../shared/docker-api/api-routes.js";
+import type {
+  ApiRoute,
+  JsonRoute,
+  LineOf,
+  ResponseOf,
+  RouteWith,
+} from "../../shared/docker-api/api-routes.js";
 import type { JsonText } from "../../shared/docker-api/json-text.js";
 import {
   type OptionsArgument,
@@ -24,7 +30,9 @@ import {
   routeUrl,
   splitRoute,
 } from "../../shared/docker-api/route-request.js";
+import { jsonLines } from "../../shared/engine/engine-messages.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
+import { textLines } from "../../shared/text-lines.js";
 import { DaemonResponseError, DaemonUnreachableError, TlsError } from "../errors.js";
 import { type ConnectionOptions, Connector } from "./connection.js";
 import type { Endpoint } from "./endpoint.js";
@@ -49,23 +57,21 @@ function userName(): string {
  */
 const RESPONSE_BYTES_MAX = 512 * 2 ** 20;
 
-export type { Query };
-
-export interface CallOptions {
-  readonly query?: Query;
-  readonly body?: unknown;
-  readonly headers?: Readonly<Record<string, string>>;
-  /** Aborts this request only. */
-  readonly signal?: AbortSignal;
-}
-
 interface CommonOptions {
   readonly headers?: Readonly<Record<string, string>>;
   /** Aborts this request only. */
   readonly signal?: AbortSignal;
 }
 
-export type RequestOptions<R extends ApiRoute> = RouteInput<R> & CommonOptions;
+/** A request body that is streamed. */
+interface Upload {
+  readonly content: Readable;
+  readonly type: string;
+}
+
+export type RequestOptions<R extends ApiRoute> = RouteInput<R> &
+  CommonOptions &
+  (R extends RouteWith<"upload"> ? { readonly upload: Upload } : unknown);
 
 export type RequestArguments<R extends ApiRoute> = OptionsArgument<RequestOptions<NoInfer<R>>>;
 
@@ -81,11 +87,11 @@ export interface ClientOptions {
   readonly connection?: ConnectionOptions;
 }
 
-export type Method = "DELETE" | "GET" | "HEAD" | "POST" | "PUT";
-
-interface StreamedRequest extends Pick<CallOptions, "headers"> {
-  readonly method?: Method;
-  readonly content?: Readable;
+/** The options of any route. */
+interface SentOptions extends CommonOptions {
+  readonly query?: Query;
+  readonly body?: unknown;
+  readonly upload?: Upload;
 }
 
 export interface Download {
@@ -141,76 +147,70 @@ export class Client {
     route: R,
     ...[options]: RequestArguments<R>
   ): Promise<JsonText<ResponseOf<R>>> {
-    const text = await this.callRaw(splitRoute(route).method as Method, routeUrl(route, options), {
-      ...options,
-      query: {},
-    });
-    return text as JsonText<ResponseOf<R>>;
+    const { content } = await this.#exchange(route, options);
+    return (await this.#readText(content)) as JsonText<ResponseOf<R>>;
   }
 
-  async call<T>(method: Method, path: string, options: CallOptions = {}): Promise<T> {
-    const text = await this.callRaw(method, path, options);
-    // Responses are not validated: client and daemon share the types of shared/docker-api.
-    return parseResponse(text as JsonText<T>);
+  /** The lines of the response as received. @throws as `request`, also while they are read */
+  async lines<R extends RouteWith<"lines">>(
+    route: R,
+    ...[options]: RequestArguments<R>
+  ): Promise<AsyncIterable<JsonText<LineOf<R>>>> {
+    const { content } = await this.#exchange(route, options);
+    return textLines(content) as AsyncIterable<JsonText<LineOf<R>>>;
   }
 
-  /** The response body as received. @throws as `call` */
-  async callRaw(method: Method, path: string, options: CallOptions = {}): Promise<string> {
-    const signal =
-      options.signal === undefined ? this.#signal : AbortSignal.any([this.#signal, options.signal]);
-    signal.throwIfAborted();
-    const response = await this.#send(method, path, { ...options, signal });
-    return await this.#readResponse(response, signal);
+  /** The parsed lines of the response. @throws as `lines`, and for a line that is not JSON */
+  async jsonLines<R extends RouteWith<"lines">>(
+    route: R,
+    ...[options]: RequestArguments<R>
+  ): Promise<AsyncIterable<LineOf<R>>> {
+    const { content } = await this.#exchange(route, options);
+    return jsonLines(content) as AsyncIterable<LineOf<R>>;
   }
 
-  /** @throws as `call`, also while the content is read */
-  async download(
-    path: string,
-    query: Query = {},
-    { method = "GET", ...sent }: StreamedRequest = {},
+  /** @throws as `request`, also while the content is read */
+  download<R extends RouteWith<"download">>(
+    route: R,
+    ...[options]: RequestArguments<R>
   ): Promise<Download> {
-    const signal = this.#signal;
-    const response = await this.#send(method, path, { ...sent, signal, query });
-    if (!isSuccess(response.statusCode ?? 0)) await this.#readResponse(response, signal);
-    return { headers: response.headers, content: this.#chunksOf(response, signal) };
+    return this.#exchange(route, options);
   }
 
-  /** Requests only the headers. @throws as `call` */
-  async head(path: string, query: Query): Promise<IncomingHttpHeaders> {
-    const signal = this.#signal;
-    const response = await this.#send("HEAD", path, { signal, query });
-    await this.#readResponse(response, signal);
-    return response.headers;
+  /** Resolves if the request succeeds, and discards the response. @throws as `request` */
+  async check<R extends RouteWith<"download">>(
+    route: R,
+    ...[options]: RequestArguments<R>
+  ): Promise<void> {
+    await this.#readText((await this.#exchange(route, options)).content);
   }
 
-  /** Streams `content` as the request body. @throws as `call` */
-  async upload<T>(
-    path: string,
-    { content, type }: { readonly content: Readable; readonly type: string },
-    query: Query,
-    method: "POST" | "PUT" = "POST",
-  ): Promise<T> {
-    const signal = this.#signal;
-    const headers = { "content-type": type };
-    const response = await this.#send(method, path, { signal, headers, query, content });
-    return parseResponse((await this.#readResponse(response, signal)) as JsonText<T>);
+  /** Requests only the headers, with `HEAD` in place of `GET`. @throws as `request` */
+  async head<R extends RouteWith<"download">>(
+    route: R,
+    ...[options]: RequestArguments<R>
+  ): Promise<IncomingHttpHeaders> {
+    const { content, headers } = await this.#exchange(route, options, "HEAD");
+    await this.#readText(content);
+    return headers;
   }
 
   /**
    * Turns the request into a connection, as for `docker exec`. Each direction ends by itself.
-   * @throws as `call`
+   * @throws as `request`
    */
-  async hijack(
-    path: string,
-    { body, query }: Pick<CallOptions, "body" | "query">,
+  async hijack<R extends RouteWith<"connection">>(
+    route: R,
+    options: RouteInput<NoInfer<R>>,
   ): Promise<Duplex> {
+    const { body } = options;
     const signal = this.#signal;
     signal.throwIfAborted();
     const text = body === undefined ? "" : JSON.stringify(body);
     const outgoing = request({
       createConnection: () => this.connect(),
-      method: "POST",
-      path: `/v${this.#apiVersion}${path}${queryString(query ?? {})}`,
+      method: splitRoute(route).method,
+      path: `/v${this.#apiVersion}${routeUrl(route, options)}`,
       headers: {
         "user-agent": USER_AGENT,
         connection: "Upgrade",
@@ -231,10 +231,10 @@ export class Client {
         resolve(socket);
       });
       outgoing.on("response", (response) => {
-        this.#readResponse(response, signal).then(
-          () => reject(new DaemonResponseError(500, "the daemon did not open a connection")),
-          reject,
-        );
+        this.#checkStatus(response, signal).then(() => {
+          response.destroy();
+          reject(new DaemonResponseError(500, "the daemon did not open a connection"));
+        }, reject);
       });
       outgoing.on("error", (cause) => reject(this.#unreachable(cause, signal)));
       outgoing.end(text);
@@ -263,18 +263,31 @@ export class Client {
     this.#agent.destroy();
   }
 
+  async #exchange(
+    route: ApiRoute,
+    options: SentOptions = {},
+    method = splitRoute(route).method,
+  ): Promise<Download> {
+    const signal =
+      options.signal === undefined ? this.#signal : AbortSignal.any([this.#signal, options.signal]);
+    signal.throwIfAborted();
+    const response = await this.#send(method, routeUrl(route, options), { ...options, signal });
+    await this.#checkStatus(response, signal);
+    return { headers: response.headers, content: this.#chunksOf(response, signal) };
+  }
+
   /** @throws DaemonResponseError */
-  async #readResponse(response: IncomingMessage, signal: AbortSignal): Promise<string> {
-    const text = await this.#readBody(response, signal);
+  async #checkStatus(response: IncomingMessage, signal: AbortSignal): Promise<void> {
     const status = response.statusCode ?? 0;
-    if (isSuccess(status)) return text;
+    if (isSuccess(status)) return;
+    const text = await this.#readText(this.#chunksOf(response, signal));
     throw new DaemonResponseError(status, errorMessageOf(text, response));
   }
 
   async #send(
-    method: Method,
-    path: string,
-    options: CallOptions & { readonly signal: AbortSignal; readonly content?: Readable },
+    method: string,
+    url: string,
+    options: SentOptions & { readonly signal: AbortSignal },
   ): Promise<IncomingMessage> {
     const body = options.body === undefined ? undefined : JSON.stringify(options.body);
     const { target } = this.#endpoint;
@@ -285,9 +298,10 @@ export class Client {
     return await new Promise((resolve, reject) => {
       const outgoing = this.open({
         method,
-        path: `${this.#versionPrefix}${path}${queryString(options.query ?? {})}`,
+        path: this.#versionPrefix + url,
         headers: {
           ...options.headers,
+          ...(options.upload && { "content-type": options.upload.type }),
           ...(body === undefined
             ? {}
             : { "content-type": "application/json", "content-length": Buffer.byteLength(body) }),
@@ -298,19 +312,19 @@ export class Client {
       outgoing.on("error", (cause) => {
         reject(this.#unreachable(cause, options.signal));
       });
-      if (options.content === undefined) outgoing.end(body);
-      else options.content.on("error", reject).pipe(outgoing);
+      if (options.upload === undefined) outgoing.end(body);
+      else options.upload.content.on("error", reject).pipe(outgoing);
     });
   }
 
-  async #readBody(response: IncomingMessage, signal: AbortSignal): Promise<string> {
+  async #readText(content: AsyncIterable<Buffer>): Promise<string> {
     const chunks: Buffer[] = [];
     let size = 0;
-    for await (const chunk of this.#chunksOf(response, signal)) {
+    for await (const chunk of content) {
       size += chunk.length;
       if (size > RESPONSE_BYTES_MAX) {
         const cause = new Error(`the response exceeds ${RESPONSE_BYTES_MAX} bytes`);
-        throw this.#unreachable(cause, signal);
+        throw this.#unreachable(cause, this.#signal);
       }
       chunks.push(chunk);
     }
@@ -353,14 +367,6 @@ export function parseResponse<T>(text: JsonText<T>): T {
 
 function withoutNulls(_key: string, value: unknown): unknown {
   return value === null ? undefined : value;
-}
-
-function queryString(query: Query): string {
-  const parameters = new URLSearchParams();
-  for (const [key, value] of Object.entries(query)) {
-    for (const item of [value ?? []].flat()) parameters.append(key, String(item));
-  }
-  return parameters.size === 0 ? "" : `?${parameters.toString()}`;
 }
 
 /** Docker returns `{"message": …}`; proxies and older engines return plain text. */

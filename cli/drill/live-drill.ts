@@ -16,7 +16,7 @@ import { printable } from "../../shared/printable-text.js";
 import { confirm } from "../confirm.js";
 import { type CommandContext, printLine } from "../context.js";
 import { anyManager } from "../daemon/any-manager.js";
-import { Client } from "../daemon/client.js";
+import { Client, type RequestOptions } from "../daemon/client.js";
 import { chosenContext, overridingAddress } from "../daemon/contexts.js";
 import { PartialFailureError, UsageError } from "../errors.js";
 import { listRoutes } from "../operations/routes.js";
@@ -52,15 +52,13 @@ export async function runLiveDrill(
   flags: LiveFlags,
 ): Promise<void> {
   const { client, clock, interrupted, stdout } = context;
-  // The audit log shows the node as it is named in the path.
-  const nodePath = `/nodes/${encodeURIComponent(reference)}`;
-  const node = await client.call<Node>("GET", nodePath);
+  const node = await client.request("GET /nodes/:id", { id: reference });
   const [loss] = await predictLosses(client, { node: node.ID });
   assert(loss !== undefined, "one node has one loss");
   const { duration: Duration = DEFAULT_DURATION_NS, "keep-port": KeepPorts = [] } = flags;
   const body: IsolationRequest = { Duration, KeepPorts };
-  await client.call("POST", `/skep/v1${nodePath}/isolate/plan`, { body });
-  const nodes = await client.call<Node[]>("GET", "/nodes");
+  await client.request("POST /skep/v1/nodes/:id/isolate/plan", { id: reference, body });
+  const nodes = await client.request("GET /nodes");
   const observing = await otherManager(context, node, nodes);
   try {
     const path = reportPath(flags.report ?? `skep-drill-${loss.Name.replaceAll("/", "-")}.html`);
@@ -69,7 +67,8 @@ export async function runLiveDrill(
     await confirmDrill(context, loss.Name, body, probes.urls, flags);
     const date = new Date(clock.wallMs()).toISOString().slice(0, 16).replace("T", " ");
     const subject = { ...probes, client: observing, clock, loss, node, nodes };
-    const record = await isolate(context, subject, `/skep/v1${nodePath}/isolate`, body);
+    // The audit log shows the node as it is named in the path.
+    const record = await isolate(context, subject, { id: reference, body });
     const problems = interrupted.aborted ? ["The drill was interrupted."] : drillProblems(record);
     const tables = drillTables(record);
     const verdict = problems.join(" ") || "Everything has survived.";
@@ -90,8 +89,7 @@ export async function runLiveDrill(
 async function isolate(
   { interrupted, stdout }: CommandContext,
   subject: Omit<DrillSubject, "print">,
-  path: string,
-  body: IsolationRequest,
+  isolation: RequestOptions<"POST /skep/v1/nodes/:id/isolate">,
 ): Promise<DrillRecord> {
   const { client, clock, loss, node } = subject;
   const startedMs = clock.nowMs();
@@ -104,9 +102,11 @@ async function isolate(
   const observer = new DrillObserver({ ...subject, print });
   using done = childController(interrupted);
   const play = async (): Promise<readonly [Incident, number]> => {
-    await client.call("POST", path, { body }).catch(earlierRelease("the leader"));
+    await client
+      .request("POST /skep/v1/nodes/:id/isolate", isolation)
+      .catch(earlierRelease("the leader"));
     const atMs = clock.nowMs() + ISOLATION_DELAY_MS;
-    const untilMs = atMs + body.Duration / NS_PER_MS;
+    const untilMs = atMs + isolation.body.Duration / NS_PER_MS;
     const wasLeader = node.ManagerStatus?.Leader === true;
     observer.isolation = { kind: "isolation", host: loss.Name, wasLeader, atMs, untilMs };
     await until(atMs);
@@ -148,8 +148,8 @@ async function otherManager(
     const endpoint = { address: client.address, target: anyManager({ ...known, hosts }, env) };
     return new Client({ endpoint, apiVersion: client.apiVersion, signal });
   }
-  const { Swarm } = await client.call<{ Swarm: { NodeID: string } }>("GET", "/info");
-  if (Swarm.NodeID !== node.ID) return client;
+  const { Swarm } = await client.request("GET /info");
+  if (Swarm?.NodeID !== node.ID) return client;
   const others = nodes.filter(({ ID, ManagerStatus }) => ManagerStatus && ID !== node.ID);
   const names = others.map(({ Description }) => Description.Hostname).sort();
   throw new UsageError(

@@ -5,8 +5,6 @@ import { Readable } from "node:stream";
 
 import dockerignore from "@balena/dockerignore";
 
-import type { EngineProgress } from "../../shared/docker-api/engine-bodies.js";
-import { jsonLines } from "../../shared/engine/engine-messages.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { encodeHeader, padding } from "../../shared/tar/tar-header.js";
 import { packFiles } from "../archive/pack-files.js";
@@ -46,15 +44,14 @@ export async function buildOnNode(
     forcerm: true,
   };
   const content = Readable.from(isRemote ? [] : packContext(context, build), { objectMode: false });
-  const request = {
-    method: "POST",
-    content,
-    headers: { "content-type": "application/x-tar" },
-  } as const;
-  const path = `/skep/v1/nodes/${encodeURIComponent(node)}/build`;
-  const answer = await context.client.download(path, query, request);
+  const upload = { content, type: "application/x-tar" };
+  const lines = await context.client.jsonLines("POST /skep/v1/nodes/:id/build", {
+    id: node,
+    query,
+    upload,
+  });
   let isBuilt = false;
-  for await (const line of jsonLines(answer.content) as AsyncIterable<EngineProgress>) {
+  for await (const line of lines) {
     const failure = line.errorDetail?.message ?? line.error;
     if (failure !== undefined) throw new FailedPreconditionError(`${what} has failed: ${failure}`);
     isBuilt ||= line.stream?.startsWith("Successfully built") === true;

@@ -17,8 +17,13 @@ export async function putManifest(
   manifest: { readonly mediaType: string } & Readonly<Record<string, unknown>>,
 ): Promise<string> {
   const bytes = Buffer.from(JSON.stringify({ schemaVersion: 2, ...manifest }));
-  const body = { content: Readable.from([bytes]), type: manifest.mediaType };
-  await client.upload(`/v2/${name.replace(":", "/manifests/")}`, body, {}, "PUT");
+  const upload = { content: Readable.from([bytes]), type: manifest.mediaType };
+  const [repository = "", reference = ""] = name.split(":");
+  await client.request("PUT /v2/*name/manifests/*reference", {
+    name: repository,
+    reference,
+    upload,
+  });
   return `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
 }
 

@@ -86,10 +86,17 @@ async function* upload(
   client: Client,
   { digest, id, path, repository }: Blob & Readonly<Record<"id" | "path" | "repository", string>>,
 ): AsyncIterable<EngineProgress> {
-  const exists = await unless("missing", client.head(`/v2/${repository}/blobs/${digest}`, {}));
+  const exists = await unless(
+    "missing",
+    client.head("GET /v2/*name/blobs/*digest", { name: repository, digest }),
+  );
   yield { id, status: exists === undefined ? "Pushing" : "Layer already exists" };
   if (exists !== undefined) return;
   const body = { content: createReadStream(path), type: "application/octet-stream" };
-  await client.upload(`/v2/${repository}/blobs/uploads/`, body, { digest });
+  await client.request("POST /v2/*name/blobs/uploads/", {
+    name: repository,
+    query: { digest },
+    upload: body,
+  });
   yield { id, status: "Pushed" };
 }

@@ -1,7 +1,5 @@
 /** Sends an image to the cluster, from the user's own Docker or from the engine of a node. */
-import type { EngineProgress } from "../../shared/docker-api/engine-bodies.js";
 import { EngineClient } from "../../shared/engine/engine-client.js";
-import { jsonLines } from "../../shared/engine/engine-messages.js";
 import { LoopbackUnreachableError, pushStored } from "../../shared/images/engine-transfer.js";
 import { relayTo } from "../../shared/images/loopback-registry.js";
 import { parseImageReference } from "../../shared/model/image-reference.js";
@@ -47,9 +45,11 @@ export async function pushImage(context: CommandContext, push: PushRequest): Pro
 
 async function pushFrom(node: string, context: CommandContext, push: PushRequest): Promise<string> {
   const { display, image, name } = push;
-  const path = `/skep/v1/nodes/${encodeURIComponent(node)}/push`;
-  const { content } = await context.client.download(path, { image, name }, { method: "POST" });
-  return await followPush(jsonLines(content) as AsyncIterable<EngineProgress>, display);
+  const lines = await context.client.jsonLines("POST /skep/v1/nodes/:id/push", {
+    id: node,
+    query: { image, name },
+  });
+  return await followPush(lines, display);
 }
 
 /** An engine on this machine pushes by itself. One in a virtual machine or elsewhere gives an archive. */

@@ -1,13 +1,14 @@
 /** Prints events as `docker events` does: a line of text, JSON, or through a template. */
 import { MINUTE_MS, NS_PER_MS } from "../../shared/core/time.js";
-import type { EventMessage } from "../../shared/docker-api/events.js";
+import type { ShownEvent } from "../../shared/docker-api/events.js";
+import { fromJson, type JsonText } from "../../shared/docker-api/json-text.js";
 
 const NS_DIGITS = 9;
 /** The length of `2026-01-31T10:00:00`. */
 const SECONDS_LENGTH = 19;
 
 /** Converts an event, as the daemon sent it, to a line of output. */
-export type EventFormatter = (json: string) => string;
+export type EventFormatter = (json: JsonText<ShownEvent>) => string;
 
 /** @throws TemplateError */
 export async function eventFormatter(format: string | undefined): Promise<EventFormatter> {
@@ -22,14 +23,16 @@ export async function eventFormatter(format: string | undefined): Promise<EventF
   // Fails for unknown fields before the first event.
   render({});
   return (json) => {
-    const event = JSON.parse(json) as EventMessage;
+    const event = fromJson(json);
     // The number has more digits than JavaScript's.
     return render(event).replaceAll(String(event.timeNano), String(exactTime(json)));
   };
 }
 
-function textLine(json: string): string {
-  const { Type: type = "", Action: action = "", Actor: actor } = JSON.parse(json) as EventMessage;
+function textLine(json: JsonText<ShownEvent>): string {
+  // The events of an engine are passed on as they are.
+  const event: Partial<ShownEvent> = fromJson(json);
+  const { Type: type = "", Action: action = "", Actor: actor } = event;
   const attributes = Object.entries(actor?.Attributes ?? {})
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, value]) => `${name}=${value}`)

@@ -50,7 +50,7 @@ async function logLines(client: Client, taskId: string): Promise<string[]> {
 async function readLog(client: Client, taskId: string): Promise<string[]> {
   const { Spec } = await client.request("GET /tasks/:id", { id: taskId });
   const query = { stdout: true, stderr: true, tail: LOG_LINES };
-  const { content } = await client.download(`/tasks/${taskId}/logs`, query);
+  const { content } = await client.download("GET /tasks/:id/logs", { id: taskId, query });
   const chunks: Buffer[] = [];
   if (Spec.ContainerSpec?.TTY === true) for await (const chunk of content) chunks.push(chunk);
   else

@@ -1,6 +1,6 @@
 /** Reads the query, headers and JSON body of a request. */
 import type { Static, TSchema } from "@sinclair/typebox";
-import type { FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyRequest } from "fastify";
 
 import { checkShape } from "../../shared/docker-api/validate.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
@@ -8,6 +8,7 @@ import type { RequestOutcome } from "../store/core/request-history.js";
 import type { UpdateOptions } from "../store/store-access.js";
 import { MalformedRequestError } from "./core/malformed-request.js";
 import type { RawBody } from "./raw-body.js";
+import type { RouteReply } from "./route-handler.js";
 
 /** The first value of a query parameter. */
 export function queryText(request: FastifyRequest, name: string): string | undefined {
@@ -63,7 +64,7 @@ export function pathId(request: FastifyRequest): string {
 }
 
 /** Aborted when the client disconnects before the end of the answer. */
-export function disconnection({ raw }: FastifyReply): AbortSignal {
+export function disconnection({ raw }: RouteReply): AbortSignal {
   const controller = new AbortController();
   raw.once("close", () => controller.abort(new UnavailableError("the client has disconnected")));
   return controller.signal;

@@ -132,7 +132,8 @@ export interface ServedRoutes {
   "POST /skep/v1/services/:id/promote": { response: undefined };
   "POST /skep/v1/services/:id/abort": { response: undefined };
   "POST /skep/v1/services/:id/rebalance": { response: undefined };
-  "POST /skep/v1/services/:id/run": { response: JobRun };
+  /** The response to a repeated request is empty if its run is not listed any more. */
+  "POST /skep/v1/services/:id/run": { response: JobRun | undefined };
   "POST /skep/v1/services/:id/rollback": { response: ServiceUpdateResponse };
   "POST /skep/v1/services/:id/rollback/plan": { response: ServicePlan };
   "POST /skep/v1/stacks/plan": { body: StackPlanRequest; response: StackPlan };

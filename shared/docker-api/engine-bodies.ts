@@ -14,6 +14,12 @@ export interface ContainerHealth {
   readonly Log?: readonly { readonly ExitCode: number; readonly Output: string }[] | null;
 }
 
+/** The JSON in the header `X-Docker-Container-Path-Stat`. */
+export interface PathStat {
+  readonly mode: number;
+  readonly linkTarget: string;
+}
+
 export interface ExecConfig {
   readonly AttachStdin: boolean;
   readonly AttachStdout: boolean;

@@ -2,8 +2,6 @@
 import type { RaftReport } from "./raft-report.js";
 import type { ScheduleStatus } from "./service-spec.js";
 
-export const OVERVIEW_PATH = "/skep/v1/overview";
-
 export interface NodeSummary {
   readonly ID: string;
   readonly Name: string;

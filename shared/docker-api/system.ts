@@ -150,7 +150,8 @@ export const SystemInfo = struct({
   FirewallBackend: FirewallInfo,
   DiscoveredDevices: Type.Array(DeviceInfo),
   NRI: NRIInfo,
-  Warnings: TextList,
+  /** Docker writes `null` for no warnings. */
+  Warnings: Type.Union([TextList, Type.Null()]),
   CDISpecDirs: TextList,
   Containerd: ContainerdInfo,
 });

@@ -1,6 +1,5 @@
 /** `skep backup run`, `restore`, `verify` and `cancel`. The cluster carries them out, also if the command ends. */
 import { SECOND_MS } from "../../../shared/core/time.js";
-import type { BegunOperation } from "../../../shared/docker-api/backups.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import { ANY_ARGUMENTS, defineCommand, ONE_ARGUMENT } from "../../command.js";
@@ -90,14 +89,10 @@ export const cancelCommand = defineCommand({
   flags: {},
   async run({ client, stdout }, { args: [volume = ""] }) {
     await listBackups(client);
-    await client.call("POST", pathOf(volume, "cancel"));
+    await client.request("POST /skep/v1/backups/:id/cancel", { id: volume });
     printLine(stdout, volume);
   },
 });
-
-function pathOf(volume: string, verb: string): string {
-  return `/skep/v1/backups/${encodeURIComponent(volume)}/${verb}`;
-}
 
 async function operate(
   context: CommandContext,
@@ -113,7 +108,10 @@ async function operate(
       ? undefined
       : new Date(Math.min(seconds * SECOND_MS, LAST_MS)).toISOString();
   const query = { node, snapshot: id, until };
-  const begun = await context.client.call<BegunOperation>("POST", pathOf(volume, verb), { query });
+  const begun = await context.client.request(`POST /skep/v1/backups/:id/${verb}`, {
+    id: volume,
+    query,
+  });
   if (detach === true) printLine(context.stdout, volume);
   else await follow(context, volume, begun);
 }

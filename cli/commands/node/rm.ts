@@ -28,7 +28,7 @@ export const removeCommand = defineCommand({
       for (const effect of effects) printLine(stderr, effect);
       if (effects.length > 0 && input.isTerminal)
         await confirm(context, `Remove ${reference}?`, `${reference} was not removed`);
-      await client.call("DELETE", `/nodes/${encodeURIComponent(reference)}`, { query });
+      await client.request("DELETE /nodes/:id", { id: reference, query });
       printLine(stdout, reference);
     });
   },

@@ -87,9 +87,7 @@ async function checkedLogin(
 /** @throws DaemonResponseError the registry refuses the login, or the engine cannot reach it */
 async function identityToken(client: Client, body: RegistryAuth): Promise<string> {
   try {
-    const reply = await client.request("POST /auth", {
-      body,
-    });
+    const reply = await client.request("POST /auth", { body });
     return reply?.IdentityToken ?? "";
   } catch (error) {
     const hasNoEngine =

@@ -1,7 +1,6 @@
 /** `skep service logs`: prints the logs of a service's tasks, or of one task, from all nodes. */
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { logFrames } from "../../../shared/docker-api/stream-frame.js";
-import type { Task } from "../../../shared/docker-api/task.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import type { CommandContext } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
@@ -14,7 +13,8 @@ import { LogLineFormatter } from "../../output/log-line.js";
 import { createNameResolver, IDS_AS_NAMES } from "../../output/name-resolver.js";
 
 interface LogTarget {
-  readonly path: string;
+  readonly kind: "service" | "task";
+  readonly id: string;
   readonly hasTerminal: boolean;
   /** The highest slot. */
   readonly lastSlot: number;
@@ -46,12 +46,12 @@ export const logsCommand = defineCommand({
 
 export async function printLogs(
   { client, clock, stdout, stderr }: CommandContext,
-  { path, hasTerminal, lastSlot }: LogTarget,
+  { kind, id, hasTerminal, lastSlot }: LogTarget,
   flags: FlagValues<typeof LOG_FLAGS>,
 ): Promise<void> {
   const { details = false, follow, raw = false, since, tail, timestamps = false } = flags;
   if (hasTerminal && !raw) throw new UsageError("tty service logs only supported with --raw");
-  const { content } = await client.download(`${path}/logs`, {
+  const query = {
     stdout: true,
     stderr: true,
     follow,
@@ -60,7 +60,8 @@ export async function printLogs(
     since: since === undefined ? undefined : unixTime("since", since, clock.wallMs()),
     // The formatted output takes the names from them.
     details: details || !raw,
-  });
+  };
+  const { content } = await client.download(`GET /${kind}s/:id/logs`, { id, query });
   if (hasTerminal) {
     for await (const chunk of content) stdout.write(chunk);
     return;
@@ -82,7 +83,8 @@ export async function printLogs(
 
 export function logTargetOf({ ID: id, Spec: spec }: Service): LogTarget {
   return {
-    path: `/services/${id}`,
+    kind: "service",
+    id,
     hasTerminal: spec.TaskTemplate?.ContainerSpec?.TTY === true,
     lastSlot: spec.Mode?.Replicated?.Replicas ?? 0,
   };
@@ -90,13 +92,13 @@ export function logTargetOf({ ID: id, Spec: spec }: Service): LogTarget {
 
 /** @throws UsageError neither a service nor a task has this name */
 async function findTarget(client: Client, reference: string): Promise<LogTarget> {
-  const name = encodeURIComponent(reference);
-  const service = await ifFound(client.call<Service>("GET", `/services/${name}`));
-  if (service !== undefined) return { ...logTargetOf(service), path: `/services/${name}` };
-  const task = await ifFound(client.call<Task>("GET", `/tasks/${name}`));
+  const service = await ifFound(client.request("GET /services/:id", { id: reference }));
+  if (service !== undefined) return { ...logTargetOf(service), id: reference };
+  const task = await ifFound(client.request("GET /tasks/:id", { id: reference }));
   if (task === undefined) throw new UsageError(`no such task or service: ${reference}`);
   return {
-    path: `/tasks/${name}`,
+    kind: "task",
+    id: reference,
     hasTerminal: task.Spec.ContainerSpec?.TTY === true,
     lastSlot: task.Slot ?? 0,
   };

@@ -1,5 +1,4 @@
 /** `skep service run`: starts a run of a scheduled job now, and waits for its result. */
-import type { ServiceExplanation } from "../../../shared/docker-api/plan-and-explain.js";
 import type { JobRun, Service } from "../../../shared/docker-api/service-spec.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import { runDuration } from "../../../shared/model/schedule-text.js";
@@ -25,12 +24,12 @@ export const runCommand = defineCommand({
   async run(context, { flags, args: [reference = ""] }) {
     const { client, stdout } = context;
     const service = await inspectService(client, reference);
-    const path = `/skep/v1/services/${service.ID}`;
-    const started = await client.call<JobRun>("POST", `${path}/run`);
+    const started = await client.request("POST /skep/v1/services/:id/run", { id: service.ID });
+    if (started === undefined) throw new PartialFailureError(["the run is not listed any more"]);
     const name = `Run ${started.Number} of ${service.Spec.Name ?? ""}`;
     printLine(stdout, `${name} started`);
     if (flags.detach === true) return;
-    const run = await waitForEnd(context, `${path}/explain`, started);
+    const run = await waitForEnd(context, service.ID, started);
     if (run === undefined) {
       printLine(stdout, `${name} continues in the background`);
       return;
@@ -45,7 +44,7 @@ export const runCommand = defineCommand({
 /** Says why a task waits. @returns undefined if the user interrupts the wait */
 async function waitForEnd(
   context: CommandContext,
-  path: string,
+  id: string,
   started: JobRun,
 ): Promise<JobRun | undefined> {
   const poller = new Poller(context);
@@ -55,7 +54,7 @@ async function waitForEnd(
       await poller.wait();
       poller.adjustInterval("same");
       const explained = await poller.observe(() =>
-        context.client.call<ServiceExplanation>("GET", path),
+        context.client.request("GET /skep/v1/services/:id/explain", { id }),
       );
       if (explained === undefined) continue;
       const run = explained.Schedule?.Runs.find(({ Number }) => Number === started.Number);
@@ -76,7 +75,7 @@ async function waitForEnd(
 /** The log of a task on a lost node is missing, which must not hide the result of its run. */
 async function printLog(context: CommandContext, service: Service, taskId: string): Promise<void> {
   try {
-    await printLogs(context, { ...logTargetOf(service), path: `/tasks/${taskId}` }, { raw: true });
+    await printLogs(context, { ...logTargetOf(service), kind: "task", id: taskId }, { raw: true });
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     printLine(context.stderr, error.message);

@@ -33,7 +33,7 @@ export const backupCommand = defineCommand({
       throw new UsageError("--key-file and --passphrase-file are mutually exclusive");
     const passphrase =
       passphraseFile === undefined ? undefined : readPassphrase(context, passphraseFile);
-    const { content, headers } = await client.download("/skep/v1/swarm/backup");
+    const { content, headers } = await client.download("GET /skep/v1/swarm/backup");
     const hasSecrets = headers[BACKUP_SECRETS_HEADER] === "true";
     const needsOwnKey = hasSecrets && passphrase === undefined && flags["key-file"] === undefined;
     if (needsOwnKey && !output.isRegular) {

@@ -47,11 +47,10 @@ export const restoreCommand = defineCommand({
     // Node 26 ends a process in which a file is left open.
     using _closing = { [Symbol.dispose]: (): void => void input.destroy() };
     const content = await openBackup(input, file, flags, context);
-    const { NodeID: nodeId } = await client.upload<{ NodeID: string }>(
-      "/skep/v1/swarm/restore",
-      { type: BACKUP_TYPE, content },
-      { listenAddr: flags["listen-addr"], advertiseAddr: flags["advertise-addr"] },
-    );
+    const { NodeID: nodeId } = await client.request("POST /skep/v1/swarm/restore", {
+      upload: { type: BACKUP_TYPE, content },
+      query: { listenAddr: flags["listen-addr"], advertiseAddr: flags["advertise-addr"] },
+    });
     printLine(stdout, `Swarm restored: current node (${nodeId}) is now its only manager.`);
     printLine(
       stdout,

@@ -2,7 +2,7 @@
 import { checkedArchive } from "../../../shared/tar/volume-archive.js";
 import { defineCommand } from "../../command.js";
 import { outputFile } from "../../file-streams.js";
-import { NODE_FLAG, VOLUME_AND_FILE, volumePath } from "./volume-path.js";
+import { NODE_FLAG, VOLUME_AND_FILE } from "./volume-arguments.js";
 
 export const backupCommand = defineCommand({
   name: "backup",
@@ -16,8 +16,10 @@ export const backupCommand = defineCommand({
   flags: NODE_FLAG,
   async run(context, { flags, args: [name = "", file = ""] }) {
     const output = await outputFile(context, file);
-    const path = `${volumePath(name)}/content`;
-    const { content } = await context.client.download(path, { node: flags.node });
+    const { content } = await context.client.download("GET /skep/v1/volumes/:id/content", {
+      id: name,
+      query: { node: flags.node },
+    });
     await output.write(checkedArchive(content));
   },
 });

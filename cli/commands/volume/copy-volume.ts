@@ -2,12 +2,12 @@
 import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 
+import type { Query } from "../../../shared/docker-api/route-request.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { TarReader } from "../../../shared/tar/tar-reader.js";
 import { VOLUME_ARCHIVE_TYPE } from "../../../shared/tar/volume-archive.js";
-import type { Client, Query } from "../../daemon/client.js";
-import { volumePath } from "./volume-path.js";
+import type { Client } from "../../daemon/client.js";
 
 /** Creates the volume on another node, or nothing if it fails. No container may use the original. */
 export async function copyVolume(
@@ -17,11 +17,11 @@ export async function copyVolume(
 ): Promise<void> {
   const original = await read(client, volume, { node: volume.NodeID, unused: true });
   const content = Readable.from(original, { objectMode: false });
-  await client.upload(
-    `${volumePath(volume.Name)}/content`,
-    { type: VOLUME_ARCHIVE_TYPE, content },
-    { node: targetId, slot: volume.Slot, restoredAt: volume.RestoredAt },
-  );
+  await client.request("POST /skep/v1/volumes/:id/content", {
+    id: volume.Name,
+    query: { node: targetId, slot: volume.Slot, restoredAt: volume.RestoredAt },
+    upload: { type: VOLUME_ARCHIVE_TYPE, content },
+  });
 }
 
 /**
@@ -41,7 +41,10 @@ export async function removeOriginal(
   ]);
   if (original.hash !== copy.hash)
     throw new FailedPreconditionError(`the copy of volume ${volume.Name} differs: try again`);
-  await client.call("DELETE", volumePath(volume.Name), { query: { node: volume.NodeID } });
+  await client.request("DELETE /skep/v1/volumes/:id", {
+    id: volume.Name,
+    query: { node: volume.NodeID },
+  });
   return original.contentBytes;
 }
 
@@ -50,7 +53,7 @@ async function read(
   { Name }: ClusterVolume,
   query: Query,
 ): Promise<AsyncIterable<Buffer>> {
-  return (await client.download(`${volumePath(Name)}/content`, query)).content;
+  return (await client.download("GET /skep/v1/volumes/:id/content", { id: Name, query })).content;
 }
 
 interface ArchiveDigest {

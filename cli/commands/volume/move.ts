@@ -15,7 +15,7 @@ import { toggle } from "../../flags/numbers.js";
 import { humanSize } from "../../output/human.js";
 import { copyVolume, removeOriginal } from "./copy-volume.js";
 import { untilUnused, whileStopped } from "./stop-services.js";
-import { NODE_FLAG } from "./volume-path.js";
+import { NODE_FLAG } from "./volume-arguments.js";
 
 const FLAGS = {
   ...NODE_FLAG,

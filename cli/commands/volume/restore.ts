@@ -1,12 +1,11 @@
 /** `skep volume restore VOLUME FILE`: creates a volume with the content of a backup. */
-import type { VolumeCreateResponse } from "../../../shared/docker-api/volume.js";
 import { VOLUME_ARCHIVE_TYPE } from "../../../shared/tar/volume-archive.js";
 import { defineCommand } from "../../command.js";
 import { printLine } from "../../context.js";
 import { inputFile } from "../../file-streams.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { type FlagSet, text } from "../../flags/flag.js";
-import { VOLUME_AND_FILE, volumePath } from "./volume-path.js";
+import { VOLUME_AND_FILE } from "./volume-arguments.js";
 
 const FLAGS = {
   node: text("Node for the volume (default: the node of this host)", {
@@ -23,11 +22,11 @@ export const restoreCommand = defineCommand({
   flags: FLAGS,
   async run(context, { flags, args: [name = "", file = ""] }) {
     const { client, stderr, stdout } = context;
-    const { Hostname, Warnings = [] } = await client.upload<VolumeCreateResponse>(
-      `${volumePath(name)}/content`,
-      { type: VOLUME_ARCHIVE_TYPE, content: await inputFile(context, file) },
-      { node: flags.node },
-    );
+    const { Hostname, Warnings = [] } = await client.request("POST /skep/v1/volumes/:id/content", {
+      id: name,
+      query: { node: flags.node },
+      upload: { type: VOLUME_ARCHIVE_TYPE, content: await inputFile(context, file) },
+    });
     printLine(stdout, `volume ${name} created on ${Hostname}`);
     for (const warning of Warnings) printLine(stderr, warning);
   },

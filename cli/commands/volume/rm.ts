@@ -2,7 +2,7 @@
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
 import { namesOf } from "../../flags/completion-sources.js";
-import { NODE_FLAG } from "./volume-path.js";
+import { NODE_FLAG } from "./volume-arguments.js";
 
 export const removeCommand = defineCommand({
   name: "rm",

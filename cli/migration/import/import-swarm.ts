@@ -1,5 +1,4 @@
 /** Imports a Docker Swarm: shows a plan, creates what is missing, and hands services over. */
-import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { ROUTE_LABEL } from "../../../shared/model/route.js";
 import { isJob } from "../../../shared/model/service.js";
@@ -143,7 +142,7 @@ async function refusedServices(
     const spec = importedSpec(service, clusters, hostPorts);
     const body = withoutReferences(isJob(spec) ? spec : waiting(spec));
     try {
-      await client.call<ServicePlan>("POST", "/skep/v1/services/plan", { body });
+      await client.request("POST /skep/v1/services/plan", { body });
     } catch (error) {
       if (!(error instanceof DaemonResponseError)) throw error;
       refusals.set(name, error.message.replace("Error response from daemon: ", ""));

@@ -68,7 +68,7 @@ export class Backups {
     const { cluster, random } = this.#options;
     // The key is stored first: without it, the backup would be worthless.
     const key = await this.#newestKey();
-    const { content } = await cluster.client.download("/skep/v1/swarm/backup");
+    const { content } = await cluster.client.download("GET /skep/v1/swarm/backup");
     const bytes = await buffer(Readable.from(encryptStream(content, key, random)));
     const object = { Bucket: bucket, Key: BACKUP_NAME, Body: bytes };
     await this.#s3.send(new PutObjectCommand(object));
@@ -91,7 +91,9 @@ export class Backups {
         `the key of ${bucket}/${BACKUP_NAME} is not in the parameter ${keyParameter}`,
       );
     const content = Readable.from(decryptStream(Readable.from([bytes]), key, random));
-    await cluster.client.upload("/skep/v1/swarm/restore", { type: BACKUP_TYPE, content }, {});
+    await cluster.client.request("POST /skep/v1/swarm/restore", {
+      upload: { type: BACKUP_TYPE, content },
+    });
   }
 
   async #newestKey(): Promise<EncryptionKey> {

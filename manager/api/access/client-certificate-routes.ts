@@ -1,5 +1,5 @@
 /** `/skep/v1/client-certs`: issues, lists and revokes the certificates of clients. */
-import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { FastifyInstance } from "fastify";
 
 import { HOUR_MS, NS_PER_MS } from "../../../shared/core/time.js";
 import {
@@ -13,6 +13,7 @@ import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import { pathId, readJson } from "../request-input.js";
+import { type RequestWithBody, serve } from "../route-handler.js";
 import { writerFor } from "./client-writer.js";
 import {
   addCertificate,
@@ -24,18 +25,20 @@ import {
 const YEAR_MS = 365 * 24 * HOUR_MS;
 
 export function serveClientCertificates(app: FastifyInstance, context: ApiContext): void {
-  app.get(
-    "/skep/v1/client-certs",
+  serve(
+    app,
+    "GET /skep/v1/client-certs",
     async () =>
       await readCommitted(context, (view) => listedIn(view).map((one) => showCertificate(one))),
   );
 
-  app.post("/skep/v1/client-certs", async (request, reply) => {
+  serve(app, "POST /skep/v1/client-certs", async (request, reply) => {
     const issued = await issue(request, context);
-    return await reply.code(201).send(issued);
+    reply.code(201);
+    return issued;
   });
 
-  app.delete("/skep/v1/client-certs/:id", async (request) => {
+  serve(app, "DELETE /skep/v1/client-certs/:id", async (request) => {
     const revoked = await writerFor(request, context).update((tx) => {
       const result = revokeCertificates(listedIn(tx.view), pathId(request), tx.atMs);
       tx.apply({ kind: "update-cluster", clientCertificates: result.certificates });
@@ -46,7 +49,7 @@ export function serveClientCertificates(app: FastifyInstance, context: ApiContex
 }
 
 async function issue(
-  request: FastifyRequest,
+  request: RequestWithBody<ClientCertificateRequest>,
   context: ApiContext,
 ): Promise<IssuedClientCertificate> {
   const sent = readJson(request, ClientCertificateRequest);

@@ -9,23 +9,24 @@ import { type ApiContext, readCommitted } from "../api-context.js";
 import { formatTime } from "../core/format-time.js";
 import { isForwarded } from "../forwarding.js";
 import { readJson } from "../request-input.js";
+import { serve } from "../route-handler.js";
 
 export function serveAudit(app: FastifyInstance, context: ApiContext): void {
-  app.get(
-    "/skep/v1/audit",
+  serve(
+    app,
+    "GET /skep/v1/audit",
     async () =>
       await readCommitted(context, (_view, { store }) => store.audit().map((one) => show(one))),
   );
 
   // This route is for entries of other managers (`audit-recorder.ts`).
-  app.post("/skep/v1/audit", async (request, reply) => {
+  serve(app, "POST /skep/v1/audit", async (request) => {
     if (!isForwarded(request))
       throw new PermissionDeniedError("only managers add entries to the audit log");
     const entries = readJson(request, Type.Array(Type.Unknown())) as readonly AuditEntry[];
     await context.host.manager().writer.update((tx) => {
       for (const entry of entries) tx.record(entry);
     });
-    return await reply.code(200).send();
   });
 }
 

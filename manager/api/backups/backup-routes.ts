@@ -28,6 +28,7 @@ import { type ApiContext, readCommitted } from "../api-context.js";
 import { findNode } from "../core/find-object.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import { idempotent, pathId, queryText, readJson } from "../request-input.js";
+import { serve } from "../route-handler.js";
 import { showBackups } from "./core/show-backups.js";
 import { acceptRepository } from "./repository-request.js";
 import { clientOf } from "../access/api-client.js";
@@ -36,12 +37,13 @@ import { checkBackupTasks } from "../access/check-tasks.js";
 type Choice = Pick<BackupRequest, "nodeId" | "snapshotId" | "untilMs">;
 
 export function serveBackups(app: FastifyInstance, context: ApiContext): void {
-  app.get(
-    "/skep/v1/backups",
+  serve(
+    app,
+    "GET /skep/v1/backups",
     async () => await readCommitted(context, (view) => showBackups(view, context.clock.wallMs())),
   );
 
-  app.post("/skep/v1/backup-repository", async (request) => {
+  serve(app, "POST /skep/v1/backup-repository", async (request) => {
     const sent = readJson(request, RepositoryRequest);
     return await begin(request, context, CLUSTER_BACKUP, "set-up", (tx) => {
       putRepository(tx, context.random, "next", acceptRepository(tx.view, sent, context.random));
@@ -49,13 +51,14 @@ export function serveBackups(app: FastifyInstance, context: ApiContext): void {
     });
   });
 
-  app.post("/skep/v1/backup-repository/refresh", async (request) => {
+  serve(app, "POST /skep/v1/backup-repository/refresh", async (request) => {
     return await begin(request, context, CLUSTER_BACKUP, "list", () => ({}));
   });
 
   for (const operation of ["backup", "restore", "verify"] as const) {
-    app.post(
-      `/skep/v1/backups/:id/${operation === "backup" ? "run" : operation}`,
+    serve(
+      app,
+      `POST /skep/v1/backups/:id/${operation === "backup" ? "run" : operation}`,
       async (request) => {
         const volume = pathId(request);
         return await begin(request, context, volume, operation, ({ view }) => {
@@ -67,7 +70,7 @@ export function serveBackups(app: FastifyInstance, context: ApiContext): void {
     );
   }
 
-  app.post("/skep/v1/backups/:id/cancel", async (request, reply) => {
+  serve(app, "POST /skep/v1/backups/:id/cancel", async (request) => {
     const cancel = (tx: Transaction): void => {
       const record = recordOf(tx.view, pathId(request));
       if (record.run === undefined)
@@ -79,16 +82,15 @@ export function serveBackups(app: FastifyInstance, context: ApiContext): void {
       cancel,
       idempotent(request, "cancel-backup", () => undefined),
     );
-    return await reply.code(200).send();
   });
 
-  app.delete("/skep/v1/backup-repository", async (request, reply) => {
+  serve(app, "DELETE /skep/v1/backup-repository", async (request, reply) => {
     const writer = writerFor(request, context, BACKUP_SECRETS);
     await writer.update(
       disconnect,
       idempotent(request, "remove-backup-repository", () => undefined),
     );
-    return await reply.code(204).send();
+    reply.code(204);
   });
 }
 

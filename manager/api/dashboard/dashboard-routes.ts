@@ -2,10 +2,11 @@
 import { readFile } from "node:fs/promises";
 import { extname } from "node:path";
 
-import type { FastifyInstance, FastifyReply } from "fastify";
+import type { FastifyInstance } from "fastify";
 
 import type { ApiContext } from "../api-context.js";
 import { pathId } from "../request-input.js";
+import { RawResponse, type RouteReply, serve } from "../route-handler.js";
 
 /** Seen from the bundled `skepd`. */
 const FOLDER = new URL("../dashboard/", import.meta.url);
@@ -24,20 +25,24 @@ const HEADERS = {
 };
 
 export function serveDashboard(app: FastifyInstance, { host }: ApiContext): void {
-  app.get("/dashboard", async (_request, reply) => {
+  serve(app, "GET /dashboard", async (_request, reply) => {
     host.manager();
     return await sendFile(reply, "index.html", "no-store");
   });
   // The names of these files contain a hash of their content.
-  app.get("/dashboard/:id", (request, reply) =>
+  serve(app, "GET /dashboard/:id", (request, reply) =>
     sendFile(reply, pathId(request), "private, max-age=31536000, immutable"),
   );
 }
 
-async function sendFile(reply: FastifyReply, name: string, caching: string): Promise<unknown> {
+async function sendFile(
+  reply: RouteReply,
+  name: string,
+  caching: string,
+): Promise<Buffer | RawResponse> {
   const type = FILE_NAME.test(name) ? TYPES[extname(name)] : undefined;
   const stored = type && (await readFile(new URL(name, FOLDER)).catch(() => undefined));
-  if (!stored) return await reply.code(404).send({ message: "page not found" });
-  const headers = { ...HEADERS, "cache-control": caching, "content-type": type };
-  return await reply.headers(headers).send(stored);
+  if (!stored) return new RawResponse({ status: 404, body: { message: "page not found" } });
+  reply.headers({ ...HEADERS, "cache-control": caching, "content-type": type });
+  return stored;
 }

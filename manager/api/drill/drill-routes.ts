@@ -8,7 +8,11 @@ import { text } from "node:stream/consumers";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { Limiter } from "../../../shared/async/limiter.js";
-import { IsolationRequest, NODE_ISOLATION_PATH } from "../../../shared/docker-api/drill.js";
+import {
+  IsolationRequest,
+  type Loss,
+  NODE_ISOLATION_PATH,
+} from "../../../shared/docker-api/drill.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import { writerFor } from "../access/client-writer.js";
@@ -16,6 +20,7 @@ import { type ApiContext, readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
 import { findNode } from "../core/find-object.js";
 import { disconnection, pathId, queryList, queryText, readJson } from "../request-input.js";
+import { SerializedJson, serve } from "../route-handler.js";
 import { cancelIsolation, planIsolation } from "./core/plan-isolation.js";
 import { predictLosses } from "./core/predict-loss.js";
 
@@ -27,13 +32,12 @@ const AGENT_TIMEOUT_MS = 4_000;
 export function serveDrill(app: FastifyInstance, context: ApiContext): void {
   // Each prediction has its own indexes of the state.
   const oneAtATime = new Limiter(1);
-  app.get("/skep/v1/drill", async (request, reply) => {
+  serve(app, "GET /skep/v1/drill", async (request, reply) => {
     const signal = disconnection(reply);
-    const answer = await oneAtATime.run(() => predict(request, context, signal), signal);
-    return await reply.type("application/json").send(answer);
+    return await oneAtATime.run(() => predict(request, context, signal), signal);
   });
 
-  app.post("/skep/v1/nodes/:id/isolate/plan", async (request, reply) => {
+  serve(app, "POST /skep/v1/nodes/:id/isolate/plan", async (request, reply) => {
     const sent = readJson(request, IsolationRequest);
     const node = await readCommitted(context, (view, manager) => {
       const found = findNode(view, pathId(request));
@@ -43,11 +47,11 @@ export function serveDrill(app: FastifyInstance, context: ApiContext): void {
     });
     const refusal = await askAgent(context.host.manager(), node, "/plan", sent);
     if (refusal !== undefined) throw refusal;
-    return await reply.code(204).send();
+    reply.code(204);
   });
 
   // A follower cannot write, so it forwards the request to the leader.
-  app.post("/skep/v1/nodes/:id/isolate", async (request, reply) => {
+  serve(app, "POST /skep/v1/nodes/:id/isolate", async (request, reply) => {
     const sent = readJson(request, IsolationRequest);
     const [manager, writer] = [context.host.manager(), writerFor(request, context)];
     const node = await writer.update((tx) => {
@@ -61,7 +65,7 @@ export function serveDrill(app: FastifyInstance, context: ApiContext): void {
       await writer.update((tx) => tx.apply(cancelIsolation(findNode(tx.view, node.id))));
       throw refusal;
     }
-    return await reply.code(204).send();
+    reply.code(204);
   });
 }
 
@@ -69,9 +73,9 @@ async function predict(
   request: FastifyRequest,
   context: ApiContext,
   signal: AbortSignal,
-): Promise<Buffer> {
+): Promise<SerializedJson<Loss[]>> {
   const { clock } = context;
-  const steps = await readCommitted(context, (view, manager) =>
+  const steps: Iterable<Loss | undefined> = await readCommitted(context, (view, manager) =>
     predictLosses(view, {
       nodes: queryList(request, "node"),
       label: queryText(request, "label"),
@@ -88,7 +92,7 @@ async function predict(
     await clock.sleep(workedMs, signal);
     resumedMs = clock.nowMs();
   }
-  return Buffer.concat([Buffer.from("["), ...parts, Buffer.from("]")]);
+  return new SerializedJson(Buffer.concat([Buffer.from("["), ...parts, Buffer.from("]")]));
 }
 
 /**

@@ -2,7 +2,7 @@
  * `/skep/v1/…/plan` and `…/explain`: the effects of a change before it is made, and the reasons for
  * the state of a service, a task or a route. Extensions to Docker's API.
  */
-import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
 import {
@@ -19,6 +19,7 @@ import type { ApiManager } from "../api-host.js";
 import { findService, findTaskOrSlot } from "../core/find-object.js";
 import { forward, isForwarded } from "../forwarding.js";
 import { pathId } from "../request-input.js";
+import { RawResponse, serve } from "../route-handler.js";
 import { showRoutes } from "../routes/show-routes.js";
 import {
   readServiceCreate,
@@ -31,35 +32,38 @@ import { showServiceExplanation, showTaskExplanation } from "./core/show-explana
 import { checkService } from "../access/check-tasks.js";
 
 export function serveExplain(app: FastifyInstance, context: ApiContext): void {
-  app.post(
-    "/skep/v1/services/plan",
+  serve(
+    app,
+    "POST /skep/v1/services/plan",
     async (request) => await plan(request, readServiceCreate(request, context), context),
   );
 
-  app.post(
-    "/skep/v1/services/:id/plan",
+  serve(
+    app,
+    "POST /skep/v1/services/:id/plan",
     async (request) => await plan(request, readServiceUpdate(request, context), context),
   );
 
-  app.post(
-    "/skep/v1/services/:id/rollback/plan",
+  serve(
+    app,
+    "POST /skep/v1/services/:id/rollback/plan",
     async (request) => await plan(request, { changeOf: readServiceRollback(request) }, context),
   );
 
-  app.get("/skep/v1/services/:id/explain", async (request, reply) => {
-    return await explainOnLeader(request, reply, context, (view, input, from) => {
+  serve(app, "GET /skep/v1/services/:id/explain", async (request) => {
+    return await explainOnLeader(request, context, (view, input, from) => {
       const service = findService(view, pathId(request));
       return showServiceExplanation(view, explainService(input, service), from);
     });
   });
 
-  app.get("/skep/v1/routes", async (request, reply) => {
-    return await explainOnLeader(request, reply, context, (view, { time }) =>
+  serve(app, "GET /skep/v1/routes", async (request) => {
+    return await explainOnLeader(request, context, (view, { time }) =>
       showRoutes(view, context.host.manager().routers, time.atMs),
     );
   });
-  app.get("/skep/v1/tasks/:id/explain", async (request, reply) => {
-    return await explainOnLeader(request, reply, context, (view, input, from) => {
+  serve(app, "GET /skep/v1/tasks/:id/explain", async (request) => {
+    return await explainOnLeader(request, context, (view, input, from) => {
       const task = findTaskOrSlot(view, pathId(request));
       const service = view.service(task.serviceId);
       return showTaskExplanation(view, explainTask(input, service, task), from);
@@ -85,22 +89,21 @@ async function plan(
   });
 }
 
-type Explain = (
+type Explain<T> = (
   view: StoreView,
   input: ExplainContext,
   from: { readonly FromLeader: boolean },
-) => unknown;
+) => T;
 
 /**
  * Only the leader has the in-memory state that timing depends on, such as how long a node has been
  * down, so a follower forwards the request if there is a leader.
  */
-async function explainOnLeader(
+async function explainOnLeader<T>(
   request: FastifyRequest,
-  reply: FastifyReply,
   context: ApiContext,
-  explain: Explain,
-): Promise<unknown> {
+  explain: Explain<T>,
+): Promise<T | RawResponse> {
   const isLeader = context.host.manager().raftStatus().role === "leader";
   if (!isLeader && !isForwarded(request)) {
     const answer = await forward(request, context).catch((error: unknown) => {
@@ -108,7 +111,7 @@ async function explainOnLeader(
       return undefined;
     });
     if (answer !== undefined) {
-      return await reply.code(answer.status).type(answer.contentType).send(answer.body);
+      return new RawResponse(answer);
     }
   }
   return await readCommitted(context, (view, manager) =>

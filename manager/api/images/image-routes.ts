@@ -1,7 +1,7 @@
 /** `/skep/v1/images`: lists and removes the images of the cluster. An extension to Docker's API. */
 import type { FastifyInstance } from "fastify";
 
-import type { ClusterImage, ImageHosts } from "../../../shared/docker-api/stored-images.js";
+import type { ClusterImage } from "../../../shared/docker-api/stored-images.js";
 import { nodeHostname } from "../../../shared/model/node.js";
 import { imageBytes, STORE_HOST } from "../../../shared/model/stored-image.js";
 import { planRemoval } from "../../images/core/image-changes.js";
@@ -11,21 +11,22 @@ import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { formatTime } from "../core/format-time.js";
 import { idempotent, queryText } from "../request-input.js";
+import { serve } from "../route-handler.js";
 import { findImageHosts } from "./image-hosts.js";
 
 export function serveImages(app: FastifyInstance, context: ApiContext): void {
-  app.get("/skep/v1/images", async () => await readCommitted(context, showImages));
+  serve(app, "GET /skep/v1/images", async () => await readCommitted(context, showImages));
 
-  app.delete("/skep/v1/images", async (request, reply) => {
+  serve(app, "DELETE /skep/v1/images", async (request, reply) => {
     const reference = queryText(request, "image") ?? "";
     await writerFor(request, context).update(
       (tx) => tx.apply(planRemoval(tx.view, reference)),
       idempotent(request, "remove-image", (): void => undefined),
     );
-    return await reply.code(204).send();
+    reply.code(204);
   });
 
-  app.get("/skep/v1/image-hosts", async (request): Promise<ImageHosts> => {
+  serve(app, "GET /skep/v1/image-hosts", async (request) => {
     const nodes = await readCommitted(context, (view) => view.nodes());
     return await findImageHosts(context.host.manager(), nodes, queryText(request, "image") ?? "");
   });

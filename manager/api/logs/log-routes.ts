@@ -1,5 +1,5 @@
 /** `GET /services/{id}/logs` and `GET /tasks/{id}/logs`. */
-import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyInstance } from "fastify";
 
 import { splitVersion } from "../../../shared/docker-api/core/versioned-path.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
@@ -10,6 +10,7 @@ import { type ApiContext, readCommitted } from "../api-context.js";
 import { hasVersion } from "../core/api-version.js";
 import { findService, findTask } from "../core/find-object.js";
 import { pathId, queryFlag, queryText } from "../request-input.js";
+import { type RequestWithId, type RouteReply, serve } from "../route-handler.js";
 import { logOptions } from "./core/log-query.js";
 import { LogResponse } from "./log-response.js";
 
@@ -25,7 +26,7 @@ interface SelectedLogs {
 }
 
 export function serveLogs(app: FastifyInstance, context: ApiContext): void {
-  app.get("/services/:id/logs", async (request, reply) => {
+  serve(app, "GET /services/:id/logs", async (request, reply) => {
     await answer(context, request, reply, (view, reference) => {
       const { id: serviceId, revision } = findService(view, reference);
       const selection = { kind: "service", serviceId } as const;
@@ -33,7 +34,7 @@ export function serveLogs(app: FastifyInstance, context: ApiContext): void {
     });
   });
 
-  app.get("/tasks/:id/logs", async (request, reply) => {
+  serve(app, "GET /tasks/:id/logs", async (request, reply) => {
     await answer(context, request, reply, (view, reference) => {
       const { id: taskId, revision, serviceId } = findTask(view, reference);
       const selection = { kind: "task", taskId } as const;
@@ -48,8 +49,8 @@ function hasTerminal(view: StoreView, serviceId: ServiceId, revision: number): b
 
 async function answer(
   context: ApiContext,
-  request: FastifyRequest,
-  reply: FastifyReply,
+  request: RequestWithId,
+  reply: RouteReply,
   select: (view: StoreView, reference: string) => SelectedLogs,
 ): Promise<void> {
   const options = logOptions({

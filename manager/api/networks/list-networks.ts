@@ -1,4 +1,5 @@
 /** Selects the networks of a list: those of the cluster and those of this host. */
+import type { NetworkSummary } from "../../../shared/docker-api/network.js";
 import { FailedPreconditionError, NotAManagerError } from "../../../shared/errors/cluster-error.js";
 import {
   ENGINE_NETWORK_LABEL,
@@ -12,13 +13,13 @@ import { type ApiContext, readCommitted } from "../api-context.js";
 import type { Filters } from "../core/filters.js";
 import { showNetwork } from "./core/show-network.js";
 import { servedNetworks } from "./host-networks.js";
-import { type ListedNetwork, passesNetworkFilters } from "./select-networks.js";
+import { passesNetworkFilters } from "./select-networks.js";
 
 /** The cluster's networks; on a host that is not a manager, those that it serves. */
 export async function clusterNetworks(
   context: ApiContext,
   filters: Filters,
-): Promise<readonly unknown[]> {
+): Promise<readonly NetworkSummary[]> {
   try {
     return await readCommitted(context, (view) =>
       view
@@ -58,7 +59,7 @@ function isUsed(view: StoreView, network: Network): boolean {
  * those of a Docker Swarm on the same host: services of Skep cannot use them.
  * @param all in the engine's response, which has its filters applied
  */
-export function engineNetworks(all: readonly ListedNetwork[]): readonly ListedNetwork[] {
+export function engineNetworks(all: readonly NetworkSummary[]): readonly NetworkSummary[] {
   return all.filter(
     ({ Labels: labels, Scope: scope }) =>
       labels?.[ENGINE_NETWORK_LABEL] === undefined && scope !== "swarm",
@@ -67,9 +68,9 @@ export function engineNetworks(all: readonly ListedNetwork[]): readonly ListedNe
 
 /** @param all the predefined networks, as listed on a host without an engine */
 export function predefinedNetworks(
-  all: readonly ListedNetwork[],
+  all: readonly NetworkSummary[],
   filters: Filters,
-): readonly ListedNetwork[] {
+): readonly NetworkSummary[] {
   return all.filter((network) =>
     passesNetworkFilters(filters, network, { type: "builtin", isUsed: () => false }),
   );

@@ -2,10 +2,14 @@
  * `/networks`: cluster networks, and those of the host's container engine. Lists contain both; a
  * name is resolved in the cluster first, then by the engine.
  */
-import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { olderVersion } from "../../../shared/docker-api/core/versioned-path.js";
-import { NetworkCreateRequest, NetworkUpdateRequest } from "../../../shared/docker-api/network.js";
+import {
+  NetworkCreateRequest,
+  type NetworkSummary,
+  NetworkUpdateRequest,
+} from "../../../shared/docker-api/network.js";
 import { NotAManagerError, NotFoundError } from "../../../shared/errors/cluster-error.js";
 import { describeRequirement } from "../../../shared/model/engine-features.js";
 import { type NetworkId, newId } from "../../../shared/model/ids.js";
@@ -22,6 +26,7 @@ import { showPredefinedNetwork } from "../core/predefined-network.js";
 import { ENGINE_TIMEOUT_MS, requestEngine } from "../engine/request-engine.js";
 import { isForwarded } from "../forwarding.js";
 import { idempotent, pathId, queryText, readJson } from "../request-input.js";
+import { RawResponse, serve } from "../route-handler.js";
 import { checkFreeInCluster, checkFreeInEngine } from "./check-name-free.js";
 import { ignoredSettings } from "./core/ignored-settings.js";
 import { planAddSubnets, planNetwork, spansHosts } from "./core/network-changes.js";
@@ -31,7 +36,7 @@ import { inspectServed, withoutRemoved } from "./host-networks.js";
 import { hostRanges } from "./host-ranges.js";
 import { clusterNetworks, engineNetworks, predefinedNetworks } from "./list-networks.js";
 import { serveNetworkPrune } from "./prune-route.js";
-import { checkNetworkFilters, type ListedNetwork, NETWORK_FILTERS } from "./select-networks.js";
+import { checkNetworkFilters, NETWORK_FILTERS } from "./select-networks.js";
 
 const IPV6_ONLY = { what: "a network without IPv4", apiMinor: 48, version: "1.48" };
 
@@ -41,13 +46,13 @@ export function serveNetworks(app: FastifyInstance, context: ApiContext): void {
   serveMoreSubnets(app, context);
   serveNetworkPrune(app, context);
 
-  app.post("/networks/create", async (request, reply) => {
+  serve(app, "POST /networks/create", async (request, reply) => {
     const sent = readJson(request, NetworkCreateRequest);
     const { Name: name = "" } = sent;
     if (!spansHosts(sent)) {
       checkFreeInCluster(context, name);
       await checkLocalNetwork(context, sent);
-      return await passToEngine(context, request, reply);
+      return await passToEngine(context, request);
     }
     if (!isForwarded(request) && !PREDEFINED_NETWORKS.includes(name))
       await checkFreeInEngine(context, name);
@@ -63,10 +68,11 @@ export function serveNetworks(app: FastifyInstance, context: ApiContext): void {
       },
       idempotent(request, "create-network", (outcome) => outcome.objectId ?? ""),
     );
-    return await reply.code(201).send({ Id, Warning: ignoredSettings(sent) });
+    reply.code(201);
+    return { Id, Warning: ignoredSettings(sent) };
   });
 
-  app.delete("/networks/:id", async (request, reply) => {
+  serve(app, "DELETE /networks/:id", async (request, reply) => {
     const name = pathId(request);
     try {
       const { store } = context.host.manager();
@@ -79,22 +85,25 @@ export function serveNetworks(app: FastifyInstance, context: ApiContext): void {
       );
     } catch (error) {
       if (!mayBeLocal(error)) throw error;
-      return await passToEngine(context, request, reply);
+      return await passToEngine(context, request);
     }
-    return await reply.code(204).send();
+    reply.code(204);
+    return undefined;
   });
 }
 
 function serveNetworkInspect(app: FastifyInstance, context: ApiContext): void {
-  app.get("/networks/:id", async (request, reply) => {
+  serve(app, "GET /networks/:id", async (request) => {
     const name = pathId(request);
     const scope = queryText(request, "scope");
     const isVerbose = ["1", "true"].includes(queryText(request, "verbose") ?? "");
-    if (scope === "local" || scope === "global") return await passToEngine(context, request, reply);
-    if (PREDEFINED_NETWORKS.includes(name))
-      return scope === "swarm"
-        ? await readCommitted(context, () => showPredefinedNetwork(name))
-        : await passToEngine(context, request, reply);
+    if (scope === "local" || scope === "global") return await passToEngine(context, request);
+    if (PREDEFINED_NETWORKS.includes(name)) {
+      if (scope !== "swarm") return await passToEngine(context, request);
+      // It has the form of an engine's response, with `null` for an empty map.
+      const body = await readCommitted(context, () => showPredefinedNetwork(name));
+      return new RawResponse({ status: 200, body });
+    }
     try {
       const { nodeId: self } = context.host.swarm.status();
       const { own, shown } = await readCommitted(context, (view) => {
@@ -115,13 +124,13 @@ function serveNetworkInspect(app: FastifyInstance, context: ApiContext): void {
         error instanceof NotAManagerError ? await inspectServed(context, name) : undefined;
       if (served !== undefined) return served;
       if (scope === "swarm" || !mayBeLocal(error)) throw error;
-      return await passToEngine(context, request, reply);
+      return await passToEngine(context, request);
     }
   });
 }
 
 function serveNetworkList(app: FastifyInstance, context: ApiContext): void {
-  app.get("/networks", async (request, reply) => {
+  serve(app, "GET /networks", async (request) => {
     const filters = parseFilters(queryText(request, "filters"), NETWORK_FILTERS);
     checkNetworkFilters(filters);
     const ofCluster = await clusterNetworks(context, filters);
@@ -129,8 +138,8 @@ function serveNetworkList(app: FastifyInstance, context: ApiContext): void {
       method: "GET",
       path: request.url,
     });
-    if (status !== 200 || !Array.isArray(body)) return await reply.code(status).send(body);
-    const all = body as readonly ListedNetwork[];
+    if (status !== 200 || !Array.isArray(body)) return new RawResponse({ status, body });
+    const all = body as readonly NetworkSummary[];
     const hasEngine = context.engine.socketPath !== undefined;
     return [...(hasEngine ? engineNetworks(all) : predefinedNetworks(all, filters)), ...ofCluster];
   });
@@ -151,7 +160,7 @@ async function checkLocalNetwork(
 
 /** Adds subnets to a network. An extension to Docker's API. */
 function serveMoreSubnets(app: FastifyInstance, context: ApiContext): void {
-  app.post("/skep/v1/networks/:id/update", async (request, reply) => {
+  serve(app, "POST /skep/v1/networks/:id/update", async (request) => {
     const { AddSubnets: added = [] } = readJson(request, NetworkUpdateRequest);
     await writerFor(request, context).update(
       (tx) => {
@@ -166,7 +175,6 @@ function serveMoreSubnets(app: FastifyInstance, context: ApiContext): void {
       },
       idempotent(request, "update-network", () => undefined),
     );
-    return await reply.code(200).send();
   });
 }
 
@@ -178,16 +186,11 @@ function mayBeLocal(error: unknown): boolean {
   return error instanceof NotFoundError || error instanceof NotAManagerError;
 }
 
-async function passToEngine(
-  context: ApiContext,
-  request: FastifyRequest,
-  reply: FastifyReply,
-): Promise<FastifyReply> {
+async function passToEngine(context: ApiContext, request: FastifyRequest): Promise<RawResponse> {
   const { text } = (request.body ?? { text: "" }) as { readonly text: string };
   const { method, url: path } = request;
   if (!["GET", "HEAD"].includes(method))
     requireRole(clientOf(request), "admin", "a network of the host's engine");
   const { status, body } = await requestEngine(context.engine, { method, path, body: text });
-  reply.code(status);
-  return body === undefined ? await reply.send() : await reply.send(body);
+  return new RawResponse({ status, body });
 }

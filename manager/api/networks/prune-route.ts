@@ -4,7 +4,6 @@
  */
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
-import type { NetworkPruneResponse } from "../../../shared/docker-api/network.js";
 import { NotAManagerError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import {
   ENGINE_NETWORK_LABEL,
@@ -19,20 +18,21 @@ import { type Filters, parseFilters, passesLabels } from "../core/filters.js";
 import { parseUntil } from "../core/parse-until.js";
 import { requestEngine } from "../engine/request-engine.js";
 import { queryText } from "../request-input.js";
+import { RawResponse, serve } from "../route-handler.js";
 
 const FILTERS = ["label", "label!", "until"] as const;
 const REMOVED = 204;
 const SERVER_ERROR_MIN = 500;
 
 export function serveNetworkPrune(app: FastifyInstance, context: ApiContext): void {
-  app.post("/networks/prune", async (request, reply) => {
+  serve(app, "POST /networks/prune", async (request) => {
     const filters = parseFilters(queryText(request, "filters"), FILTERS);
     const ofCluster = await pruneCluster(app, request, await candidates(context, filters));
     const { status, body } = await pruneEngine(context, filters);
-    if (status !== 200) return await reply.code(status).send(body);
+    if (status !== 200) return new RawResponse({ status, body });
     const { NetworksDeleted: ofEngine } = body as { NetworksDeleted?: readonly string[] | null };
     const all = [...(ofEngine ?? []), ...ofCluster];
-    return { NetworksDeleted: all } satisfies NetworkPruneResponse;
+    return { NetworksDeleted: all };
   });
 }
 

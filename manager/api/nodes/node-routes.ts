@@ -24,6 +24,7 @@ import {
   queryVersion,
   readJson,
 } from "../request-input.js";
+import { serve } from "../route-handler.js";
 import {
   checkNodeSpec,
   isBeingDemoted,
@@ -40,15 +41,16 @@ const DEMOTION_TIMEOUT_MS = 5_000;
 const replay = (): void => undefined;
 
 export function serveNodes(app: FastifyInstance, context: ApiContext): void {
-  app.get("/nodes", async (request) => {
+  serve(app, "GET /nodes", async (request) => {
     const filters = parseFilters(queryText(request, "filters"), NODE_FILTERS);
     return await readCommitted(context, (view, manager) =>
       selectNodes(view, filters).map((node) => showNodeOf(manager, node)),
     );
   });
 
-  app.get(
-    "/nodes/:id",
+  serve(
+    app,
+    "GET /nodes/:id",
     async (request) =>
       await readCommitted(context, (view, manager) => {
         const node = findNode(view, pathId(request));
@@ -56,7 +58,7 @@ export function serveNodes(app: FastifyInstance, context: ApiContext): void {
       }),
   );
 
-  app.post("/nodes/:id/update", async (request, reply) => {
+  serve(app, "POST /nodes/:id/update", async (request) => {
     const manager = context.host.manager();
     const spec = checkNodeSpec(readJson(request, UncheckedNodeSpec));
     const expectedVersion = queryVersion(request, "node");
@@ -72,19 +74,17 @@ export function serveNodes(app: FastifyInstance, context: ApiContext): void {
       },
       idempotent(request, "update-node", replay),
     );
-    return await reply.code(200).send();
   });
 
-  app.post("/skep/v1/nodes/:id/drain", async (request, reply) => {
+  serve(app, "POST /skep/v1/nodes/:id/drain", async (request) => {
     const store = writerFor(request, context);
     const drain = readJson(request, NodeDrainRequest);
     await store.update((tx) => {
       tx.apply(planDrain(findNode(tx.view, pathId(request)), drain, tx.atMs));
     });
-    return await reply.code(200).send();
   });
 
-  app.delete("/nodes/:id", async (request, reply) => {
+  serve(app, "DELETE /nodes/:id", async (request) => {
     const { store } = context.host.manager();
     const writer = writerFor(request, context);
     const mode = queryFlag(request, "force") ? "forced" : "only-if-down";
@@ -104,7 +104,6 @@ export function serveNodes(app: FastifyInstance, context: ApiContext): void {
         idempotent(request, `remove-node.${part}`, () => store.committed.node(id) === undefined),
       );
     }
-    return await reply.code(200).send();
   });
 }
 

@@ -4,7 +4,7 @@ import { createInterface } from "node:readline";
 
 import { expect, test } from "vitest";
 
-import { OVERVIEW_PATH, type OverviewUpdate } from "../../../shared/docker-api/overview.js";
+import type { OverviewUpdate } from "../../../shared/docker-api/overview.js";
 import { callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
 
@@ -14,7 +14,7 @@ test("many tasks come in several lines", async () => {
   await Promise.all(
     Array.from({ length: 501 }, (_, index) => api.addTask("web", { slot: index + 1 })),
   );
-  const lines = (await api.get(OVERVIEW_PATH)).text.trim().split("\n");
+  const lines = (await api.get("/skep/v1/overview")).text.trim().split("\n");
   const updates = lines.map((line) => JSON.parse(line) as OverviewUpdate);
   expect(updates.map(({ More, Services, Tasks }) => [Services.length, Tasks.length, More])).toEqual(
     [
@@ -27,7 +27,7 @@ test("many tasks come in several lines", async () => {
 test("a follower gets what has changed, until the host is no manager any more", async () => {
   await using api = await ApiFixture.start();
   const id = await api.create("web");
-  const request = get({ socketPath: api.socketPath, path: `${OVERVIEW_PATH}?follow=1` });
+  const request = get({ socketPath: api.socketPath, path: "/skep/v1/overview?follow=1" });
   const [response] = (await once(request, "response")) as [IncomingMessage];
   const reader = createInterface(response).on("error", () => undefined);
   const lines = reader[Symbol.asyncIterator]();

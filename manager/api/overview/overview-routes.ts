@@ -7,12 +7,13 @@ import type { ServerResponse } from "node:http";
 
 import type { FastifyInstance } from "fastify";
 
-import { OVERVIEW_PATH, type OverviewUpdate } from "../../../shared/docker-api/overview.js";
+import type { LineOf } from "../../../shared/docker-api/api-routes.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import { clientOf } from "../access/api-client.js";
 import type { ApiContext } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
 import { queryFlag } from "../request-input.js";
+import { serve } from "../route-handler.js";
 import { UnsentObjects } from "./core/unsent-objects.js";
 
 /** Changes within this time are sent together. */
@@ -30,11 +31,12 @@ interface OverviewRequest {
 }
 
 export function serveOverview(app: FastifyInstance, { clock, host, logger }: ApiContext): void {
-  app.get(OVERVIEW_PATH, async (request, reply) => {
+  serve(app, "GET /skep/v1/overview", async (request, reply) => {
     const manager = host.manager();
     const follow = queryFlag(request, "follow") && request.method === "GET";
     const { role } = clientOf(request);
-    const response = reply.hijack().raw;
+    reply.hijack();
+    const response = reply.raw;
     if (response.destroyed) return;
     const closed = new AbortController();
     response.once("close", () => closed.abort());
@@ -66,7 +68,11 @@ async function sendUpdates(
   try {
     for (;;) {
       const objects = unsent.take(store.committed);
-      const update: OverviewUpdate = { Role: role, Raft: manager.raftStatus(), ...objects };
+      const update: LineOf<"GET /skep/v1/overview"> = {
+        Role: role,
+        Raft: manager.raftStatus(),
+        ...objects,
+      };
       if (!response.write(`${JSON.stringify(update)}\n`)) {
         const limit = clock.after(READ_LIMIT_MS, () => response.destroy());
         await once(response, "drain", { signal }).finally(() => limit.cancel());

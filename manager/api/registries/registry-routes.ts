@@ -3,7 +3,7 @@
  * to Docker's API. Secrets are never returned.
  */
 import { Type } from "@sinclair/typebox";
-import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { FastifyInstance } from "fastify";
 
 import type { RegistryAuth } from "../../../shared/docker-api/registry.js";
 import type { RegistryCredential } from "../../../shared/model/registry-credential.js";
@@ -12,15 +12,20 @@ import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import { idempotent, pathId, readJson } from "../request-input.js";
+import { type RequestWithBody, serve } from "../route-handler.js";
 import { showRegistryLogins } from "./core/show-registry-logins.js";
 import { storedAuth } from "./registry-auth.js";
 
 const replay = (): void => undefined;
 
 export function serveRegistries(app: FastifyInstance, context: ApiContext): void {
-  app.get("/skep/v1/registries", async () => await readCommitted(context, showRegistryLogins));
+  serve(
+    app,
+    "GET /skep/v1/registries",
+    async () => await readCommitted(context, showRegistryLogins),
+  );
 
-  app.post("/skep/v1/registries/login", async (request, reply) => {
+  serve(app, "POST /skep/v1/registries/login", async (request) => {
     const store = writerFor(request, context);
     const registryCredential = readLogin(request);
     await store.update(
@@ -29,10 +34,9 @@ export function serveRegistries(app: FastifyInstance, context: ApiContext): void
       },
       idempotent(request, "login-registry", replay),
     );
-    return await reply.code(200).send();
   });
 
-  app.delete("/skep/v1/registries/:id", async (request, reply) => {
+  serve(app, "DELETE /skep/v1/registries/:id", async (request, reply) => {
     const store = writerFor(request, context);
     const credentialId = checkedHost(pathId(request));
     await store.update(
@@ -41,12 +45,12 @@ export function serveRegistries(app: FastifyInstance, context: ApiContext): void
       },
       idempotent(request, "logout-registry", replay),
     );
-    return await reply.code(204).send();
+    reply.code(204);
   });
 }
 
 /** @throws MalformedRequestError without the password, which the usual messages might quote */
-function readLogin(request: FastifyRequest): RegistryCredential {
+function readLogin(request: RequestWithBody<RegistryAuth>): RegistryCredential {
   const auth = storedAuth(readUnknown(request));
   if (auth === "") throw new MalformedRequestError("the registry credentials are empty");
   const { serveraddress = "" } = JSON.parse(auth) as RegistryAuth;
@@ -54,7 +58,7 @@ function readLogin(request: FastifyRequest): RegistryCredential {
   return { id, version: 0, createdAtMs: 0, updatedAtMs: 0, auth };
 }
 
-function readUnknown(request: FastifyRequest): unknown {
+function readUnknown(request: RequestWithBody<RegistryAuth>): unknown {
   try {
     return readJson(request, Type.Unknown());
   } catch {

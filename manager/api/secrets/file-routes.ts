@@ -1,12 +1,9 @@
 /** `/secrets` and `/configs`: lists, creates, inspects, labels, removes and rotates them. */
 import type { Static, TSchema } from "@sinclair/typebox";
-import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { FastifyInstance } from "fastify";
 
 import { ConfigSpec } from "../../../shared/docker-api/config.js";
-import {
-  FileRotateRequest,
-  type FileRotateResponse,
-} from "../../../shared/docker-api/file-rotation.js";
+import { FileRotateRequest } from "../../../shared/docker-api/file-rotation.js";
 import { SecretSpec } from "../../../shared/docker-api/secret.js";
 import { newId, type SecretId } from "../../../shared/model/ids.js";
 import { clientOf } from "../access/api-client.js";
@@ -24,6 +21,7 @@ import {
   readJson,
   userAgentOf,
 } from "../request-input.js";
+import { type RequestWithBody, serve } from "../route-handler.js";
 import { checkFileSpec, type FileData, planFileUpdate } from "./core/file-changes.js";
 import { FILE_FILTERS, selectFiles, showFile } from "./core/show-file.js";
 import { rotate } from "./rotate.js";
@@ -40,15 +38,16 @@ export function serveSecretsAndConfigs(app: FastifyInstance, context: ApiContext
 }
 
 function serveReads(app: FastifyInstance, context: ApiContext, kind: FileKind): void {
-  app.get(`/${kind.kind}s`, async (request) => {
+  serve(app, `GET /${kind.kind}s`, async (request) => {
     const filters = parseFilters(queryText(request, "filters"), FILE_FILTERS);
     return await readCommitted(context, (view) =>
       selectFiles(kind, view, filters).map((file) => showFile(kind, file)),
     );
   });
 
-  app.get(
-    `/${kind.kind}s/:id`,
+  serve(
+    app,
+    `GET /${kind.kind}s/:id`,
     async (request) =>
       await readCommitted(context, (view) =>
         showFile(kind, findFile(kind.kind, kind.all(view), pathId(request))),
@@ -57,7 +56,7 @@ function serveReads(app: FastifyInstance, context: ApiContext, kind: FileKind): 
 }
 
 function serveWrites(app: FastifyInstance, context: ApiContext, kind: FileKind): void {
-  app.post(`/${kind.kind}s/create`, async (request, reply) => {
+  serve(app, `POST /${kind.kind}s/create`, async (request, reply) => {
     const store = writerFor(request, context);
     const sent = readSpec(request, kind);
     const data = readData(sent.Data);
@@ -71,10 +70,11 @@ function serveWrites(app: FastifyInstance, context: ApiContext, kind: FileKind):
       },
       idempotent(request, `create-${kind.kind}`, (outcome) => outcome.objectId ?? ""),
     );
-    return await reply.code(201).send({ ID });
+    reply.code(201);
+    return { ID };
   });
 
-  app.post(`/${kind.kind}s/:id/update`, async (request, reply) => {
+  serve(app, `POST /${kind.kind}s/:id/update`, async (request) => {
     const store = writerFor(request, context);
     const spec = readSpec(request, kind);
     const sent = { spec, data: readData(spec.Data) };
@@ -86,10 +86,9 @@ function serveWrites(app: FastifyInstance, context: ApiContext, kind: FileKind):
       },
       idempotent(request, `update-${kind.kind}`, replay),
     );
-    return await reply.code(200).send();
   });
 
-  app.delete(`/${kind.kind}s/:id`, async (request, reply) => {
+  serve(app, `DELETE /${kind.kind}s/:id`, async (request, reply) => {
     const store = writerFor(request, context);
     await store.update(
       (tx) => {
@@ -97,13 +96,13 @@ function serveWrites(app: FastifyInstance, context: ApiContext, kind: FileKind):
       },
       idempotent(request, `remove-${kind.kind}`, replay),
     );
-    return await reply.code(204).send();
+    reply.code(204);
   });
 }
 
 /** An extension to Docker's API. */
 function serveRotation(app: FastifyInstance, context: ApiContext, kind: FileKind): void {
-  app.post(`/skep/v1/${kind.kind}s/:id/rotate`, async (request): Promise<FileRotateResponse> => {
+  serve(app, `POST /skep/v1/${kind.kind}s/:id/rotate`, async (request) => {
     const { Data, Except: except = [] } = readBody(request, kind, FileRotateRequest);
     return await rotate(context, kind, {
       reference: pathId(request),
@@ -117,13 +116,13 @@ function serveRotation(app: FastifyInstance, context: ApiContext, kind: FileKind
 }
 
 /** A config has no driver; the field is ignored there, as by Docker. */
-function readSpec(request: FastifyRequest, kind: FileKind): SecretSpec {
+function readSpec(request: RequestWithBody<ConfigSpec>, kind: FileKind): SecretSpec {
   return readBody(request, kind, kind.kind === "secret" ? SecretSpec : ConfigSpec);
 }
 
 /** @throws MalformedRequestError without a secret's data, which the usual messages might quote */
 function readBody<T extends TSchema>(
-  request: FastifyRequest,
+  request: RequestWithBody<Static<T>>,
   { kind }: FileKind,
   schema: T,
 ): Static<T> {

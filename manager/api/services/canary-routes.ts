@@ -6,12 +6,13 @@ import { writerFor } from "../access/client-writer.js";
 import type { ApiContext } from "../api-context.js";
 import { findService } from "../core/find-object.js";
 import { idempotent, pathId, queryText, queryVersion, userAgentOf } from "../request-input.js";
+import { serve } from "../route-handler.js";
 import { checkHolds, planPromotion } from "./core/canary-changes.js";
 import { planServiceRollback } from "./core/service-changes.js";
 
 export function serveCanaries(app: FastifyInstance, context: ApiContext): void {
-  for (const verb of ["promote", "abort"]) {
-    app.post(`/skep/v1/services/:id/${verb}`, async (request, reply) => {
+  for (const verb of ["promote", "abort"] as const) {
+    serve(app, `POST /skep/v1/services/:id/${verb}`, async (request) => {
       // With a version, a client cannot promote canaries that have replaced those that it has seen.
       const seen = queryText(request, "version") ? queryVersion(request, "service") : undefined;
       await writerFor(request, context).update(
@@ -28,7 +29,6 @@ export function serveCanaries(app: FastifyInstance, context: ApiContext): void {
         },
         idempotent(request, `${verb}-service`, () => undefined),
       );
-      return await reply.code(200).send();
     });
   }
 }

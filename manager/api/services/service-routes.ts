@@ -19,6 +19,7 @@ import { findService } from "../core/find-object.js";
 import { selectServices, SERVICE_FILTERS } from "../core/select-objects.js";
 import { showSchedule } from "../core/show-schedule.js";
 import { idempotent, pathId, queryBoolean, queryText } from "../request-input.js";
+import { SerializedJson, serve } from "../route-handler.js";
 import { serveCanaries } from "./canary-routes.js";
 import { planRebalanceRequest } from "./core/rebalance-request.js";
 import { planRunRequest } from "./core/run-request.js";
@@ -46,7 +47,7 @@ export function serveServices(app: FastifyInstance, context: ApiContext): void {
   serveJobRuns(app, context);
   const list = new ServiceList();
 
-  app.get("/services", async (request, reply) => {
+  serve(app, "GET /services", async (request) => {
     const filters = parseFilters(queryText(request, "filters"), SERVICE_FILTERS);
     const withStatus = queryBoolean(request, "status");
     const text = await readCommitted(context, (view) => {
@@ -54,20 +55,21 @@ export function serveServices(app: FastifyInstance, context: ApiContext): void {
       const statusOf = withStatus ? (one: Service) => countTasks(view, one) : undefined;
       return serializeServices(view, selectServices(view, filters), statusOf);
     });
-    return await reply.type("application/json").send(text);
+    return new SerializedJson<ReturnType<typeof showService>[]>(text);
   });
 
-  app.post("/services/create", async (request, reply) => {
+  serve(app, "POST /services/create", async (request, reply) => {
     const store = writerFor(request, context);
     const accepted = readServiceCreate(request, context);
     const created = await store.update(
       (tx) => ({ ID: accepted.id as string, Warnings: applyRequest(tx, accepted) }),
       idempotent(request, "create-service", ({ objectId: ID = "" }) => ({ ID, ...NO_WARNINGS })),
     );
-    return await reply.code(201).send(created);
+    reply.code(201);
+    return created;
   });
 
-  app.get("/services/:id", async (request) => {
+  serve(app, "GET /services/:id", async (request) => {
     const withDefaults = queryBoolean(request, "insertDefaults");
     const shown = await readCommitted(context, (view) =>
       showService(view, findService(view, pathId(request))),
@@ -78,7 +80,7 @@ export function serveServices(app: FastifyInstance, context: ApiContext): void {
       : shown;
   });
 
-  app.post("/services/:id/update", async (request) => {
+  serve(app, "POST /services/:id/update", async (request) => {
     const store = writerFor(request, context);
     const accepted = readServiceUpdate(request, context);
     return await store.update(
@@ -87,7 +89,7 @@ export function serveServices(app: FastifyInstance, context: ApiContext): void {
     );
   });
 
-  app.delete("/services/:id", async (request, reply) => {
+  serve(app, "DELETE /services/:id", async (request) => {
     const store = writerFor(request, context);
     await store.update(
       (tx) => {
@@ -96,7 +98,6 @@ export function serveServices(app: FastifyInstance, context: ApiContext): void {
       },
       idempotent(request, "remove-service", replay),
     );
-    return await reply.code(200).send();
   });
 }
 
@@ -114,7 +115,7 @@ function applyRequest(
 
 /** `POST /skep/v1/services/{id}/rebalance`: moves tasks to nodes with fewer tasks of the service. */
 function serveServiceRebalance(app: FastifyInstance, context: ApiContext): void {
-  app.post("/skep/v1/services/:id/rebalance", async (request, reply) => {
+  serve(app, "POST /skep/v1/services/:id/rebalance", async (request) => {
     const store = writerFor(request, context);
     await store.update(
       (tx) => {
@@ -122,13 +123,12 @@ function serveServiceRebalance(app: FastifyInstance, context: ApiContext): void 
       },
       idempotent(request, "rebalance-service", () => undefined),
     );
-    return await reply.code(200).send();
   });
 }
 
 /** `POST /skep/v1/services/{id}/run`: starts a run of a scheduled job, and returns it. */
 function serveJobRuns(app: FastifyInstance, context: ApiContext): void {
-  app.post("/skep/v1/services/:id/run", async (request) => {
+  serve(app, "POST /skep/v1/services/:id/run", async (request) => {
     const startedRun = (view: StoreView): JobRun | undefined =>
       showSchedule(findService(view, pathId(request)))?.Runs.find(({ DueAt }) => !DueAt);
     const run = await writerFor(request, context).update(
@@ -151,13 +151,14 @@ function serveJobRuns(app: FastifyInstance, context: ApiContext): void {
  * back one step.
  */
 function serveServiceHistory(app: FastifyInstance, context: ApiContext): void {
-  app.get(
-    "/skep/v1/services/:id/history",
+  serve(
+    app,
+    "GET /skep/v1/services/:id/history",
     async (request) =>
       await readCommitted(context, (view) => showHistory(view, findService(view, pathId(request)))),
   );
 
-  app.post("/skep/v1/services/:id/rollback", async (request, reply) => {
+  serve(app, "POST /skep/v1/services/:id/rollback", async (request) => {
     const store = writerFor(request, context);
     const changeOf = readServiceRollback(request);
     await store.update(
@@ -168,6 +169,6 @@ function serveServiceHistory(app: FastifyInstance, context: ApiContext): void {
       },
       idempotent(request, "rollback-service", () => undefined),
     );
-    return await reply.send({ Warnings: null });
+    return { Warnings: null };
   });
 }

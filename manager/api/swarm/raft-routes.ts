@@ -16,6 +16,7 @@ import { type ApiContext, readCommitted } from "../api-context.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import { forward, isForwarded } from "../forwarding.js";
 import { queryText } from "../request-input.js";
+import { RawResponse, serve } from "../route-handler.js";
 
 export function serveRaft(app: FastifyInstance, context: ApiContext): void {
   serveState(app, context);
@@ -23,7 +24,7 @@ export function serveRaft(app: FastifyInstance, context: ApiContext): void {
 
   // Only the leader knows the replication progress of each member, so a follower forwards the
   // request if there is a leader.
-  app.get("/skep/v1/swarm/raft", async (request, reply) => {
+  serve(app, "GET /skep/v1/swarm/raft", async (request) => {
     const manager = host.manager();
     const report = manager.raftStatus();
     if (report.role === "leader" || isForwarded(request) || !hasLeader(report)) return report;
@@ -32,22 +33,20 @@ export function serveRaft(app: FastifyInstance, context: ApiContext): void {
       return undefined;
     });
     if (answer === undefined) return report;
-    return await reply.code(answer.status).type(answer.contentType).send(answer.body);
+    return new RawResponse(answer);
   });
 
-  app.get("/skep/v1/swarm/backup", async (_request, reply) => {
+  serve(app, "GET /skep/v1/swarm/backup", async (_request, reply) => {
     const backup = await readCommitted(context, (_view, manager) => manager.backup());
     const { content, hasSecrets } = backup;
-    return await reply
-      .header(BACKUP_SECRETS_HEADER, String(hasSecrets))
-      .type(BACKUP_TYPE)
-      .send(content);
+    reply.headers({ [BACKUP_SECRETS_HEADER]: String(hasSecrets), "content-type": BACKUP_TYPE });
+    return content;
   });
 
   app.addContentTypeParser(BACKUP_TYPE, (_request, payload, done) => {
     done(null, payload);
   });
-  app.post("/skep/v1/swarm/restore", async (request, reply) => {
+  serve(app, "POST /skep/v1/swarm/restore", async (request) => {
     if (request.headers["content-type"] !== BACKUP_TYPE) {
       throw new MalformedRequestError(
         `invalid Content-Type: a backup must be sent as ${BACKUP_TYPE}`,
@@ -67,7 +66,7 @@ export function serveRaft(app: FastifyInstance, context: ApiContext): void {
           error instanceof FailedPreconditionError || error instanceof InvalidArgumentError;
         throw isDaemonError ? new MalformedRequestError(error.message, { cause: error }) : error;
       });
-    return await reply.send({ NodeID: nodeId });
+    return { NodeID: nodeId };
   });
 }
 
@@ -80,8 +79,9 @@ function hasLeader({ members }: RaftReport): boolean {
  * same sequence number must have the same hash, also after a restart.
  */
 function serveState(app: FastifyInstance, context: ApiContext): void {
-  app.get(
-    "/skep/v1/state",
+  serve(
+    app,
+    "GET /skep/v1/state",
     async () =>
       await readCommitted(context, ({ sequence }, { store }) => ({
         sequence,

@@ -16,6 +16,7 @@ import { clientOf } from "../access/api-client.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { MalformedRequestError, SwarmNotLockedError } from "../core/malformed-request.js";
 import { queryBoolean, queryFlag, queryVersion, readJson } from "../request-input.js";
+import { serve } from "../route-handler.js";
 import { checkInit, checkJoin } from "./core/check-swarm.js";
 import { showSwarm } from "./core/show-cluster.js";
 import { applyOptions, noSwarm, requireCluster, updateSwarm } from "./update-swarm.js";
@@ -27,8 +28,9 @@ const NO_TOKENS = { Worker: HIDDEN, Manager: HIDDEN };
 export function serveSwarm(app: FastifyInstance, context: ApiContext): void {
   const { host } = context;
 
-  app.get(
-    "/swarm",
+  serve(
+    app,
+    "GET /swarm",
     async (request) =>
       await readCommitted(context, (view) => {
         const cluster = requireCluster(view.cluster());
@@ -37,29 +39,27 @@ export function serveSwarm(app: FastifyInstance, context: ApiContext): void {
       }),
   );
 
-  app.post("/swarm/init", async (request, reply) => {
+  serve(app, "POST /swarm/init", async (request) => {
     const sent = readJson(request, SwarmInitRequest);
     checkInit(sent);
     const isForced = sent.ForceNewCluster === true && host.swarm.status().state !== "inactive";
     const nodeId = await asDaemonErrors(() => host.swarm.init(sent));
     if (isForced) await applyOptions(request, context, { sent, nodeId });
-    return await reply.type("application/json").send(JSON.stringify(nodeId));
+    return nodeId;
   });
 
-  app.post("/swarm/join", async (request, reply) => {
+  serve(app, "POST /swarm/join", async (request) => {
     const sent = readJson(request, SwarmJoinRequest);
     checkJoin(sent);
     await asDaemonErrors(() => host.swarm.join(sent));
-    return await reply.code(200).send();
   });
 
-  app.post("/swarm/leave", async (request, reply) => {
+  serve(app, "POST /swarm/leave", async (request) => {
     if (host.swarm.status().state === "inactive") throw noSwarm();
     await asDaemonErrors(() => host.swarm.leave({ forced: queryFlag(request, "force") }));
-    return await reply.code(200).send();
   });
 
-  app.post("/swarm/update", async (request, reply) => {
+  serve(app, "POST /swarm/update", async (request) => {
     await updateSwarm(request, context, {
       sent: readJson(request, SwarmSpec),
       expectedVersion: queryVersion(request, "swarm"),
@@ -69,11 +69,10 @@ export function serveSwarm(app: FastifyInstance, context: ApiContext): void {
         unlockKey: queryBoolean(request, "rotateManagerUnlockKey"),
       },
     });
-    return await reply.code(200).send();
   });
 
   // Without autolock the key is empty, as in Docker.
-  app.get("/swarm/unlockkey", async (request, reply) => {
+  serve(app, "GET /swarm/unlockkey", async (request, reply) => {
     const manager = host.manager();
     // A client that asks again knows afterwards that its first key has taken effect here.
     await manager.followUnlockKey();
@@ -84,13 +83,12 @@ export function serveSwarm(app: FastifyInstance, context: ApiContext): void {
     return { UnlockKey: unlockKey };
   });
 
-  app.post("/swarm/unlock", async (request, reply) => {
+  serve(app, "POST /swarm/unlock", async (request) => {
     const { UnlockKey: unlockKey = "" } = readJson(request, SwarmUnlockRequest);
     const { state } = host.swarm.status();
     if (state === "inactive") throw noSwarm();
     if (state !== "locked") throw new SwarmNotLockedError("swarm is not locked");
     await asDaemonErrors(() => host.swarm.unlock(unlockKey));
-    return await reply.code(200).send();
   });
 }
 

@@ -1,11 +1,12 @@
 /** `/_ping`, `/version`, `/info`: the requests that clients make first. Every host serves them. */
-import type { FastifyInstance, FastifyReply } from "fastify";
+import type { FastifyInstance } from "fastify";
 
 import { NotAManagerError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { nodeHostname, nodeRole } from "../../../shared/model/node.js";
 import type { ApiContext } from "../api-context.js";
 import type { ApiHost, ApiManager } from "../api-host.js";
 import { getFromEngine, PING_TIMEOUT_MS } from "../engine/request-engine.js";
+import { type RouteReply, serve } from "../route-handler.js";
 import { showCluster } from "../swarm/core/show-cluster.js";
 import { showSwarmInfo, type SwarmState } from "./core/show-swarm-info.js";
 import { showVersion } from "./core/show-version.js";
@@ -15,42 +16,41 @@ const UNSEEN_KEY =
   'Managers open without the new unlock key until it has been shown: run "swarm unlock-key".';
 
 export function serveSystem(app: FastifyInstance, context: ApiContext): void {
-  app.route({
-    method: ["GET", "HEAD"],
-    url: "/_ping",
-    handler: async (request, reply) => {
-      await setPingHeaders(reply, context);
-      return await reply.send(request.method === "HEAD" ? "" : "OK");
-    },
+  serve(app, "GET /_ping", async (request, reply) => {
+    await setPingHeaders(reply, context);
+    return Buffer.from(request.method === "HEAD" ? "" : "OK");
   });
 
-  app.get("/version", async () =>
+  serve(app, "GET /version", async () =>
     showVersion(VERSION_INFO, await getFromEngine(context.engine, "/version")),
   );
 
-  app.get("/info", async () => {
+  serve(app, "GET /info", async () => {
     const info = (await getFromEngine(context.engine, "/info")) ?? hostInfo(context.host.hostname);
     const swarm = showSwarmInfo(swarmState(context));
     const warnings = [...listOf(info["Warnings"]), ...(swarm.Warnings ?? [])];
     return {
       ...info,
-      ...(context.host.genericResources && { GenericResources: context.host.genericResources }),
+      ...(context.host.genericResources && {
+        GenericResources: [...context.host.genericResources],
+      }),
       Swarm: swarm,
       Warnings: warnings.length === 0 ? null : warnings,
     };
   });
 }
 
-async function setPingHeaders(reply: FastifyReply, { host, engine }: ApiContext): Promise<void> {
+async function setPingHeaders(reply: RouteReply, { host, engine }: ApiContext): Promise<void> {
   const { state, role } = host.swarm.status();
-  reply
-    .type("text/plain; charset=utf-8")
-    .header("cache-control", "no-cache, no-store, must-revalidate")
-    .header("pragma", "no-cache")
-    .header("swarm", state === "active" ? `${state}/${role}` : state);
+  reply.headers({
+    "content-type": "text/plain; charset=utf-8",
+    "cache-control": "no-cache, no-store, must-revalidate",
+    pragma: "no-cache",
+    swarm: state === "active" ? `${state}/${role}` : state,
+  });
   try {
     const { builderVersion } = await engine.versions(PING_TIMEOUT_MS);
-    if (builderVersion !== undefined) reply.header("builder-version", builderVersion);
+    if (builderVersion !== undefined) reply.headers({ "builder-version": builderVersion });
   } catch (cause) {
     // Without an engine there is no builder, and the header is omitted.
     if (!(cause instanceof UnavailableError)) throw cause;
@@ -91,6 +91,6 @@ function runningManager(host: ApiHost): ApiManager | undefined {
   }
 }
 
-function listOf(value: unknown): readonly unknown[] {
-  return Array.isArray(value) ? value : [];
+function listOf(value: unknown): readonly string[] {
+  return Array.isArray(value) ? value.map(String) : [];
 }

@@ -6,18 +6,20 @@ import { parseFilters } from "../core/filters.js";
 import { findTask } from "../core/find-object.js";
 import { selectTasks, TASK_FILTERS } from "../core/select-objects.js";
 import { pathId, queryText } from "../request-input.js";
+import { serve } from "../route-handler.js";
 import { showTask } from "./core/show-task.js";
 
 export function serveTasks(app: FastifyInstance, context: ApiContext): void {
-  app.get("/tasks", async (request) => {
+  serve(app, "GET /tasks", async (request) => {
     const filters = parseFilters(queryText(request, "filters"), TASK_FILTERS);
     return await readCommitted(context, (view) =>
       selectTasks(view, filters).map((task) => showTask(view, task)),
     );
   });
 
-  app.get(
-    "/tasks/:id",
+  serve(
+    app,
+    "GET /tasks/:id",
     async (request) =>
       await readCommitted(context, (view) => showTask(view, findTask(view, pathId(request)))),
   );

@@ -7,12 +7,13 @@ import { type ApiContext, readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
 import { findNode, findService } from "../core/find-object.js";
 import { queryText } from "../request-input.js";
+import { serve } from "../route-handler.js";
 import { type ReportOutcome, showUsage } from "./core/show-usage.js";
 import { WHOLE_CLUSTER } from "./core/usage-history.js";
 import { UsageRecorder } from "./usage-recorder.js";
 
 export function serveUsage(app: FastifyInstance, context: ApiContext): void {
-  app.get("/skep/v1/usage", async () => {
+  serve(app, "GET /skep/v1/usage", async () => {
     const { manager, nodeIds } = await readCommitted(context, (view, readManager) => ({
       manager: readManager,
       nodeIds: view.nodes().flatMap(({ id, status }) => (status.state === "ready" ? [id] : [])),
@@ -25,7 +26,7 @@ export function serveUsage(app: FastifyInstance, context: ApiContext): void {
 
   const recorder = new UsageRecorder(context);
   app.addHook("onClose", () => recorder.close());
-  app.get("/skep/v1/usage/history", (request) => {
+  serve(app, "GET /skep/v1/usage/history", (request) => {
     const view = context.host.manager().store.committed;
     const [node, service] = [queryText(request, "node"), queryText(request, "service")];
     if (node !== undefined) return recorder.read(findNode(view, node).id);

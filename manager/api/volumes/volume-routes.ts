@@ -3,7 +3,6 @@ import { Readable } from "node:stream";
 
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
-import type { VolumeCreateResponse } from "../../../shared/docker-api/volume.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import type { Node } from "../../../shared/model/node.js";
 import { nodeHostname } from "../../../shared/model/node.js";
@@ -16,6 +15,7 @@ import { findNode } from "../core/find-object.js";
 import { formatTime } from "../core/format-time.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import { disconnection, pathId, queryFlag, queryText } from "../request-input.js";
+import { type RequestWithId, serve } from "../route-handler.js";
 import { listVolumes, nodeOfVolume } from "./core/list-volumes.js";
 import { planRestore } from "./core/plan-restore.js";
 
@@ -25,23 +25,22 @@ interface Target {
 }
 
 export function serveVolumes(app: FastifyInstance, context: ApiContext): void {
-  app.get("/skep/v1/volumes", async () => await readCommitted(context, listVolumes));
+  serve(app, "GET /skep/v1/volumes", async () => await readCommitted(context, listVolumes));
 
-  app.get("/skep/v1/volumes/:id/content", async (request, reply) => {
+  serve(app, "GET /skep/v1/volumes/:id/content", async (request, reply) => {
     const name = pathId(request);
     const unused = queryFlag(request, "unused");
     const { node, volumes } = await findTarget(request, (view) => nodeOfVolume(view, name));
     const signal = disconnection(reply);
     const content = await volumes.read(node.id, { kind: "read", name, unused }, signal);
-    return await reply
-      .type(VOLUME_ARCHIVE_TYPE)
-      .send(Readable.from(content, { objectMode: false }));
+    reply.headers({ "content-type": VOLUME_ARCHIVE_TYPE });
+    return Readable.from(content, { objectMode: false });
   });
 
   app.addContentTypeParser(VOLUME_ARCHIVE_TYPE, (_request, payload, done) => {
     done(null, payload);
   });
-  app.post("/skep/v1/volumes/:id/content", async (request, reply) => {
+  serve(app, "POST /skep/v1/volumes/:id/content", async (request, reply) => {
     if (request.headers["content-type"] !== VOLUME_ARCHIVE_TYPE) {
       throw new MalformedRequestError(
         `invalid Content-Type: the content of a volume must be sent as ${VOLUME_ARCHIVE_TYPE}`,
@@ -53,15 +52,14 @@ export function serveVolumes(app: FastifyInstance, context: ApiContext): void {
     const { warnings, ...volume } = await newVolume(context, request, node);
     const content = request.body as Readable;
     await volumes.write(node.id, { kind: "write", name, ...volume }, content, disconnection(reply));
-    const created = { NodeID: node.id, Hostname: nodeHostname(node), Warnings: warnings };
-    return await reply.send(created satisfies VolumeCreateResponse);
+    return { NodeID: node.id, Hostname: nodeHostname(node), Warnings: warnings };
   });
 
-  app.delete("/skep/v1/volumes/:id", async (request, reply) => {
+  serve(app, "DELETE /skep/v1/volumes/:id", async (request, reply) => {
     const name = pathId(request);
     const { node, volumes } = await findTarget(request, (view) => nodeOfVolume(view, name));
     await volumes.remove(node.id, name, disconnection(reply));
-    return await reply.code(204).send();
+    reply.code(204);
   });
 
   /** The node of the query, or the one that `choose` returns. */
@@ -89,7 +87,7 @@ export function serveVolumes(app: FastifyInstance, context: ApiContext): void {
 /** A move names the labels of its original. Everything else is a restore. */
 async function newVolume(
   context: ApiContext,
-  request: FastifyRequest,
+  request: RequestWithId,
   node: Node,
 ): Promise<Omit<NewVolume, "name"> & { readonly warnings: readonly string[] }> {
   const slot = queryText(request, "slot");

@@ -2,6 +2,7 @@
  * Which role a request needs. Whatever is not in this table, such as a new route or most requests to
  * the host's engine, is for administrators.
  */
+import type { ApiRoute } from "../../../../shared/docker-api/api-routes.js";
 import type { ClientRole } from "../../../../shared/docker-api/client-certificate.js";
 import { isTopWithUnknownOptions } from "./ps-options.js";
 
@@ -11,8 +12,9 @@ import { isTopWithUnknownOptions } from "./ps-options.js";
  */
 export type RouteRole = ClientRole | "task-operator";
 
-/** `:id` is one segment of the path, `*` one or more: names of images contain slashes. */
-const ROUTE_ROLES: Readonly<Record<string, RouteRole>> = {
+export type RouteRoles = Readonly<Partial<Record<ApiRoute, RouteRole>>>;
+
+const ROUTE_ROLES: RouteRoles = {
   "GET /_ping": "viewer",
   "GET /healthz": "viewer",
   "GET /info": "viewer",
@@ -119,11 +121,11 @@ const ROUTE_ROLES: Readonly<Record<string, RouteRole>> = {
   // It becomes the request above.
   "GET /skep/v1/exec/:id/ws": "operator",
 
-  "GET /distribution/*/json": "viewer",
+  "GET /distribution/*name/json": "viewer",
   "GET /images/json": "viewer",
   // It has the variables of the image and the arguments of its build.
-  "GET /images/*/history": "operator",
-  "GET /images/*/json": "viewer",
+  "GET /images/*name/history": "operator",
+  "GET /images/*name/json": "viewer",
   "GET /system/df": "viewer",
 };
 
@@ -150,6 +152,6 @@ export function roleOfPath(method: string, path: string): RouteRole {
 }
 
 function patternOf(route: string): RegExp {
-  const text = route.replace(/:id/g, "[^/]+").replace("*", ".+");
+  const text = route.replace(/:\w+/g, "[^/]+").replace(/\*\w+/g, ".+");
   return new RegExp(`^${text}$`);
 }

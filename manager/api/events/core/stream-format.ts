@@ -1,5 +1,6 @@
 /** The formats of an event stream: JSON objects, each on a line of its own. */
 import { NS_PER_MS, SECOND_MS } from "../../../../shared/core/time.js";
+import type { LineOf } from "../../../../shared/docker-api/api-routes.js";
 import type { ClusterEvent } from "../../../monitoring/events/core/cluster-event.js";
 
 export interface StreamFormat {
@@ -44,5 +45,5 @@ export function eventText({ type, action, id, attributes, atMs }: ClusterEvent):
     time: Math.floor(atMs / SECOND_MS),
     // Beyond 2^53, but whole milliseconds are printed exactly.
     timeNano: atMs * NS_PER_MS,
-  });
+  } satisfies LineOf<"GET /events">);
 }

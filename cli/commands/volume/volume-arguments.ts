@@ -10,7 +10,3 @@ export const NODE_FLAG = {
     completion: namesOf("node"),
   }),
 } satisfies FlagSet;
-
-export function volumePath(name: string): string {
-  return `/skep/v1/volumes/${encodeURIComponent(name)}`;
-}
