@@ -12,13 +12,14 @@ const SYSTEM = new URL("../../../deploy/debian/", import.meta.url);
 const BUNDLE = new Map([
   ["cli/main.js", Buffer.from("#!/usr/bin/env node\ncode")],
   ["node/main.js", Buffer.from("#!/usr/bin/env node\nmore code")],
+  ["sbom.cdx.json", Buffer.from('{ "components": [{ "name": "ws" }] }')],
   ...readdirSync(SYSTEM).map(
     (name) => [`system/${name}`, readFileSync(new URL(name, SYSTEM))] as const,
   ),
 ]);
 const OPTIONS: PackageOptions = {
   bundle: BUNDLE,
-  runtime: { program: Buffer.from("odd"), license: Buffer.from("licence") },
+  runtime: { program: Buffer.from("odd"), license: Buffer.from("licence"), version: "24.1.0" },
   format: "deb",
   architecture: "arm64",
   version: "0.3.0~abc",
@@ -66,6 +67,10 @@ describeIf("dpkg", existsSync("/usr/bin/dpkg-deb") ? undefined : "dpkg is not in
     expect(dpkg("--contents", "skep.deb")).toMatch(/^-rwxr-xr-x .* \.\/usr\/lib\/skep\/node$/m);
     dpkg("--extract", "skep.deb", "root");
     expect(readdirSync(join(folder, "root/usr/bin"))).toEqual(["skep", "skep-aws", "skepd"]);
+    const bill = readFileSync(join(folder, "root/usr/share/doc/skep/sbom.cdx.json"), "utf8");
+    expect(JSON.parse(bill)).toMatchObject({
+      components: [{ name: "ws" }, { name: "node", version: "24.1.0" }],
+    });
     expect(readFileSync(join(folder, "root/usr/bin/skep"), "utf8")).toBe(
       "#!/usr/lib/skep/node\ncode",
     );

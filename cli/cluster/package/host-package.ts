@@ -24,6 +24,7 @@ export const COMPLETIONS = {
   fish: "usr/share/fish/vendor_completions.d/skep.fish",
 };
 const CONFIG_FILE = "etc/skep/skepd.yaml";
+const BILL_OF_MATERIALS = "usr/share/doc/skep/sbom.cdx.json";
 
 const COPYRIGHT = `Skep
 Copyright: the developers of Skep
@@ -33,6 +34,7 @@ Licence: Apache-2.0, see /usr/share/common-licenses/Apache-2.0
 Its licence is /${LIBRARY}/NODE-LICENSE.
 
 The licences of the libraries in /${LIBRARY}/dist are in /${LIBRARY}/dist/bundle/LICENSES.txt.
+Their versions are in /${BILL_OF_MATERIALS}.
 `;
 
 /** The files of `dist/bundle/`, by their paths in it. */
@@ -85,9 +87,18 @@ function installedFiles({ bundle, format, runtime }: PackageOptions): PackageFil
     add(`${units}/${unit}`, systemFile(bundle, unit));
   for (const shell of SHELLS) add(COMPLETIONS[shell], COMPLETION_SCRIPTS[shell]);
   add("usr/share/doc/skep/copyright", COPYRIGHT);
+  add(BILL_OF_MATERIALS, billOfMaterials(bundle, runtime));
   // Without dpkg, the installation copies it if the host has none.
   if (format === "deb") add(CONFIG_FILE, systemFile(bundle, "skepd.yaml"));
   return files;
+}
+
+/** Adds the runtime to the bundle's list of libraries. Scanners know Node.js by its CPE name. */
+function billOfMaterials(bundle: Bundle, { version }: NodeRuntime): string {
+  const bill = JSON.parse(String(bundle.get("sbom.cdx.json"))) as { components: object[] };
+  const cpe = version && `cpe:2.3:a:nodejs:node.js:${version}:*:*:*:*:*:*:*`;
+  bill.components.push({ type: "application", name: "node", version, cpe });
+  return `${JSON.stringify(bill, undefined, 2)}\n`;
 }
 
 function controlFiles(

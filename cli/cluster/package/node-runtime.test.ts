@@ -21,7 +21,7 @@ const FILES = new Map([
 ] as const);
 const ARCHIVE = await tarArchive(FILES, "with-folders", { time: 0, compression: "gzip" });
 const sha256 = createHash("sha256").update(ARCHIVE).digest("hex");
-const RUNTIME = { program: PROGRAM, license: Buffer.from("the licence") };
+const RUNTIME = { program: PROGRAM, license: Buffer.from("the licence"), version: "0" };
 const { signal } = new AbortController();
 
 let folder: string;

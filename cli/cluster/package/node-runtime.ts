@@ -57,6 +57,8 @@ export interface RuntimeChoice {
 export interface NodeRuntime {
   readonly program: Buffer;
   readonly license: Buffer;
+  /** Such as `24.21.0`. It is unknown if the folder in the archive is not named as on nodejs.org. */
+  readonly version: string | undefined;
 }
 
 /** Tells runtimes apart without fetching them. */
@@ -142,8 +144,12 @@ async function keep(path: string, archive: Buffer): Promise<void> {
 async function unpack(archive: Buffer): Promise<NodeRuntime> {
   const files = new Map<string, Uint8Array[]>();
   let parts: Uint8Array[] = [];
+  let version: string | undefined;
   const reader = new TarReader({
-    entry: ({ path }) => files.set(path.replace(/^(\.\/)?[^/]+\//, ""), (parts = [])),
+    entry: ({ path }) => {
+      version ??= /^(?:\.\/)?node-v([\d.]+)/.exec(path)?.[1];
+      files.set(path.replace(/^(\.\/)?[^/]+\//, ""), (parts = []));
+    },
     content: (bytes) => parts.push(bytes),
   });
   const tar = await promisify(gunzip)(archive).catch((cause: unknown) => {
@@ -153,7 +159,7 @@ async function unpack(archive: Buffer): Promise<NodeRuntime> {
   const [program, license] = [files.get("bin/node"), files.get("LICENSE")];
   if (program === undefined || license === undefined)
     throw new FailedPreconditionError("the archive of Node.js lacks bin/node or LICENSE");
-  return { program: Buffer.concat(program), license: Buffer.concat(license) };
+  return { program: Buffer.concat(program), license: Buffer.concat(license), version };
 }
 
 async function ownRuntime(): Promise<NodeRuntime> {
@@ -167,7 +173,11 @@ async function ownRuntime(): Promise<NodeRuntime> {
     throw new FailedPreconditionError(
       `the licence of Node.js is in none of ${OWN_LICENSES.join(", ")}`,
     );
-  return { program: await readFile(process.execPath), license: await readFile(license) };
+  return {
+    program: await readFile(process.execPath),
+    license: await readFile(license),
+    version: process.versions.node,
+  };
 }
 
 function checksumOf(bytes: Buffer): string {
