@@ -5,7 +5,8 @@
 import Docker from "dockerode";
 
 import { REGISTRY_AUTH_HEADER } from "../registry-auth-header.js";
-import type { EngineRequest } from "./engine-messages.js";
+import type { EngineClient } from "./engine-client.js";
+import { CREATIONS, type EngineRequest } from "./engine-messages.js";
 
 /** What dockerode passes to `dial` of its modem. */
 interface Dial {
@@ -17,8 +18,17 @@ interface Dial {
   readonly isStream?: boolean;
 }
 
-/** The options of these calls are the body, although dockerode also sends them as the query. */
-export const CREATIONS = ["/containers/create", "/networks/create"];
+/**
+ * dockerode, for requests that end when `signal` aborts. They throw as the client's `request` does, and
+ * their streams are iterables as those of its `bytes`. This is no method of the client, because
+ * dockerode loads gRPC and SSH, which would delay the first answer of `skepd`.
+ */
+export function dockerodeOf(client: EngineClient, signal: AbortSignal, limitMs?: number): Docker {
+  const limit = limitMs === undefined ? {} : { limitMs };
+  return dockerodeWith((request, body) =>
+    client[body === "chunks" ? "bytes" : "request"]({ ...request, ...limit }, signal),
+  );
+}
 
 /** @param send resolves with the body: parsed, or as chunks */
 export function dockerodeWith(
@@ -33,6 +43,7 @@ export function dockerodeWith(
 
 function requestOf({ authconfig, method, options = {}, path: dialed }: Dial): EngineRequest {
   const path = dialed.replace(/\?$/, "");
+  // The options of these calls are the body, although dockerode also sends them as the query.
   if (CREATIONS.includes(path)) {
     const { name, platform, ...body } = options;
     return { method, path, body, query: queryOf({ name, platform }) };

@@ -11,8 +11,6 @@ import {
 } from "node:http";
 import { connect, type Socket } from "node:net";
 
-import type Docker from "dockerode";
-
 import { SECOND_MS } from "../core/time.js";
 import { compareVersions } from "../docker-api/core/versioned-path.js";
 import { ClusterError } from "../errors/cluster-error.js";
@@ -20,8 +18,14 @@ import { EngineUnavailableError } from "../errors/engine-errors.js";
 import { engineRoute } from "../metrics/core/engine-route.js";
 import type { Measurements } from "../metrics/measurements.js";
 import type { Clock } from "../ports/clock.js";
-import { CREATIONS, dockerodeWith } from "./dockerode-modem.js";
-import { type EngineRequest, headerOf, parsed, queryOf, readText } from "./engine-messages.js";
+import {
+  CREATIONS,
+  type EngineRequest,
+  headerOf,
+  parsed,
+  queryOf,
+  readText,
+} from "./engine-messages.js";
 import { RequestDeadline } from "./request-deadline.js";
 
 /** Far more than an engine under load needs; a longer request is considered lost. */
@@ -132,16 +136,6 @@ export class EngineClient {
       this.#oldest = { newest, value, expiresAtMs: this.#clock.nowMs() + OLDEST_LIFE_MS };
     }
     return compareVersions(wanted, this.#oldest.value) < 0 ? this.#oldest.value : wanted;
-  }
-
-  /**
-   * dockerode, for requests that end when `signal` aborts. They throw as `request` does, and their
-   * streams are iterables as those of `bytes`.
-   */
-  docker(signal: AbortSignal, limitMs = REQUEST_LIMIT_MS): Docker {
-    return dockerodeWith((request, body) =>
-      this[body === "chunks" ? "bytes" : "request"]({ ...request, limitMs }, signal),
-    );
   }
 
   /**

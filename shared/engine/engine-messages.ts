@@ -4,6 +4,9 @@ import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { EngineUnavailableError } from "../errors/engine-errors.js";
 import { textLines } from "../text-lines.js";
 
+/** The paths of the requests that create an object. */
+export const CREATIONS = ["/containers/create", "/networks/create"];
+
 export interface EngineRequest {
   readonly method: string;
   /** The path, without the version prefix. */

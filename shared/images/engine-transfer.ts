@@ -69,7 +69,8 @@ export async function* pushStored(
   using registry = await LoopbackRegistry.open(serve, PUSH_PORT);
   const { headers, host } = registry;
   const [repository = "", tagName = ""] = name.split(":");
-  const { RepoTags: names } = await engine.docker(signal).getImage(image).inspect();
+  const inspected = await engine.request({ method: "GET", path: `/images/${image}/json` }, signal);
+  const { RepoTags: names } = inspected as { readonly RepoTags: readonly string[] | null };
   await tag(engine, image, `${host}/${name}`);
   try {
     const path = `/images/${host}/${repository}/push`;
@@ -82,7 +83,7 @@ export async function* pushStored(
     throw explained(error, registry);
   } finally {
     // An image goes with its last name.
-    if ((names as readonly string[] | null)?.length) await untag(engine, `${host}/${name}`);
+    if (names?.length) await untag(engine, `${host}/${name}`);
   }
 }
 
@@ -97,8 +98,9 @@ function explained(error: unknown, { host, isReached }: LoopbackRegistry): unkno
 /** These two are not interrupted, so that no temporary name stays. */
 async function tag(engine: EngineClient, image: string, name: string): Promise<void> {
   const colon = name.lastIndexOf(":");
-  const target = { repo: name.slice(0, colon), tag: name.slice(colon + 1) };
-  await engine.docker(new AbortController().signal).getImage(image).tag(target);
+  const query = { repo: name.slice(0, colon), tag: name.slice(colon + 1) };
+  const request = { method: "POST", path: `/images/${image}/tag`, query };
+  await engine.request(request, new AbortController().signal);
 }
 
 async function untag(engine: EngineClient, name: string): Promise<void> {

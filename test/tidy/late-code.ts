@@ -10,6 +10,7 @@ const LOADED_LATER: Readonly<Record<string, readonly string[]>> = {
     "node/cluster-node.ts",
     "@grpc/grpc-js",
     "@peculiar/x509",
+    "dockerode",
     "protobufjs/light.js",
   ],
   "node/cluster-node.ts": ["manager/manager.ts", "croner"],

@@ -12,6 +12,7 @@ import {
   parseContainerRoute,
 } from "../../shared/docker-api/container-routes.js";
 import type { VersionedPath } from "../../shared/docker-api/core/versioned-path.js";
+import { dockerodeOf } from "../../shared/engine/dockerode-modem.js";
 import { type EngineClient, EngineResponseError } from "../../shared/engine/engine-client.js";
 import { ClusterError, PermissionDeniedError } from "../../shared/errors/cluster-error.js";
 import { STATUS_OF } from "../../shared/errors/status-codes.js";
@@ -130,7 +131,7 @@ export class DockerRequests implements ContainerRequests {
   }
 
   #docker(): Docker {
-    return this.#options.client.docker(AbortSignal.timeout(CHECK_TIMEOUT_MS));
+    return dockerodeOf(this.#options.client, AbortSignal.timeout(CHECK_TIMEOUT_MS));
   }
 
   #toReply(error: unknown): ErrorReply {

@@ -3,6 +3,7 @@
  * are only kept for their logs. The engine refuses to remove an image that has containers, so a task
  * that is created meanwhile is safe.
  */
+import { dockerodeOf } from "../../shared/engine/dockerode-modem.js";
 import { type EngineClient, EngineResponseError } from "../../shared/engine/engine-client.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { type LocalImage, namesOf, removableImages } from "./core/removable-images.js";
@@ -56,7 +57,7 @@ export class ImageCleaner {
       const names = namesOf(image);
       if (names.some((name) => named.has(name))) continue;
       const containers = endedTasks.filter(({ ImageID }) => ImageID === image.Id);
-      const docker = this.#options.client.docker(signal);
+      const docker = dockerodeOf(this.#options.client, signal);
       const removable = [
         ...containers.map(({ Id }) => docker.getContainer(Id)),
         ...names.map((name) => docker.getImage(name)),
@@ -72,7 +73,7 @@ export class ImageCleaner {
 
   async #candidates(signal: AbortSignal): Promise<Candidates> {
     const { client, isTask, pulled } = this.#options;
-    const docker = client.docker(signal);
+    const docker = dockerodeOf(client, signal);
     const [images, containers, times] = await Promise.all([
       docker.listImages(),
       docker.listContainers({ all: true }),

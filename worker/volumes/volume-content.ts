@@ -15,6 +15,7 @@ import { promisify } from "node:util";
 
 import type { VolumeInspectInfo } from "dockerode";
 
+import { dockerodeOf } from "../../shared/engine/dockerode-modem.js";
 import { type EngineClient, EngineResponseError } from "../../shared/engine/engine-client.js";
 import { isConflict, isMissing, undefinedIfMissing } from "../../shared/engine/response-status.js";
 import {
@@ -90,7 +91,7 @@ export class VolumeContent {
     if (use === "unused") await this.#endedTasksWith(name, signal);
     const container = await this.#createContainer(name, {}, signal);
     try {
-      const source = this.#client.docker(signal).getContainer(container);
+      const source = dockerodeOf(this.#client, signal).getContainer(container);
       yield* (await source.getArchive({ path: `/${VOLUME_FOLDER}` })) as AsyncIterable<Buffer>;
     } finally {
       await this.#removeContainer(container);
@@ -187,7 +188,7 @@ export class VolumeContent {
   }
 
   #inspect(name: string, signal: AbortSignal): Promise<VolumeInspectInfo | undefined> {
-    const volume = this.#client.docker(signal).getVolume(encodeURIComponent(name));
+    const volume = dockerodeOf(this.#client, signal).getVolume(encodeURIComponent(name));
     return volume.inspect().catch(undefinedIfMissing);
   }
 
@@ -211,9 +212,10 @@ export class VolumeContent {
     filters: Readonly<Record<string, readonly string[]>>,
     signal: AbortSignal,
   ): Promise<readonly EngineContainer[]> {
-    return await this.#client
-      .docker(signal)
-      .listContainers({ all: true, filters: JSON.stringify(filters) });
+    return await dockerodeOf(this.#client, signal).listContainers({
+      all: true,
+      filters: JSON.stringify(filters),
+    });
   }
 
   /** Creates the volume if it is missing. */
@@ -243,7 +245,7 @@ export class VolumeContent {
       },
     };
     const create = async (): Promise<string> =>
-      (await this.#client.docker(signal).createContainer(body)).id;
+      (await dockerodeOf(this.#client, signal).createContainer(body)).id;
     try {
       return await create();
     } catch (error) {
@@ -300,15 +302,14 @@ export class VolumeContent {
 
   /** Not cancelled with the transfer, or it would stay. */
   async #removeContainer(id: string): Promise<void> {
-    await this.#client
-      .docker(NEVER)
+    await dockerodeOf(this.#client, NEVER)
       .getContainer(id)
       .remove({ force: true })
       .catch(undefinedIfMissing);
   }
 
   async #removeVolume(name: string, signal: AbortSignal): Promise<void> {
-    const volume = this.#client.docker(signal).getVolume(encodeURIComponent(name));
+    const volume = dockerodeOf(this.#client, signal).getVolume(encodeURIComponent(name));
     await volume.remove().catch(undefinedIfMissing);
   }
 }

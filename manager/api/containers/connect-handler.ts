@@ -164,7 +164,8 @@ export class ConnectHandler {
    */
   async #container({ Container: name }: Fields): Promise<Container | undefined> {
     if (typeof name !== "string" || name === "") return undefined;
-    const container = dockerOf(this.#engine).getContainer(encodeURIComponent(name));
+    const docker = await dockerOf(this.#engine);
+    const container = docker.getContainer(encodeURIComponent(name));
     return (await container.inspect().catch(undefinedIfRefused)) as Container | undefined;
   }
 }

@@ -47,7 +47,8 @@ export class EngineNetworks {
   /** All cluster networks that the engine has, by its names of them. */
   async clusterNetworks(): Promise<ClusterNetworkNames> {
     const filters = { label: [ENGINE_NETWORK_LABEL] };
-    const found = await dockerOf(this.#engine).listNetworks({ filters }).catch(undefinedIfRefused);
+    const docker = await dockerOf(this.#engine);
+    const found = await docker.listNetworks({ filters }).catch(undefinedIfRefused);
     return new Map(
       found?.flatMap(({ Name, Labels }) => {
         const network = clusterNetworkOf(Labels);
@@ -76,7 +77,8 @@ export class EngineNetworks {
 
   /** @returns undefined if the engine has no such network */
   async #labels(name: string): Promise<Labels | undefined> {
-    const network = dockerOf(this.#engine).getNetwork(encodeURIComponent(name));
+    const docker = await dockerOf(this.#engine);
+    const network = docker.getNetwork(encodeURIComponent(name));
     try {
       return (await network.inspect()).Labels ?? {};
     } catch (cause) {

@@ -14,8 +14,9 @@ export const PING_TIMEOUT_MS = 1_500;
 const NEVER = new AbortController().signal;
 
 /** The API asks the engine its own questions with this. `requestEngine` passes on a client's. */
-export function dockerOf(engine: EngineClient, limitMs = ENGINE_TIMEOUT_MS): Docker {
-  return engine.docker(new AbortController().signal, limitMs);
+export async function dockerOf(engine: EngineClient, limitMs = ENGINE_TIMEOUT_MS): Promise<Docker> {
+  const { dockerodeOf } = await import("../../../shared/engine/dockerode-modem.js");
+  return dockerodeOf(engine, new AbortController().signal, limitMs);
 }
 
 /**

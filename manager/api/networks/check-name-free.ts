@@ -28,12 +28,11 @@ export function checkFreeInCluster({ host }: ApiContext, name: string): void {
 /** Networks of Docker Swarm do not count: a migration creates them again. @throws NameConflictError */
 export async function checkFreeInEngine({ engine }: ApiContext, name: string): Promise<void> {
   if (engine.socketPath === undefined) return;
-  const networks = await dockerOf(engine, ENGINE_LIMIT_MS)
-    .listNetworks()
-    .catch((error: unknown) => {
-      if (error instanceof ClusterError) return [];
-      throw error;
-    });
+  const docker = await dockerOf(engine, ENGINE_LIMIT_MS);
+  const networks = await docker.listNetworks().catch((error: unknown) => {
+    if (error instanceof ClusterError) return [];
+    throw error;
+  });
   if (networks.some(({ Name, Scope }) => Name === name && Scope === "local"))
     throw new NameConflictError("network", name);
 }

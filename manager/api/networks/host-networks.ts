@@ -35,7 +35,7 @@ export async function inspectServed(
     all.find(({ networkId }) => reference.length >= SHORT_ID && networkId.startsWith(reference));
   if (found === undefined) return undefined;
   const filters = { label: [`${ENGINE_NETWORK_LABEL}=${found.networkId}`] };
-  const docker = dockerOf(context.engine);
+  const docker = await dockerOf(context.engine);
   const Containers: Containers = {};
   // The engine has one network for each subnet.
   for (const { Id } of (await docker.listNetworks({ filters }).catch(undefinedIfRefused)) ?? []) {
@@ -57,7 +57,8 @@ export async function withoutRemoved(
 ): Promise<Containers> {
   const id = own.filter((one) => Object.hasOwn(containers, one));
   if (id.length === 0) return containers;
-  const present = await dockerOf(context.engine)
+  const docker = await dockerOf(context.engine);
+  const present = await docker
     .listContainers({ all: true, filters: { id } })
     .catch(() => undefined);
   const removed = id.filter((one) => present?.every(({ Id }) => Id !== one));

@@ -5,6 +5,7 @@
  */
 import { Limiter } from "../../../shared/async/limiter.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
+import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import { jsonLines } from "../../../shared/engine/engine-messages.js";
 import { undefinedIfMissing } from "../../../shared/engine/response-status.js";
@@ -104,7 +105,7 @@ export class AttachedContainers {
   /** Includes stopped containers. @throws EngineUnavailableError, EngineResponseError */
   async list(signal: AbortSignal): Promise<readonly AttachedContainer[]> {
     const { client, identity } = this.#options;
-    const docker = client.docker(signal);
+    const docker = dockerodeOf(client, signal);
     const networks = await docker.listNetworks({ filters: { label: [...ownLabels(identity)] } });
     const networkIds = new Map(
       networks.flatMap(({ Name, Labels }): [string, string][] => {
@@ -127,7 +128,7 @@ export class AttachedContainers {
   /** Yields once at the start and after every event of such a container; ends by throwing. */
   async *changes(sinceWallMs: number, signal: AbortSignal): AsyncIterable<void> {
     const since = Math.round(sinceWallMs - REPLAY_MS) / SECOND_MS;
-    const docker = this.#options.client.docker(signal);
+    const docker = dockerodeOf(this.#options.client, signal);
     const events = jsonLines(await docker.getEvents({ filters: JSON.stringify(EVENTS), since }));
     yield;
     for await (const event of events) {
@@ -140,7 +141,7 @@ export class AttachedContainers {
 
   /** Disconnects even a running container. Succeeds if the container is gone. */
   async disconnect(containerId: string, engineName: string, signal: AbortSignal): Promise<void> {
-    const network = this.#options.client.docker(signal).getNetwork(engineName);
+    const network = dockerodeOf(this.#options.client, signal).getNetwork(engineName);
     await network.disconnect({ Container: containerId, Force: true }).catch(undefinedIfMissing);
   }
 
@@ -151,7 +152,7 @@ export class AttachedContainers {
     signal: AbortSignal,
   ): Promise<AttachedContainer | undefined> {
     const { client, identity } = this.#options;
-    const container = client.docker(signal).getContainer(id);
+    const container = dockerodeOf(client, signal).getContainer(id);
     const inspect: Inspect | undefined = await container.inspect().catch(undefinedIfMissing);
     if (inspect === undefined) return undefined;
     const labels = inspect.Config?.Labels;

@@ -1,5 +1,6 @@
 /** Creates the containers of tasks, and pulls their images. */
 import { Limiter } from "../../../shared/async/limiter.js";
+import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import type { EngineClient, EngineResponseError } from "../../../shared/engine/engine-client.js";
 import { isConflict, isMissing } from "../../../shared/engine/response-status.js";
 import { TaskRefusedError } from "../../../shared/errors/engine-errors.js";
@@ -96,7 +97,7 @@ export class ContainerCreator {
     config: ContainerConfig,
     signal: AbortSignal,
   ): Promise<string> {
-    const docker = this.#client.docker(signal);
+    const docker = dockerodeOf(this.#client, signal);
     const sent = this.logs.withLimits(config);
     const container = await docker.createContainer({ ...sent, name });
     if (!(await this.logs.lacksLimits(container.id, sent, signal))) return container.id;
@@ -106,7 +107,9 @@ export class ContainerCreator {
 
   async #recordPull(image: string, signal: AbortSignal): Promise<void> {
     if (this.#pulledImages === undefined) return;
-    const inspect = await this.#client.docker(signal).getImage(engineImageName(image)).inspect();
+    const inspect = await dockerodeOf(this.#client, signal)
+      .getImage(engineImageName(image))
+      .inspect();
     // oxlint-disable-next-line typescript/no-unnecessary-condition -- engines send null for none
     await this.#pulledImages.pulled(image, inspect.RepoDigests ?? []);
   }
@@ -120,8 +123,7 @@ export class ContainerCreator {
     conflict: EngineResponseError,
     signal: AbortSignal,
   ): Promise<TaskObservation> {
-    const inspect: ContainerInspect = await this.#client
-      .docker(signal)
+    const inspect: ContainerInspect = await dockerodeOf(this.#client, signal)
       .getContainer(name)
       .inspect();
     if (taskOf(inspect.Config?.Labels, this.#identity) !== taskId) {

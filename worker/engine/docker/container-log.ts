@@ -1,4 +1,5 @@
 /** Reads the log of a container through the engine's API. */
+import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import type { LogLine, LogLines, LogOptions } from "../../../shared/model/task-log.js";
 import type { Clock } from "../../../shared/ports/clock.js";
@@ -24,7 +25,7 @@ export async function* readContainerLog(
   // dockerode would read a log that is not followed into memory as a whole.
   const path = `/containers/${containerId}/logs`;
   const inspect = (): Promise<ContainerInspect> =>
-    client.docker(signal).getContainer(containerId).inspect();
+    dockerodeOf(client, signal).getContainer(containerId).inspect();
   const isTerminal = (await inspect()).Config?.Tty === true;
   let position = options.cursor === undefined ? undefined : parseCursor(options.cursor);
   for (;;) {

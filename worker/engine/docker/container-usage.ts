@@ -1,6 +1,7 @@
 /** Reads the CPU time and memory of containers from the engine. */
 import { Limiter } from "../../../shared/async/limiter.js";
 import { NS_PER_MS } from "../../../shared/core/time.js";
+import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import { undefinedIfMissing } from "../../../shared/engine/response-status.js";
 import type { TaskId } from "../../../shared/model/ids.js";
@@ -28,7 +29,7 @@ export async function readContainerUsage(
   signal: AbortSignal,
 ): Promise<ReadonlyMap<TaskId, TaskUsage>> {
   const requests = new Limiter(CONCURRENT_REQUESTS);
-  const docker = client.docker(signal);
+  const docker = dockerodeOf(client, signal);
   // Without `one-shot` the engine waits a second for a second sample.
   const read = (id: string): Promise<ContainerStats | undefined> =>
     docker.getContainer(id).stats({ stream: false, "one-shot": true }).catch(undefinedIfMissing);

@@ -6,6 +6,7 @@
 import { Limiter } from "../../../shared/async/limiter.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { NodeDescription } from "../../../shared/docker-api/node-spec.js";
+import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import {
   type ApiVersion,
   EngineClient,
@@ -228,7 +229,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     const containerId = await this.#containers.idOf(taskId, signal);
     if (containerId === undefined) return ABSENT;
     try {
-      const container = this.#client.docker(signal).getContainer(containerId);
+      const container = dockerodeOf(this.#client, signal).getContainer(containerId);
       await this.#starts.run(() => container.start(), signal);
     } catch (cause) {
       if (isMissing(cause)) return ABSENT;
@@ -253,8 +254,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
   async stop(taskId: TaskId, options: StopOptions, signal: AbortSignal): Promise<TaskObservation> {
     const containerId = await this.#containers.idOf(taskId, signal);
     if (containerId === undefined) return ABSENT;
-    await this.#client
-      .docker(signal, options.graceMs + STOP_MARGIN_MS)
+    await dockerodeOf(this.#client, signal, options.graceMs + STOP_MARGIN_MS)
       .getContainer(containerId)
       .stop({ t: Math.ceil(options.graceMs / SECOND_MS) })
       .catch(undefinedIfMissing);
@@ -276,7 +276,9 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
 
   async #removeContainer(taskId: TaskId, containerId: string, signal: AbortSignal): Promise<void> {
     try {
-      await this.#client.docker(signal).getContainer(containerId).remove({ force: true, v: true });
+      await dockerodeOf(this.#client, signal)
+        .getContainer(containerId)
+        .remove({ force: true, v: true });
     } catch (cause) {
       if (isConflict(cause)) {
         // Another removal is in progress; the retry finds out whether it succeeded.
@@ -353,7 +355,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
   ): Promise<TaskObservation> {
     try {
       const inspect = (): Promise<ContainerInspect> =>
-        this.#client.docker(signal).getContainer(containerId).inspect();
+        dockerodeOf(this.#client, signal).getContainer(containerId).inspect();
       const container = await this.#inspects.run(inspect, signal);
       const observation = observationOf(container);
       this.#containers.observed(taskId, containerId, observation);

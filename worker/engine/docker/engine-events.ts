@@ -1,5 +1,6 @@
 /** Converts the engine's event stream to hints which task to inspect. */
 import { SECOND_MS } from "../../../shared/core/time.js";
+import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import { jsonLines } from "../../../shared/engine/engine-messages.js";
 import { EngineUnavailableError } from "../../../shared/errors/engine-errors.js";
@@ -29,7 +30,7 @@ export async function* containerEvents(
   };
   const since = Math.round(options.sinceMs - REPLAY_MS) / SECOND_MS;
   const events = jsonLines(
-    await client.docker(signal).getEvents({ filters: JSON.stringify(filters), since }),
+    await dockerodeOf(client, signal).getEvents({ filters: JSON.stringify(filters), since }),
   );
   yield { kind: "resync" };
   for await (const event of events) {

@@ -5,6 +5,7 @@
  */
 import { abortable } from "../../../shared/async/signals.js";
 import type { EngineProgress } from "../../../shared/docker-api/engine-bodies.js";
+import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import {
   type EngineClient,
   EngineResponseError,
@@ -117,7 +118,7 @@ export class ImagePuller implements Images {
 
   async #exists(image: string, signal: AbortSignal): Promise<boolean> {
     try {
-      await this.#client.docker(signal).getImage(engineImageName(image)).inspect();
+      await dockerodeOf(this.#client, signal).getImage(engineImageName(image)).inspect();
       return true;
     } catch (cause) {
       if (cause instanceof EngineResponseError) return false;
@@ -185,7 +186,7 @@ export class ImagePuller implements Images {
     signal: AbortSignal,
   ): Promise<void> {
     const login = auth === undefined ? {} : { key: encodeRegistryAuth(auth) };
-    const docker = this.#client.docker(signal, REGISTRY_TIMEOUT_MS);
+    const docker = dockerodeOf(this.#client, signal, REGISTRY_TIMEOUT_MS);
     const progress = await docker.createImage(login, { ...pullQuery(image), platform });
     for await (const line of jsonLines(progress)) throwFailure(line as EngineProgress);
   }

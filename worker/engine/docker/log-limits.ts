@@ -2,6 +2,7 @@
  * Bounds the logs of tasks: Docker's default log driver keeps every line for ever, until the disk is
  * full. The options of a service or of the engine's configuration win.
  */
+import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import type { ContainerConfig } from "./container-config.js";
 
@@ -45,7 +46,9 @@ export class LogLimits {
   ): Promise<boolean> {
     if (hasLogConfig(config)) return false;
     if (this.#defaults !== "unknown") return this.#defaults === "unbounded";
-    const { HostConfig } = await this.#client.docker(signal).getContainer(containerId).inspect();
+    const { HostConfig } = await dockerodeOf(this.#client, signal)
+      .getContainer(containerId)
+      .inspect();
     const { Type, Config } = logConfigOf({ HostConfig }) ?? {};
     const isUnbounded = Type === LIMITS.Type && Config?.["max-size"] === undefined;
     this.#defaults = isUnbounded ? "unbounded" : "bounded";

@@ -2,7 +2,6 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 
 import { expect, test } from "vitest";
 
-import { dockerodeWith } from "../../../shared/engine/dockerode-modem.js";
 import { EngineResponseError } from "../../../shared/engine/engine-client.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
@@ -25,10 +24,6 @@ class SlowEngine {
 
   negotiate() {
     return Promise.resolve({ major: 1, minor: 41 });
-  }
-
-  docker() {
-    return dockerodeWith((request) => this.request(request));
   }
 
   async request({ method }: { method: string }) {

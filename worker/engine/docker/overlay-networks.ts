@@ -9,6 +9,7 @@
  */
 import type { NetworkCreateOptions } from "dockerode";
 
+import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import {
   type ApiVersion,
   type EngineClient,
@@ -132,7 +133,7 @@ export class OverlayNetworks {
   ): Promise<void> {
     if (api.minor >= ENDPOINTS_SINCE_MINOR) return;
     for (const attachment of attachments.slice(1)) {
-      const network = this.#client.docker(signal).getNetwork(attachment.engineName);
+      const network = dockerodeOf(this.#client, signal).getNetwork(attachment.engineName);
       const body = { Container: containerId, EndpointConfig: endpointConfig(attachment, api) };
       try {
         await network.connect(body);
@@ -159,7 +160,7 @@ export class OverlayNetworks {
 
   async #removeUnused(signal: AbortSignal): Promise<void> {
     const wanted = this.plane.networkIds();
-    const docker = this.#client.docker(signal);
+    const docker = dockerodeOf(this.#client, signal);
     const found = await docker.listNetworks({ filters: { label: [...ownLabels(this.#identity)] } });
     for (const id of this.#present)
       if (!wanted.has(id) && !this.plane.networkIds().has(id)) this.#present.delete(id);
@@ -179,7 +180,7 @@ export class OverlayNetworks {
 
   async #ensure(attachment: NetworkAttachment, signal: AbortSignal): Promise<string> {
     this.#present.add(attachment.networkId);
-    const docker = this.#client.docker(signal);
+    const docker = dockerodeOf(this.#client, signal);
     const present = await this.#list(attachment, signal);
     const existing = present.find((one) => isSubnetOf(one, attachment));
     if (existing !== undefined && isUpToDate(existing, attachment)) return existing.Name;
@@ -221,7 +222,7 @@ export class OverlayNetworks {
     signal: AbortSignal,
   ): Promise<readonly EngineNetwork[]> {
     const filters = { name: [`^skep-${networkId}`] };
-    const found = await this.#client.docker(signal).listNetworks({ filters });
+    const found = await dockerodeOf(this.#client, signal).listNetworks({ filters });
     const names = new Set(
       bridges.map((bridge) => engineNetworkName({ networkId, bridges }, bridge)),
     );

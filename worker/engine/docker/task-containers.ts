@@ -2,6 +2,7 @@
  * The containers of this agent's tasks, found by their labels, with the last observation of each.
  * Nothing here is stored: after a restart the engine is asked again.
  */
+import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { TaskObservation } from "../core/observation.js";
@@ -89,6 +90,6 @@ export class TaskContainers {
     which: "all" | "running" = "all",
   ): Promise<readonly ContainerSummary[]> {
     const filters = { label: [...labels] };
-    return this.#client.docker(signal).listContainers({ all: which === "all", filters });
+    return dockerodeOf(this.#client, signal).listContainers({ all: which === "all", filters });
   }
 }

@@ -3,6 +3,7 @@
  * tasks by this list, so it is complete before a new task's status is reported.
  */
 import type { ReportedVolumes } from "../../../shared/docker-api/node-spec.js";
+import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import {
   isLocalVolume,
@@ -51,7 +52,7 @@ export class VolumeList {
 
   /** @throws EngineUnavailableError */
   async refresh(signal: AbortSignal): Promise<void> {
-    const docker = this.#client.docker(signal);
+    const docker = dockerodeOf(this.#client, signal);
     const [{ Volumes }, writers] = await Promise.all([
       docker.listVolumes(),
       docker.listContainers({ all: true, filters: UNFINISHED }),
