@@ -100,7 +100,8 @@ async function addBackups(manager: Manager, cluster: TestCluster, folder: string
   await client.shell(volume, `echo ${text} > text`);
   await skep(manager, `backup setup ${repository} --password-file - --schedule @yearly`, password);
   for (const name of ["@cluster", volume]) await skep(manager, `backup run ${name}`);
-  await client.runs(volume);
+  // Plain processes refuse mounts, and the rejected tasks would displace the recorded ones.
+  await skep(manager, `service scale ${volume}=0`);
   await client.expectNoLeftovers();
   execFileSync("tar", ["-czf", join(folder, archive), "-C", cluster.dir, "repository"]);
 }
