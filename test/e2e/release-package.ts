@@ -17,12 +17,12 @@ export function releaseMissing(commit: string): string | undefined {
 }
 
 /** @returns its path, in the cache of this machine */
-export async function releasePackage(commit: string): Promise<string> {
+export async function releasePackage(commit: string, ...ownFlags: string[]): Promise<string> {
   const folder = await provideCached(`package-${commit}`, (scratch) => {
     const [clone, packages] = [join(scratch, "clone"), join(scratch, "packages")];
     execFileSync("git", ["clone", "--quiet", "--no-checkout", ROOT, clone]);
     execFileSync("git", ["checkout", "--quiet", commit], { cwd: clone });
-    const flags = ["--only", "deb", "--uncompressed", "--dir", packages];
+    const flags = ["--only", "deb", "--uncompressed", "--dir", packages, ...ownFlags];
     execFileSync("npm", ["run", "package", "--", ...flags], { cwd: clone, stdio: "pipe" });
     return Promise.resolve(packages);
   });

@@ -63,7 +63,7 @@ describeIf("a site on release 0.3.0", obstacle, () => {
   const notified = async () => (await run("cat /run/posted/token")).match(/(?<="name":")\w+/g);
 
   beforeAll(async () => {
-    const oldPackage = await releasePackage(RELEASE);
+    const oldPackage = await releasePackage(RELEASE, "--node=own");
     hosts = await SshHosts.start(3);
     for (const name of NAMES) {
       const { dockerSocket, share } = hosts.host(name);
