@@ -56,7 +56,11 @@ function entryList(entries: readonly Entry[]): string {
 }
 
 function flagList(flags: FlagSet, width: number): string {
-  const rows = Object.entries(flags)
+  const former = Object.entries(flags).flatMap(([name, flag]) => {
+    const summary = `Former name of --${name}: ${flag.summary}`;
+    return flag.formerName === undefined ? [] : [[flag.formerName, { ...flag, summary }] as const];
+  });
+  const rows = [...Object.entries(flags), ...former]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, flag]) => ({ left: leftColumn(name, flag), summary: flag.summary }));
   const leftWidth = Math.max(...rows.map(({ left }) => left.length)) + 3;

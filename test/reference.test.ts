@@ -13,12 +13,20 @@ import type { Shape } from "../cli/stack/core/shape.js";
 import { composeFile } from "../cli/stack/schema/compose-file.js";
 import { checkSettings } from "../manager/api/swarm/core/check-settings.js";
 import { flagParser } from "../node/config/flags.js";
+import {
+  COMPOSE_SECTIONS,
+  type Group,
+  type Setting,
+  taughtLabel,
+} from "../shared/model/settings/setting.js";
+import { GROUPS } from "../shared/model/settings/settings.js";
 import { emptyScrape } from "./setup/empty-scrape.js";
 
 test.each([
   ["commands", commandsPage],
   ["skepd", skepdPage],
   ["settings", settingsPage],
+  ["labels", labelsPage],
   ["compose", composePage],
   ["metrics", metricsPage],
 ])("docs/reference/%s.md is up to date", async (name, page) => {
@@ -110,6 +118,44 @@ function rangeOf(flag: string): string {
   }
 }
 
+function labelsPage(): string[] {
+  const rowOf = (setting: Setting): string[] => {
+    const { flag, formerName, harmless, label, role, summary, syntax } = setting;
+    return [
+      code(taughtLabel(setting)) + (formerName ? `, stored as ${code(label)}` : ""),
+      code(flag === undefined ? "" : `--${flag}${syntax.notation === "lines" ? "-add" : ""}`),
+      code(setting.hasOwnNotation && setting.heading.compose ? "" : (setting.key ?? "")),
+      syntax.expected,
+      code(setting.default ?? ""),
+      role + (harmless ? `, except ${harmless.map(code).join(", ")}` : ""),
+      summary,
+    ];
+  };
+  const header = ["label", "flag", "key", "value of the label", "default", "role", "meaning"];
+  const sectionOf = ({ compose, page, place, settings, title, unknown }: Group): string[] => {
+    const rows = settings.map(rowOf);
+    const filled = (cells: string[]) => cells.filter((_, at) => rows.some((row) => row[at] !== ""));
+    const sentences = [
+      `These are labels of the ${place}, and [the manual](../${page}) explains them.`,
+      compose &&
+        `A Compose file has them in \`${COMPOSE_SECTIONS[compose.section]}.${compose.key}\`.`,
+      unknown === "refused" && "Other labels with this prefix are refused.",
+    ];
+    return [
+      `## ${title}`,
+      sentences.filter(Boolean).join(" "),
+      table(filled(header), rows.map(filled)),
+    ];
+  };
+  return [
+    "# Skep's own settings",
+    "Settings that Docker Swarm lacks are labels, so every Docker client can set them and keeps them. The flags of `skep service` and `skep router update`, and the keys of Compose files, set these labels. `docker stack deploy` skips the keys: write the labels of a service under `deploy.labels`, and those of a container under `labels`.",
+    "A label that is unknown, misspelt or on the wrong kind of object gets a warning with the right form. Every client gets the warnings about a service, its containers and its volumes, but `docker stack deploy` prints them only when it updates the service. `docker info` has those about the cluster and its nodes. For networks, secrets and configs, `skep` prints them.",
+    "`timezone` may also be written `time-zone` or `time_zone`, in labels, flags and keys. To remove a label with Docker's command line, give the name under which it is stored.",
+    ...GROUPS.flatMap(sectionOf),
+  ];
+}
+
 function composePage(): string[] {
   const rowsOf = ({ keys = {} }: Shape<unknown>, prefix: string): string[][] =>
     Object.entries(keys).flatMap(([key, shape]) =>
@@ -129,7 +175,7 @@ function composePage(): string[] {
   const top = rowsOf(composeFile, "").filter(([key]) => !key!.includes("."));
   return [
     "# Keys of a Compose file",
-    "[`skep deploy` and `skep stack`](../stacks.md) read these keys, and skip other keys that begin with `x-`. They warn of a key that is ignored, and refuse any other.",
+    "[`skep deploy` and `skep stack`](../stacks.md) read these keys, and skip other keys that begin with `x-`. They warn of a key that is ignored or that resembles [one of Skep's own](labels.md), and refuse any other.",
     table(header, top),
     ...sections.map(([key, shape]) => `## ${key}\n\n${table(header, rowsOf(shape, ""))}`),
   ];

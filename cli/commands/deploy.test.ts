@@ -141,7 +141,7 @@ networks: { default: { driver: bridge } }`,
   test.each([
     ["network_mode: service:vpn", "network_mode must be host, none, bridge or default"],
     ["network_mode: host, networks: [default]", "network_mode cannot be combined with networks"],
-    ["ipc: service:db", "ipc must be host or private or shareable or none"],
+    ["ipc: service:db", "ipc must be host, private, shareable or none"],
     ["devices: [fuse]", "devices must be /dev/NAME"],
     ["links: [db]", "links: db is not a service"],
     ["gpus: [{ count: 1, device_ids: [0] }]", "either count or device_ids"],

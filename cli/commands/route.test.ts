@@ -2,7 +2,8 @@
 import { describe, expect, test } from "vitest";
 
 import type { RouteList, RouterStatus, RouteStatus } from "../../shared/docker-api/routes.js";
-import { DEFAULT_ROUTER_IMAGE, ROUTER_LABELS } from "../../shared/model/router.js";
+import { ROUTER_LABELS } from "../../shared/model/router.js";
+import { DEFAULT_ROUTER_IMAGE } from "../../shared/model/settings/table/router.js";
 import { FakeDaemon, type RequestHandler } from "../../test/setup/fake-daemon.js";
 import { runSkep, type SkepRun } from "../../test/setup/run-skep.js";
 import { SleepingClock } from "../../test/setup/sleeping-clock.js";
@@ -269,8 +270,8 @@ describe("the settings of routers", () => {
   });
 
   test.each([
-    ["--constraint-rm c==3", 'the router has no constraint "c==3"'],
-    ["--acme-check maybe", "expected on or off"],
+    ["--constraint-rm c==3", 'there is no constraint "c==3"'],
+    ["--acme-check maybe", "must be on or off"],
     ["--acme-roots both.pem", "both.pem must have certificates as PEM, and no private key"],
     ["--acme-roots empty.pem", "empty.pem must have certificates"],
     ["--detach", "nothing to change"],

@@ -9,9 +9,11 @@ import {
   targetAndOptions,
   withOptionLabels,
 } from "../../shared/model/container-options.js";
+import { OPTION } from "../../shared/model/settings/table/option.js";
 import { BadValueError } from "../errors.js";
 import { omitUndefined } from "../omit-undefined.js";
 import { parseBytes } from "./amounts.js";
+import { labelText } from "./settings.js";
 
 /** @throws BadValueError */
 export function checkOption(name: keyof ContainerOptions, value: string | string[]): void {
@@ -42,6 +44,15 @@ export function withSeccompProfile(option: string, readText: (path: string) => s
     if (!(cause instanceof SyntaxError)) throw cause;
     throw new BadValueError(`the seccomp profile ${path} is not JSON`, { cause });
   }
+}
+
+/** The options that flags, or the keys of a service, give with one value each. */
+export function plainOptions(
+  values: Readonly<Record<string, unknown>>,
+  by: "flag" | "key",
+): ContainerOptions {
+  const plain = OPTION.settings.filter(({ hasOwnNotation }) => !hasOwnNotation);
+  return Object.fromEntries(plain.map((one) => [one.id, labelText(one, values[one[by] ?? ""])]));
 }
 
 /** `gpus` may also be a number, which is reserved. An empty value, and 0 GPUs, remove an option. */

@@ -6,6 +6,10 @@ import type { CompletionSource } from "./completion-sources.js";
 export interface Flag<T> {
   /** One letter, without its dash. */
   readonly short?: string | undefined;
+  /** Other spellings of the name, which are accepted and not shown. */
+  readonly aliases?: readonly string[] | undefined;
+  /** The alias that existing scripts use. `--help` says what it is called now. */
+  readonly formerName?: string | undefined;
   /** The type of the value as shown by `--help` (`string`, `list`, …); undefined for a switch. */
   readonly valueType?: string | undefined;
   readonly summary: string;
@@ -26,6 +30,7 @@ export type FlagValues<F extends FlagSet> = {
 
 export interface FlagOptions {
   readonly short?: string;
+  readonly aliases?: readonly string[];
   readonly completion?: CompletionSource;
 }
 

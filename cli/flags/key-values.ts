@@ -1,5 +1,4 @@
 /** Labels and environment variables: `key=value`, in flags and in files. */
-import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { Environment } from "../daemon/endpoint.js";
 import { BadValueError } from "../errors.js";
 import { cut } from "./parse-line.js";
@@ -78,17 +77,4 @@ function withCallerValue(variable: string, env: Environment): string | undefined
   if (variable.includes("=")) return variable;
   const own = env[variable];
   return own === undefined ? undefined : `${variable}=${own}`;
-}
-
-/** Sets the labels that flags stand for. An empty value removes its label. */
-export function withLabels(
-  spec: ServiceSpec,
-  values: Readonly<Record<string, string | undefined>>,
-): ServiceSpec {
-  const given = Object.entries(values).filter(
-    (entry): entry is [string, string] => entry[1] !== undefined,
-  );
-  if (given.length === 0) return spec;
-  const labels = Object.entries({ ...spec.Labels, ...Object.fromEntries(given) });
-  return { ...spec, Labels: Object.fromEntries(labels.filter(([label]) => values[label] !== "")) };
 }

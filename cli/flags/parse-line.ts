@@ -65,14 +65,17 @@ class LineReader {
   }
 
   #readLong(word: string): void {
-    const [name, input] = cut(word.slice(2), "=");
-    if (name === "help") {
+    const [given, input] = cut(word.slice(2), "=");
+    if (given === "help") {
       this.help = true;
       return;
     }
-    const flag = Object.hasOwn(this.#grammar.flags, name) ? this.#grammar.flags[name] : undefined;
-    if (flag === undefined) throw this.#error(`unknown flag: --${name}`);
-    this.#set(name, flag, input ?? this.#valueAfter(flag, `--${name}`));
+    const [name = given, flag] =
+      Object.entries(this.#grammar.flags).find(
+        ([own, { aliases = [] }]) => own === given || aliases.includes(given),
+      ) ?? [];
+    if (flag === undefined) throw this.#error(`unknown flag: --${given}`);
+    this.#set(name, flag, input ?? this.#valueAfter(flag, `--${given}`));
   }
 
   #readShorts(word: string): void {

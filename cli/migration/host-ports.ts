@@ -8,7 +8,6 @@ import type { EndpointPortConfig } from "../../shared/docker-api/endpoint.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { LOCAL_PORTS_LABEL } from "../../shared/model/local-ports.js";
 import { portKey } from "../../shared/model/port-key.js";
-import { undefinedIfEmpty } from "../omit-undefined.js";
 
 /** Ports with `mode=host` in the Docker Swarm, in the notation of `skep.publish.local`. */
 const HOST_PORTS_LABEL = "skep.import.host-ports";
@@ -60,7 +59,7 @@ export function withHostPorts(spec: ServiceSpec): ServiceSpec {
     ...spec,
     Labels: {
       ...labels,
-      ...undefinedIfEmpty({ [LOCAL_PORTS_LABEL]: local.length === 0 ? undefined : local.join() }),
+      ...(local.length > 0 && { [LOCAL_PORTS_LABEL]: local.join() }),
     },
     EndpointSpec: {
       ...spec.EndpointSpec,

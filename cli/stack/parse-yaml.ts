@@ -101,7 +101,7 @@ class TreeReader {
   /** @param key the position of the key, which is clearer than that of a value below it */
   read(node: Node, key?: Position): YamlNode {
     const at = key ?? this.positionOf(node.range?.[0] ?? 0);
-    const [values, characters] = [this.#values, this.#characters];
+    const [values, characters, anchors] = [this.#values, this.#characters, this.#anchors.size];
     this.#count({ values: 1, characters: isScalar(node) ? String(node.value).length : 0 }, at);
     if (isAlias(node)) return this.#expanded(node.source, at);
     this.#depth += 1;
@@ -118,7 +118,7 @@ class TreeReader {
         characters: this.#characters - characters,
       });
     }
-    return value;
+    return this.#anchors.size > anchors ? { ...value, at: { ...at, hasAnchor: true } } : value;
   }
 
   #convert(node: Node, at: Position): YamlNode {

@@ -61,7 +61,7 @@ test("250,000 labels are refused before they are read", async () => {
 
 test("an invalid label with addresses is refused", async () => {
   const { text } = await create({}, { Labels: { "skep.publish.address": "localhost:80" } });
-  expect(text).toContain("invalid label skep.publish.address=localhost:80: must be a list");
+  expect(text).toContain("invalid label skep.publish.address: must be a list");
 });
 
 test("a bound port stays bound when its number changes, or returns with a revision", async () => {

@@ -60,8 +60,8 @@ test.each<[ContainerOptions, string | undefined]>([
   [{ devices: ["a.com/disk=0"] }, "device=a.com/disk=0"],
   [{ gpus: "all" }, "gpus=all"],
   [{ runtime: "other" }, "runtime=other"],
-  [{ "security-opt": ["label=disable"] }, "security-opt label=disable"],
-  [{ "security-opt": ["seccomp={}"] }, "security-opt seccomp"],
+  [{ "security-opt": ["label=disable"] }, "security-opt=label=disable"],
+  [{ "security-opt": ["seccomp={}"] }, "security-opt=seccomp"],
 ])("the options %j", (options, named) => {
   const access = hostAccessOf({ ContainerSpec: { Labels: withOptionLabels({}, options) } });
   expect(access).toBe(named && `have the option ${named}`);

@@ -8,11 +8,9 @@ import type { ContainerSpec, Privileges } from "../../shared/docker-api/containe
 import type { Mount } from "../../shared/docker-api/mount.js";
 import { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { isZero } from "../../shared/model/comparable-spec.js";
-import {
-  type ContainerOptions,
-  containerOptions,
-  privilegedOption,
-} from "../../shared/model/container-options.js";
+import { AGENT_MARKS } from "../../shared/model/settings/marks.js";
+import { valueForAdmins } from "../../shared/model/settings/setting.js";
+import { OPTION } from "../../shared/model/settings/table/option.js";
 
 /** Capabilities that containers have without asking for them. */
 const USUAL_CAPABILITIES: ReadonlySet<string> = new Set([
@@ -51,7 +49,8 @@ export function hostAccessOf(template: TaskSpec): string | undefined {
     accessByLogDriver(template) ??
     (container.Mounts ?? []).map(accessByMount).find((access) => access !== undefined) ??
     accessByCapability(container) ??
-    accessByOptions(containerOptions(container)) ??
+    accessByOptions(container) ??
+    accessByMarks(container) ??
     accessByPrivileges(container.Privileges ?? {})
   );
 }
@@ -87,19 +86,24 @@ function accessByCapability({ CapabilityAdd: added = [] }: ContainerSpec): strin
   return unusual === undefined ? undefined : `have the capability ${unusual}`;
 }
 
-/** A reserved GPU is no access: the host offers it to tasks as a generic resource. */
-function accessByOptions(options: ContainerOptions): string | undefined {
-  const { devices = [], gpus, runtime, "security-opt": security = [] } = options;
-  const [option] = [
-    privilegedOption(options),
-    ...devices.map((device) => `device=${device}`),
-    gpus === "all" ? "gpus=all" : undefined,
-    runtime && `runtime=${runtime}`,
-    ...security
-      .filter((one) => one !== "no-new-privileges=true")
-      .map((one) => `security-opt ${one.replace(/=\{.*/, "")}`),
-  ].filter((one) => one !== undefined);
-  return option && `have the option ${option}`;
+function accessByOptions({ Labels = {} }: ContainerSpec): string | undefined {
+  for (const setting of OPTION.settings) {
+    const value = valueForAdmins(setting, Labels[setting.label]);
+    if (value === undefined) continue;
+    // A seccomp profile is too long to show.
+    const shown = value === "true" ? "" : `=${value.replace(/=\{.*/, "")}`;
+    return `have the option ${setting.flag ?? setting.name}${shown}`;
+  }
+  return undefined;
+}
+
+/** With `skep.restored`, for example, an empty volume would count as the newest copy of its name. */
+function accessByMarks({ Labels = {}, Mounts = [] }: ContainerSpec): string | undefined {
+  const isOnVolume = (label: string): boolean =>
+    Mounts.some(({ VolumeOptions }) => VolumeOptions?.Labels?.[label] !== undefined);
+  const mark =
+    AGENT_MARKS.container.find((label) => label in Labels) ?? AGENT_MARKS.volume.find(isOnVolume);
+  return mark && `set the label ${mark}, which is reserved for Skep`;
 }
 
 function accessByPrivileges({

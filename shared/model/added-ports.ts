@@ -17,7 +17,8 @@ export function addedPorts(
     const former = earlier.get(publishedPortKey(port));
     if (former === undefined || former.PublishMode !== port.PublishMode) return true;
     const addresses = boundBefore(former);
-    return addresses !== undefined && bound(port)?.every((one) => addresses.includes(one)) !== true;
+    const known = new Set(addresses);
+    return addresses !== undefined && bound(port)?.every((one) => known.has(one)) !== true;
   };
   const added = (frame.EndpointSpec?.Ports ?? []).filter(isFixed).filter(isAdded);
   return new Map(added.map((port) => [publishedPortKey(port), port]));

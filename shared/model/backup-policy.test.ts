@@ -41,14 +41,14 @@ test.each<[Record<string, string>, string]>([
   [{ shedule: "@daily" }, 'there is no setting "shedule"'],
   [{ schedule: "daily" }, 'invalid schedule "daily"'],
   [{ timezone: "Mars/Olympus" }, "unknown time zone"],
-  [{ keep: "0" }, "keep must be"],
-  [{ keep: "7 days" }, "keep must be"],
-  [{ keep: "7 daily, 3 daily" }, "a period twice"],
+  [{ keep: "0" }, "keep: must be"],
+  [{ keep: "7 days" }, "keep: must be"],
+  [{ keep: "7 daily, 3 daily" }, "each at most once"],
   [{ dump: "pg_dump" }, "dump needs load"],
   [{ dump: "a", load: "b", stop: "true" }, "cannot be used with stop"],
-  [{ stop: "maybe" }, "stop must be true, false or a duration"],
-  [{ recover_after: "10" }, "recover_after must be a duration"],
-  [{ timeout: "9999h" }, "timeout must be a duration"],
+  [{ stop: "maybe" }, "stop: must be true, false or a duration"],
+  [{ recover_after: "10" }, "recover_after: must be a duration"],
+  [{ timeout: "9999h" }, "timeout: must be a duration"],
 ])("%j is refused", (settings, message) => {
   expect(() => parseBackupPolicy(settings)).toThrow(message);
 });

@@ -2,35 +2,17 @@
  * When and how a volume is backed up. The settings are labels of a service that mounts it,
  * `skep.backup.VOLUME.SETTING`, which Docker's clients keep and whose change replaces no task.
  */
-import { HOUR_MS, MINUTE_MS, SECOND_MS } from "../core/time.js";
 import { InvalidArgumentError } from "../errors/cluster-error.js";
-import { type Cron, cronProblem } from "./cron.js";
-import { parseDurationMs } from "./timestamp.js";
+import type { Cron } from "./cron.js";
+import { type Labels, valueProblem, VOLUME } from "./settings/setting.js";
+import { BACKUP } from "./settings/table/backup.js";
 
-const PREFIX = "skep.backup.";
+const PREFIX = BACKUP.labelPrefix.replace(VOLUME, "");
 
-export const BACKUP_SETTINGS = [
-  "schedule",
-  "timezone",
-  "keep",
-  "dump",
-  "load",
-  "stop",
-  "check",
-  "verify",
-  "recover_after",
-  "timeout",
-] as const;
-export type BackupSetting = (typeof BACKUP_SETTINGS)[number];
-export type BackupSettings = Readonly<Partial<Record<BackupSetting, string>>>;
+/** The texts of one volume's labels, by the names of the settings. */
+export type BackupSettings = Readonly<Record<string, string>>;
 
-export const DEFAULT_KEEP = "10 last, 7 daily, 4 weekly, 12 monthly";
-const KEEP_RULE = /^([1-9]\d{0,5})(?:\s+(last|hourly|daily|weekly|monthly|yearly))?$/;
-/** Enough to copy some tens of gigabytes on one disk. */
-const DEFAULT_STOP_MS = 15 * MINUTE_MS;
-export const DEFAULT_BACKUP_TIMEOUT_MS = 12 * HOUR_MS;
-/** Timers hold no more than 24 days. */
-const DURATION_MAX_MS = 500 * HOUR_MS;
+export const DEFAULT_BACKUP_TIMEOUT_MS = BACKUP.read({}).timeout;
 
 export interface BackupPolicy {
   /** Absent: only on request. */
@@ -50,26 +32,35 @@ export interface BackupPolicy {
   readonly timeoutMs: number;
 }
 
-type Labels = Readonly<Record<string, string>> | undefined;
-
 export function backupLabel(volume: string, setting: string): string {
   return `${PREFIX}${volume}.${setting}`;
 }
 
-/** The settings by volume, unchecked. */
-export function backupSettingsOf(labels: Labels): ReadonlyMap<string, BackupSettings> {
-  const volumes = new Map<string, BackupSettings>();
-  for (const [key, value] of Object.entries(labels ?? {})) {
+const grouped = new WeakMap<Labels, ReadonlyMap<string, BackupSettings>>();
+const NO_LABELS: Labels = {};
+
+/** The settings by volume, unchecked. Callers ask once for each volume, so the result is cached. */
+export function backupSettingsOf(labels = NO_LABELS): ReadonlyMap<string, BackupSettings> {
+  const known = grouped.get(labels);
+  if (known !== undefined) return known;
+  const volumes = new Map<string, Record<string, string>>();
+  for (const [key, value] of Object.entries(labels)) {
     if (!key.startsWith(PREFIX)) continue;
     const dot = key.lastIndexOf(".");
     const volume = key.slice(PREFIX.length, dot);
-    volumes.set(volume, { ...volumes.get(volume), [key.slice(dot + 1)]: value });
+    const settings = volumes.get(volume) ?? {};
+    settings[key.slice(dot + 1)] = value;
+    volumes.set(volume, settings);
   }
+  grouped.set(labels, volumes);
   return volumes;
 }
 
 /** Undefined if there is none. Labels that an earlier release has stored unchecked count as none. */
-export function backupPolicyOf(labels: Labels, volume: string): BackupPolicy | undefined {
+export function backupPolicyOf(
+  labels: Labels | undefined,
+  volume: string,
+): BackupPolicy | undefined {
   const settings = backupSettingsOf(labels).get(volume);
   try {
     return settings && parseBackupPolicy(settings);
@@ -81,58 +72,37 @@ export function backupPolicyOf(labels: Labels, volume: string): BackupPolicy | u
 
 /** An empty setting counts as absent. @throws InvalidArgumentError */
 export function parseBackupPolicy(settings: BackupSettings): BackupPolicy {
-  const unknown = Object.keys(settings).find((key) => !BACKUP_SETTINGS.some((one) => one === key));
-  if (unknown !== undefined)
-    refuse(`there is no setting "${unknown}": use ${BACKUP_SETTINGS.join(", ")}`);
-  const text = (setting: BackupSetting): string => settings[setting]?.trim() ?? "";
-  const cron = (setting: BackupSetting): Cron => parseCron(text(setting), text("timezone"));
-  const duration = (setting: BackupSetting): number => parseLimit(setting, text(setting));
-  const [dump, load, check] = [text("dump"), text("load"), text("check")];
-  parseCron("@daily", text("timezone"));
-  const stops = !["", "false"].includes(text("stop"));
-  if (dump !== "" && load === "")
+  const labels: Record<string, string> = {};
+  for (const [name, text] of Object.entries(settings)) {
+    const setting = BACKUP.settings.find((one) => one.name === name);
+    if (setting === undefined) refuse(`there is no setting "${name}"`);
+    const problem = valueProblem(setting, text);
+    if (problem !== undefined) refuse(`${name}: ${problem}`);
+    labels[setting.label] = text;
+  }
+  const {
+    recover_after: recoverAfterMs,
+    schedule,
+    stop = 0,
+    timeout,
+    timezone,
+    verify,
+    ...others
+  } = BACKUP.read(labels);
+  const { dump, load } = others;
+  if (dump !== undefined && load === undefined)
     refuse("dump needs load, the command that reads the dump from its input in a restore");
-  if (dump !== "" && stops) refuse("dump needs a running task, so it cannot be used with stop");
+  if (dump !== undefined && stop > 0)
+    refuse("dump needs a running task, so it cannot be used with stop");
+  const zone = timezone !== undefined && { timeZone: timezone };
   return {
-    ...(text("schedule") !== "" && { schedule: cron("schedule") }),
-    keep: parseKeep(text("keep") || DEFAULT_KEEP),
-    ...(dump !== "" && { dump }),
-    ...(load !== "" && { load }),
-    ...(stops && { stopMs: text("stop") === "true" ? DEFAULT_STOP_MS : duration("stop") }),
-    ...(check !== "" && { check }),
-    ...(text("verify") !== "" && { verify: cron("verify") }),
-    ...(text("recover_after") !== "" && { recoverAfterMs: duration("recover_after") }),
-    timeoutMs: text("timeout") === "" ? DEFAULT_BACKUP_TIMEOUT_MS : duration("timeout"),
+    ...others,
+    ...(schedule !== undefined && { schedule: { expression: schedule, ...zone } }),
+    ...(stop > 0 && { stopMs: stop }),
+    ...(verify !== undefined && { verify: { expression: verify, ...zone } }),
+    ...(recoverAfterMs !== undefined && { recoverAfterMs }),
+    timeoutMs: timeout,
   };
-}
-
-function parseCron(expression: string, timeZone: string): Cron {
-  const cron = { expression, ...(timeZone !== "" && { timeZone }) };
-  const problem = cronProblem(cron);
-  return problem === undefined ? cron : refuse(problem);
-}
-
-function parseKeep(text: string): readonly string[] {
-  if (text === "all") return [];
-  const rules = text.split(",").map((rule) => {
-    const [, count, period = "last"] = KEEP_RULE.exec(rule.trim()) ?? [];
-    if (count !== undefined) return { period, count };
-    return refuse(
-      `keep must be all, a number, or rules such as "7 daily, 4 weekly" with last, hourly, daily, weekly, monthly and yearly, not "${text}"`,
-    );
-  });
-  if (new Set(rules.map(({ period }) => period)).size < rules.length)
-    refuse(`keep names a period twice: "${text}"`);
-  return rules.map(({ count, period }) => `--keep-${period}=${count}`);
-}
-
-function parseLimit(setting: BackupSetting, text: string): number {
-  const ms = parseDurationMs(text) ?? 0;
-  if (ms >= SECOND_MS && ms <= DURATION_MAX_MS) return ms;
-  const words = setting === "stop" ? "true, false or " : "";
-  return refuse(
-    `${setting} must be ${words}a duration from 1s to 500h, such as 10m, not "${text}"`,
-  );
 }
 
 function refuse(problem: string): never {

@@ -2,18 +2,15 @@
  * The published ports of a service that answer only on certain addresses of the hosts. They are set
  * in a label, because Docker's clients drop unknown fields of a spec: an update would open the port.
  */
-import ipaddr from "ipaddr.js";
-
 import type { EndpointPortConfig } from "../docker-api/endpoint.js";
 import type { ServiceFrame } from "../docker-api/service-spec.js";
-import { PORT_PROTOCOLS } from "./task.js";
+import { readSetting } from "./settings/setting.js";
+import { type BoundPort, PUBLISH } from "./settings/table/publish.js";
 
 /** `127.0.0.1:5432,10.0.0.5:53/udp`; `127.0.0.1::80` for a port without a number, by its target. */
-export const BOUND_PORTS_LABEL = "skep.publish.address";
+export const BOUND_PORTS_LABEL = PUBLISH.labels.address;
 
-const ENTRY = new RegExp(
-  `^(?:\\[(?<ipv6>[^\\]]+)\\]|(?<ipv4>[^:]+)):(?<port>:?\\d{1,5})(?:/(?<protocol>${PORT_PROTOCOLS.join("|")}))?$`,
-);
+const parsed = new WeakMap<object, readonly BoundPort[]>();
 
 /**
  * @param port of the spec, or with the number that the cluster has chosen
@@ -24,7 +21,7 @@ export type BoundPorts = (port: EndpointPortConfig) => readonly string[] | undef
 /** Invalid entries have no effect. Only a leader of an earlier release stores them. */
 export function boundPorts({ EndpointSpec, Labels }: ServiceFrame): BoundPorts {
   const addresses = new Map<string, string[]>();
-  for (const { key, address } of entriesOf(Labels).filter((entry) => entry !== undefined))
+  for (const { key, address } of entriesOf(Labels))
     if (addresses.get(key)?.push(address) === undefined) addresses.set(key, [address]);
   if (addresses.size === 0) return () => undefined;
   const specified = new Set(EndpointSpec?.Ports?.map(keyOf));
@@ -32,13 +29,11 @@ export function boundPorts({ EndpointSpec, Labels }: ServiceFrame): BoundPorts {
     addresses.get(keyOf(specified.has(keyOf(port)) ? port : { ...port, PublishedPort: 0 }));
 }
 
-/** An entry for a port that is not published is invalid too: the port that was meant would be open. */
+/** An entry for a port that is not published is invalid: the port that was meant would be open. */
 export function boundPortsProblem({ EndpointSpec, Labels }: ServiceFrame): string | undefined {
   const entries = entriesOf(Labels);
-  if (entries.includes(undefined))
-    return "must be a list of addresses with ports, such as 127.0.0.1:5432,10.0.0.5:53/udp";
   const specified = new Set(EndpointSpec?.Ports?.map(keyOf));
-  const unpublished = entries.find((entry) => entry !== undefined && !specified.has(entry.key));
+  const unpublished = entries.find(({ key }) => !specified.has(key));
   return (
     unpublished &&
     `it binds ${unpublished.word}, but the service does not publish that port; change the label together with the ports (--label-add or --label-rm)`
@@ -62,27 +57,12 @@ export function boundPort(address: string, port: EndpointPortConfig): string {
   return `${address.includes(":") ? `[${address}]` : address}:${keyOf(port).replace("/tcp", "")}`;
 }
 
-interface Entry {
-  readonly word: string;
-  /** As `keyOf` has it. */
-  readonly key: string;
-  readonly address: string;
-}
-
-/** @returns undefined for each entry that is not an address with a port */
-function entriesOf(labels: ServiceFrame["Labels"] = {}): (Entry | undefined)[] {
-  return (labels[BOUND_PORTS_LABEL]?.split(",") ?? []).map((word) => {
-    const groups = ENTRY.exec(word.trim())?.groups ?? {};
-    const { ipv4 = "", ipv6 = "", port = "", protocol = "tcp" } = groups;
-    const entry = { word, key: `${port}/${protocol}`, address: ipv4 || ipv6 };
-    return isHostAddress(ipv4 || `[${ipv6}]`) ? entry : undefined;
-  });
-}
-
-/** @param text IPv4, or IPv6 in brackets */
-function isHostAddress(text: string): boolean {
-  const [, ipv6] = /^\[([\da-f:.]+)\]$/i.exec(text) ?? [];
-  return ipv6 === undefined ? ipaddr.IPv4.isValidFourPartDecimal(text) : ipaddr.IPv6.isValid(ipv6);
+/** One update asks many times, and the label may have thousands of entries. */
+function entriesOf(labels: ServiceFrame["Labels"]): readonly BoundPort[] {
+  if (labels?.[BOUND_PORTS_LABEL] === undefined) return [];
+  const entries = parsed.get(labels) ?? readSetting(PUBLISH.rows.address, labels) ?? [];
+  parsed.set(labels, entries);
+  return entries;
 }
 
 function keyOf({

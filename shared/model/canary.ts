@@ -4,44 +4,15 @@
  */
 import type { ServiceFrame } from "../docker-api/service-spec.js";
 import type { Service } from "./service.js";
+import { CANARY } from "./settings/table/canary.js";
 import type { Task } from "./task.js";
 
-export const CANARY_LABELS = {
-  count: "skep.canary",
-  share: "skep.canary.share",
-  header: "skep.canary.header",
-  maxErrors: "skep.canary.max-errors",
-} as const satisfies Record<keyof CanarySettings, string>;
+export const CANARY_LABELS = CANARY.labels;
 
-export interface CanarySettings {
-  /** 0: updates have no canaries. */
-  readonly count: number;
-  /** Of the requests to the service's routes, in percent. */
-  readonly share?: number;
-  /** Requests with this header go to the canaries. */
-  readonly header?: { readonly name: string; readonly value: string };
-  /** The canaries are aborted when more of their answers have a status of 500 or above, in percent. */
-  readonly maxErrors?: number;
-}
+export type CanarySettings = ReturnType<typeof CANARY.read>;
 
-/** A matcher of Caddy reads neither `*` nor braces as text. */
-const HEADER = /^(?<name>[A-Za-z0-9][\w-]{0,63})(?:=|: ?)(?<value>[\w.~@+=:/-]{1,128})$/;
-const PERCENT = /^(?:100|\d{1,2}(?:\.\d{1,2})?)%?$/;
-const COUNT = /^\d{1,6}$/;
-
-/** Invalid labels have no effect. Only a leader of an earlier release stores them. */
-export function canarySettings({ Labels = {} }: Pick<ServiceFrame, "Labels">): CanarySettings {
-  const number = (label: string, form: RegExp): number | undefined =>
-    form.test(Labels[label] ?? "") ? Number.parseFloat(Labels[label] ?? "") : undefined;
-  const share = number(CANARY_LABELS.share, PERCENT);
-  const maxErrors = number(CANARY_LABELS.maxErrors, PERCENT);
-  const { name, value } = HEADER.exec(Labels[CANARY_LABELS.header] ?? "")?.groups ?? {};
-  return {
-    count: number(CANARY_LABELS.count, COUNT) ?? 0,
-    ...(share !== undefined && { share }),
-    ...(name !== undefined && value !== undefined && { header: { name, value } }),
-    ...(maxErrors !== undefined && { maxErrors }),
-  };
+export function canarySettings({ Labels }: Pick<ServiceFrame, "Labels">): CanarySettings {
+  return CANARY.read(Labels);
 }
 
 /** The first revision of canaries; undefined unless an update holds. */

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 
 import { localPorts } from "./local-ports.js";
+import { labelsProblem } from "./settings/check-labels.js";
 
 test.each([
   [undefined, "80/tcp", false],
@@ -13,9 +14,9 @@ test.each([
 ])("with the label %s, port %s is local: %s", (text, port, isLocal) => {
   const labels = text === undefined ? {} : { "skep.publish.local": text };
   const [published = "", protocol = ""] = port.split("/");
-  expect(localPorts(labels)?.has({ published: Number(published), protocol })).toBe(isLocal);
+  expect(localPorts(labels).has({ published: Number(published), protocol })).toBe(isLocal);
 });
 
 test.each(["", "web", "80/tcpp", "80,,81", "123456"])("rejects %j", (text) => {
-  expect(localPorts({ "skep.publish.local": text })).toBeUndefined();
+  expect(labelsProblem("service", { "skep.publish.local": text })).toContain("must be a list");
 });

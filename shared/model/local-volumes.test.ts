@@ -29,8 +29,8 @@ test.each([
   [undefined, true],
   ["true", true],
   ["false", false],
-  ["no", undefined],
-  ["", undefined],
+  ["no", true],
+  ["", true],
 ])("with the label %j volumes stay: %s", (text, stay) => {
   expect(volumesStay(text === undefined ? {} : { "skep.volumes.stay": text })).toBe(stay);
 });

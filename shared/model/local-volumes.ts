@@ -4,8 +4,10 @@
  */
 import type { Driver } from "../docker-api/driver.js";
 import type { TaskSpec } from "../docker-api/task-spec.js";
+import { type Labels, readSetting } from "./settings/setting.js";
+import { VOLUMES } from "./settings/table/volumes.js";
 
-export const VOLUMES_STAY_LABEL = "skep.volumes.stay";
+export const VOLUMES_STAY_LABEL = VOLUMES.labels.stay;
 
 /** Label of volumes that were created for a task: `db.1`, its service and slot. */
 export const VOLUME_SLOT_LABEL = "skep.slot";
@@ -16,22 +18,9 @@ export const VOLUME_RESTORED_LABEL = "skep.restored";
 /** The name contains the task's id: each task has a volume of its own. */
 const PER_TASK = /\{\{[^{}]*\.Task\.(?:ID|Name)\b/;
 
-/**
- * @param labels of the service
- * @returns undefined if the label's value is invalid
- */
-export function volumesStay(
-  labels: Readonly<Record<string, string>> | undefined,
-): boolean | undefined {
-  switch (labels?.[VOLUMES_STAY_LABEL]?.trim()) {
-    case undefined:
-    case "true":
-      return true;
-    case "false":
-      return false;
-    default:
-      return undefined;
-  }
+/** @param labels of the service */
+export function volumesStay(labels: Labels | undefined): boolean {
+  return readSetting(VOLUMES.rows.stay, labels) === true;
 }
 
 /** The names of the template's local volumes, which may contain placeholders. */

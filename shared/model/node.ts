@@ -7,6 +7,7 @@ import type { NodeId } from "./ids.js";
 import { canonicalAddress } from "./ip-address.js";
 import type { NetworkAddresses } from "./network.js";
 import { isIpv6 } from "./node-networks.js";
+import { NODE } from "./settings/table/node.js";
 
 export interface Node {
   readonly id: NodeId;
@@ -88,7 +89,7 @@ export function readableFormat({ description }: Node): number {
 }
 
 /** Names the nodes that this one replaces, by id or hostname, separated by commas. */
-export const REPLACES_LABEL = "skep.replaces";
+export const REPLACES_LABEL = NODE.labels.replaces;
 
 /** The hostname, or the node's id until the host has reported one. */
 export function nodeHostname(node: Node): string {

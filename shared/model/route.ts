@@ -5,9 +5,11 @@
  */
 import type { ServiceFrame } from "../docker-api/service-spec.js";
 import { InvalidArgumentError } from "../errors/cluster-error.js";
+import { readSetting } from "./settings/setting.js";
+import { ROUTE } from "./settings/table/route.js";
 
 /** Routes separated by white space: `shop.example.com:3000 example.com/api:8080,strip`. */
-export const ROUTE_LABEL = "skep.route";
+export const ROUTE_LABEL = ROUTE.labels.routes;
 
 export interface Route {
   /** In lower case. `*.example.com` stands for the names with one more label. */
@@ -95,7 +97,7 @@ export function parseRoute(text: string): Route {
 
 /** The routes in the label, as they were written. */
 export function routeTexts(labels: ServiceFrame["Labels"]): string[] {
-  return labels?.[ROUTE_LABEL]?.match(/\S+/g) ?? [];
+  return readSetting(ROUTE.rows.routes, labels) ?? [];
 }
 
 const parsed = new WeakMap<ServiceFrame, readonly Route[]>();

@@ -4,14 +4,18 @@ const TYPING_ERRORS_MAX = 2;
 /** A word that is longer than any key is a value in the wrong place. */
 const LENGTH_MAX = 40;
 
-export function nearest(word: string, known: readonly string[]): string | undefined {
+export function nearest(
+  word: string,
+  known: readonly string[],
+  errorsMax = TYPING_ERRORS_MAX,
+): string | undefined {
   if (word.length > LENGTH_MAX) return undefined;
   const ranked = known
     .map((candidate) => ({ candidate, distance: editDistance(word, candidate) }))
     .toSorted((a, b) => a.distance - b.distance);
   const [first] = ranked;
   // Two changes leave too little of a short word.
-  const limit = Math.min(TYPING_ERRORS_MAX, Math.floor(word.length / 2));
+  const limit = Math.min(errorsMax, Math.floor(word.length / 2));
   return first !== undefined && first.distance <= limit ? first.candidate : undefined;
 }
 

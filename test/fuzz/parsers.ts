@@ -45,6 +45,9 @@ import { parseRange } from "../../shared/model/ip-address.js";
 import { localVolumes } from "../../shared/model/local-volumes.js";
 import { parseRoute } from "../../shared/model/route.js";
 import { serviceNameProblem } from "../../shared/model/service-name.js";
+import { labelWarnings } from "../../shared/model/settings/check-labels.js";
+import { valueProblem } from "../../shared/model/settings/setting.js";
+import { SETTINGS } from "../../shared/model/settings/settings.js";
 import { parseTimestamp } from "../../shared/model/timestamp.js";
 import { parseHostPort } from "../../shared/rpc/host-port.js";
 import { decodeRecords } from "../../shared/tar/tar-header.js";
@@ -116,6 +119,14 @@ export const PARSERS: readonly ParserCase[] = [
     name: "policies of backups",
     parts: "7 0 daily last all , ␣ true 10m h",
     parse: (text) => [parseBackupPolicy({ keep: text }), parseBackupPolicy({ stop: text })],
+  },
+  {
+    name: "names and values of settings",
+    parts: "skep. x- backup schedule . - : / , 1 [ ] @ = ␣ ⏎",
+    parse: (text) => [
+      labelWarnings("service", { [text]: "" }),
+      ...SETTINGS.map((one) => valueProblem(one, text)),
+    ],
   },
   {
     name: "snapshots of restic",

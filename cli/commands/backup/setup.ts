@@ -1,7 +1,8 @@
 /** `skep backup setup`: gives the cluster its repository, and takes the first backup of its state. */
 import type { RepositoryRequest } from "../../../shared/docker-api/backups.js";
 import { CLUSTER_BACKUP, DEFAULT_RESTIC_IMAGE } from "../../../shared/model/backup.js";
-import { DEFAULT_KEEP } from "../../../shared/model/backup-policy.js";
+import { DEFAULT_KEEP } from "../../../shared/model/settings/table/backup.js";
+import { TIME_ZONE } from "../../../shared/model/settings/table/schedule.js";
 import { AT_MOST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
@@ -23,7 +24,7 @@ const FLAGS = {
   remove: toggle("Stop taking backups, and forget the credentials; the repository stays"),
   schedule: text("When the cluster's state is backed up (default @hourly)"),
   "ssh-key": file("File with the private key for SFTP, without a passphrase"),
-  timezone: text("Time zone of that schedule (default UTC)"),
+  timezone: text("Time zone of that schedule (default UTC)", { aliases: TIME_ZONE.aliases }),
 } satisfies FlagSet;
 
 export const setUpCommand = defineCommand({

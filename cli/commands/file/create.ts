@@ -1,6 +1,7 @@
 /** `skep secret create`, `skep config create`. */
 import type { ConfigSpec } from "../../../shared/docker-api/config.js";
 import type { SecretSpec } from "../../../shared/docker-api/secret.js";
+import { labelWarnings } from "../../../shared/model/settings/check-labels.js";
 import { type Command, defineCommand } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
@@ -68,6 +69,7 @@ async function create(
     Templating: templateDriver === undefined ? undefined : { Name: templateDriver },
   });
   const { ID } = await context.client.request(`POST /${kind}s/create`, { body });
+  for (const warning of labelWarnings(kind, body.Labels)) printLine(context.stderr, warning);
   printLine(context.stdout, ID);
 }
 

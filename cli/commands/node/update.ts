@@ -1,5 +1,6 @@
 /** `skep node update`: changes a node's availability, role and labels. */
 import type { NodeSpec } from "../../../shared/docker-api/node-spec.js";
+import { labelWarnings } from "../../../shared/model/settings/check-labels.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
@@ -40,7 +41,8 @@ export const updateCommand = defineCommand({
       }),
       Labels: editedLabels(spec.Labels ?? {}, flags),
     }));
-    for (const effect of effects) printLine(stderr, effect);
+    const ignored = labelWarnings("node", toMap(flags["label-add"] ?? []));
+    for (const warning of [...effects, ...ignored]) printLine(stderr, warning);
     printLine(stdout, reference);
   },
 });

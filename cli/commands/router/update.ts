@@ -2,17 +2,12 @@
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { SwarmSpec } from "../../../shared/docker-api/swarm-spec.js";
-import {
-  ROUTER_LABELS,
-  ROUTER_SERVICE,
-  type RouterSettings,
-  routerSettings,
-} from "../../../shared/model/router.js";
+import { ROUTER_LABELS, ROUTER_SERVICE, routerSettings } from "../../../shared/model/router.js";
+import { ROUTER } from "../../../shared/model/settings/table/router.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
-import { BadValueError, UsageError } from "../../errors.js";
-import { namesOf, words } from "../../flags/completion-sources.js";
-import { type FlagSet, type FlagValues, list, single, text } from "../../flags/flag.js";
+import { UsageError } from "../../errors.js";
+import { settingFlags, withSettingFlags } from "../../flags/settings.js";
 import { inspectService, WAIT_FLAGS } from "../../operations/apply-update.js";
 import { listRoutes } from "../../operations/routes.js";
 import { unless } from "../../optional-answer.js";
@@ -22,30 +17,7 @@ import { waitForService } from "../../output/progress/wait-for-service.js";
 /** The leader changes the service at once, unless an election comes between. */
 const CHANGE_WITHIN_MS = 10 * SECOND_MS;
 
-const SETTING_FLAGS = {
-  "acme-binding": text("Secret with KEY-ID:HMAC-KEY, for external account binding", {
-    completion: namesOf("secret"),
-  }),
-  "acme-check": single(
-    "string",
-    'Test that a name points to the cluster before an order ("on", "off")',
-    (value) => {
-      if (!["", "on", "off"].includes(value)) throw new BadValueError("expected on or off");
-      return value;
-    },
-    { completion: words("on", "off") },
-  ),
-  "acme-directory": text("URL of the ACME directory"),
-  "acme-email": text("Contact of the ACME account"),
-  "acme-roots": text("PEM file with further roots to trust for the directory", {
-    completion: { kind: "files" },
-  }),
-  "constraint-add": list("Add a placement constraint of the routers"),
-  "constraint-rm": list("Remove a constraint"),
-  image: text("Image with Caddy"),
-  "trusted-proxy-add": list("Believe the load balancers of this range about clients' addresses"),
-  "trusted-proxy-rm": list("Remove a trusted range"),
-} satisfies FlagSet;
+const SETTING_FLAGS = settingFlags(ROUTER.settings, ({ syntax }) => syntax.words !== undefined);
 
 export const updateCommand = defineCommand({
   name: "update",
@@ -61,7 +33,7 @@ export const updateCommand = defineCommand({
     await listRoutes(client);
     const before = await unless("missing", inspectService(client, ROUTER_SERVICE));
     const { Spec, Version } = await client.request("GET /swarm");
-    const body = withSettings(context, Spec, flags);
+    const body = withSettingFlags(context, Spec, ROUTER.settings, flags);
     await client.request("POST /swarm/update", { query: { version: Version.Index }, body });
     printLine(stdout, "Router updated.");
     if (detach === true || before === undefined || taskSettings(Spec) === taskSettings(body))
@@ -98,44 +70,6 @@ async function restore(
     body: { ...Spec, Labels },
   });
   printLine(stderr, `The routers return to the image ${routerSettings(former).image}.`);
-}
-
-function withSettings(
-  context: CommandContext,
-  spec: SwarmSpec,
-  flags: FlagValues<typeof SETTING_FLAGS>,
-): SwarmSpec {
-  const { constraints, trustedProxies } = routerSettings(spec);
-  const edited = (name: "constraint" | "trusted-proxy", before: readonly string[]): string => {
-    const removed = flags[`${name}-rm`] ?? [];
-    const unknown = removed.find((entry) => !before.includes(entry));
-    if (unknown !== undefined)
-      throw new UsageError(`the router has no ${name} "${unknown}" (see 'skep router inspect')`);
-    const kept = before.filter((entry) => !removed.includes(entry));
-    return [...new Set([...kept, ...(flags[`${name}-add`] ?? [])])].filter(Boolean).join("\n");
-  };
-  const rootsFile = flags["acme-roots"];
-  const acmeRoots = rootsFile && context.readText(rootsFile);
-  // Every viewer can read the labels of the cluster.
-  if (rootsFile && (!acmeRoots?.includes("BEGIN CERTIFICATE") || acmeRoots.includes("PRIVATE KEY")))
-    throw new UsageError(`${rootsFile} must have certificates as PEM, and no private key`);
-  const values: Record<keyof RouterSettings, string | undefined> = {
-    image: flags.image,
-    constraints: edited("constraint", constraints),
-    trustedProxies: edited("trusted-proxy", trustedProxies),
-    acmeDirectory: flags["acme-directory"],
-    acmeEmail: flags["acme-email"],
-    acmeRoots,
-    acmeBinding: flags["acme-binding"],
-    acmeCheck: flags["acme-check"],
-  };
-  const labels = new Map(Object.entries(spec.Labels ?? {}));
-  for (const [key, label] of Object.entries(ROUTER_LABELS)) {
-    const value = values[key as keyof RouterSettings];
-    if (value === "") labels.delete(label);
-    else if (value !== undefined) labels.set(label, value);
-  }
-  return { ...spec, Labels: Object.fromEntries(labels) };
 }
 
 /** The other settings reach running routers. */

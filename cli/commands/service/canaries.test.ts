@@ -82,7 +82,7 @@ test("the flags set and remove labels", async () => {
     "skep.canary.max-errors": "0.5",
   });
   const { stderr } = await swarm.skep(`${UPDATE} --canary-header A={b} web`);
-  expect(stderr).toContain('invalid label skep.canary.header="A={b}"');
+  expect(stderr).toContain("invalid label skep.canary.header: must be NAME=VALUE");
   await succeeds(swarm, `${UPDATE} -d --canary 0 web`);
   expect((await swarm.service("web")).Spec.Labels).toEqual(route);
 });

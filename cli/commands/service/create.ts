@@ -6,6 +6,7 @@ import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client, RequestOptions } from "../../daemon/client.js";
 import { collectVariables } from "../../flags/key-values.js";
+import { withServiceSettings } from "../../flags/settings.js";
 import { checkLeaderKnowsSchedules } from "../../operations/check-schedule.js";
 import { registryAuthFor } from "../../operations/registry-auth.js";
 import { pinImage, withDefaultTag } from "../../operations/resolve-image.js";
@@ -18,10 +19,8 @@ import {
 } from "../../operations/resolve-references.js";
 import { waitForRoutes } from "../../operations/routes.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
-import { withCanaryFlags } from "./canary-flags.js";
 import { CREATE_FLAGS, type CreateFlags } from "./create-flags.js";
 import { withOptionFlags } from "./option-flags.js";
-import { withScheduleFlags } from "./schedule-flags.js";
 import { specFromFlags } from "./spec-from-flags.js";
 
 export const createCommand = defineCommand({
@@ -81,11 +80,11 @@ async function resolvedSpec(
   // As with cron, a command that fails is not repeated before its next time.
   const hasRetries = flags["restart-max-attempts"] !== undefined;
   const defaults =
-    flags.schedule === undefined
-      ? {}
-      : { mode: "replicated-job", ...(!hasRetries && { "restart-condition": "none" }) };
+    "schedule" in flags
+      ? { mode: "replicated-job", ...(!hasRetries && { "restart-condition": "none" }) }
+      : {};
   const plain = specFromFlags({ ...defaults, ...flags }, container);
-  const spec = withScheduleFlags(withCanaryFlags(plain, flags), flags);
+  const spec = withServiceSettings(context, plain, flags);
   await checkLeaderKnowsSchedules(context.client, spec);
   return {
     ...spec,

@@ -9,6 +9,7 @@ import type {
   TaskSpec,
 } from "../../../shared/docker-api/task-spec.js";
 import { portKey } from "../../../shared/model/port-key.js";
+import { storedLabel } from "../../../shared/model/settings/find-setting.js";
 import { UsageError } from "../../errors.js";
 import { withRoutes } from "../../flags/routes.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
@@ -23,7 +24,10 @@ import type { UpdateFlags } from "./update-flags.js";
  * @throws UsageError
  */
 export function editedSpec(before: ServiceSpec, flags: UpdateFlags): ServiceSpec {
-  const labels = { add: flags["label-add"], remove: flags["label-rm"] };
+  const labels = {
+    add: flags["label-add"],
+    remove: flags["label-rm"]?.flatMap((label) => [label, storedLabel(label)]),
+  };
   return {
     ...before,
     ...omitUndefined({

@@ -109,7 +109,7 @@ test.each([
   ["--mount type=bind,src=/a:b,dst=/a,bind-selinux=z", "or a colon in its source"],
   ["--container-label skep.option.devices=/dev/a", "skep.option.devices: must be a list in JSON"],
   ["--container-label skep.option.privileged=yes", 'must be true, not "yes"'],
-  ["--container-label skep.option.privilege=true", "has no such option"],
+  ["--container-label skep.option.privilege=true", "write skep.option.privileged"],
 ])("%s is refused", async (flags, message) => {
   const { status, stderr } = await swarm.skep(`${CREATE} refused ${flags} web`);
   expect([status === 0, stderr]).toEqual([false, expect.stringContaining(message)]);

@@ -6,12 +6,13 @@ import {
   targetAndOptions,
 } from "../../../shared/model/container-options.js";
 import { managersObstacle } from "../../../shared/model/option-support.js";
+import { OPTION } from "../../../shared/model/settings/table/option.js";
 import type { CommandContext } from "../../context.js";
 import { BadValueError, UsageError } from "../../errors.js";
-import { bytes } from "../../flags/amounts.js";
 import {
   canonicalSecurityOption,
   checkOption,
+  plainOptions,
   seccompFile,
   withOptions,
   withSeccompProfile,
@@ -25,16 +26,8 @@ import {
   single,
 } from "../../flags/flag.js";
 import type { ParsedMount } from "../../flags/mount.js";
-import { toggle } from "../../flags/numbers.js";
+import { settingFlags } from "../../flags/settings.js";
 import { editByKey, ifEdited, keyOfPair } from "./edit-lists.js";
-
-/** An empty value removes the option. */
-function option(name: keyof ContainerOptions, summary: string): Flag<string> {
-  return single("string", summary, (input) => {
-    if (input !== "") checkOption(name, input);
-    return input;
-  });
-}
 
 function items(name: "devices" | "tmpfs", summary: string): Flag<string[]> {
   return repeatable("list", summary, (input) => {
@@ -62,13 +55,7 @@ const VALUE_FLAGS = {
     'Number of GPUs to reserve for each task, or "all" to share those of its node',
     parseGpus,
   ),
-  ipc: option("ipc", 'IPC mode ("host", "private", "shareable", "none")'),
-  pid: option("pid", 'PID namespace ("host")'),
-  platform: option("platform", "Platform of the image, and of the nodes that run it"),
-  privileged: toggle("Give extended privileges to the containers, on nodes that allow it"),
-  pull: option("pull", 'When nodes pull the image ("always", "missing", "never")'),
-  runtime: option("runtime", "Runtime of the containers"),
-  "shm-size": bytes("Size of /dev/shm"),
+  ...settingFlags(OPTION.settings, () => true),
 } satisfies FlagSet;
 
 export const CREATE_OPTION_FLAGS = {
@@ -101,12 +88,11 @@ export async function withOptionFlags(
   task: TaskSpec,
   flags: OptionFlags,
 ): Promise<TaskSpec> {
-  const { gpus, ipc, pid, platform, privileged, pull, runtime, "shm-size": shmSize } = flags;
   const lists = editedLists(context, containerOptions(task.ContainerSpec), flags);
   const edited = withOptions(withPlainMounts(task, flags), {
-    ...{ gpus, ipc, pid, platform, pull, runtime, ...lists },
-    privileged: privileged === undefined ? undefined : privileged ? "true" : "",
-    "shm-size": shmSize === 0 ? "" : shmSize?.toString(),
+    ...plainOptions(flags, "flag"),
+    gpus: flags.gpus,
+    ...lists,
   });
   const hasOptions = (one: TaskSpec): boolean =>
     Object.keys(containerOptions(one.ContainerSpec)).length > 0;

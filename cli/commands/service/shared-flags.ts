@@ -5,10 +5,9 @@ import { parseCredentialSpec } from "../../flags/container-values.js";
 import { type FlagSet, list, repeatable, single, text } from "../../flags/flag.js";
 import { parseVariable } from "../../flags/key-values.js";
 import { float, int, toggle, uint } from "../../flags/numbers.js";
+import { SERVICE_SETTING_FLAGS } from "../../flags/settings.js";
 import { shellWords } from "../../flags/shell-words.js";
 import { WAIT_FLAGS } from "../../operations/apply-update.js";
-import { CANARY_FLAGS } from "./canary-flags.js";
-import { SCHEDULE_FLAGS } from "./schedule-flags.js";
 
 const ORDERS = words("start-first", "stop-first");
 
@@ -85,8 +84,7 @@ export const SHARED_FLAGS = {
   ...RESOURCE_FLAGS,
   ...RESTART_FLAGS,
   ...UPDATE_FLAGS,
-  ...CANARY_FLAGS,
-  ...SCHEDULE_FLAGS,
+  ...SERVICE_SETTING_FLAGS,
   ...ROLLBACK_FLAGS,
   ...HEALTH_FLAGS,
   "cap-add": list("Add Linux capabilities"),

@@ -6,6 +6,7 @@ import { type CommandContext, printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
 import { UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
+import { withServiceSettings } from "../../flags/settings.js";
 import { applyUpdate, inspectService, type ServiceUpdate } from "../../operations/apply-update.js";
 import { checkLeaderKnowsSchedules } from "../../operations/check-schedule.js";
 import { registryAuthFor } from "../../operations/registry-auth.js";
@@ -20,10 +21,8 @@ import {
 } from "../../operations/resolve-references.js";
 import { waitForRoutes } from "../../operations/routes.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
-import { withCanaryFlags } from "./canary-flags.js";
 import { editedSpec } from "./edit-spec.js";
 import { withOptionFlags } from "./option-flags.js";
-import { withScheduleFlags } from "./schedule-flags.js";
 import { UPDATE_COMMAND_FLAGS, type UpdateFlags } from "./update-flags.js";
 
 /** The only flags that `--rollback` can be combined with. */
@@ -80,7 +79,7 @@ async function updateFrom(
   const completeFlags =
     flags.image === undefined ? flags : { ...flags, image: withDefaultTag(flags.image) };
   const plain = editedSpec(before.Spec, completeFlags);
-  const spec = withScheduleFlags(withCanaryFlags(plain, flags), flags);
+  const spec = withServiceSettings(context, plain, flags);
   await checkLeaderKnowsSchedules(context.client, spec);
   const edited = await withOptionFlags(context, spec.TaskTemplate ?? {}, flags);
   const task = await withReferences(context.client, edited, flags);

@@ -6,11 +6,10 @@ import { differences } from "../../../shared/differences.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { backupSettingsOf } from "../../../shared/model/backup-policy.js";
-import { canarySettings } from "../../../shared/model/canary.js";
 import { comparableSpec } from "../../../shared/model/comparable-spec.js";
 import { containerOptions } from "../../../shared/model/container-options.js";
-import { routesOf, routeUrl } from "../../../shared/model/route.js";
-import { SCHEDULE_LABELS } from "../../../shared/model/schedule.js";
+import { ROUTE_LABEL, routesOf, routeUrl } from "../../../shared/model/route.js";
+import { SETTINGS } from "../../../shared/model/settings/settings.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { loadProject } from "../../stack/project.js";
 import { requestedImage } from "../../stack/specs/image-name.js";
@@ -41,19 +40,30 @@ export function lostSettings(
   );
   const found = services.map((spec): [string, string[]] => {
     const after = read.get(serviceKey(stack, spec.Name ?? ""));
-    // Their labels are in the file, but only Skep applies them.
-    const options = Object.keys(containerOptions(spec.TaskTemplate?.ContainerSpec));
     const changed = differences(ownSettings(stack, spec), ownSettings(stack, after));
-    const unapplied = [
-      ...options.map((name) => `container option ${name}`),
-      ...routesOf(spec).map((route) => `route ${routeUrl(route)}`),
-      ...(canarySettings(spec).count > 0 ? ["canaries"] : []),
-      ...(SCHEDULE_LABELS.cron in (spec.Labels ?? {}) ? ["schedule"] : []),
-      ...[...backupSettingsOf(spec.Labels).keys()].map((volume) => `backups of ${volume}`),
-    ];
-    return [spec.Name ?? "", [...changed, ...unapplied.map((what) => `- ${what}`)]];
+    return [spec.Name ?? "", [...changed, ...unapplied(spec).map((what) => `- ${what}`)]];
   });
   return new Map(found.filter(([, lines]) => lines.length > 0));
+}
+
+/** Skep's own settings. Their labels are in the file, but Docker does not apply them. */
+function unapplied(spec: ServiceSpec): string[] {
+  const { Labels = {}, TaskTemplate } = spec;
+  const others = SETTINGS.flatMap(({ default: initial, heading, id, label }) => {
+    const { main, place, title, worksInDocker } = heading;
+    const isSet = place === "service" && (Labels[label] ?? initial) !== initial;
+    if (!isSet || worksInDocker || label === ROUTE_LABEL) return [];
+    if (main === undefined) return label;
+    return id === main ? title.toLowerCase() : [];
+  });
+  return [
+    ...Object.keys(containerOptions(TaskTemplate?.ContainerSpec)).map(
+      (name) => `container option ${name}`,
+    ),
+    ...routesOf(spec).map((route) => `route ${routeUrl(route)}`),
+    ...others,
+    ...[...backupSettingsOf(Labels).keys()].map((volume) => `backups of ${volume}`),
+  ];
 }
 
 /** The spec with the references that the daemon's ids would stand for. */

@@ -99,3 +99,18 @@ async function deployWithDocker(stack: string, file: StackFile): Promise<Service
     .filter(({ path }) => path === "/services/create")
     .map(({ body }) => body as ServiceSpec);
 }
+
+test("Skep's own settings are in the file, and are listed unless Docker has their effect", () => {
+  const Labels = {
+    "skep.canary": "1",
+    "skep.canary.share": "5",
+    "skep.publish.address": "127.0.0.1:80",
+    "skep.volumes.stay": "false",
+  };
+  const specs = [{ Name: "s_web", Labels, TaskTemplate: { ContainerSpec: { Image: "web" } } }];
+  const { text } = stackFile("s", specs, { networks: [], configs: [] });
+  expect(lostSettings("s", specs, text).get("s_web")).toEqual([
+    "- canaries",
+    "- skep.publish.address",
+  ]);
+});

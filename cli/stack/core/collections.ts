@@ -1,5 +1,6 @@
 /** Shapes of lists and mappings, and how those of several files merge. */
 import { nearest } from "../../../shared/model/similar-word.js";
+import { intendedKey } from "./own-keys.js";
 import {
   inside,
   type MergeRules,
@@ -111,7 +112,8 @@ export function struct<F extends Fields>(fields: F): StructShape<Struct<F>> {
         const field = fieldOf(key);
         if (field !== undefined)
           return [key, readField(field, value, inside(reading, key))] as const;
-        if (!key.startsWith("x-")) refuseKey(key, value, reading, Object.keys(fields));
+        if (key.startsWith("x-")) checkExtension(key, value, reading);
+        else refuseKey(key, value, reading, Object.keys(fields));
         return [key, sorted(value)] as const;
       });
       return inOrder(map(entries, node));
@@ -149,6 +151,13 @@ function readEntry(shape: Shape<unknown>, value: YamlNode, reading: Reading): Ya
   return value.tag === "reset" ? value : shape.read(value, reading);
 }
 
+function checkExtension(key: string, { at }: YamlNode, reading: Reading): void {
+  const intended = intendedKey(key);
+  // The top level is the usual place for the values that anchors share.
+  if (intended === undefined || (reading.path === "" && at.hasAnchor)) return;
+  reading.problems.warn(at, `${inside(reading, key).path} is ignored: write ${intended}`);
+}
+
 function refuseKey(
   key: string,
   value: YamlNode,
@@ -156,7 +165,7 @@ function refuseKey(
   known: readonly string[],
 ): void {
   const where = path === "" ? key : `${path}.${key}`;
-  const similar = nearest(key, known);
+  const similar = nearest(key, known) ?? intendedKey(key);
   const hint = similar === undefined ? "" : ` (did you mean ${similar}?)`;
   problems.error(value.at, `${where} is not a key of the Compose specification${hint}`);
 }

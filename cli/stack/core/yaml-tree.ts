@@ -2,6 +2,8 @@
 export interface Position {
   readonly file: string;
   readonly line: number;
+  /** The text at this position defines an anchor, for its value or a part of it. */
+  readonly hasAnchor?: true;
 }
 
 /** `!reset` removes the value of earlier files, `!override` replaces it instead of merging. */

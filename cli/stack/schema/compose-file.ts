@@ -1,5 +1,5 @@
 /** The top level of a Compose file: services, networks, volumes, secrets and configs. */
-import type { BackupSetting } from "../../../shared/model/backup-policy.js";
+import { BACKUP } from "../../../shared/model/settings/table/backup.js";
 import { emptyIfNull, listOf, mapOf, struct } from "../core/collections.js";
 import {
   anything,
@@ -8,11 +8,9 @@ import {
   ignored,
   mergedInV3,
   path,
-  plain,
   type Shape,
   text,
   textOrNumber,
-  TRUE,
   type ValueOf,
   withShortForm,
 } from "../core/shape.js";
@@ -26,6 +24,7 @@ import {
   withEntries,
 } from "../core/yaml-tree.js";
 import { service } from "./service.js";
+import { groupShape } from "./settings.js";
 import { driverOptions, labels } from "./values.js";
 
 /**
@@ -71,26 +70,8 @@ const network = struct({
   labels,
 });
 
-/** `shared/model/backup-policy.ts` reads the values. */
-const backup = struct({
-  schedule: text,
-  timezone: text,
-  keep: textOrNumber,
-  dump: text,
-  load: text,
-  stop: plain("true, false or a duration", (value) => {
-    if (value === null) return undefined;
-    return TRUE.test(String(value)) ? "true" : FALSE.test(String(value)) ? "false" : String(value);
-  }),
-  check: text,
-  verify: text,
-  recover_after: text,
-  timeout: text,
-  service: text,
-} satisfies Record<BackupSetting | "service", Shape<string>>);
-
 const volume = struct({
-  "x-backup": backup,
+  "x-backup": groupShape(BACKUP, { service: text }),
   name: text,
   driver: text,
   driver_opts: driverOptions,

@@ -1,17 +1,9 @@
 /** The `deploy` section of a service. */
 import { listOf, struct } from "../core/collections.js";
-import {
-  choice,
-  composeOnly,
-  count,
-  integer,
-  number,
-  scalarOr,
-  text,
-  textOrNumber,
-} from "../core/shape.js";
+import { choice, composeOnly, count, integer, number, text } from "../core/shape.js";
 import { scalar, textOf } from "../core/yaml-tree.js";
 import { deviceRequests } from "./options.js";
+import { settingKeys } from "./settings.js";
 import { cpus, duration, labels, size, texts } from "./values.js";
 
 const UPDATE_FIELDS = {
@@ -22,11 +14,6 @@ const UPDATE_FIELDS = {
   max_failure_ratio: number,
   order: choice("stop-first", "start-first"),
 };
-
-const canary = scalarOr(
-  count,
-  struct({ replicas: count, share: textOrNumber, header: text, max_errors: textOrNumber }),
-);
 
 const genericResource = struct({
   discrete_resource_spec: struct({ kind: text, value: count }),
@@ -53,8 +40,7 @@ export const deploy = struct({
   mode: choice("replicated", "global", "replicated-job", "global-job"),
   replicas: count,
   labels,
-  // Compose refuses `canary`, and skips `x-canary`.
-  update_config: struct({ ...UPDATE_FIELDS, canary, "x-canary": canary }),
+  update_config: struct({ ...UPDATE_FIELDS, ...settingKeys("update") }),
   rollback_config: struct(UPDATE_FIELDS),
   resources: struct({
     limits: struct({ cpus, memory: size, pids: integer }),

@@ -46,7 +46,7 @@ import {
 } from "./options.js";
 import { ports } from "./ports.js";
 import { routes } from "./routes.js";
-import { schedule } from "./schedule.js";
+import { settingKeys } from "./settings.js";
 import {
   command,
   cpus,
@@ -260,8 +260,7 @@ export const serviceFields = struct({
   volumes_from: ignored("mount the same named volume in both services", anything),
   working_dir: text,
   "x-route": routes,
-  "x-routes": ignored("write x-route, which also takes a list", anything),
-  "x-schedule": schedule,
+  ...settingKeys("service"),
 });
 
 export type ComposeService = ValueOf<typeof serviceFields>;

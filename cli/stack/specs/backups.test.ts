@@ -34,7 +34,10 @@ test("x-backup becomes labels of the service that mounts the volume", () => {
 });
 
 test.each([
-  ["{ schedule: nightly }", /compose.yaml:4.*volumes.data.x-backup: invalid schedule "nightly"/],
+  [
+    "{ schedule: nightly }",
+    /compose.yaml:4.*volumes.data.x-backup: schedule: invalid schedule "nightly"/,
+  ],
   ["{ retention: 3 }", /compose.yaml:4.*retention/],
   ["{ check: ls }", /db and web mount the volume: name the one/],
   ["{ service: cache }", /cache does not mount the volume/],

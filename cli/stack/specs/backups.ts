@@ -1,15 +1,22 @@
 /** `x-backup` of a volume, as labels of one service that mounts it. */
-import { backupLabel, parseBackupPolicy } from "../../../shared/model/backup-policy.js";
+import {
+  backupLabel,
+  type BackupSettings,
+  parseBackupPolicy,
+} from "../../../shared/model/backup-policy.js";
+import { BACKUP } from "../../../shared/model/settings/table/backup.js";
 import { ComposeFileError } from "../core/problems.js";
 import type { ComposeFile } from "../schema/compose-file.js";
+import type { SettingValues } from "../schema/settings.js";
 import { objectName } from "./file-objects.js";
+import { settingTexts } from "./settings.js";
 
 /** @returns undefined if the volume has no policy, or no service that is deployed mounts it @throws InvalidArgumentError */
 export function serviceOfBackup(model: ComposeFile, volume: string): string | undefined {
   const backup = model.volumes?.get(volume)?.["x-backup"];
   if (backup === undefined) return undefined;
-  const { service, ...settings } = backup;
-  const { check, load } = parseBackupPolicy(settings);
+  const service = backup["service"]?.toString();
+  const { check, load } = parseBackupPolicy(settingsOf(backup));
   const users = [...(model.services ?? [])]
     .filter(([, { volumes = [] }]) =>
       volumes.some(({ source, type = "volume" }) => type === "volume" && source === volume),
@@ -37,11 +44,13 @@ export function backupLabels(
 ): Record<string, string> {
   const labels = [...(model.volumes ?? [])].flatMap(([key, { "x-backup": backup = {} }]) => {
     if (owners.get(key) !== service) return [];
-    const { service: _, ...settings } = backup;
-    // A policy without settings is one, too.
-    const entries = Object.entries({ schedule: "", ...settings });
+    const entries = Object.entries(settingsOf(backup));
     const name = objectName(stack, key, model.volumes);
     return entries.map(([setting, value]) => [backupLabel(name, setting), value] as const);
   });
   return Object.fromEntries(labels);
+}
+
+function settingsOf(backup: SettingValues): BackupSettings {
+  return Object.fromEntries(settingTexts(BACKUP, backup).map(([{ name }, text]) => [name, text]));
 }

@@ -2,7 +2,7 @@
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { GPU, isCdiName } from "../../../shared/model/cdi-devices.js";
 import type { ContainerOptions } from "../../../shared/model/container-options.js";
-import { withOptions, withSeccompProfile } from "../../flags/container-options.js";
+import { plainOptions, withOptions, withSeccompProfile } from "../../flags/container-options.js";
 import { ComposeFileError } from "../core/problems.js";
 import type { ComposeService } from "../schema/service.js";
 
@@ -12,18 +12,17 @@ export function withComposeOptions(
   service: ComposeService,
   readText: (path: string) => string,
 ): TaskSpec {
-  const { ipc, pid, platform, runtime, shm_size: shmSize, tmpfs } = service;
   const { devices = [], gpus } = requestedDevices(service);
   return withOptions(task, {
-    ...{ gpus, ipc, pid, platform, runtime, tmpfs },
+    ...plainOptions(service, "key"),
+    gpus,
+    tmpfs: service.tmpfs,
     devices: [...(service.devices ?? []), ...devices],
-    privileged: service.privileged === true ? "true" : undefined,
     pull: pullOf(service),
     "security-opt": service.security_opt?.map((option) => withSeccompProfile(option, readText)),
     selinux: service.volumes?.flatMap(({ bind, target = "" }) =>
       bind?.selinux === undefined ? [] : `${target}:${bind.selinux}`,
     ),
-    "shm-size": shmSize === "0" ? undefined : shmSize,
   });
 }
 

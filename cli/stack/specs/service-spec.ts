@@ -14,6 +14,7 @@ import type {
 } from "../../../shared/docker-api/task-spec.js";
 import { BOUND_PORTS_LABEL } from "../../../shared/model/bound-ports.js";
 import { serviceNameProblem } from "../../../shared/model/service-name.js";
+import { withStoredLabels } from "../../../shared/model/settings/find-setting.js";
 import { parseDuration, parseNanoCpus } from "../../flags/amounts.js";
 import { capabilities } from "../../flags/container-values.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
@@ -21,14 +22,13 @@ import { ComposeFileError } from "../core/problems.js";
 import type { Dialect } from "../core/shape.js";
 import type { ComposeFile } from "../schema/compose-file.js";
 import type { ComposeService } from "../schema/service.js";
-import { canaryLabels } from "./canary.js";
 import { type Lifetime, serviceMode, updateConfig } from "./deploy-settings.js";
 import { mountOf } from "./mounts.js";
 import { attachments } from "./networks.js";
 import { withComposeOptions } from "./options.js";
 import { addressLabel, publishedPorts } from "./ports.js";
 import { routeLabel } from "./routes.js";
-import { scheduleLabels } from "./schedule.js";
+import { settingLabels } from "./settings.js";
 import { IMAGE_LABEL, scopedName, stackLabels } from "./stack-names.js";
 
 type Deploy = NonNullable<ComposeService["deploy"]>;
@@ -56,14 +56,13 @@ export function serviceSpec(
   const { stack } = context;
   const problem = serviceNameProblem(scopedName(stack, name));
   if (problem !== undefined) throw new ComposeFileError(problem);
-  const labels = stackLabels(stack, deploy.labels);
+  const { Labels: labels } = withStoredLabels({ Labels: stackLabels(stack, deploy.labels) });
   const task = taskSpec(name, service, context);
   return omitUndefined({
     Name: scopedName(stack, name),
     Labels: {
       ...labels,
-      ...canaryLabels(service),
-      ...scheduleLabels(service),
+      ...settingLabels(service),
       ...routeLabel(stack, service, context.model),
       ...addressLabel(service.ports ?? [], labels[BOUND_PORTS_LABEL]),
       [IMAGE_LABEL]: image,

@@ -94,7 +94,7 @@ function stackServices(
   );
   return services.map(([name, service]) => {
     const path = ["services", name];
-    const isJob = ending.has(name) || service["x-schedule"] !== undefined;
+    const isJob = ending.has(name) || "x-schedule" in service;
     const lifetime = isJob ? "until-complete" : "unlimited";
     const specs = report(path, () =>
       serviceSpec(name, service, { stack, model, lifetime, dialect, readText }),

@@ -1,4 +1,4 @@
-/** Refuses operators the services whose tasks have access to their hosts. */
+/** Refuses operators the services whose tasks have access to their hosts, and the settings of administrators. */
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
 import { addedPorts } from "../../../shared/model/added-ports.js";
@@ -9,6 +9,7 @@ import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import { checkServiceRoutes } from "../routes/check-routes.js";
 import { checkNotHelper, checkService } from "./check-tasks.js";
+import { changeForAdmins, newlyStopped } from "./core/setting-roles.js";
 
 interface ClientWithRole {
   readonly role: ClientRole;
@@ -43,8 +44,26 @@ export function checkServiceChange(
   if (before !== undefined) checkService(view, before, client);
   checkService(view, after, client);
   checkServiceRoutes(view, after, before, unread);
-  checkBackupPolicies(view, after);
+  checkBackupPolicies(view, after, before);
+  checkSettings(view, after, before, client);
   checkNewPorts(view, after, before, client);
+}
+
+/** @throws PermissionDeniedError */
+function checkSettings(
+  view: StoreView,
+  { frame }: Service,
+  before: Service | undefined,
+  client: ClientWithRole,
+): void {
+  if (client.role === "admin") return;
+  const reason = changeForAdmins(view, frame.Labels, before?.frame.Labels);
+  if (reason !== undefined)
+    throw new PermissionDeniedError(
+      `service ${serviceName(frame)} needs the role admin: ${reason}`,
+    );
+  for (const service of newlyStopped(view, frame.Labels, before?.frame.Labels))
+    checkService(view, service, client);
 }
 
 /**

@@ -2,9 +2,9 @@
 import type { RepositoryRequest } from "../../../shared/docker-api/backups.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { DEFAULT_RESTIC_IMAGE } from "../../../shared/model/backup.js";
-import { DEFAULT_KEEP } from "../../../shared/model/backup-policy.js";
 import { newId } from "../../../shared/model/ids.js";
 import { parseImageReference } from "../../../shared/model/image-reference.js";
+import { DEFAULT_KEEP } from "../../../shared/model/settings/table/backup.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { clusterPolicy } from "../../backups/core/policies.js";
 import { readRepository, type Repository } from "../../backups/repository.js";

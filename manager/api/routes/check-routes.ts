@@ -16,6 +16,7 @@ import {
 } from "../../../shared/model/route.js";
 import { isRouter, ROUTER_SERVICE, ROUTES_FORMAT } from "../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
+import { ROUTES_MAX } from "../../../shared/model/settings/table/route.js";
 import { checkOwnCertificate } from "../../routes/certificates/route-certificates.js";
 import {
   type ClaimedRoute,
@@ -28,8 +29,6 @@ import type { StoreEvent } from "../../store/core/change.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 
-/** Caddy compares a request with one route after the other. */
-const ROUTES_MAX = 5_000;
 /** The table of routes is one message, which also has a certificate for each name. */
 const FILES_BYTES_MAX = 4 * MIB;
 
@@ -107,23 +106,29 @@ function checkClaims(
   if (all.length > ROUTES_MAX)
     refuse(`a cluster can have ${ROUTES_MAX} routes, and this would make ${all.length}`);
   checkSize(view, all);
-  const byHost = new Map<string, ClaimedRoute[]>();
-  for (const one of all)
-    if (byHost.get(one.route.host)?.push(one) === undefined) byHost.set(one.route.host, [one]);
+  const byAddress = new Map<string, ClaimedRoute[]>();
+  // For each host, one route of each certificate that the added routes must agree with.
+  const certificates = new Map<string, Map<string, ClaimedRoute>>();
+  for (const one of all) {
+    const [address, { host }] = [routeAddress(one.route), one.route];
+    if (byAddress.get(address)?.push(one) === undefined) byAddress.set(address, [one]);
+    if (one.service.id !== service.id && hosts.has(host)) continue;
+    const ofHost = certificates.get(host) ?? new Map<string, ClaimedRoute>();
+    certificates.set(host, ofHost.set(tlsOption(one.route), one));
+  }
   for (const route of added) {
     if (isInvalidPunycode(route))
       refuse(`the host name ${route.host} is not a valid international name`);
-    const neighbours = byHost.get(route.host) ?? [];
-    const same = neighbours.filter((one) => routeAddress(one.route) === routeAddress(route));
+    const same = byAddress.get(routeAddress(route)) ?? [];
     const other = same.find((one) => one.service.id !== service.id)?.service;
     if (other !== undefined)
       refuse(
         `the route ${routeAddress(route)} is already in use by service ${serviceName(other.frame)}; to move it, remove it there first`,
       );
     if (same.length > 1) refuse(`the route ${routeAddress(route)} is given twice`);
-    const differing = neighbours
-      .filter((one) => one.service.id === service.id || !hosts.has(route.host))
-      .find((one) => tlsOption(one.route) !== tlsOption(route));
+    const differing = [...(certificates.get(route.host)?.values() ?? [])].find(
+      (one) => tlsOption(one.route) !== tlsOption(route),
+    );
     if (differing !== undefined)
       refuse(
         `the routes of ${route.host} share one certificate, but ${routeAddress(route)} has ${tlsOption(route)}, and ${routeAddress(differing.route)} of service ${serviceName(differing.service.frame)} has ${tlsOption(differing.route)}`,

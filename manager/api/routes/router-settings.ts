@@ -1,24 +1,16 @@
 /** Validates the router's settings in the labels of a swarm spec. */
 import { X509Certificate } from "node:crypto";
-import { isIP } from "node:net";
-
-import ipaddr from "ipaddr.js";
 
 import type { SwarmSpec } from "../../../shared/docker-api/swarm-spec.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
-import { parseImageReference } from "../../../shared/model/image-reference.js";
-import {
-  canRunRouter,
-  ROUTER_LABELS,
-  ROUTER_MARK,
-  routerSettings,
-} from "../../../shared/model/router.js";
+import { canRunRouter, ROUTER_LABELS, routerSettings } from "../../../shared/model/router.js";
+import { labelsProblem } from "../../../shared/model/settings/check-labels.js";
+import type { Setting } from "../../../shared/model/settings/setting.js";
+import { ROUTER } from "../../../shared/model/settings/table/router.js";
 import { withStoredImage } from "../../images/core/image-use.js";
 import { routerService } from "../../routes/core/claimed-routes.js";
 import type { StoreView } from "../../store/core/view.js";
-
-const EMAIL = /^[^\s@,]+@[^\s@,]+\.[^\s@,]+$/;
 
 /**
  * @returns the spec, in which an image of the cluster has its digest: operators can push under its name
@@ -27,69 +19,44 @@ const EMAIL = /^[^\s@,]+@[^\s@,]+\.[^\s@,]+$/;
 export function acceptRouterSettings<Spec extends SwarmSpec>(view: StoreView, spec: Spec): Spec {
   const labels = spec.Labels ?? {};
   const present = view.cluster()?.spec.Labels ?? {};
-  const changed = Object.keys(labels).filter(
-    (key) => key.startsWith(`${ROUTER_MARK}.`) && labels[key] !== present[key],
+  const changed = Object.fromEntries(
+    Object.entries(labels).filter(([key, text]) => text !== present[key]),
   );
-  for (const key of changed) {
-    const problem = problemOf(view, key, spec);
-    if (problem !== undefined) throw new InvalidArgumentError(`invalid setting ${key}: ${problem}`);
+  const invalid = labelsProblem("cluster", changed);
+  if (invalid !== undefined) throw new InvalidArgumentError(invalid);
+  for (const setting of ROUTER.settings) {
+    const problem = changed[setting.label] && problemOf(view, setting, spec);
+    if (problem) throw new InvalidArgumentError(`invalid label ${setting.label}: ${problem}`);
   }
-  if (!changed.includes(ROUTER_LABELS.image)) return spec;
+  if (!(ROUTER_LABELS.image in changed)) return spec;
   const { ContainerSpec } = withStoredImage(view, {
     ContainerSpec: { Image: labels[ROUTER_LABELS.image] ?? "" },
   });
   return { ...spec, Labels: { ...labels, [ROUTER_LABELS.image]: ContainerSpec?.Image ?? "" } };
 }
 
-function problemOf(view: StoreView, key: string, spec: SwarmSpec): string | undefined {
-  const text = spec.Labels?.[key] ?? "";
-  const unless = (isValid: boolean, problem: string): string | undefined =>
-    isValid || text === "" ? undefined : problem;
-  const { constraints, trustedProxies } = routerSettings(spec);
-  switch (key) {
-    case ROUTER_LABELS.image:
-      return unless(
-        !("reason" in parseImageReference(text)),
-        `${text} is not the name of an image`,
-      );
-    case ROUTER_LABELS.constraints: {
-      const parsed = parseConstraints(constraints);
-      const hasPlace = view.nodes().some((node) => canRunRouter(node) && matchesNode(parsed, node));
-      return unless(
-        hasPlace || routerService(view) === undefined,
-        "no node matches, so every route would stop",
-      );
-    }
-    case ROUTER_LABELS.trustedProxies: {
-      const wrong = trustedProxies.find((range) => !isRange(range));
-      return wrong && `${wrong} is not a range of addresses, such as 10.0.0.0/16 or 192.0.2.1/32`;
-    }
-    case ROUTER_LABELS.acmeDirectory:
-      return unless(
-        URL.canParse(text) && text.startsWith("https://"),
-        `${text} is not an HTTPS URL`,
-      );
-    case ROUTER_LABELS.acmeEmail:
-      return unless(EMAIL.test(text), `${text} is not an email address`);
-    case ROUTER_LABELS.acmeRoots:
-      return unless(areCertificates(text), "it must be certificates as PEM, without a key");
-    case ROUTER_LABELS.acmeBinding:
-      return unless(view.secretByName(text) !== undefined, `the secret ${text} does not exist`);
-    case ROUTER_LABELS.acmeCheck:
-      return unless(text === "on" || text === "off", "it must be on or off");
-    default:
-      return "the router has no such setting";
-  }
-}
-
-/** In the strict forms that Caddy reads. */
-function isRange(text: string): boolean {
-  const [, address = ""] = /^([\da-f:.]+)\/(?:0|[1-9]\d*)$/i.exec(text) ?? [];
-  return isIP(address) !== 0 && ipaddr.isValidCIDR(text);
+/** What the table of settings cannot check, because it needs the cluster's state or Node.js. */
+function problemOf(
+  view: StoreView,
+  { label, syntax }: Setting,
+  spec: SwarmSpec,
+): string | undefined {
+  const text = spec.Labels?.[label] ?? "";
+  if (syntax.notation === "certificates" && !areCertificates(text))
+    return "it must be certificates as PEM, without a key";
+  if (syntax.notation === "secret" && view.secretByName(text) === undefined)
+    return `the secret ${text} does not exist`;
+  if (syntax.notation === "url" && !URL.canParse(text)) return `${text} is not ${syntax.expected}`;
+  if (label !== ROUTER_LABELS.constraints) return undefined;
+  const parsed = parseConstraints(routerSettings(spec).constraints);
+  const hasPlace = view.nodes().some((node) => canRunRouter(node) && matchesNode(parsed, node));
+  return hasPlace || routerService(view) === undefined
+    ? undefined
+    : "no node matches, so every route would stop";
 }
 
 function areCertificates(pem: string): boolean {
-  const blocks = pem.match(/-----BEGIN [^]*?-----END [^-]*-----/g) ?? [];
+  const blocks = pem.split(/(?=-----BEGIN )/).filter((one) => one.startsWith("-----BEGIN "));
   try {
     return blocks.map((block) => new X509Certificate(block)).length > 0;
   } catch {

@@ -6,8 +6,8 @@ import type { SecretId, ServiceId } from "../../../shared/model/ids.js";
 import { sampleNode } from "../../../test/samples/objects.js";
 import { type ApiAnswer, callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
-import { planRouter } from "../../routes/router-service.js";
 import { revealed } from "../../../test/setup/revealed.js";
+import { planRouter } from "../../routes/router-service.js";
 
 const HASH = `$2y$05$${"a".repeat(53)}`;
 
@@ -225,7 +225,7 @@ test.each([
   ["acme-roots", "-----BEGIN PRIVATE KEY-----\nYQ==\n-----END PRIVATE KEY-----", "without a key"],
   ["acme-binding", "eab", "the secret eab does not exist"],
   ["acme-check", "no", "on or off"],
-  ["imgae", "caddy", "no such setting"],
+  ["imgae", "caddy", "write skep.router.image"],
 ])("the setting %s cannot be %j", async (key, value, problem) => {
   expect(await change("/swarm", { Labels: { [`skep.router.${key}`]: value } })).toContain(problem);
 });

@@ -54,7 +54,7 @@ describe("an invalid service spec", () => {
       "a label that neither keeps volumes nor does not",
       { Name: "x", TaskTemplate: CONTAINER, Labels: { "skep.volumes.stay": "maybe" } },
       400,
-      `${INVALID}invalid label skep.volumes.stay=maybe: must be true or false`,
+      `${INVALID}invalid label skep.volumes.stay: must be true or false, not "maybe"`,
     ],
     [
       "bad name",

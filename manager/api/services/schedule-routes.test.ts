@@ -38,7 +38,7 @@ test("invalid settings are refused with their cause", async () => {
     [{ ...DAILY, "skep.schedule.time-zone": "Berlin" }, "unknown time zone"],
     [{ ...DAILY, "skep.schedule.overlap": "queue" }, "must be skip, replace or allow"],
     [{ ...DAILY, "skep.schedule.timeout": "10" }, "such as 90s"],
-    [{ ...DAILY, "skep.schedule.timezone": "UTC" }, "unknown label skep.schedule.timezone"],
+    [{ ...DAILY, "skep.schedule.zone": "UTC" }, "unknown label skep.schedule.zone"],
     [{ ...DAILY, "skep.canary": "1" }, "canaries"],
     [{ "skep.schedule.timeout": "1h" }, "needs a schedule"],
     [{ "swarm.cronjob.enable": "true" }, "needs the label swarm.cronjob.schedule"],

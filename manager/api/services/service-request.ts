@@ -8,6 +8,7 @@ import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
 import { isJob, type Service } from "../../../shared/model/service.js";
+import { withStoredLabels } from "../../../shared/model/settings/find-setting.js";
 import { withStoredImage } from "../../images/core/image-use.js";
 import {
   type NextCredential,
@@ -122,7 +123,7 @@ export function updateChange(
 /** @throws InvalidArgumentError */
 export function acceptSpec(sent: ServiceSpec, context: Pick<ApiContext, "random">): AcceptedSpec {
   const spec = completeServiceSpec({
-    ...withNetworksInTemplate(sent),
+    ...withNetworksInTemplate(withStoredLabels(sent)),
     Name: sent.Name || randomServiceName(context.random),
   });
   checkService(spec);

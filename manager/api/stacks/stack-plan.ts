@@ -24,6 +24,7 @@ import {
 import { canaryRevision } from "../../../shared/model/canary.js";
 import { type NetworkId, newId, type SecretId, type ServiceId } from "../../../shared/model/ids.js";
 import { serviceName } from "../../../shared/model/service.js";
+import { namedLabelWarnings } from "../../../shared/model/settings/check-labels.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
@@ -34,6 +35,7 @@ import { isUpdatePaused } from "../../orchestration/orchestrator/core/updater/up
 import type { Change } from "../../store/core/change.js";
 import { type ApiClient, clientOf } from "../access/api-client.js";
 import { checkServiceChange } from "../access/check-service-changes.js";
+import { checkService } from "../access/check-tasks.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { CONFIG, type FileKind, SECRET, withCurrentFiles } from "../core/file-kind.js";
 import { findService } from "../core/find-object.js";
@@ -47,7 +49,6 @@ import { planNewVersion, usersOf } from "../secrets/core/rotation.js";
 import { checkIsCurrent } from "../secrets/rotate.js";
 import { acceptSpec, createChange, updateChange } from "../services/service-request.js";
 import { hasFailedForGood, namedSpec } from "./core/stack-changes.js";
-import { checkService } from "../access/check-tasks.js";
 
 export function serveStackPlan(app: FastifyInstance, context: ApiContext): void {
   app.post("/skep/v1/stacks/plan", async (request) => {
@@ -86,7 +87,12 @@ class StackDryRun {
     const steps = Services.map(({ Spec = {}, RestartWith = [] }) =>
       about("service", Spec.Name, () => this.#putService(Spec, RestartWith)),
     );
-    const Warnings = [...new Set(steps.flatMap(({ Plan }) => Plan.Warnings))];
+    const Warnings = [
+      ...new Set(steps.flatMap(({ Plan }) => Plan.Warnings)),
+      ...namedLabelWarnings("network", Networks ?? []),
+      ...namedLabelWarnings("secret", Secrets?.map(({ Spec = {} }) => Spec) ?? []),
+      ...namedLabelWarnings("config", Configs?.map(({ Spec = {} }) => Spec) ?? []),
+    ];
     return { ...files, Services: steps, Warnings };
   }
 

@@ -8,6 +8,7 @@ import type { ApiHost, ApiManager } from "../api-host.js";
 import { getFromEngine, PING_TIMEOUT_MS } from "../engine/request-engine.js";
 import { type RouteReply, serve } from "../route-handler.js";
 import { showCluster } from "../swarm/core/show-cluster.js";
+import { ignoredLabels } from "./core/ignored-labels.js";
 import { showSwarmInfo, type SwarmState } from "./core/show-swarm-info.js";
 import { showVersion } from "./core/show-version.js";
 import { hostInfo, VERSION_INFO } from "./host-info.js";
@@ -76,6 +77,7 @@ function swarmState({ host }: ApiContext): SwarmState {
         const obstacle = manager.replacementObstacle(node);
         return obstacle === undefined ? [] : [`${nodeHostname(node)} ${obstacle}`];
       }),
+      ...ignoredLabels(view),
     ],
     ...(cluster && { cluster: showCluster(cluster, manager.issuer.tlsInfo(cluster)) }),
   };

@@ -18,13 +18,19 @@ import {
 import { localVolumes } from "../../../shared/model/local-volumes.js";
 import { isScheduled } from "../../../shared/model/schedule.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
+import { WARNINGS_MAX } from "../../../shared/model/settings/check-labels.js";
+import { givenText } from "../../../shared/model/settings/setting.js";
+import { BACKUP } from "../../../shared/model/settings/table/backup.js";
 import { hasOneCopy } from "../../orchestration/orchestrator/core/shared-volumes.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
-import { NO_REPOSITORY, policyOf, repositorySettings } from "./policies.js";
+import { NO_REPOSITORY, repositorySettings } from "./policies.js";
+
+/** Each policy is compared with those of all other services, and is a record of the state. */
+const POLICIES_MAX = 256;
 
 /** @throws InvalidArgumentError, FailedPreconditionError */
-export function checkBackupPolicies(view: StoreView, service: Service): void {
+export function checkBackupPolicies(view: StoreView, service: Service, before?: Service): void {
   const busy = view.backup(service.frame.Labels?.[BACKUP_HELPER_LABEL] ?? "");
   if (busy?.run !== undefined)
     throw new FailedPreconditionError(
@@ -34,24 +40,36 @@ export function checkBackupPolicies(view: StoreView, service: Service): void {
     throw new InvalidArgumentError(
       `the label ${BACKUP_HELPER_LABEL} marks the services that Skep creates for backups; a policy has labels such as ${BACKUP_HELPER_LABEL}.VOLUME.schedule`,
     );
-  for (const [volume, settings] of backupSettingsOf(service.frame.Labels)) {
+  const policies = backupSettingsOf(service.frame.Labels);
+  if (policies.size === 0) return;
+  if (policies.size > Math.max(POLICIES_MAX, backupSettingsOf(before?.frame.Labels).size))
+    throw new InvalidArgumentError(
+      `a service can have backup policies for ${POLICIES_MAX} volumes, not ${policies.size}`,
+    );
+  const mounted = new Set(volumesOf(view, service));
+  for (const [volume, settings] of policies) {
     try {
-      checkPolicy(view, service, volume, settings);
+      checkPolicy(view, service, { volume, settings, isMounted: mounted.has(volume) });
     } catch (cause) {
       if (!(cause instanceof InvalidArgumentError)) throw cause;
       throw new InvalidArgumentError(`invalid backup of volume "${volume}": ${cause.message}`, {
         cause,
       });
     }
-    checkReadableByManagers(view, BACKUPS_FORMAT);
   }
+  checkReadableByManagers(view, BACKUPS_FORMAT);
+}
+
+interface SentPolicy {
+  readonly volume: string;
+  readonly settings: BackupSettings;
+  readonly isMounted: boolean;
 }
 
 function checkPolicy(
   view: StoreView,
   service: Service,
-  volume: string,
-  settings: BackupSettings,
+  { isMounted, settings, volume }: SentPolicy,
 ): void {
   const refuse = (problem: string): never => {
     throw new InvalidArgumentError(problem);
@@ -60,8 +78,7 @@ function checkPolicy(
   if (!isVolumeName(volume))
     refuse("a volume with backups needs a plain name, without placeholders");
   const { check, load, recoverAfterMs } = parseBackupPolicy(settings);
-  if (!volumesOf(view, service).includes(volume))
-    refuse("the service mounts no such volume whose content is on its node");
+  if (!isMounted) refuse("the service mounts no such volume whose content is on its node");
   if ((isJob(service.frame) || isScheduled(service.frame)) && (load ?? check) !== undefined)
     refuse(
       "dump, load and check run in the container of a service that keeps running, and this is a job",
@@ -80,23 +97,30 @@ function checkPolicy(
 }
 
 export function backupWarnings(view: StoreView, service: Service): string[] {
-  const volumes = [...backupSettingsOf(service.frame.Labels).keys()];
-  if (volumes.length === 0) return [];
-  const recovers = (name: string): boolean =>
-    policyOf(view, name)?.policy.recoverAfterMs !== undefined;
-  const left = volumes.some(recovers)
-    ? volumesOf(view, service).filter((name) => !recovers(name))
-    : [];
+  if (backupSettingsOf(service.frame.Labels).size === 0) return [];
+  const own = recoveredVolumes(service);
+  const recovered = new Set(own.length === 0 ? [] : view.services().flatMap(recoveredVolumes));
+  const left =
+    own.length === 0 ? [] : volumesOf(view, service).filter((name) => !recovered.has(name));
   return [
     ...(repositorySettings(view) === undefined ? [`no backups are taken: ${NO_REPOSITORY}.`] : []),
     ...(hasOneCopy(service)
       ? []
       : ["backups fail while its tasks have volumes of the same name on several nodes."]),
-    ...left.map(
-      (name) =>
-        `it cannot start on another node by itself, because volume "${name}" has no recover_after.`,
-    ),
+    ...left
+      .slice(0, WARNINGS_MAX)
+      .map(
+        (name) =>
+          `it cannot start on another node by itself, because volume "${name}" has no recover_after.`,
+      ),
   ];
+}
+
+function recoveredVolumes({ frame }: Service): string[] {
+  const setting = BACKUP.rows.recover_after;
+  return [...backupSettingsOf(frame.Labels)]
+    .filter(([, settings]) => givenText(setting, settings[setting.name]) !== undefined)
+    .map(([volume]) => volume);
 }
 
 function volumesOf(view: StoreView, { id, revision }: Service): readonly string[] {

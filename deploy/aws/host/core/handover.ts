@@ -66,7 +66,7 @@ export function isDisposable(
       localVolumes(TaskTemplate).includes(Name) || Slot.replace(/\.\d+$/, "") === service,
   );
   const staysBehind = ({ Labels, Mode = {} }: ServiceSpec): boolean =>
-    (Mode.Global ?? Mode.GlobalJob) !== undefined || volumesStay(Labels) === false;
+    (Mode.Global ?? Mode.GlobalJob) !== undefined || !volumesStay(Labels);
   return users.length > 0 && users.every(staysBehind);
 }
 

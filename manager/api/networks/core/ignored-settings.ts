@@ -1,6 +1,7 @@
 /** Settings of a new cluster network that are stored, but have no effect. */
 import type { NetworkCreateRequest } from "../../../../shared/docker-api/network.js";
 import { MTU_OPTION } from "../../../../shared/model/network.js";
+import { labelWarnings } from "../../../../shared/model/settings/check-labels.js";
 
 const APPLIED_OPTIONS = [MTU_OPTION, "encrypted"];
 
@@ -8,6 +9,7 @@ const APPLIED_OPTIONS = [MTU_OPTION, "encrypted"];
 export function ignoredSettings({
   ConfigFrom,
   IPAM = {},
+  Labels,
   Options: options = {},
 }: NetworkCreateRequest): string {
   const { Config = [], Driver = "", Options = {} } = IPAM;
@@ -25,5 +27,7 @@ export function ignoredSettings({
       .filter((name) => !APPLIED_OPTIONS.includes(name))
       .map((name) => `the option ${name}`),
   ];
-  return ignored.length === 0 ? "" : `Skep ignores ${ignored.join(", ")} of this network.`;
+  const sentences =
+    ignored.length === 0 ? [] : [`Skep ignores ${ignored.join(", ")} of this network.`];
+  return [...sentences, ...labelWarnings("network", Labels)].join("\n");
 }

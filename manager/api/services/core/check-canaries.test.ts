@@ -1,15 +1,24 @@
 import { expect, test } from "vitest";
 
 import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
-import { checkCanaries } from "./check-canaries.js";
+import { checkService } from "./check-service.js";
 
 const ROUTED = { "skep.canary": "1", "skep.route": "shop.test:80" };
 const VOLUME: ServiceSpec = {
-  TaskTemplate: { ContainerSpec: { Mounts: [{ Type: "volume", Source: "data", Target: "/d" }] } },
+  TaskTemplate: {
+    ContainerSpec: { Image: "a", Mounts: [{ Type: "volume", Source: "data", Target: "/d" }] },
+  },
 };
 
 function check(Labels: Record<string, string>, rest: ServiceSpec = {}): () => void {
-  return () => checkCanaries({ Mode: { Replicated: {} }, Labels, ...rest });
+  return () =>
+    checkService({
+      Name: "a",
+      TaskTemplate: { ContainerSpec: { Image: "a" } },
+      Mode: { Replicated: {} },
+      Labels,
+      ...rest,
+    });
 }
 
 test.each([
@@ -22,13 +31,11 @@ test.each([
     "NAME=VALUE",
   ]),
 ])("%s=%j must be %s", (label, value, form) => {
-  expect(check({ ...ROUTED, [label]: value })).toThrow(
-    `invalid label ${label}=${JSON.stringify(value)}: must be ${form}`,
-  );
+  expect(check({ ...ROUTED, [label]: value })).toThrow(`invalid label ${label}: must be ${form}`);
 });
 
 test.each<[string, Record<string, string>, ServiceSpec]>([
-  ["the labels of canaries are", { ...ROUTED, "skep.canary.shares": "1" }, {}],
+  ["write skep.canary.share", { ...ROUTED, "skep.canary.shares": "1" }, {}],
   ["needs a number of canaries", { "skep.route": "a.test:80", "skep.canary.share": "1" }, {}],
   ["needs a route", { "skep.canary": "1", "skep.canary.share": "1" }, {}],
   ["needs a route", { "skep.canary": "1", "skep.canary.header": "A=b" }, {}],

@@ -13,13 +13,10 @@ import type {
 } from "../../../../shared/docker-api/container-spec.js";
 import type { Mount } from "../../../../shared/docker-api/mount.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
-import {
-  containerOptions,
-  containerOptionsProblem,
-  targetAndOptions,
-} from "../../../../shared/model/container-options.js";
+import { containerOptions, targetAndOptions } from "../../../../shared/model/container-options.js";
 import { parseImageReference } from "../../../../shared/model/image-reference.js";
 import { checkResolverNames } from "../../../../shared/model/resolver-names.js";
+import { labelsProblem } from "../../../../shared/model/settings/check-labels.js";
 
 /** The engine's own minimum for the durations of a health check. */
 const HEALTH_TIME_MIN_NS = NS_PER_MS;
@@ -28,7 +25,7 @@ const HEALTH_TIME_MIN_NS = NS_PER_MS;
 export function checkContainer(container: ContainerSpec): void {
   checkImage(container.Image ?? "");
   checkEnvironment(container.Env ?? []);
-  const problem = containerOptionsProblem(container);
+  const problem = labelsProblem("container", container.Labels);
   if (problem !== undefined) throw new InvalidArgumentError(problem);
   const { selinux = [], tmpfs = [] } = containerOptions(container);
   checkRelabelled(container.Mounts ?? [], selinux);
@@ -104,14 +101,14 @@ function checkMounts(mounts: readonly Mount[]): void {
 
 /** The engine takes such a mount in a notation that has colons between its parts, and fewer options. */
 function checkRelabelled(mounts: readonly Mount[], selinux: readonly string[]): void {
-  const targets = selinux.map((entry) => targetAndOptions(entry)[0]);
+  const targets = new Set(selinux.map((entry) => targetAndOptions(entry)[0]));
   for (const { BindOptions: bind = {}, Source = "", Target = "" } of mounts) {
     const hasRecursion = [
       bind.NonRecursive,
       bind.ReadOnlyNonRecursive,
       bind.ReadOnlyForceRecursive,
     ].includes(true);
-    if (targets.includes(Target) && (hasRecursion || Source.includes(":")))
+    if (targets.has(Target) && (hasRecursion || Source.includes(":")))
       throw new InvalidArgumentError(
         `ContainerSpec: mount ${Target} has an SELinux option, so it cannot have an option for recursion, or a colon in its source`,
       );

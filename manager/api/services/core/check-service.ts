@@ -9,10 +9,9 @@ import type {
 } from "../../../../shared/docker-api/service-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
 import { BOUND_PORTS_LABEL, boundPortsProblem } from "../../../../shared/model/bound-ports.js";
-import { LOCAL_PORTS_LABEL, localPorts } from "../../../../shared/model/local-ports.js";
-import { VOLUMES_STAY_LABEL, volumesStay } from "../../../../shared/model/local-volumes.js";
 import { isJob } from "../../../../shared/model/service.js";
 import { serviceNameProblem } from "../../../../shared/model/service-name.js";
+import { labelsProblem } from "../../../../shared/model/settings/check-labels.js";
 import { MalformedRequestError } from "../../core/malformed-request.js";
 import { checkCanaries } from "./check-canaries.js";
 import { checkEndpoint } from "./check-endpoint.js";
@@ -35,19 +34,11 @@ export function checkService(spec: ServiceSpec): void {
   checkUpdate("update", spec.UpdateConfig ?? {});
   checkUpdate("rollback", spec.RollbackConfig ?? {});
   checkEndpoint(spec.EndpointSpec ?? {});
-  if (localPorts(spec.Labels) === undefined)
-    throw new InvalidArgumentError(
-      `invalid label ${LOCAL_PORTS_LABEL}=${spec.Labels?.[LOCAL_PORTS_LABEL] ?? ""}: must be a list of published ports such as 8080,53/udp, or "all"`,
-    );
+  const invalid = labelsProblem("service", spec.Labels);
+  if (invalid !== undefined) throw new InvalidArgumentError(invalid);
   const problem = boundPortsProblem(spec);
   if (problem !== undefined)
-    throw new InvalidArgumentError(
-      `invalid label ${BOUND_PORTS_LABEL}=${spec.Labels?.[BOUND_PORTS_LABEL] ?? ""}: ${problem}`,
-    );
-  if (volumesStay(spec.Labels) === undefined)
-    throw new InvalidArgumentError(
-      `invalid label ${VOLUMES_STAY_LABEL}=${spec.Labels?.[VOLUMES_STAY_LABEL] ?? ""}: must be true or false`,
-    );
+    throw new InvalidArgumentError(`invalid label ${BOUND_PORTS_LABEL}: ${problem}`);
   checkCanaries(spec);
   checkSchedule(spec);
 }

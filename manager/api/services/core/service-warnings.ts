@@ -6,6 +6,7 @@ import { wantedRevisions } from "../../../../shared/model/canary.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { labelWarnings } from "../../../../shared/model/settings/check-labels.js";
 import { hasSpreadEffect } from "../../../../shared/model/spread-label.js";
 import { backupWarnings } from "../../../backups/core/check-policies.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -19,6 +20,9 @@ export function serviceWarnings(view: StoreView, id: ServiceId): string[] {
   const template = service && view.revision(id, service.revision)?.template;
   if (service === undefined || template === undefined) return [];
   const own = [
+    ...labelWarnings("service", service.frame.Labels),
+    ...labelWarnings("container", template.ContainerSpec?.Labels),
+    ...labelWarnings("volume", volumeLabels(template)),
     ...templateWarnings(template),
     ...portWarnings(view, service),
     ...canaryWarnings(view, service),
@@ -29,6 +33,12 @@ export function serviceWarnings(view: StoreView, id: ServiceId): string[] {
     ...volumeWarnings(view, id),
     ...own.map((text) => `${serviceName(service.frame)}: ${text}`),
   ];
+}
+
+function volumeLabels({ ContainerSpec: { Mounts = [] } = {} }: TaskSpec): Record<string, string> {
+  return Object.fromEntries(
+    Mounts.flatMap(({ VolumeOptions }) => Object.entries(VolumeOptions?.Labels ?? {})),
+  );
 }
 
 function templateWarnings({ Networks = [], Placement, Resources }: TaskSpec): string[] {

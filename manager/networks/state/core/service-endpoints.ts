@@ -240,7 +240,7 @@ function portsOf(
   const bound = boundPorts(service.frame);
   return published.filter(isRequestedBy(service.frame)).map((port) => {
     const { Protocol: protocol = "tcp", PublishedPort: publishedPort = 0 } = port;
-    const isLocal = local?.has({ published: publishedPort, protocol }) === true;
+    const isLocal = local.has({ published: publishedPort, protocol });
     const hostAddresses = bound(port);
     return {
       protocol,

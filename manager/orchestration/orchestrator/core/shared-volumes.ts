@@ -30,5 +30,5 @@ export function volumePeers(
 export function hasOneCopy({ frame }: Service): boolean {
   const { Replicated: replicated, ReplicatedJob: job } = frame.Mode ?? {};
   const slots = replicated?.Replicas ?? job?.TotalCompletions ?? Infinity;
-  return slots <= 1 && volumesStay(frame.Labels) !== false;
+  return slots <= 1 && volumesStay(frame.Labels);
 }

@@ -90,7 +90,7 @@ function slotVolumes(
   if (typeof slot !== "number") return undefined;
   const template = view.revision(service.id, revision)?.template;
   if (template === undefined || localVolumes(template).length === 0) return undefined;
-  return volumesStay(service.frame.Labels) === false ? undefined : { service, slot, template };
+  return volumesStay(service.frame.Labels) ? { service, slot, template } : undefined;
 }
 
 /** The last node of the slot's tasks that still has a volume of theirs, unless it was replaced. */

@@ -1,0 +1,23 @@
+/** Recognizes Skep's own keys where they are misspelt or misplaced, and would pass as extensions of other tools. */
+import { COMPOSE_SECTIONS } from "../../../shared/model/settings/setting.js";
+import { GROUPS } from "../../../shared/model/settings/settings.js";
+import { nearest } from "../../../shared/model/similar-word.js";
+
+const OWN_KEYS = GROUPS.flatMap(({ compose }) => compose ?? []);
+
+/** @returns the path of the key that was probably meant, such as `volumes.NAME.x-backup` */
+export function intendedKey(key: string): string | undefined {
+  const word = key
+    .toLowerCase()
+    .replace(/^(?:x[_-])?(?:skep[._-])?/, "")
+    .replace(/ies$/, "y");
+  const own = OWN_KEYS.find((one) => resembles(word, one.key.slice("x-".length)));
+  return own && `${COMPOSE_SECTIONS[own.section]}.${own.key}`;
+}
+
+/** Two typing errors would turn `route` into `role` or `root`, so only swapped letters may count as two. */
+function resembles(word: string, name: string): boolean {
+  if (word.startsWith(name)) return true;
+  const isSwap = word.length === name.length && Array.from(name).every((one) => word.includes(one));
+  return nearest(word, [name], isSwap ? 2 : 1) !== undefined;
+}

@@ -1,0 +1,88 @@
+/** Skep's own keys of a Compose file, from the table of settings. */
+import type { ComposeSection, Group, Setting } from "../../../shared/model/settings/setting.js";
+import { GROUPS } from "../../../shared/model/settings/settings.js";
+import type { Notation } from "../../../shared/model/settings/syntax.js";
+import { type Fields, struct } from "../core/collections.js";
+import {
+  choice,
+  count,
+  FALSE,
+  flag,
+  plain,
+  scalarOr,
+  type Shape,
+  textOrNumber,
+  TRUE,
+} from "../core/shape.js";
+import { map, type YamlNode } from "../core/yaml-tree.js";
+import { duration, size } from "./values.js";
+
+/** The values of a group's mapping, by key. */
+export type SettingValues = Readonly<Record<string, boolean | number | string | undefined>>;
+
+const SHAPES: Partial<Record<Notation, Shape<boolean | number | string>>> = {
+  boolean: flag,
+  "boolean-or-text": plain("true, false or text", (value) => {
+    if (value === null) return undefined;
+    return TRUE.test(String(value)) ? "true" : FALSE.test(String(value)) ? "false" : String(value);
+  }),
+  bytes: size,
+  count,
+  duration,
+};
+
+/** The groups whose mappings are keys of this section, and need no code of their own. */
+export function groupsIn(section: ComposeSection): Group[] {
+  return GROUPS.filter(
+    ({ compose, settings }) =>
+      compose?.section === section && !settings.every((one) => one.hasOwnNotation),
+  );
+}
+
+export function keysOf({ compose }: Group): string[] {
+  return [compose?.alias, compose?.key].filter((key) => key !== undefined);
+}
+
+export function settingKeys(section: ComposeSection): Fields {
+  return Object.fromEntries(
+    groupsIn(section).flatMap((group) => keysOf(group).map((key) => [key, groupShape(group)])),
+  );
+}
+
+/** A mapping, or the value of the group's main setting alone. @param more keys that are no settings */
+export function groupShape({ main, settings }: Group, more: Fields = {}): Shape<SettingValues> {
+  const fields = Object.fromEntries(settings.map((one) => [one.key ?? "", shapeOf(one)]));
+  const mapping = withAliases(struct({ ...fields, ...more }) as Shape<SettingValues>, settings);
+  const single = settings.find(({ id }) => id === main);
+  if (single === undefined) return mapping;
+  const shape = shapeOf(single);
+  const valueOf = (node: YamlNode): SettingValues => ({ [single.key ?? ""]: shape.valueOf(node) });
+  return scalarOr({ ...shape, valueOf }, mapping);
+}
+
+/** The values are checked once the files are merged, because a later file may replace them. */
+function shapeOf({
+  syntax: { expected, notation, words },
+}: Setting): Shape<boolean | number | string> {
+  if (words !== undefined) return choice(...words);
+  return { ...((notation && SHAPES[notation]) ?? textOrNumber), expected };
+}
+
+function withAliases<T>(shape: Shape<T>, settings: readonly Setting[]): Shape<T> {
+  return {
+    ...shape,
+    read(node, reading) {
+      if (node.kind !== "map") return shape.read(node, reading);
+      const spellings = new Map<string, string>();
+      const entries = [...node.entries].map(([given, value]) => {
+        const key = settings.find(({ aliases }) => aliases?.includes(given))?.key ?? given;
+        const other = spellings.get(key);
+        if (other !== undefined)
+          reading.problems.error(value.at, `${reading.path} has both ${other} and ${given}`);
+        spellings.set(key, given);
+        return [key, value] as const;
+      });
+      return shape.read(map(entries, node), reading);
+    },
+  };
+}

@@ -1,0 +1,96 @@
+/** An operator can do through a setting only what an operator can do directly. */
+import { afterEach, beforeEach, expect, test } from "vitest";
+
+import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
+import { ApiFixture } from "../../../test/setup/api-fixture.js";
+import { recordOf } from "../../backups/core/records.js";
+
+type Texts = Record<string, string>;
+
+let api: ApiFixture;
+beforeEach(async () => {
+  api = await ApiFixture.start();
+});
+afterEach(() => api[Symbol.asyncDispose]());
+
+const MOUNTS = ["data", "logs"].map((Source) => ({ Type: "volume", Source, Target: `/${Source}` }));
+const DAILY = { "data.schedule": "@daily" };
+
+function db(policy: Texts, container: object = {}): Record<string, unknown> {
+  const labels = Object.entries(policy).map(([key, text]) => [`skep.backup.${key}`, text] as const);
+  const ContainerSpec = { Image: "db:1", Mounts: MOUNTS, ...container };
+  return { Name: "db", Labels: Object.fromEntries(labels), TaskTemplate: { ContainerSpec } };
+}
+
+/** Creates or updates `db`, after its plans, which must agree. @returns the refusal, or `done` */
+async function put(role: ClientRole, body: object, rollback = ""): Promise<string> {
+  const before = api.store.committed.serviceByName("db");
+  const query = `?version=${before?.version ?? 0}&rollback=${rollback}`;
+  const stack = { path: "/skep/v1/stacks/plan", body: { Services: [{ Spec: body }] } };
+  const plan = { path: `/skep/v1/services/${before ? "db/" : ""}plan${query}`, body };
+  const planned: boolean[] = [];
+  for (const call of rollback === "" ? [stack, plan] : [plan])
+    planned.push((await api.callAs(role, call)).status === 403);
+  const path = `/services/${before ? "db/update" : "create"}${query}`;
+  const { status, text } = await api.callAs(role, { path, body });
+  expect(new Set(planned)).toEqual(new Set([status === 403]));
+  return status < 300 ? "done" : text;
+}
+
+test.each([
+  ["keep", "3", "1"],
+  ["recover_after", "1h", "1s"],
+  ["timeout", "24h", "1s"],
+])("only an administrator sets, changes or removes %s", async (name, value, other) => {
+  const refusal = `needs the role admin: skep.backup.data.${name}`;
+  const policy = { ...DAILY, [`data.${name}`]: value };
+  expect(await put("operator", db(policy))).toContain(refusal);
+  expect(await put("operator", db(DAILY))).toBe("done");
+  expect(await put("operator", db(policy))).toContain(refusal);
+  expect(await put("admin", db(policy))).toBe("done");
+  expect(await put("operator", {}, "previous")).toContain(refusal);
+  for (const changed of [{ ...policy, [`data.${name}`]: other }, DAILY, {}])
+    expect(await put("operator", db(changed))).toContain(refusal);
+  expect(await put("operator", db(policy, { Image: "db:2" }))).toBe("done");
+  expect(await put("operator", {}, "previous")).toBe("done");
+});
+
+test("an operator cannot put an administrator's policy to another use", async () => {
+  const policy = { ...DAILY, "data.keep": "3" };
+  await put("admin", db(policy));
+  for (const change of [
+    { "data.schedule": "@every 1s" },
+    { "data.dump": "echo", "data.load": "cat" },
+    { "logs.keep": "3" },
+  ])
+    expect(await put("operator", db({ ...policy, ...change }))).toContain("needs the role admin");
+  expect(await put("operator", db({ ...policy, "logs.schedule": "@daily" }))).toBe("done");
+});
+
+test("an operator cannot apply the default retention to the backups of a removed service", async () => {
+  await put("admin", db({ "data.keep": "all" }));
+  await api.store.update((tx) => {
+    const snapshots = [{ id: "a", atMs: 0, content: "files", bytes: 1 } as const];
+    tx.apply({ kind: "put-backup", backupRecord: { ...recordOf(tx.view, "data"), snapshots } });
+  });
+  await api.callAs("operator", { method: "DELETE", path: "/services/db" });
+  expect(await put("operator", db(DAILY))).toContain("the volume data has backups");
+  expect(await put("admin", db(DAILY))).toBe("done");
+  expect(await put("operator", db({ "data.schedule": "@hourly" }))).toBe("done");
+});
+
+test("an operator's policy does not stop a service with access to its host", async () => {
+  const Mounts = [MOUNTS[0], { Type: "bind", Source: "/etc", Target: "/host" }];
+  await api.create("agent", { ...db({}, { Mounts }), Name: "agent" });
+  expect(await put("operator", db({ "data.stop": "true" }))).toContain("agent needs the role");
+  expect(await put("operator", db({ ...DAILY, "logs.stop": "true" }))).toBe("done");
+});
+
+test("an operator cannot mark a volume as restored, or a container as Skep's own", async () => {
+  const VolumeOptions = { Labels: { "skep.restored": "2099-01-01T00:00:00Z" } };
+  const marked = db({}, { Mounts: [{ ...MOUNTS[0], VolumeOptions }] });
+  expect(await put("operator", marked)).toContain("the label skep.restored");
+  const withLabel = (label: string): object => db({}, { Labels: { [label]: "a" } });
+  expect(await put("operator", withLabel("skep.attachment.id"))).toContain("needs the role admin");
+  expect(await put("operator", withLabel("skep.commit"))).toBe("done");
+});

@@ -1,0 +1,46 @@
+/** Requests within the limits of the API whose labels would hold up a manager that is careless with them. */
+import { afterAll, beforeAll, expect, test } from "vitest";
+
+import { ApiFixture } from "../../test/setup/api-fixture.js";
+
+type Labels = Record<string, string>;
+
+let api: ApiFixture;
+beforeAll(async () => {
+  api = await ApiFixture.start();
+});
+afterAll(() => api[Symbol.asyncDispose]());
+
+const times = <T>(count: number, make: (at: number) => T): T[] =>
+  Array.from({ length: count }, (_, at) => make(at));
+const labels = (count: number, name: (at: number) => string, text = ""): Labels =>
+  Object.fromEntries(times(count, (at) => [name(at), text]));
+
+const Mounts = times(3_000, (at) => ({ Type: "volume", Source: `v${at}`, Target: `/${at}` }));
+
+/** Of creating a service. CPU time does not depend on other processes. */
+async function cost(Labels: Labels): Promise<{ cpuMs: number; text: string }> {
+  const TaskTemplate = { ContainerSpec: { Image: "a", Mounts } };
+  const spec = { Name: "a", Labels, TaskTemplate };
+  const before = process.cpuUsage();
+  const { text } = await api.post("/services/create", spec);
+  const cpuMs = process.cpuUsage(before).user / 1000;
+  await api.callAs("admin", { method: "DELETE", path: "/services/a" });
+  return { cpuMs, text };
+}
+
+test.each<[string, Labels, string]>([
+  ["unknown settings of a backup", labels(5_000, (at) => `skep.backup.v1.s${at}`), "v1.s0"],
+  ["policies", labels(3_000, (at) => `skep.backup.v${at}.schedule`, "0 0 29 2 *"), "256 volumes"],
+  ["near misses", labels(5_000, (at) => `skep.publish.adres${at}`), "4990 more"],
+  ["letters in a name", { [`skep.${"a.".repeat(100_000)}`]: "" }, "is ignored"],
+  ["routes", { "skep.route": times(3_000, (at) => `a.test/${at}:80`).join(" ") }, '"ID"'],
+  ["invalid routes", { "skep.route": "a ".repeat(300_000) }, "5000 routes"],
+  ["minutes", { "skep.backup.v1.schedule": `${"0-59,".repeat(40_000)}1 * * * *` }, "characters"],
+])("many %s cost about as much as other labels, and get a short answer", async (_, own, answer) => {
+  const plain = await cost(labels(5_000, (at) => `com.example.l${at}`));
+  const { cpuMs, text } = await cost(own);
+  expect(cpuMs).toBeLessThan(500 + 2 * plain.cpuMs);
+  expect(text.slice(0, 5_000)).toContain(answer);
+  expect(text.length).toBeLessThan(5_000);
+});

@@ -1,0 +1,35 @@
+/** The labels that Skep's own programs put on objects. They are no settings, and get no warning. */
+import type { LabelPlace } from "./setting.js";
+
+/** Agents recognize their containers and volumes by these, and managers the current copy of a volume. */
+export const AGENT_MARKS = {
+  container: [
+    "skep.attachment.aliases",
+    "skep.attachment.id",
+    "skep.cluster.id",
+    "skep.node.id",
+    "skep.task.id",
+    "skep.volume.node",
+  ],
+  volume: ["skep.restored", "skep.slot", "skep.volume.unfinished"],
+} as const;
+
+const FILE_MARKS = ["skep.shipped", "skep.version-of"];
+
+export const MARKS: Readonly<Record<LabelPlace, readonly string[]>> = {
+  cluster: ["skep.cluster.hosts"],
+  config: FILE_MARKS,
+  container: [...AGENT_MARKS.container, "skep.commit"],
+  network: ["skep.import.subnets", "skep.network.id", "skep.network.name"],
+  node: ["skep.aws.successor", "skep.drill.until", "skep.network", "skep.network.encrypted"],
+  secret: FILE_MARKS,
+  service: [
+    "skep.backup",
+    "skep.import.cronjob",
+    "skep.import.handed-over",
+    "skep.import.host-ports",
+    "skep.import.waiting",
+    "skep.router",
+  ],
+  volume: AGENT_MARKS.volume,
+};

@@ -1,0 +1,30 @@
+/**
+ * The table of Skep's own settings; `table/` has its rows, by subject. A row gives a label, a flag, a
+ * key of Compose files, the check of the value, the role, and a line of `docs/reference/labels.md`.
+ * Settings travel as labels, because Docker's clients drop unknown fields of a spec.
+ */
+import type { Group, Setting } from "./setting.js";
+import { BACKUP } from "./table/backup.js";
+import { CANARY } from "./table/canary.js";
+import { NODE } from "./table/node.js";
+import { OPTION } from "./table/option.js";
+import { PUBLISH } from "./table/publish.js";
+import { ROUTE } from "./table/route.js";
+import { ROUTER } from "./table/router.js";
+import { CRONJOB, SCHEDULE } from "./table/schedule.js";
+import { VOLUMES } from "./table/volumes.js";
+
+export const GROUPS: readonly Group[] = [
+  ROUTE,
+  SCHEDULE,
+  CRONJOB,
+  CANARY,
+  PUBLISH,
+  VOLUMES,
+  BACKUP,
+  OPTION,
+  ROUTER,
+  NODE,
+];
+
+export const SETTINGS: readonly Setting[] = GROUPS.flatMap(({ settings }) => settings);

@@ -1,0 +1,79 @@
+/** The settings of a volume's backup policy. */
+import { HOUR_MS, MINUTE_MS } from "../../../core/time.js";
+import { group, VOLUME } from "../setting.js";
+import { anyText, durationUpTo, type Syntax } from "../syntax.js";
+import { CRON, TIME_ZONE } from "./schedule.js";
+
+export const DEFAULT_KEEP = "10 last, 7 daily, 4 weekly, 12 monthly";
+const KEEP_RULE = /^([1-9]\d{0,5})(?:\s+(last|hourly|daily|weekly|monthly|yearly))?$/;
+
+/** As flags of `restic forget`; empty if all backups are kept. */
+const RETENTION: Syntax<readonly string[]> = {
+  expected:
+    'all, a number, or rules such as "7 daily, 4 weekly" with last, hourly, daily, weekly, monthly and yearly, each at most once',
+  parse(text) {
+    const flags = new Map<string, string>();
+    for (const rule of text === "all" ? [] : text.split(",")) {
+      const [, count, period = "last"] = KEEP_RULE.exec(rule.trim()) ?? [];
+      if (count === undefined || flags.has(period)) return undefined;
+      flags.set(period, `--keep-${period}=${count}`);
+    }
+    return [...flags.values()];
+  },
+};
+
+/** Timers hold no more than 24 days. */
+const TIME_LIMIT = durationUpTo(500 * HOUR_MS, "a duration from 1s to 500h, such as 10m");
+
+/** Enough to copy some tens of gigabytes on one disk. */
+const DEFAULT_STOP_MS = 15 * MINUTE_MS;
+
+/** In milliseconds; 0 for `false`. */
+const STOP_LIMIT: Syntax<number> = {
+  expected: `true, false or ${TIME_LIMIT.expected}`,
+  notation: "boolean-or-text",
+  parse: (text) =>
+    text === "true" ? DEFAULT_STOP_MS : text === "false" ? 0 : TIME_LIMIT.parse(text),
+};
+
+const COMMAND = anyText("a shell command");
+
+export const BACKUP = group(
+  {
+    title: "Backups",
+    page: "backups.md",
+    place: "service",
+    labelPrefix: `skep.backup.${VOLUME}`,
+    // A policy without settings needs a label, too.
+    compose: { section: "volume", key: "x-backup", implied: { schedule: "" } },
+    unknown: "refused",
+    emptyIsAbsent: true,
+    isTrimmed: true,
+  },
+  {
+    schedule: { summary: "When backups are taken", syntax: CRON, role: "operator" },
+    timezone: { summary: 'Time zone of schedules (default "UTC")', ...TIME_ZONE, role: "operator" },
+    keep: {
+      summary: "Delete all backups but these",
+      syntax: RETENTION,
+      default: DEFAULT_KEEP,
+      role: "admin",
+    },
+    dump: { summary: "Writes a consistent copy to its output", syntax: COMMAND, role: "operator" },
+    load: { summary: "Reads such a copy from its input", syntax: COMMAND, role: "operator" },
+    stop: { summary: "Stop the services for a copy", syntax: STOP_LIMIT, role: "operator" },
+    check: { summary: "Tests a restored copy", syntax: COMMAND, role: "operator" },
+    verify: { summary: "When the last backup is verified", syntax: CRON, role: "operator" },
+    recover_after: {
+      summary: "Restore the volume on another node once its own has been down for this time",
+      syntax: TIME_LIMIT,
+      role: "admin",
+    },
+    timeout: {
+      summary: "Cancel a backup, a restore or a verification after this time",
+      syntax: TIME_LIMIT,
+      default: "12h",
+      role: "admin",
+    },
+  },
+);

@@ -1,0 +1,52 @@
+/** The settings of canaries. */
+import { group } from "../setting.js";
+import { numeric, PERCENTAGE, type Syntax } from "../syntax.js";
+
+/** A matcher of Caddy reads neither `*` nor braces as text. */
+const NAME_AND_VALUE = /^(?<name>[A-Za-z0-9][\w-]{0,63})(?:=|: ?)(?<value>[\w.~@+=:/-]{1,128})$/;
+
+const HEADER: Syntax<{ readonly name: string; readonly value: string }> = {
+  expected: "NAME=VALUE, with a value of letters, digits and . _ ~ @ + = : / -",
+  parse(text) {
+    const { name, value } = NAME_AND_VALUE.exec(text)?.groups ?? {};
+    return name === undefined || value === undefined ? undefined : { name, value };
+  },
+};
+
+export const CANARY = group(
+  {
+    title: "Canaries",
+    page: "services.md",
+    place: "service",
+    labelPrefix: "skep.canary",
+    flagPrefix: "canary",
+    // Compose refuses `canary`, and skips `x-canary`.
+    compose: { section: "update", key: "x-canary", alias: "canary", implied: { replicas: "1" } },
+    main: "count",
+    unknown: "refused",
+  },
+  {
+    count: {
+      summary: "Hold updates at this many additional tasks until they are promoted (0 for none)",
+      syntax: { ...numeric(/^(?:0|(?!0+$)\d{1,6})$/, "a number of tasks"), notation: "count" },
+      default: "0",
+      key: "replicas",
+      role: "operator",
+    },
+    share: {
+      summary: "Send this percentage of the requests to the canaries",
+      syntax: PERCENTAGE,
+      role: "operator",
+    },
+    header: {
+      summary: "Send the requests with this header to the canaries (NAME=VALUE)",
+      syntax: HEADER,
+      role: "operator",
+    },
+    maxErrors: {
+      summary: "Abort the canaries above this percentage of failed requests",
+      syntax: PERCENTAGE,
+      role: "operator",
+    },
+  },
+);

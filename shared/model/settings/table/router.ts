@@ -1,0 +1,93 @@
+/** The settings of the routers. */
+import ipaddr from "ipaddr.js";
+
+import { parseImageReference } from "../../image-reference.js";
+import { group } from "../setting.js";
+import { anyText, checked, lines, oneOf, type Syntax } from "../syntax.js";
+
+export const DEFAULT_ROUTER_IMAGE = "caddy:2.11.2-alpine";
+
+const IMAGE = named("the name of an image", (text) => !("reason" in parseImageReference(text)));
+
+const EMAIL = named("an email address", (text) => /^[^\s@,]+@[^\s@,]+\.[^\s@,]+$/.test(text));
+
+const HTTPS_URL: Syntax<string> = {
+  ...named("an HTTPS URL", (text) => text.startsWith("https://")),
+  notation: "url",
+};
+
+/** In the strict forms that Caddy reads. */
+const ADDRESS_RANGE = named("a range of addresses, such as 10.0.0.0/16 or 192.0.2.1/32", (text) => {
+  const match =
+    /^(?:(?:[\da-f]{0,4}:)+[\da-f]{0,4}|(?:[\da-f]{0,4}:)*([\d.]+))\/(?:0|[1-9]\d*)$/i.exec(text);
+  if (match === null || !ipaddr.isValidCIDR(text)) return false;
+  return match[1] === undefined || ipaddr.IPv4.isValidFourPartDecimal(match[1]);
+});
+
+export const ROUTER = group(
+  {
+    title: "Routers",
+    page: "routes.md",
+    place: "cluster",
+    labelPrefix: "skep.router",
+    flagPrefix: "",
+    unknown: "refused",
+    emptyIsAbsent: true,
+  },
+  {
+    image: {
+      summary: "Image with Caddy",
+      syntax: IMAGE,
+      default: DEFAULT_ROUTER_IMAGE,
+      role: "admin",
+    },
+    constraints: {
+      summary: "Run routers only on the nodes that match this constraint",
+      syntax: lines(anyText("a placement constraint")),
+      default: "",
+      role: "admin",
+      flag: "constraint",
+    },
+    trustedProxies: {
+      summary: "Believe the load balancers of this range about clients' addresses",
+      syntax: lines(ADDRESS_RANGE),
+      default: "",
+      role: "admin",
+      flag: "trusted-proxy",
+    },
+    acmeDirectory: {
+      summary: "URL of the ACME directory",
+      syntax: HTTPS_URL,
+      default: "https://acme-v02.api.letsencrypt.org/directory",
+      role: "admin",
+    },
+    acmeEmail: {
+      summary: "Contact of the ACME account",
+      syntax: EMAIL,
+      default: "",
+      role: "admin",
+    },
+    acmeRoots: {
+      summary: "PEM file with further roots to trust for the directory",
+      syntax: { ...anyText("certificates as PEM"), notation: "certificates" },
+      default: "",
+      role: "admin",
+    },
+    acmeBinding: {
+      summary: "Secret with KEY-ID:HMAC-KEY, for external account binding",
+      syntax: { ...anyText("the name of a secret"), notation: "secret" },
+      default: "",
+      role: "admin",
+    },
+    acmeCheck: {
+      summary: "Test that a name points to the cluster before an order",
+      syntax: oneOf("on", "off"),
+      default: "on",
+      role: "admin",
+    },
+  },
+);
+
+function named(expected: string, accepts: (text: string) => boolean): Syntax<string> {
+  return checked(expected, (text) => (accepts(text) ? undefined : `${text} is not ${expected}`));
+}

@@ -1,0 +1,98 @@
+/** The settings of a job's schedule. */
+import { cronProblem } from "../../cron.js";
+import { group } from "../setting.js";
+import { BOOLEAN, checked, DURATION, numeric, oneOf, type Syntax } from "../syntax.js";
+
+export const CRON = checked("a cron expression", (expression) => cronProblem({ expression }));
+
+/** swarm-cronjob takes a time zone in front of the expression. */
+const WITH_ZONE = /^(?:CRON_)?TZ=(?<zone>\S+)\s+(?<rest>.*)$/s;
+
+const CRON_WITH_ZONE: Syntax<{ expression: string; zone: string | undefined }> = {
+  ...checked(CRON.expected, (text) =>
+    cronProblem({ expression: text.replace(WITH_ZONE, "$<rest>") }),
+  ),
+  parse(text) {
+    const { rest: expression = text, zone } = WITH_ZONE.exec(text)?.groups ?? {};
+    return { expression, zone };
+  },
+};
+
+/** The part of a row that all time zones share. */
+export const TIME_ZONE = {
+  syntax: checked("a name such as Europe/Berlin", (timeZone) =>
+    cronProblem({ expression: "@daily", timeZone }),
+  ),
+  aliases: ["time-zone", "time_zone"],
+};
+
+export const SCHEDULE = group(
+  {
+    title: "Schedule",
+    page: "schedules.md",
+    place: "service",
+    labelPrefix: "skep.schedule",
+    flagPrefix: "schedule",
+    compose: { section: "service", key: "x-schedule" },
+    main: "cron",
+    unknown: "refused",
+  },
+  {
+    cron: {
+      summary: 'Run the job at these times (e.g. "30 2 * * *", "@daily" or "@every 1h30m")',
+      syntax: CRON_WITH_ZONE,
+      role: "operator",
+    },
+    timezone: {
+      summary: 'Time zone of the schedule (e.g. "Europe/Berlin") (default "UTC")',
+      ...TIME_ZONE,
+      formerName: "time-zone",
+      role: "operator",
+    },
+    overlap: {
+      summary: "If a run is due before the last has ended",
+      syntax: oneOf("skip", "replace", "allow"),
+      default: "skip",
+      role: "operator",
+    },
+    maxDelay: {
+      summary: "Skip a run that could only start later than this (default no limit)",
+      syntax: DURATION,
+      role: "operator",
+    },
+    timeout: {
+      summary: "Stop a run after this time, as failed (default no limit)",
+      syntax: DURATION,
+      role: "operator",
+    },
+    suspended: {
+      summary: "Start no runs on schedule (=false resumes)",
+      syntax: BOOLEAN,
+      role: "operator",
+    },
+  },
+);
+
+/** It is checked with the schedule, because it has no effect without `enable`. */
+const UNCHECKED_CRON = checked(CRON.expected, () => undefined);
+
+export const CRONJOB = group(
+  {
+    title: "Schedule of swarm-cronjob",
+    page: "schedules.md",
+    place: "service",
+    labelPrefix: "swarm.cronjob",
+    unknown: "ignored",
+    worksInDocker: true,
+  },
+  {
+    enable: { summary: "Run the service on a schedule", syntax: BOOLEAN, role: "operator" },
+    schedule: { summary: "Its times", syntax: UNCHECKED_CRON, role: "operator" },
+    skipRunning: { summary: "Skip a run while another runs", syntax: BOOLEAN, role: "operator" },
+    replicas: {
+      summary: "Tasks of a run",
+      syntax: numeric(/^[1-9]\d{0,5}$/, "a number from 1 to 999999"),
+      role: "operator",
+    },
+  },
+);
