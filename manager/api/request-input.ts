@@ -8,7 +8,7 @@ import type { RequestOutcome } from "../store/core/request-history.js";
 import type { UpdateOptions } from "../store/store-access.js";
 import { MalformedRequestError } from "./core/malformed-request.js";
 import type { RawBody } from "./raw-body.js";
-import type { RouteReply } from "./route-handler.js";
+import type { RequestWithBody, RequestWithId, RouteReply } from "./route-handler.js";
 
 /** The first value of a query parameter. */
 export function queryText(request: FastifyRequest, name: string): string | undefined {
@@ -59,8 +59,8 @@ export function userAgentOf(request: FastifyRequest): string | undefined {
   return name === "" ? undefined : name.slice(0, AUTHOR_LENGTH_MAX);
 }
 
-export function pathId(request: FastifyRequest): string {
-  return (request.params as { id: string }).id;
+export function pathId(request: RequestWithId): string {
+  return request.params.id;
 }
 
 /** Aborted when the client disconnects before the end of the answer. */
@@ -108,7 +108,10 @@ export function idempotent<T>(
  * object.
  * @throws MalformedRequestError
  */
-export function readJson<T extends TSchema>(request: FastifyRequest, schema: T): Static<T> {
+export function readJson<T extends TSchema>(
+  request: RequestWithBody<Static<T>>,
+  schema: T,
+): Static<T> {
   const { contentType, text } = (request.body ?? EMPTY_BODY) as RawBody;
   if (contentType !== undefined || text !== "") checkContentType(contentType ?? "");
   const check = checkShape(schema, text === "" ? {} : parseJson(text));

@@ -23,6 +23,7 @@ import { MalformedRequestError } from "../core/malformed-request.js";
 import { withNetworkIds } from "../networks/core/network-changes.js";
 import { readRegistryAuth } from "../registries/registry-auth.js";
 import { pathId, queryText, queryVersion, readJson, userAgentOf } from "../request-input.js";
+import type { RequestWithBody, RequestWithId } from "../route-handler.js";
 import { withCanaries } from "./core/canary-changes.js";
 import { checkEngines } from "./core/check-engines.js";
 import { checkService } from "./core/check-service.js";
@@ -50,7 +51,7 @@ export interface ServiceRequest {
 
 /** @throws MalformedRequestError, InvalidArgumentError */
 export function readServiceCreate(
-  request: FastifyRequest,
+  request: RequestWithBody<ServiceSpec>,
   context: ApiContext,
 ): ServiceRequest & { readonly id: ServiceId } {
   const spec = acceptSpec(readJson(request, ServiceSpec), context);
@@ -65,7 +66,10 @@ export function readServiceCreate(
 }
 
 /** @throws MalformedRequestError, InvalidArgumentError */
-export function readServiceUpdate(request: FastifyRequest, context: ApiContext): ServiceRequest {
+export function readServiceUpdate(
+  request: RequestWithId & RequestWithBody<ServiceSpec>,
+  context: ApiContext,
+): ServiceRequest {
   const expectedVersion = queryVersion(request, "service");
   const rollback = rollbackOf(request);
   const sent = readJson(request, ServiceSpec);
@@ -160,7 +164,7 @@ function credentialOf(request: FastifyRequest): NextCredential {
 }
 
 /** `?to=REVISION&version=N` @throws MalformedRequestError */
-export function readServiceRollback(request: FastifyRequest): ServiceRequest["changeOf"] {
+export function readServiceRollback(request: RequestWithId): ServiceRequest["changeOf"] {
   const to = queryText(request, "to") ?? "";
   if (!/^[1-9][0-9]{0,8}$/.test(to)) {
     throw new MalformedRequestError(

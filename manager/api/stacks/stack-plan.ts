@@ -44,6 +44,7 @@ import { dryRunInput } from "../explain/explain-routes.js";
 import { planNetwork } from "../networks/core/network-changes.js";
 import { hostRanges } from "../networks/host-ranges.js";
 import { readJson } from "../request-input.js";
+import { serve } from "../route-handler.js";
 import { checkFileSpec } from "../secrets/core/file-changes.js";
 import { planNewVersion, usersOf } from "../secrets/core/rotation.js";
 import { checkIsCurrent } from "../secrets/rotate.js";
@@ -51,7 +52,7 @@ import { acceptSpec, createChange, updateChange } from "../services/service-requ
 import { hasFailedForGood, namedSpec } from "./core/stack-changes.js";
 
 export function serveStackPlan(app: FastifyInstance, context: ApiContext): void {
-  app.post("/skep/v1/stacks/plan", async (request) => {
+  serve(app, "POST /skep/v1/stacks/plan", async (request) => {
     const sent = readJson(request, StackPlanRequest);
     return await readCommitted(context, (_view, manager) =>
       new StackDryRun(dryRunInput(context, manager), context.random, clientOf(request)).run(sent),

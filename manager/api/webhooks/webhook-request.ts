@@ -1,6 +1,4 @@
 /** Reads the request for a new webhook. No error quotes the URL, or a value that may be the URL. */
-import type { FastifyRequest } from "fastify";
-
 import { WebhookRequest } from "../../../shared/docker-api/webhook.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { WEBHOOK_EVENTS, WEBHOOK_TYPES } from "../../../shared/model/webhook.js";
@@ -8,6 +6,7 @@ import type { Facts } from "../../../shared/records/record.js";
 import { defaultType } from "../../notifications/core/payload.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import { readJson } from "../request-input.js";
+import type { RequestWithBody } from "../route-handler.js";
 
 /** In release 0.3.0 the name, with a prefix, is that of a secret, which has at most 64 characters. */
 const NAME = /^[a-z\d]([\w.-]{0,38}[a-z\d])?$/i;
@@ -19,7 +18,7 @@ export interface NewWebhook extends Pick<Facts<"webhook">, "events" | "type"> {
 }
 
 /** @throws MalformedRequestError, InvalidArgumentError */
-export function readWebhook(request: FastifyRequest): NewWebhook {
+export function readWebhook(request: RequestWithBody<WebhookRequest>): NewWebhook {
   const { Events = [], Name: name = "", Type = "", URL: text = "" } = readBody(request);
   if (!NAME.test(name))
     refuse(
@@ -34,7 +33,7 @@ export function readWebhook(request: FastifyRequest): NewWebhook {
   return { name, url, type, events };
 }
 
-function readBody(request: FastifyRequest): WebhookRequest {
+function readBody(request: RequestWithBody<WebhookRequest>): WebhookRequest {
   try {
     return readJson(request, WebhookRequest);
   } catch {

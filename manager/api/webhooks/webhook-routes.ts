@@ -1,5 +1,5 @@
 /** `/skep/v1/webhooks`: an extension to Docker's API. The URLs are never returned. */
-import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { FastifyInstance } from "fastify";
 
 import type { ShownWebhook, WebhookResult } from "../../../shared/docker-api/webhook.js";
 import {
@@ -23,6 +23,7 @@ import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { formatTime } from "../core/format-time.js";
 import { idempotent, pathId } from "../request-input.js";
+import { type RequestWithId, serve } from "../route-handler.js";
 import { type NewWebhook, readWebhook } from "./webhook-request.js";
 
 /** Each has a queue in the leader's memory, and a write to the state for each request. */
@@ -35,26 +36,26 @@ type Webhook = StoredRecord<"webhook">;
 const replay = (): void => undefined;
 
 export function serveWebhooks(app: FastifyInstance, context: ApiContext): void {
-  app.get("/skep/v1/webhooks", () =>
+  serve(app, "GET /skep/v1/webhooks", () =>
     readCommitted(context, (view) => listRecords(view, "webhook").map(show)),
   );
 
-  app.post("/skep/v1/webhooks", async (request, reply) => {
+  serve(app, "POST /skep/v1/webhooks", async (request, reply) => {
     const store = writerFor(request, context, WEBHOOK_SECRET_PREFIX);
     const webhook = readWebhook(request);
     await store.update((tx) => create(tx, webhook), idempotent(request, "create-webhook", replay));
-    return await reply.code(201).send();
+    reply.code(201);
   });
 
-  app.delete("/skep/v1/webhooks/:id", async (request, reply) => {
+  serve(app, "DELETE /skep/v1/webhooks/:id", async (request, reply) => {
     await writerFor(request, context, WEBHOOK_SECRET_PREFIX).update(
       (tx) => removeRecord(tx, "webhook", find(tx.view, request).key),
       idempotent(request, "remove-webhook", replay),
     );
-    return await reply.code(204).send();
+    reply.code(204);
   });
 
-  app.post("/skep/v1/webhooks/:id/test", (request) => sendTest(request, context));
+  serve(app, "POST /skep/v1/webhooks/:id/test", (request) => sendTest(request, context));
 }
 
 function show({ facts: { events, result, type }, key }: Webhook): ShownWebhook {
@@ -72,7 +73,7 @@ function create(tx: Transaction, { name, url, ...settings }: NewWebhook): void {
 }
 
 /** Makes one attempt. A follower fails at the first write, and forwards the request to the leader. */
-async function sendTest(request: FastifyRequest, context: ApiContext): Promise<WebhookResult> {
+async function sendTest(request: RequestWithId, context: ApiContext): Promise<WebhookResult> {
   const { clock, host, random } = context;
   const { store, writer } = host.manager();
   const webhook = await writer.update((tx) => {
@@ -93,7 +94,7 @@ async function sendTest(request: FastifyRequest, context: ApiContext): Promise<W
 }
 
 /** @throws NotFoundError */
-function find(view: StoreView, request: FastifyRequest): Webhook {
+function find(view: StoreView, request: RequestWithId): Webhook {
   const webhook = named(view, pathId(request));
   if (webhook === undefined) throw new NotFoundError("webhook", pathId(request));
   return webhook;
