@@ -9,7 +9,7 @@ test.each([
 ])("prints %s", async (_what, answers, expected) => {
   const printed: string[] = [];
   const context = {
-    client: { call: () => Promise.resolve({ UnlockKey: answers.shift() }) },
+    client: { request: () => Promise.resolve({ UnlockKey: answers.shift() }) },
     stdout: { write: (text: string) => printed.push(text) },
   } as unknown as Parameters<typeof printUnlockKey>[0];
   expect(await printUnlockKey(context, (key) => key)).toBe(expected.length > 0);
