@@ -1,6 +1,9 @@
 /** Compares two JSON values; one line per changed path: `ContainerSpec.Image: a → b`. */
 import { canonicalText } from "./model/stable-hash.js";
 
+/** A longer path is not followed, because it would be repeated for each value below it. */
+const PATH_LENGTH_MAX = 200;
+
 type Leaves = ReadonlyMap<string, string>;
 
 export function differences(before: unknown, after: unknown): string[] {
@@ -38,7 +41,9 @@ function entryTexts(): (entry: unknown) => string {
 function leavesOf(root: unknown, entryText: (entry: unknown) => string): Leaves {
   const leaves = new Map<string, string>();
   const collect = (value: unknown, path: string): void => {
-    if (Array.isArray(value)) {
+    if (path.length > PATH_LENGTH_MAX) {
+      leaves.set(path, entryText(value));
+    } else if (Array.isArray(value)) {
       if (isCommandLine(path)) leaves.set(path, JSON.stringify(value));
       else for (const entry of value) leaves.set(`${path}[${entryText(entry)}]`, "");
     } else if (typeof value === "object" && value !== null) {

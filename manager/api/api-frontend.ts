@@ -26,6 +26,7 @@ import {
   unknownClient,
 } from "./access/api-client.js";
 import { forbidScripts, requireSameOrigin } from "./access/browser-requests.js";
+import { isTopWithUnknownOptions } from "./access/core/ps-options.js";
 import { roleOfPath } from "./access/core/route-roles.js";
 import type { MonitoringHandler } from "./api-host.js";
 import type { RequestAudit } from "./audit/request-audit.js";
@@ -45,7 +46,6 @@ import type {
   TaskContainerHandler,
   TaskRequest,
 } from "./task-containers/task-container-handler.js";
-import { isTopWithUnknownOptions } from "./access/core/ps-options.js";
 
 export interface ApiFrontendOptions {
   /** Serves the API's own paths; they arrive without their version prefix. */

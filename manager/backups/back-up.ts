@@ -12,10 +12,10 @@ import { nodeForRepository } from "./core/choose-node.js";
 import { nodeOfVolume, type OwnedPolicy, policyOf } from "./core/policies.js";
 import { shellCommand } from "./core/shell-command.js";
 import { CONTENT_PATHS, withSnapshots } from "./core/snapshots.js";
+import { dumpContainer } from "./dump-container.js";
 import { stream } from "./helper-services.js";
 import { type Operation, putRecord, released } from "./operation.js";
 import { repositoryOf, type Restic, withRestic } from "./restic.js";
-import { dumpContainer } from "./dump-container.js";
 
 /** All volumes may have the same schedule, and restic uses every core of its node. */
 const BACKUPS_AT_ONCE = 4;

@@ -80,6 +80,7 @@ export class ImageContent {
    */
   async collect(root: Blob): Promise<Pick<StoredImage, "blobs" | "platforms">> {
     const blobs = new Map<string, Blob>();
+    const configs = new Set<string>();
     const platforms = new Set<string>();
     const add = async (blob: Blob): Promise<void> => {
       if (blobs.set(blob.digest, blob).size > BLOBS_MAX)
@@ -94,7 +95,11 @@ export class ImageContent {
       const { children, config, layers } = parseManifest(text);
       for (const child of children) manifests.set(child.digest, child);
       for (const blob of config === undefined ? [] : [config, ...layers]) await add(blob);
-      const platform = config && platformOf(String(await this.readDocument(config.digest)));
+      if (config !== undefined) configs.add(config.digest);
+    }
+    // Many small manifests may name one large configuration.
+    for (const digest of configs) {
+      const platform = platformOf(String(await this.readDocument(digest)));
       if (platform !== undefined) platforms.add(platform);
     }
     return { blobs: [...blobs.values()], platforms: [...platforms].sort() };

@@ -8,6 +8,7 @@ import { MINUTE_MS } from "../../shared/core/time.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { describeIf } from "../setup/requirements.js";
+import { revealed } from "../setup/revealed.js";
 import { releaseTest } from "../setup/tier.js";
 import { waitFor } from "../setup/wait-for.js";
 import { ADD_OLD_MANAGER, migrateRecords } from "../store/old-manager.js";
@@ -98,7 +99,7 @@ describeIf("certificates from Pebble", hasApt() ? undefined : "there is no apt",
     expect(world.events.map(({ action }) => action)).toEqual(hosts.map(() => "issued"));
     const records = world.store.committed.records();
     const shown = JSON.stringify([world.events, world.lines, records.map(({ facts }) => facts)]);
-    expect(shown).not.toContain("PRIVATE KEY");
+    expect(revealed(shown, "PRIVATE KEY")).toEqual([]);
     expect(records.filter(({ data }) => data !== "" && shown.includes(data))).toEqual([]);
   });
 
@@ -226,7 +227,7 @@ describeIf("certificates from Pebble", hasApt() ? undefined : "there is no apt",
     await problem(world, `${pebble.directory} answered`);
     await world.secret("binding", `kid-1:${key}\n`);
     await issued(world);
-    expect(JSON.stringify([world.lines, world.events])).not.toContain(key);
+    expect(revealed([world.lines, world.events], key)).toEqual([]);
   });
 
   releaseTest("an account that the authority has forgotten is replaced", async () => {

@@ -3,8 +3,8 @@
  * and a real server on its own unix socket.
  */
 import { once } from "node:events";
-import { createServer } from "node:net";
 import { mkdtempSync, rmSync } from "node:fs";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
@@ -22,6 +22,7 @@ import type { Store } from "../../manager/store/store.js";
 import { createAuthority } from "../../manager/trust/ca/authority.js";
 import { Issuer } from "../../manager/trust/ca/issuer.js";
 import { newJoinTokens } from "../../manager/trust/ca/join-tokens.js";
+import type { ClientRole } from "../../shared/docker-api/client-certificate.js";
 import { completeSwarmSpec } from "../../shared/docker-api/defaults.js";
 import type { NodeSpec } from "../../shared/docker-api/node-spec.js";
 import type { RaftMemberReport } from "../../shared/docker-api/raft-report.js";
@@ -40,7 +41,6 @@ import { seededRandom } from "../../shared/ports/random.js";
 import { type ApiAnswer, type ApiCall, callApi } from "./api-client.js";
 import { testLogger } from "./bug-watch.js";
 import { patientClock } from "./patient-clock.js";
-import type { ClientRole } from "../../shared/docker-api/client-certificate.js";
 
 const random = seededRandom("api-fixture");
 

@@ -13,12 +13,12 @@ import { seededRandom } from "../../shared/ports/random.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { sampleTask } from "../../test/samples/objects.js";
 import { reply, ScriptedEngine } from "../../test/scripted-engine.js";
+import { revealed } from "../../test/setup/revealed.js";
 import { DockerEngine } from "../engine/docker/docker-engine.js";
 import { AssignmentHandler } from "./assignment-handler.js";
 import { RunnerSet } from "./runner-set.js";
 import { StatusReporter } from "./status-reporter.js";
 import { TaskDb } from "./task-db.js";
-import { revealed } from "../../test/setup/revealed.js";
 
 const REGISTRY = "registry.test:5000";
 const PASSWORD = "hunter2";

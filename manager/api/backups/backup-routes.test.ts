@@ -7,9 +7,9 @@ import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import { seededRandom } from "../../../shared/ports/random.js";
 import type { ApiAnswer } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
+import { revealed } from "../../../test/setup/revealed.js";
 import { recordOf } from "../../backups/core/records.js";
 import { putRepository, readRepository } from "../../backups/repository.js";
-import { revealed } from "../../../test/setup/revealed.js";
 
 const S3 = { Repository: "s3:https://s3.test/bucket", Password: "hunter2", Env: ["KEY=hunter3"] };
 

@@ -23,6 +23,8 @@ import { putRecord } from "../../backups/operation.js";
 import { BACKUP_SECRETS, putRepository, removeRepository } from "../../backups/repository.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
+import { clientOf } from "../access/api-client.js";
+import { checkBackupTasks } from "../access/check-tasks.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { findNode } from "../core/find-object.js";
@@ -31,8 +33,6 @@ import { idempotent, pathId, queryText, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
 import { showBackups } from "./core/show-backups.js";
 import { acceptRepository } from "./repository-request.js";
-import { clientOf } from "../access/api-client.js";
-import { checkBackupTasks } from "../access/check-tasks.js";
 
 type Choice = Pick<BackupRequest, "nodeId" | "snapshotId" | "untilMs">;
 

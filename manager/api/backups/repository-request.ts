@@ -12,6 +12,8 @@ import { withStoredImage } from "../../images/core/image-use.js";
 import type { StoreView } from "../../store/core/view.js";
 
 const DEFAULT_SCHEDULE = "@hourly";
+/** The search for a password in the address takes quadratic time. */
+const ADDRESS_LENGTH_MAX = 2_048;
 const BACKENDS = /^(?:\/.|(?:s3|sftp|rest|b2|azure|gs|swift):.)/;
 /** Skep sets these itself. */
 const OWN_VARIABLES = /^(?:RESTIC_(?:REPOSITORY|PASSWORD|CACHE_DIR)|PATH=)/;
@@ -70,6 +72,8 @@ function problemOf({
   sshKey,
 }: Repository): string | undefined {
   const { repository } = settings;
+  if (repository.length > ADDRESS_LENGTH_MAX)
+    return `the address of the repository has more than ${ADDRESS_LENGTH_MAX} characters`;
   if (!BACKENDS.test(repository) || /\p{Cc}/u.test(repository))
     return "the repository must be s3:URL/BUCKET, sftp:USER@HOST:/PATH or the absolute path of a folder";
   if (/\/\/[^/@]*:[^/]*@/.test(repository))

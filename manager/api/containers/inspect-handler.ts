@@ -7,14 +7,14 @@ import type { IncomingMessage } from "node:http";
 
 import type { VersionedPath } from "../../../shared/docker-api/core/versioned-path.js";
 import type { EngineResponse } from "../../../shared/http-proxy.js";
+import { clientOf } from "../access/api-client.js";
+import type { ApiHost } from "../api-host.js";
 import type { PassThrough } from "../engine/pass-through.js";
 import { translateList } from "./container-list.js";
 import type { Fields } from "./core/container-request.js";
+import { containerFor, imageForViewer } from "./core/hide-environment.js";
 import { mayDiffer, showContainer } from "./core/show-container.js";
 import type { EngineNetworks } from "./engine-networks.js";
-import { clientOf } from "../access/api-client.js";
-import { containerFor, imageForViewer } from "./core/hide-environment.js";
-import type { ApiHost } from "../api-host.js";
 
 const LIST = /^\/containers\/json(?=\?|$)/;
 const CONTAINER = /^\/containers\/[^/?]+\/json(?=\?|$)/;

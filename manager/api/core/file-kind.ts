@@ -2,10 +2,10 @@
 import type { ContainerSpec } from "../../../shared/docker-api/container-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import type { ConfigId, SecretId } from "../../../shared/model/ids.js";
+import { checkNotReserved } from "../../../shared/model/reserved-secrets.js";
 import type { Config, Secret } from "../../../shared/model/secret.js";
 import type { Change } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
-import { checkNotReserved } from "../../../shared/model/reserved-secrets.js";
 
 export type StoredFile = Secret | Config;
 

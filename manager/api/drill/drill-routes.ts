@@ -21,11 +21,10 @@ import type { ApiManager } from "../api-host.js";
 import { findNode } from "../core/find-object.js";
 import { disconnection, pathId, queryList, queryText, readJson } from "../request-input.js";
 import { SerializedJson, serve } from "../route-handler.js";
+import { runInSlices, type Steps } from "../run-in-slices.js";
 import { cancelIsolation, planIsolation } from "./core/plan-isolation.js";
 import { predictLosses } from "./core/predict-loss.js";
 
-/** A prediction pauses for this long after it has worked for this long, so it uses half a core at most. */
-const SLICE_MS = 10;
 /** The agent only runs `nft`, and a follower waits little longer for a forwarded request. */
 const AGENT_TIMEOUT_MS = 4_000;
 
@@ -75,7 +74,7 @@ async function predict(
   signal: AbortSignal,
 ): Promise<SerializedJson<Loss[]>> {
   const { clock } = context;
-  const steps: Iterable<Loss | undefined> = await readCommitted(context, (view, manager) =>
+  const steps = await readCommitted(context, (view, manager) =>
     predictLosses(view, {
       nodes: queryList(request, "node"),
       label: queryText(request, "label"),
@@ -83,14 +82,14 @@ async function predict(
       time: { nowMs: clock.nowMs(), atMs: clock.wallMs() },
     }),
   );
+  return await runInSlices(serialize(steps), clock, signal);
+}
+
+function* serialize(steps: Iterable<Loss | undefined>): Steps<SerializedJson<Loss[]>> {
   const parts: Buffer[] = [];
-  let resumedMs = clock.nowMs();
   for (const loss of steps) {
     if (loss) parts.push(Buffer.from((parts.length > 0 ? "," : "") + JSON.stringify(loss)));
-    const workedMs = clock.nowMs() - resumedMs;
-    if (workedMs < SLICE_MS) continue;
-    await clock.sleep(workedMs, signal);
-    resumedMs = clock.nowMs();
+    yield;
   }
   return new SerializedJson(Buffer.concat([Buffer.from("["), ...parts, Buffer.from("]")]));
 }

@@ -14,6 +14,7 @@ import { SimulatedState } from "../../orchestration/explain/core/simulated-state
 import type { StoreView } from "../../store/core/view.js";
 import { clientOf } from "../access/api-client.js";
 import { checkServiceChange } from "../access/check-service-changes.js";
+import { checkService } from "../access/check-tasks.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
 import { findService, findTaskOrSlot } from "../core/find-object.js";
@@ -29,7 +30,6 @@ import {
 } from "../services/service-request.js";
 import { dryRunChange } from "./core/dry-run-change.js";
 import { showServiceExplanation, showTaskExplanation } from "./core/show-explanation.js";
-import { checkService } from "../access/check-tasks.js";
 
 export function serveExplain(app: FastifyInstance, context: ApiContext): void {
   serve(

@@ -6,6 +6,7 @@ import { createHash } from "node:crypto";
 
 import type { FastifyInstance } from "fastify";
 
+import { Limiter } from "../../../shared/async/limiter.js";
 import { differences } from "../../../shared/differences.js";
 import type { NetworkCreateRequest } from "../../../shared/docker-api/network.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
@@ -33,6 +34,8 @@ import type { ExplainContext } from "../../orchestration/explain/core/explain-se
 import { SimulatedState } from "../../orchestration/explain/core/simulated-state.js";
 import { isUpdatePaused } from "../../orchestration/orchestrator/core/updater/update-settings.js";
 import type { Change } from "../../store/core/change.js";
+import { copyState } from "../../store/core/copy-state.js";
+import { Head } from "../../store/core/head.js";
 import { type ApiClient, clientOf } from "../access/api-client.js";
 import { checkServiceChange } from "../access/check-service-changes.js";
 import { checkService } from "../access/check-tasks.js";
@@ -43,20 +46,35 @@ import { dryRunChange } from "../explain/core/dry-run-change.js";
 import { dryRunInput } from "../explain/explain-routes.js";
 import { planNetwork } from "../networks/core/network-changes.js";
 import { hostRanges } from "../networks/host-ranges.js";
-import { readJson } from "../request-input.js";
+import { disconnection, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
+import { mapInSteps, runAtOnce, runInSlices, type Steps } from "../run-in-slices.js";
 import { checkFileSpec } from "../secrets/core/file-changes.js";
 import { planNewVersion, usersOf } from "../secrets/core/rotation.js";
 import { checkIsCurrent } from "../secrets/rotate.js";
 import { acceptSpec, createChange, updateChange } from "../services/service-request.js";
 import { hasFailedForGood, namedSpec } from "./core/stack-changes.js";
 
+/** A small stack is planned at once, because a copy of a large state would take longer than the plan. */
+const OBJECTS_AT_ONCE = 50;
+
 export function serveStackPlan(app: FastifyInstance, context: ApiContext): void {
-  serve(app, "POST /skep/v1/stacks/plan", async (request) => {
+  const { clock, random } = context;
+  // Each large plan has its own indexes of the state.
+  const oneAtATime = new Limiter(1);
+  serve(app, "POST /skep/v1/stacks/plan", async (request, reply) => {
     const sent = readJson(request, StackPlanRequest);
-    return await readCommitted(context, (_view, manager) =>
-      new StackDryRun(dryRunInput(context, manager), context.random, clientOf(request)).run(sent),
-    );
+    const plan = (input: ExplainContext): Steps<StackPlan> =>
+      new StackDryRun(input, random, clientOf(request)).run(sent);
+    const signal = disconnection(reply);
+    const manager = await readCommitted(context, (_view, current) => current);
+    if (Object.values(sent).flat().length <= OBJECTS_AT_ONCE)
+      return runAtOnce(plan(dryRunInput(context, manager)));
+    return await oneAtATime.run(async () => {
+      const state = await runInSlices(copyState(manager.store.committed), clock, signal);
+      const input = { ...dryRunInput(context, manager), copyState: (): Head => new Head(state) };
+      return await runInSlices(plan(input), clock, signal);
+    }, signal);
   });
 }
 
@@ -78,14 +96,21 @@ class StackDryRun {
   }
 
   /** @throws ClusterError the error of the first change that is refused, with its object's name */
-  run({ Remove, Networks, Secrets, Configs, Services = [] }: StackPlanRequest): StackPlan {
-    for (const id of Remove ?? []) this.#removeService(id);
-    for (const one of Networks ?? []) about("network", one.Name, () => this.#createNetwork(one));
+  *run({ Remove, Networks, Secrets, Configs, Services = [] }: StackPlanRequest): Steps<StackPlan> {
+    yield* mapInSteps(Remove ?? [], (id) => this.#removeService(id));
+    yield* mapInSteps(Networks ?? [], (one) =>
+      about("network", one.Name, () => this.#createNetwork(one)),
+    );
     const own = Services.map(({ Spec }) => Spec?.Name ?? "");
-    const filesOf = (kind: FileKind, files: readonly PlannedFile[] = []): FileStep[] =>
-      files.map((file) => about(kind.kind, file.Spec?.Name, () => this.#putFile(kind, file, own)));
-    const files = { Secrets: filesOf(SECRET, Secrets), Configs: filesOf(CONFIG, Configs) };
-    const steps = Services.map(({ Spec = {}, RestartWith = [] }) =>
+    const filesOf = (kind: FileKind, files: readonly PlannedFile[] = []): Steps<FileStep[]> =>
+      mapInSteps(files, (file) =>
+        about(kind.kind, file.Spec?.Name, () => this.#putFile(kind, file, own)),
+      );
+    const files = {
+      Secrets: yield* filesOf(SECRET, Secrets),
+      Configs: yield* filesOf(CONFIG, Configs),
+    };
+    const steps = yield* mapInSteps(Services, ({ Spec = {}, RestartWith = [] }) =>
       about("service", Spec.Name, () => this.#putService(Spec, RestartWith)),
     );
     const Warnings = [
@@ -121,7 +146,10 @@ class StackDryRun {
     const { Name = "" } = spec;
     kind.checkNotReserved(Name);
     // The digest stands for the data, which no dry run reads.
-    const next = { id: newId<SecretId>(this.#random), data: btoa(digest) };
+    const next = {
+      id: newId<SecretId>(this.#random),
+      data: Buffer.from(digest).toString("base64"),
+    };
     this.#unread.add(next.id);
     const current = kind.byName(view, Name);
     if (current === undefined) {

@@ -27,9 +27,11 @@ import {
 import type { NetworkId, NodeId } from "../../../shared/model/ids.js";
 import { networkName } from "../../../shared/model/network.js";
 import type { Task } from "../../../shared/model/task.js";
+import { clientOf } from "../access/api-client.js";
 import type { ApiContext } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
 import type { Fields } from "../containers/core/container-request.js";
+import { containerFor } from "../containers/core/hide-environment.js";
 import { mayDiffer, showContainer } from "../containers/core/show-container.js";
 import { requestEngine } from "../engine/request-engine.js";
 import { toErrorReply } from "../error-reply.js";
@@ -40,8 +42,6 @@ import { accessAction } from "./core/access-action.js";
 import { formatExecId, parseExecId } from "./core/exec-id.js";
 import { findContainerTasks, NoContainerError, onlyTask } from "./core/find-container-task.js";
 import { proxyToNode } from "./node-proxy.js";
-import { clientOf } from "../access/api-client.js";
-import { containerFor } from "../containers/core/hide-environment.js";
 
 /**
  * Which containers a client may use. `confined`: those of tasks without access to their host

@@ -5,6 +5,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
 import { closedAddress } from "../../../test/setup/closed-address.js";
+import { revealed } from "../../../test/setup/revealed.js";
 import { ADD_OLD_MANAGER } from "../../../test/store/old-manager.js";
 import { createNode } from "../../../test/store/samples.js";
 import { change } from "../../../test/store/writes.js";
@@ -51,7 +52,8 @@ test.each([
 
     const secrets = await api.get("/secrets");
     const shown = JSON.stringify([secrets.text, api.store.audit(), api.events.past()]);
-    for (const part of [TOKEN, "127.0.0.1", btoa(URL)]) expect(shown).not.toContain(part);
+    expect(revealed(shown, TOKEN, "127.0.0.1")).toEqual([]);
+    expect(revealed(await api.readEverything(), TOKEN)).toEqual([]);
 
     const remove = () => callApi(api.socketPath, { method: "DELETE", path: `${PATH}/ops` });
     expect((await remove()).status).toBe(204);
@@ -77,7 +79,7 @@ test("invalid requests are refused with their cause, and without the URL", async
   ] as const) {
     const answer = await create(fields);
     expect(answer).toContain(problem);
-    expect(answer).not.toContain(TOKEN);
+    expect(revealed(answer, TOKEN)).toEqual([]);
   }
   for (let i = 0; i < 20; i++) expect(await create({ Name: `w${i}` })).toBe("created");
   expect(await create()).toContain("at most 20 webhooks");

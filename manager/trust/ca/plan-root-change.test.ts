@@ -19,6 +19,7 @@ import { type IdentitySource, readNodeCertificate } from "../../../shared/rpc/tl
 import { createRoot } from "../../../test/certificates.js";
 import { type TestCluster, testCluster } from "../../../test/identities.js";
 import { sampleNode } from "../../../test/samples/objects.js";
+import { revealed } from "../../../test/setup/revealed.js";
 import { sampleCluster } from "../../../test/store/samples.js";
 import { createMemoryStore } from "../../store/memory-store.js";
 import type { Store } from "../../store/store.js";
@@ -26,7 +27,6 @@ import { createCertificateRequest, issueCertificate } from "./authority.js";
 import { Issuer } from "./issuer.js";
 import { planRootChange } from "./plan-root-change.js";
 import { openSigner } from "./signer.js";
-import { revealed } from "../../../test/setup/revealed.js";
 
 const NODE = "n1" as NodeId;
 const RELEASE = { Version: "1", StateFormat: STATE_FORMAT };

@@ -6,13 +6,13 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { patienceMs } from "../../setup/patience.js";
+import { revealed } from "../../setup/revealed.js";
 import { byTier } from "../../setup/tier.js";
 import { eventuallyPasses } from "../eventually.js";
 import { RELAXED_NODE_FLAGS } from "../failure-detection.js";
 import { expectManagers, nodesOf } from "../nodes.js";
 import type { SkepdProcess } from "../skepd-process.js";
 import { useDaemons } from "./shared-daemons.js";
-import { revealed } from "../../setup/revealed.js";
 
 const MANAGERS = ["m1", "m2", "m3"];
 /** After three, no manager is left that had the first write. */

@@ -1,13 +1,13 @@
 /** Webhooks with real daemons and a real receiver, from the command line. */
 import { expect, test } from "vitest";
 
+import { revealed } from "../../setup/revealed.js";
 import { releaseTest } from "../../setup/tier.js";
 import { waitFor } from "../../setup/wait-for.js";
 import { TOKEN, WebhookReceiver } from "../../webhook-receiver.js";
 import { eventuallyPasses } from "../eventually.js";
 import { expectManagers, joinAsManager, nodesOf } from "../nodes.js";
 import { SkepdProcess } from "../skepd-process.js";
-import { revealed } from "../../setup/revealed.js";
 
 function skep(skepd: SkepdProcess, line: string): Promise<string> {
   return skepd.skep.output(line.split(" "));

@@ -8,8 +8,8 @@ import { SSH_PASSWORD, SshHosts } from "../../e2e/ssh-hosts.js";
 import type { CommandResult } from "../../setup/command-line.js";
 import { condaObstacle, DOCKER_29, provideConda } from "../../setup/conda.mjs";
 import { describeIf } from "../../setup/requirements.js";
-import { expectLatency } from "../../setup/tier.js";
 import { revealed } from "../../setup/revealed.js";
+import { expectLatency } from "../../setup/tier.js";
 
 const NAMES = ["host1", "host2", "host3"];
 const LOGINS = NAMES.map((name) => `admin@${name}`);

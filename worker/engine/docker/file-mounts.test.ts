@@ -8,11 +8,11 @@ import { silentLogger } from "../../../shared/ports/logger.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { reply, ScriptedEngine } from "../../../test/scripted-engine.js";
 import { describeIf } from "../../../test/setup/requirements.js";
+import { revealed } from "../../../test/setup/revealed.js";
 import { sampleConfig, sampleSecret } from "../../../test/store/samples.js";
 import type { TaskRun } from "../engine.js";
 import { DockerEngine } from "./docker-engine.js";
 import { containerRoot, type EngineInfo } from "./engine-description.js";
-import { revealed } from "../../../test/setup/revealed.js";
 
 const TASK = "t1" as TaskId;
 const IDENTITY = {

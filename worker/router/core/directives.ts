@@ -21,7 +21,7 @@ const MATCHERS = new Set([
 ]);
 
 /** What reads files or variables of the router. */
-const READS_ROUTER = /\{(?:file\.|env\.|\$)|^\s*["`]?import\b/m;
+const READS_ROUTER = /\{(?:file\.|env\.|\$)|^[^\S\n]*["`]?import\b/m;
 
 /** @returns a Caddyfile for Caddy's adapter @throws InvalidArgumentError */
 export function asCaddyfile(directives: string): string {

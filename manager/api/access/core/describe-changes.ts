@@ -172,6 +172,8 @@ function certificateChanges(
   });
 }
 
+/** A longer path is not followed, because it would be repeated for each field below it. */
+const PATH_LENGTH_MAX = 200;
 /** The keys of these objects are users' texts, and not fields. */
 const MAPS: ReadonlySet<string> = new Set(["DriverOpts", "Labels", "Options", "Sysctls"]);
 
@@ -179,7 +181,7 @@ const MAPS: ReadonlySet<string> = new Set(["DriverOpts", "Labels", "Options", "S
 function changedFields(before: unknown, after: unknown, path = ""): readonly string[] {
   if (before === after) return [];
   const isMap = MAPS.has(path.slice(path.lastIndexOf(".") + 1));
-  if (!isObject(before) || !isObject(after) || isMap)
+  if (!isObject(before) || !isObject(after) || isMap || path.length > PATH_LENGTH_MAX)
     return canonicalText(before) === canonicalText(after) ? [] : [path];
   const names = new Set([...Object.keys(before), ...Object.keys(after)]);
   return [...names]

@@ -80,7 +80,8 @@ export function quorumWithout(members: readonly RaftMemberReport[], lost: readon
 }
 
 function selectZones(view: StoreView, { label, nodes: references }: DrillRequest): Zone[] {
-  const named = [...new Set(references.map((reference) => findNode(view, reference)))];
+  const found = [...new Set(references)].map((reference) => findNode(view, reference));
+  const named = [...new Set(found)];
   const down = named.find(({ status }) => status.state === "down");
   if (down !== undefined)
     throw new FailedPreconditionError(`node ${nodeHostname(down)} is down already`);

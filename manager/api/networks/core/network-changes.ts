@@ -50,6 +50,9 @@ const INGRESS_BITS_MAX = 16;
  */
 const INGRESS_SHARE_BITS = 4;
 
+/** Each subnet of a request is compared with all subnets of the cluster. */
+const SUBNETS_MAX = 256;
+
 /** Maximum number of conflicting host routes in an error message. */
 const ROUTES_SHOWN = 3;
 
@@ -99,22 +102,20 @@ export function planAddSubnets(
     throw new FailedPreconditionError(
       `network ${networkName(spec)} (${id}) has IPv6, so no subnets can be added: an engine needs the IPv4 and IPv6 subnets of a task in one network`,
     );
-  const all = [...subnets];
-  for (const config of added) {
-    const subnet = subnetOf(config);
-    const own = all.find(({ cidr }) => overlaps(rangeOf(cidr), rangeOf(subnet.cidr)));
+  const requested = subnetsOf(added);
+  const ranges = subnets.map(({ cidr }) => rangeOf(cidr));
+  for (const { cidr } of requested) {
+    const range = rangeOf(cidr);
+    const own = ranges.find((one) => overlaps(one, range));
     if (own !== undefined)
       throw new FailedPreconditionError(
-        `invalid pool request: Pool overlaps with other one on this address space: ${subnet.cidr} with ${own.cidr} of the same network ${networkName(spec)} (${id})`,
+        `invalid pool request: Pool overlaps with other one on this address space: ${cidr} with ${formatRange(own)} of the same network ${networkName(spec)} (${id})`,
       );
-    checkFree(
-      subnet,
-      view.networks().filter((other) => other.id !== id),
-      hosts,
-    );
-    all.push(subnet);
+    ranges.push(range);
   }
-  return { kind: "update-network", networkId: id, spec, subnets: all };
+  const others = view.networks().filter((other) => other.id !== id);
+  checkFree(requested, others, hosts);
+  return { kind: "update-network", networkId: id, spec, subnets: [...subnets, ...requested] };
 }
 
 interface NetworkInput {
@@ -136,13 +137,13 @@ export function makeNetwork(input: NetworkInput): Network {
   const vni = freeVni(others, turn);
   if (vni === undefined) throw new FailedPreconditionError("all VXLAN ids are in use");
   const configs = (request.IPAM?.Config ?? []).filter(({ Subnet = "" }) => Subnet !== "");
-  const requested = configs.map(subnetOf);
+  const requested = subnetsOf(configs);
   checkFamilies(request, requested);
   // As in Docker, a network always has an IPv4 subnet.
   const subnets = requested.some(({ cidr }) => !isIpv6(cidr))
     ? requested
     : [chosenSubnet(input), ...requested];
-  for (const subnet of subnets) checkFree(subnet, others, hosts);
+  checkFree(subnets, others, hosts);
   return {
     id,
     version: 0,
@@ -225,6 +226,13 @@ function checkRequest({
     throw new InvalidArgumentError("configuration networks cannot have the scope swarm");
 }
 
+function subnetsOf(configs: readonly IPAMConfig[]): NetworkSubnet[] {
+  if (configs.length <= SUBNETS_MAX) return configs.map(subnetOf);
+  throw new InvalidArgumentError(
+    `the request has ${configs.length} subnets, and the limit is ${SUBNETS_MAX}`,
+  );
+}
+
 function subnetOf(config: { Subnet?: string; IPRange?: string; Gateway?: string }): NetworkSubnet {
   const { Subnet: text = "", IPRange: ipRange = "", Gateway: gateway = "" } = config;
   const range = parseRange(text);
@@ -290,22 +298,29 @@ function routesInto(pools: readonly string[], hosts: readonly HostRange[]): stri
 }
 
 function checkFree(
-  { cidr }: NetworkSubnet,
+  subnets: readonly NetworkSubnet[],
   others: readonly Network[],
   hosts: readonly HostRange[],
 ): void {
-  const range = rangeOf(cidr);
-  const conflict = findHostConflict(range, hosts);
+  for (const subnet of subnets) checkHostsStayReachable(subnet, hosts);
+  const ranges = subnets.map(({ cidr }) => rangeOf(cidr));
+  for (const other of others)
+    for (const subnet of other.subnets) {
+      const taken = rangeOf(subnet.cidr);
+      const range = ranges.find((one) => overlaps(one, taken));
+      if (range !== undefined)
+        throw new FailedPreconditionError(
+          `invalid pool request: Pool overlaps with other one on this address space: ${formatRange(range)} with ${subnet.cidr} of network ${networkName(other.spec)} (${other.id})${isRemoved(other) ? ", which was removed but still has stopping tasks" : ""}`,
+        );
+    }
+}
+
+function checkHostsStayReachable({ cidr }: NetworkSubnet, hosts: readonly HostRange[]): void {
+  const conflict = findHostConflict(rangeOf(cidr), hosts);
   if (conflict !== undefined)
     throw new FailedPreconditionError(
       "address" in conflict
         ? `invalid subnet ${cidr}: it contains the address ${conflict.address} of node ${conflict.hostname}, which would become unreachable; choose a subnet that no host uses`
         : `invalid subnet ${cidr}: it overlaps the route of node ${conflict.hostname} to ${conflict.route}, which would become unreachable; choose a subnet that no host uses`,
     );
-  for (const other of others)
-    for (const subnet of other.subnets)
-      if (overlaps(range, rangeOf(subnet.cidr)))
-        throw new FailedPreconditionError(
-          `invalid pool request: Pool overlaps with other one on this address space: ${cidr} with ${subnet.cidr} of network ${networkName(other.spec)} (${other.id})${isRemoved(other) ? ", which was removed but still has stopping tasks" : ""}`,
-        );
 }

@@ -34,13 +34,11 @@ export function namedSpec(view: StoreView, { frame, id, revision }: Service): un
     const network = view.network(one.Target as NetworkId);
     return network === undefined ? one : { ...one, Target: networkName(network.spec) };
   });
-  const ContainerSpec = [SECRET, CONFIG].reduce(
-    (mapped, kind) =>
-      kind.mapReferences(mapped, (one) => {
-        const name = kind.all(view).find((file) => file.id === one.id)?.spec.Name;
-        return { id: "", name: name ?? one.name };
-      }),
-    container,
-  );
+  const ContainerSpec = [SECRET, CONFIG].reduce((mapped, kind) => {
+    const names = new Map<string, string | undefined>(
+      kind.all(view).map((file) => [file.id, file.spec.Name]),
+    );
+    return kind.mapReferences(mapped, (one) => ({ id: "", name: names.get(one.id) ?? one.name }));
+  }, container);
   return comparableSpec({ ...frame, TaskTemplate: { ...template, ContainerSpec, Networks } });
 }

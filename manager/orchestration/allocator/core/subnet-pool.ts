@@ -47,18 +47,16 @@ function freeIn(
   const bits = Math.max(wantedBits, pool.bits);
   const count = 1n << BigInt(bits - pool.bits);
   const size = (pool.last - pool.first + 1n) / count;
-  const occupiedInPool = occupied.filter((conflict) => overlaps(conflict, pool));
-  let index = turn % count;
-  for (let tried = 0n; tried < count;) {
-    const first = pool.first + index * size;
-    const candidate = { family: pool.family, bits, first, last: first + size - 1n };
-    const conflict = occupiedInPool.find((one) => overlaps(one, candidate));
-    if (conflict === undefined) return candidate;
-    // A wide route covers many candidates: skip all of them in one step.
-    const past = (conflict.last - pool.first) / size + 1n;
-    const step = past > index ? past - index : 1n;
-    tried += step;
-    index = (index + step) % count;
+  const ascending = occupied
+    .filter((conflict) => overlaps(conflict, pool))
+    .sort((a, b) => Number(a.first - b.first));
+  for (const start of [turn % count, 0n]) {
+    let first = pool.first + start * size;
+    for (const conflict of ascending) {
+      if (conflict.first >= first + size) break;
+      if (conflict.last >= first) first += ((conflict.last - first) / size + 1n) * size;
+    }
+    if (first <= pool.last) return { family: pool.family, bits, first, last: first + size - 1n };
   }
   return undefined;
 }

@@ -16,11 +16,11 @@ export function volumePeers(
   view: StoreView,
   { service: own, template }: Omit<SlotVolumes, "slot">,
 ): readonly VolumePeer[] {
-  const names = localVolumes(template).filter((name) => !name.includes("{{"));
-  if (names.length === 0) return [];
+  const names = new Set(localVolumes(template).filter((name) => !name.includes("{{")));
+  if (names.size === 0) return [];
   return view.services().flatMap((service) => {
     const other = view.revision(service.id, service.revision)?.template ?? {};
-    const volumes = localVolumes(other).filter((name) => names.includes(name));
+    const volumes = localVolumes(other).filter((name) => names.has(name));
     const isPeer = volumes.length > 0 && service.id !== own.id && !isBackupHelper(service.frame);
     return isPeer ? [{ service, volumes }] : [];
   });

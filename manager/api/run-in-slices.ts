@@ -1,0 +1,41 @@
+/** Runs a long computation for a request without holding up the manager. */
+import type { Clock } from "../../shared/ports/clock.js";
+
+/** After this much work it pauses for as long as it has worked, so it uses half a core at most. */
+const SLICE_MS = 10;
+
+/** A computation that yields wherever it may pause. */
+export type Steps<T> = Generator<undefined, T>;
+
+/** @throws the signal's reason */
+export async function runInSlices<T>(
+  steps: Steps<T>,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<T> {
+  let resumedMs = clock.nowMs();
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+    const workedMs = clock.nowMs() - resumedMs;
+    if (workedMs < SLICE_MS) continue;
+    await clock.sleep(workedMs, signal);
+    resumedMs = clock.nowMs();
+  }
+}
+
+export function runAtOnce<T>(steps: Steps<T>): T {
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}
+
+export function* mapInSteps<T, R>(items: readonly T[], map: (item: T) => R): Steps<R[]> {
+  const results: R[] = [];
+  for (const item of items) {
+    results.push(map(item));
+    yield;
+  }
+  return results;
+}
