@@ -4,10 +4,12 @@
  */
 import {
   ClusterError,
+  ERROR_CODES,
   type ErrorCode,
   InvalidArgumentError,
   UnavailableError,
 } from "../shared/errors/cluster-error.js";
+import { earlierErrorCode } from "../shared/model/earlier-releases.js";
 
 const EXIT_FAILED = 1;
 /** Docker's exit code for an invalid flag, and for failures that are not those of a container. */
@@ -45,8 +47,12 @@ export class TlsError extends UnavailableError {
 
 /** `ssh` could not connect, or the other host has no `skep`. */
 export class SshError extends UnavailableError {
-  constructor(message: string) {
+  /** `skep system dial-stdio` ran and failed. `ssh` itself fails with 255, and a shell with 126 or 127. */
+  readonly isDaemonUnreachable: boolean;
+
+  constructor(message: string, exitStatus: number | null) {
     super(`ssh: ${message === "" ? "the connection was closed" : message}`);
+    this.isDaemonUnreachable = exitStatus === EXIT_FAILED;
   }
 }
 
@@ -54,14 +60,25 @@ export class SshError extends UnavailableError {
 export class DaemonResponseError extends ClusterError {
   readonly code: ErrorCode;
   readonly httpStatus: number;
+  /** More exact than `code`, which follows from the status. Not every response has one. */
+  readonly daemonCode: ErrorCode | undefined;
+  readonly daemonMessage: string;
 
-  constructor(httpStatus: number, message: string) {
+  constructor(httpStatus: number, message: string, codeHeader?: unknown) {
     // The daemon's advice is for Docker's command line, which may reach Docker's own Swarm.
     const advice = message.replaceAll('"docker swarm ', '"skep swarm ');
     super(`Error response from daemon: ${advice}`);
     this.httpStatus = httpStatus;
     this.code = codeOf(httpStatus);
+    this.daemonCode = daemonCodeOf(codeHeader, message);
+    this.daemonMessage = advice;
   }
+}
+
+export function daemonCodeOf(header: unknown, message: string): ErrorCode | undefined {
+  return header === undefined
+    ? earlierErrorCode(message)
+    : ERROR_CODES.find((code) => code === header);
 }
 
 /** Some of several requested operations failed. */

@@ -1,12 +1,16 @@
 import { expect, test } from "vitest";
 
-import { differences } from "./differences.js";
+import { differences, findDifferences } from "./differences.js";
+import { earlierDifference } from "./model/earlier-releases.js";
 
 test.each<[string, unknown, unknown, string[]]>([
   ["nothing", { a: 1, b: [1] }, { b: [1], a: 1 }, []],
   ["the order of keys in an entry", { L: [{ a: 1, b: 2 }] }, { L: [{ b: 2, a: 1 }] }, []],
   ["a value", { C: { Image: "v1" } }, { C: { Image: "v2" } }, ["~ C.Image: v1 → v2"]],
   ["an added value", {}, { F: 1 }, ["+ F: 1"]],
+  ["an empty value", {}, { F: "" }, ["+ F"]],
+  ["a value with brackets", {}, { Args: ["a"] }, ['+ Args: ["a"]']],
+  ["an entry with separators", {}, { Env: ["A=b: [c]\n→ d"] }, ["+ Env[A=b: [c]\n→ d]"]],
   ["a removed value", { F: { G: true } }, {}, ["- F.G: true"]],
   [
     "variables, in any order",
@@ -22,4 +26,6 @@ test.each<[string, unknown, unknown, string[]]>([
   ],
 ])("%s", (_, before, after, lines) => {
   expect(differences(before, after)).toEqual(lines);
+  // Earlier managers answer with the lines alone.
+  expect(lines.map(earlierDifference)).toEqual(findDifferences(before, after));
 });

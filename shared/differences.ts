@@ -1,29 +1,46 @@
 /** Compares two JSON values; one line per changed path: `ContainerSpec.Image: a → b`. */
+import type { Difference } from "./docker-api/stack-plan.js";
 import { canonicalText } from "./model/stable-hash.js";
 
 /** A longer path is not followed, because it would be repeated for each value below it. */
 const PATH_LENGTH_MAX = 200;
 
-type Leaves = ReadonlyMap<string, string>;
+type Place = Pick<Difference, "Entry" | "Path">;
+
+interface Leaf {
+  readonly place: Place;
+  readonly value: string;
+}
 
 export function differences(before: unknown, after: unknown): string[] {
+  return findDifferences(before, after).map(describeDifference);
+}
+
+export function findDifferences(before: unknown, after: unknown): Difference[] {
   const entryText = entryTexts();
   const old = leavesOf(before, entryText);
   const now = leavesOf(after, entryText);
-  const paths = [...new Set([...old.keys(), ...now.keys()])].sort();
-  return paths.flatMap((path) => lineOf(path, old.get(path), now.get(path)));
+  const all = [...new Map([...old, ...now])].sort(([a], [b]) => (a < b ? -1 : 1));
+  return all.flatMap(([key, { place }]) => {
+    const [Before, After] = [old.get(key)?.value, now.get(key)?.value];
+    if (Before === After) return [];
+    return {
+      ...place,
+      ...(Before !== undefined && { Before }),
+      ...(After !== undefined && { After }),
+    };
+  });
 }
 
-function lineOf(path: string, before: string | undefined, after: string | undefined): string[] {
-  if (before === after) return [];
-  if (before === undefined) return [`+ ${shown(path, after)}`];
-  if (after === undefined) return [`- ${shown(path, before)}`];
-  return [`~ ${path}: ${before} → ${after}`];
+export function describeDifference({ After, Before, ...place }: Difference): string {
+  if (Before === undefined) return `+ ${shown(place, After)}`;
+  if (After === undefined) return `- ${shown(place, Before)}`;
+  return `~ ${shown(place)}: ${Before} → ${After}`;
 }
 
-/** The path of a list entry already contains its value. */
-function shown(path: string, value = ""): string {
-  return value === "" ? path : `${path}: ${value}`;
+function shown({ Entry, Path }: Place, value = ""): string {
+  if (Entry !== undefined) return `${Path}[${Entry}]`;
+  return value === "" ? Path : `${Path}: ${value}`;
 }
 
 /** Entries that differ only in the order of their keys get the text of the first. */
@@ -38,20 +55,22 @@ function entryTexts(): (entry: unknown) => string {
 }
 
 /** Lists are compared as sets, so an inserted entry does not mark the following ones as changed. */
-function leavesOf(root: unknown, entryText: (entry: unknown) => string): Leaves {
-  const leaves = new Map<string, string>();
+function leavesOf(root: unknown, entryText: (entry: unknown) => string): ReadonlyMap<string, Leaf> {
+  const leaves = new Map<string, Leaf>();
+  const add = (place: Place, value: string): void =>
+    void leaves.set(shown(place), { place, value });
   const collect = (value: unknown, path: string): void => {
     if (path.length > PATH_LENGTH_MAX) {
-      leaves.set(path, entryText(value));
+      add({ Path: path }, entryText(value));
     } else if (Array.isArray(value)) {
-      if (isCommandLine(path)) leaves.set(path, JSON.stringify(value));
-      else for (const entry of value) leaves.set(`${path}[${entryText(entry)}]`, "");
+      if (isCommandLine(path)) add({ Path: path }, JSON.stringify(value));
+      else for (const entry of value) add({ Path: path, Entry: entryText(entry) }, "");
     } else if (typeof value === "object" && value !== null) {
       for (const [name, part] of Object.entries(value)) {
         collect(part, path === "" ? name : `${path}.${name}`);
       }
     } else {
-      leaves.set(path, textOf(value));
+      add({ Path: path }, textOf(value));
     }
   };
   collect(root, "");

@@ -18,6 +18,7 @@ import { buffer } from "node:stream/consumers";
 
 import type { VersionedPath } from "./docker-api/core/versioned-path.js";
 import type { EngineClient } from "./engine/engine-client.js";
+import type { ErrorCode } from "./errors/cluster-error.js";
 import { pipeInBatches } from "./pipe-in-batches.js";
 
 /** The engine behind a proxy: that of this host, or of another one. */
@@ -44,6 +45,7 @@ export function localEngine(client: EngineClient): ProxiedEngine {
 
 /** An error as Docker's API shows it. */
 export interface ErrorReply {
+  readonly code?: ErrorCode;
   readonly status: number;
   readonly message: string;
 }

@@ -13,7 +13,7 @@ import {
 } from "../../shared/errors/cluster-error.js";
 import type { CommandContext } from "../context.js";
 import { type Client, type RequestArguments, withOptions } from "../daemon/client.js";
-import { PartialFailureError } from "../errors.js";
+import { PartialFailureError, SshError } from "../errors.js";
 import { createDisplay, type ProgressDisplay } from "../output/progress/display.js";
 import { type HostFacts, parseFacts } from "./core/host-facts.js";
 import type { SeenCluster, SeenHost } from "./core/plan-set-up.js";
@@ -157,7 +157,7 @@ export class Fleet implements Disposable {
     };
     const failure = await read()
       .then((reason) => (reason === undefined ? undefined : this.waitUntil(limit, read)))
-      .catch(messageOf);
+      .catch(troubleOf);
     if (typeof failure === "string")
       return {
         nodeId: undefined,
@@ -176,10 +176,14 @@ export class Fleet implements Disposable {
   }
 }
 
+function troubleOf(error: unknown): string {
+  return error instanceof SshError && error.isDaemonUnreachable
+    ? "it does not run. Start it there with systemctl start skepd, or read journalctl -u skepd"
+    : messageOf(error);
+}
+
 /** The daemon's own advice is for a user on its host, and may be for the `docker` of that user. */
 function withRemedy({ address }: SshHost, trouble: string): string {
-  if (trouble.includes("Cannot connect to skepd"))
-    return "it does not run. Start it there with systemctl start skepd, or read journalctl -u skepd";
   return trouble.replaceAll('"docker swarm ', `"skep --host ${address} swarm `);
 }
 

@@ -175,6 +175,14 @@ describe("the wait for routes", () => {
     expect(Math.floor(run.tookMs / 60_000)).toBe(minutes);
   });
 
+  test.each([
+    ["this release", { Problems: ["x", "its directives"], Refusals: ["its directives"] }],
+    ["0.3.0", { Problems: ["x", "Caddy refuses its directives"] }],
+  ])("fails if a manager of %s says that Caddy refuses the route", async (_, status) => {
+    const run = await skep(`${CREATE} web`, [{ ...READY, Routes: [route("failing", status)] }]);
+    expect(run).toMatchObject({ status: 1, stderr: `https://shop.test: ${status.Problems[1]}\n` });
+  });
+
   test("follows `stack deploy`", async () => {
     let lists = 0;
     const Services = [{ Do: "create", Changes: [], Plan: { Name: "shop_web" } }];

@@ -7,6 +7,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { childController, onAbort } from "../../shared/async/signals.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
+import { ERROR_CODE_HEADER } from "../../shared/errors/status-codes.js";
+import { daemonCodeOf } from "../errors.js";
 import { type Environment, parseSshAddress, type Target } from "./endpoint.js";
 import {
   SESSION_OPTIONS,
@@ -111,20 +113,25 @@ async function ask(
     return answer.body.includes(`"${clusterId}"`)
       ? { kind: "manager", address, ssh }
       : failed("it is in another cluster now");
-  if (answer.body.includes("not a swarm manager")) return failed("it is no manager");
+  if (daemonCodeOf(headerOf(answer.head, ERROR_CODE_HEADER), answer.body) === "not-a-manager")
+    return failed("it is no manager");
   return { kind: "impaired", address, ssh };
 }
 
 /** Reads one response, and leaves the connection ready for the next request. */
 async function readResponse({
   child: { stdout },
-}: SshProcess): Promise<{ isSuccess: boolean; body: string }> {
+}: SshProcess): Promise<{ isSuccess: boolean; head: string; body: string }> {
   for (let text = ""; ; await once(stdout, "readable")) {
     text += (stdout.read() as Buffer | null)?.toString("latin1") ?? "";
     const end = text.indexOf("\r\n\r\n");
     const [head, body] = [text.slice(0, end), text.slice(end + 4)];
-    const length = Number(/^content-length: (\d+)/im.exec(head)?.[1] ?? 0);
+    const length = Number(headerOf(head, "content-length") ?? 0);
     if (end >= 0 && body.length >= length)
-      return { isSuccess: head.startsWith("HTTP/1.1 200"), body };
+      return { isSuccess: head.startsWith("HTTP/1.1 200"), head, body };
   }
+}
+
+function headerOf(head: string, name: string): string | undefined {
+  return new RegExp(`^${name}: (.*)`, "im").exec(head)?.[1];
 }

@@ -32,6 +32,7 @@ import {
 } from "../../shared/docker-api/route-request.js";
 import { jsonLines } from "../../shared/engine/engine-messages.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
+import { ERROR_CODE_HEADER } from "../../shared/errors/status-codes.js";
 import { textLines } from "../../shared/text-lines.js";
 import { DaemonResponseError, DaemonUnreachableError, TlsError } from "../errors.js";
 import { type ConnectionOptions, Connector } from "./connection.js";
@@ -281,7 +282,8 @@ export class Client {
     const status = response.statusCode ?? 0;
     if (isSuccess(status)) return;
     const text = await this.#readText(this.#chunksOf(response, signal));
-    throw new DaemonResponseError(status, errorMessageOf(text, response));
+    const code = response.headers[ERROR_CODE_HEADER];
+    throw new DaemonResponseError(status, errorMessageOf(text, response), code);
   }
 
   async #send(

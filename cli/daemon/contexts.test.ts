@@ -21,7 +21,9 @@ const ANSWERS = {
   manager: { ID: "c1" },
   asks: { ID: "c1" },
   stranger: { ID: "c2" },
-  worker: new ErrorResponse(503, "This node is not a swarm manager."),
+  worker: new ErrorResponse(503, "Any words.", "not-a-manager"),
+  locked: new ErrorResponse(503, "Any words.", "locked"),
+  "old-worker": new ErrorResponse(503, "This node is not a swarm manager."),
   lonely: new ErrorResponse(503, "The swarm does not have a leader."),
 };
 
@@ -57,6 +59,7 @@ const skep = (line: string, more = {}) =>
 test.each([
   [["manager", "worker"], "manager"],
   [["lost", "silent", "stranger", "worker", "lonely", "manager"], "manager"],
+  [["old-worker", "locked"], "locked"],
   [["lost", "worker", "lonely"], "lonely"],
   [["asks", "manager"], "manager"],
   [["lonely", "asks"], "asks"],

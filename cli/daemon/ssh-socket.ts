@@ -60,7 +60,7 @@ export class SshSocket extends Duplex {
     });
     child.stdout.resume();
     void failure.then((message) =>
-      message === undefined ? this.push(null) : this.destroy(new SshError(message)),
+      message === undefined ? this.push(null) : this.destroy(new SshError(message, child.exitCode)),
     );
   }
 

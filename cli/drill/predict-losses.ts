@@ -24,7 +24,7 @@ export async function predictLosses(client: Client, query: Query): Promise<Loss[
 /** A missing node has the same status as a missing route. */
 export function earlierRelease(manager: string): (error: unknown) => never {
   return (error) => {
-    if (error instanceof DaemonResponseError && error.message.endsWith("page not found"))
+    if (error instanceof DaemonResponseError && error.daemonCode === "unknown-route")
       throw new UsageError(`${manager} has no drills yet: update its skepd`);
     throw error;
   };

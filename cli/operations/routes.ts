@@ -1,7 +1,8 @@
 /** Reads the routes of the cluster, and waits for those of services. */
 import { MINUTE_MS } from "../../shared/core/time.js";
-import { REFUSED_BY_CADDY, type RouteList } from "../../shared/docker-api/routes.js";
+import type { RouteList } from "../../shared/docker-api/routes.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import { earlierRefusals } from "../../shared/model/earlier-releases.js";
 import { routesOf } from "../../shared/model/route.js";
 import { printable } from "../../shared/printable-text.js";
 import { type CommandContext, printLine } from "../context.js";
@@ -47,10 +48,8 @@ export async function waitForRoutes(context: CommandContext, wait: RouteWait): P
   if (list === undefined) return;
   if (hasRouter(list, "failing") && !hasRouter(list, "ready"))
     throw new PartialFailureError(["no router is ready", ...routerProblems(list)]);
-  const refused = list.Routes.flatMap(({ Problems, URL }) =>
-    Problems.filter((one) => one.startsWith(REFUSED_BY_CADDY)).map((one) =>
-      printable(`${URL}: ${one}`),
-    ),
+  const refused = list.Routes.flatMap(({ Problems, Refusals, URL }) =>
+    (Refusals ?? earlierRefusals(Problems)).map((one) => printable(`${URL}: ${one}`)),
   );
   if (refused.length > 0) throw new PartialFailureError(refused);
   const warnings = routerProblems(list);

@@ -14,6 +14,7 @@ import type { Client } from "../daemon/client.js";
 import { DaemonResponseError, UsageError } from "../errors.js";
 import { planPage } from "../output/plan-page.js";
 import { NAMES_AS_IDS, resolveServices } from "./resolve-services.js";
+import { changesInShort } from "./service-changes.js";
 import type { ServiceDeployer } from "./service-deployer.js";
 import { scopedName } from "./specs/stack-names.js";
 import type { StackSpec } from "./specs/stack-spec.js";
@@ -48,7 +49,7 @@ export async function planStack(
   try {
     return await client.request("POST /skep/v1/stacks/plan", { body });
   } catch (error) {
-    if (!(error instanceof DaemonResponseError && error.message.endsWith("page not found")))
+    if (!(error instanceof DaemonResponseError && error.daemonCode === "unknown-route"))
       throw error;
     throw new UsageError(
       "this manager cannot check a deployment: update its skepd, or use `docker stack deploy`",
@@ -70,23 +71,14 @@ export function stackPlanPage(changes: StackChanges, plan: StackPlan): string {
 
 /** For a deployment that goes on at once. */
 export function stackPlanSummary(changes: StackChanges, plan: StackPlan): string {
-  const Services = plan.Services.map((step) => ({ ...step, Changes: inShort(step.Changes) }));
-  const lines = linesOf(changes, { ...plan, Services });
-  if (lines.every((line) => line.startsWith("keep "))) return "Plan: nothing has changed\n";
-  return `${["Plan:", ...lines].join("\n  ")}\n`;
-}
-
-/** Digests are cut, and a file is named by its path instead of by its two references. */
-function inShort(changes: readonly string[]): string[] {
-  const fileOf = (change: string): string | undefined =>
-    /^[+-] \S+\.(?:Configs|Secrets)\[.*?"Name":"([^"]+)"/.exec(change)?.[1];
-  const lines = changes.map((change) => {
-    const file = fileOf(change);
-    if (file === undefined) return change.replaceAll(/(@sha256:\w{12})\w{52}/g, "$1");
-    const isReplaced = changes.some((other) => other !== change && fileOf(other) === file);
-    return `${isReplaced ? "~" : change.charAt(0)} file ${file}`;
-  });
-  return [...new Set(lines)];
+  const steps = [...plan.Secrets, ...plan.Configs, ...plan.Services];
+  if (
+    changes.unused.length + changes.networks.length === 0 &&
+    steps.every(({ Do }) => Do === "keep")
+  )
+    return "Plan: nothing has changed\n";
+  const Services = plan.Services.map((step) => ({ ...step, Changes: changesInShort(step) }));
+  return `${["Plan:", ...linesOf(changes, { ...plan, Services })].join("\n  ")}\n`;
 }
 
 function linesOf({ networks, unused }: StackChanges, plan: StackPlan): string[] {

@@ -5,7 +5,7 @@
 import type { FastifyReply } from "fastify";
 
 import { ClusterError, type ErrorCode, TooLargeError } from "../../shared/errors/cluster-error.js";
-import { STATUS_OF } from "../../shared/errors/status-codes.js";
+import { ERROR_CODE_HEADER, STATUS_OF } from "../../shared/errors/status-codes.js";
 import type { ErrorReply } from "../../shared/http-proxy.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { MalformedRequestError, SwarmNotLockedError } from "./core/malformed-request.js";
@@ -23,7 +23,7 @@ export function toErrorReply(error: unknown, logger: Logger): ErrorReply {
   }
   if (error instanceof ClusterError) {
     const message = error instanceof TooLargeError ? error.message : formatErrorMessage(error);
-    return { status: STATUS_OF[error.code].http, message };
+    return { code: error.code, status: STATUS_OF[error.code].http, message };
   }
   const frameworkError = frameworkErrorOf(error);
   if (frameworkError !== undefined) return frameworkError;
@@ -41,6 +41,7 @@ function frameworkErrorOf(error: unknown): ErrorReply | undefined {
 
 export async function sendError(reply: FastifyReply, answer: ErrorReply): Promise<void> {
   if (answer.status === REQUEST_TIMEOUT) reply.header("connection", "close");
+  if (answer.code !== undefined) reply.header(ERROR_CODE_HEADER, answer.code);
   await reply.code(answer.status).send({ message: answer.message });
 }
 

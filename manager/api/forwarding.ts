@@ -11,6 +11,7 @@ import {
   NoLeaderError,
   OutcomeUnknownError,
 } from "../../shared/errors/cluster-error.js";
+import { ERROR_CODE_HEADER } from "../../shared/errors/status-codes.js";
 import { newId } from "../../shared/model/ids.js";
 import type { HttpAnswer, HttpRequest } from "../forward/forward-rpc.js";
 import { leaderTimeoutMs } from "../forward/leader-timeout.js";
@@ -19,11 +20,6 @@ import type { ApiContext } from "./api-context.js";
 import type { RawBody } from "./raw-body.js";
 import { REQUEST_ID_HEADER, requestIdOf } from "./request-input.js";
 
-/**
- * Error code in the response to a forwarded request: the request was not executed here, or its
- * outcome is unknown.
- */
-const ERROR_CODE_HEADER = "x-skep-error-code";
 const JSON_TYPE = "application/json";
 
 /** The request was not executed here, or the next leader can report its outcome. */
@@ -101,11 +97,6 @@ export async function forward(
 
 function codeOf(error: unknown): ErrorCode | undefined {
   return error instanceof ClusterError ? error.code : undefined;
-}
-
-/** The header that reports the error code to the manager that forwarded the request. */
-export function errorCodeHeader(error: unknown): Readonly<Record<string, string>> {
-  return error instanceof ClusterError ? { [ERROR_CODE_HEADER]: error.code } : {};
 }
 
 /** @throws NoLeaderError this manager does not lead; the request must go to another one. */

@@ -19,6 +19,7 @@ import {
 
 import { EngineClient } from "../../shared/engine/engine-client.js";
 import { AssertionError } from "../../shared/errors/assert.js";
+import { UnknownRouteError } from "../../shared/errors/cluster-error.js";
 import type { ErrorReply } from "../../shared/http-proxy.js";
 import { Measurements } from "../../shared/metrics/measurements.js";
 import type { Clock } from "../../shared/ports/clock.js";
@@ -42,14 +43,7 @@ import { PassThrough } from "./engine/pass-through.js";
 import { sendError, toErrorReply } from "./error-reply.js";
 import { EventsHandler } from "./events/events-handler.js";
 import { serveExplain } from "./explain/explain-routes.js";
-import {
-  assignRequestId,
-  errorCodeHeader,
-  forward,
-  handleForwarded,
-  isForwarded,
-  mustForward,
-} from "./forwarding.js";
+import { assignRequestId, forward, handleForwarded, mustForward } from "./forwarding.js";
 import { ImageHandler } from "./images/image-handler.js";
 import { serveImages } from "./images/image-routes.js";
 import type { ListenAddress } from "./listen.js";
@@ -243,11 +237,10 @@ function createRoutes(
       await reply.code(answer.status).type(answer.contentType).send(answer.body);
       return;
     }
-    if (isForwarded(request)) reply.headers(errorCodeHeader(error));
     await sendError(reply, answer);
   });
   app.setNotFoundHandler(async (_request, reply) => {
-    await reply.code(404).send({ message: "page not found" });
+    await sendError(reply, toErrorReply(new UnknownRouteError(), context.logger));
   });
   serveSystem(app, context);
   serveClientCertificates(app, context);

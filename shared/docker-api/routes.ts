@@ -3,9 +3,6 @@ import { type Static, Type } from "@sinclair/typebox";
 
 import { choice, reply, Text, TextList, Timestamp } from "./schema.js";
 
-/** A problem that begins so does not end until the route's config or secret is corrected. */
-export const REFUSED_BY_CADDY = "Caddy refuses";
-
 export const RouteCertificate = reply(
   { Source: choice("acme", "local", "own", "off") },
   /** They are absent until there is a certificate. */
@@ -29,7 +26,13 @@ export const RouteStatus = reply(
     /** Why it is not ready. Those of a ready route are warnings. */
     Problems: TextList,
   },
-  {},
+  {
+    /**
+     * The problems with which Caddy refuses the route. They last until its config or secret is corrected.
+     * Releases up to 0.3.0 do not send the field.
+     */
+    Refusals: TextList,
+  },
 );
 export type RouteStatus = Static<typeof RouteStatus>;
 

@@ -42,6 +42,21 @@ const FileStep = reply(
 );
 export type FileStep = Static<typeof FileStep>;
 
+/** A field that differs between two specs. Values that are no strings are given as JSON. */
+const Difference = reply(
+  /** Such as `TaskTemplate.ContainerSpec.Image`. */
+  { Path: Text },
+  {
+    /** The entry that the list at this path gains or loses. `After` or `Before` is then empty. */
+    Entry: Text,
+    /** Absent if the field is added. */
+    Before: Text,
+    /** Absent if the field is removed. */
+    After: Text,
+  },
+);
+export type Difference = Static<typeof Difference>;
+
 const ServiceStep = reply(
   {
     Do: choice("create", "update", "keep"),
@@ -51,7 +66,8 @@ const ServiceStep = reply(
     Forced: Flag,
     Plan: ServicePlan,
   },
-  {},
+  /** `Changes` for programs. Releases up to 0.3.0 do not send it. */
+  { Differences: Type.Array(Difference) },
 );
 export type ServiceStep = Static<typeof ServiceStep>;
 

@@ -6,6 +6,7 @@
 export const ERROR_CODES = [
   "invalid-argument",
   "not-found",
+  "unknown-route",
   "ambiguous",
   "name-conflict",
   "already-exists",
@@ -16,6 +17,7 @@ export const ERROR_CODES = [
   "permission-denied",
   "no-leader",
   "not-a-manager",
+  "locked",
   "member-removed",
   "proposal-dropped",
   "outcome-unknown",
@@ -74,6 +76,15 @@ export class NotFoundError extends ClusterError {
     super(`${kind} ${reference} not found`);
     this.kind = kind;
     this.reference = reference;
+  }
+}
+
+/** The API has no such route. The message is Docker's. */
+export class UnknownRouteError extends ClusterError {
+  readonly code = "unknown-route";
+
+  constructor() {
+    super("page not found");
   }
 }
 
@@ -148,7 +159,12 @@ export class NoLeaderError extends ClusterError {
 
 /** This host is not a manager, or not in a swarm: the request must go to a manager. */
 export class NotAManagerError extends ClusterError {
-  readonly code = "not-a-manager";
+  readonly code: ErrorCode = "not-a-manager";
+}
+
+/** This host acts as a manager again once a user has unlocked it. */
+export class SwarmLockedError extends NotAManagerError {
+  override readonly code = "locked";
 }
 
 /** The caller has been removed from the Raft group, but does not have that log entry yet. */

@@ -3,9 +3,13 @@ import type { status } from "@grpc/grpc-js";
 
 import type { ErrorCode } from "./cluster-error.js";
 
+/** The header of a response with the code of its error, because several codes share a status. */
+export const ERROR_CODE_HEADER = "x-skep-error-code";
+
 export const STATUS_OF = {
   "invalid-argument": { grpc: "INVALID_ARGUMENT", http: 400 },
   "not-found": { grpc: "NOT_FOUND", http: 404 },
+  "unknown-route": { grpc: "UNIMPLEMENTED", http: 404 },
   ambiguous: { grpc: "INVALID_ARGUMENT", http: 400 },
   "name-conflict": { grpc: "ALREADY_EXISTS", http: 409 },
   "already-exists": { grpc: "ALREADY_EXISTS", http: 409 },
@@ -16,6 +20,7 @@ export const STATUS_OF = {
   "permission-denied": { grpc: "PERMISSION_DENIED", http: 403 },
   "no-leader": { grpc: "UNAVAILABLE", http: 503 },
   "not-a-manager": { grpc: "FAILED_PRECONDITION", http: 503 },
+  locked: { grpc: "FAILED_PRECONDITION", http: 503 },
   "member-removed": { grpc: "FAILED_PRECONDITION", http: 503 },
   "proposal-dropped": { grpc: "UNAVAILABLE", http: 503 },
   "outcome-unknown": { grpc: "UNKNOWN", http: 503 },

@@ -12,6 +12,7 @@ const FINAL: Partial<Record<ErrorCode, readonly [status: number, code: string]>>
   "too-large": [413, "DENIED"],
   "permission-denied": [403, "DENIED"],
   "not-a-manager": [403, "DENIED"],
+  locked: [403, "DENIED"],
   unauthenticated: [401, "UNAUTHORIZED"],
   "not-found": [404, "MANIFEST_UNKNOWN"],
 };

@@ -5,6 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 
+import type { ErrorCode } from "../../shared/errors/cluster-error.js";
+import { ERROR_CODE_HEADER } from "../../shared/errors/status-codes.js";
+
 export interface RecordedRequest {
   readonly method: string;
   /** Without the version prefix. */
@@ -21,10 +24,12 @@ export type RequestHandler = (request: RecordedRequest) => unknown;
 export class ErrorResponse {
   readonly status: number;
   readonly message: string;
+  readonly code: ErrorCode | undefined;
 
-  constructor(status: number, message: string) {
+  constructor(status: number, message: string, code?: ErrorCode) {
     this.status = status;
     this.message = message;
+    this.code = code;
   }
 }
 
@@ -87,6 +92,7 @@ export class FakeDaemon {
         : await answer(request);
     if (value instanceof ErrorResponse) {
       response.statusCode = value.status;
+      if (value.code !== undefined) response.setHeader(ERROR_CODE_HEADER, value.code);
       response.end(JSON.stringify({ message: value.message }));
       return;
     }

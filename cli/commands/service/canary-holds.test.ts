@@ -3,7 +3,6 @@ import { expect, test } from "vitest";
 
 import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
 import { checkConvergence, startConvergence } from "../../output/progress/core/converge.js";
-import { createsRevision } from "../../stack/builds/commits.js";
 
 const CREATE = "service create --no-resolve-image --name web --replicas 2 --canary 1";
 const UPDATE = "service update --no-resolve-image --detach";
@@ -120,13 +119,6 @@ test("the stable template ends a hold in any commit, in the plan too", async () 
   await swarm.deploy(file("v1", "c"), "--detach=false");
   expect(await holds(swarm, "shop_web")).toBe(false);
   expect(await swarm.tasks("shop_web")).toEqual(stable);
-});
-
-test("a change of only the placement gets no new commit, which would replace the tasks", () => {
-  const Changes = ["+ TaskTemplate.Placement.MaxReplicas: 2"];
-  expect(createsRevision({ Do: "update", Changes })).toBe(false);
-  Changes.push("~ TaskTemplate.ContainerSpec.Image: a → b");
-  expect(createsRevision({ Do: "update", Changes })).toBe(true);
 });
 
 test("a deployment ends at a canary that is not restarted", async () => {

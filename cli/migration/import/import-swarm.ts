@@ -145,7 +145,7 @@ async function refusedServices(
       await client.request("POST /skep/v1/services/plan", { body });
     } catch (error) {
       if (!(error instanceof DaemonResponseError)) throw error;
-      refusals.set(name, error.message.replace("Error response from daemon: ", ""));
+      refusals.set(name, error.daemonMessage);
     }
   }
   return refusals;

@@ -3,7 +3,6 @@
  * each one would replace all tasks.
  */
 import type { Service, ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import type { ServiceStep } from "../../../shared/docker-api/stack-plan.js";
 import { COMMIT_LABEL } from "../../../shared/model/commit-label.js";
 import type { CommandContext } from "../../context.js";
 import { askProgram } from "../../images/programs.js";
@@ -24,13 +23,6 @@ export async function commitOf(
 export function withFormerCommit(spec: ServiceSpec, existing: readonly Service[]): ServiceSpec {
   const former = existing.find(({ Spec }) => Spec.Name === spec.Name)?.Spec;
   return withCommit(spec, former?.TaskTemplate?.ContainerSpec?.Labels?.[COMMIT_LABEL]);
-}
-
-/** The placement does not count: with a new label, its change would replace tasks that can stay. */
-export function createsRevision({ Changes, Do }: Pick<ServiceStep, "Changes" | "Do">): boolean {
-  return (
-    Do === "create" || Changes.some((change) => /^\S+ TaskTemplate\.(?!Placement\.)/.test(change))
-  );
 }
 
 export function withCommit(spec: ServiceSpec, commit: string | undefined): ServiceSpec {

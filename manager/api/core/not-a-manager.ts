@@ -2,7 +2,7 @@
  * Docker's error messages for hosts without access to the cluster state; users and scripts
  * recognize them.
  */
-import { NotAManagerError } from "../../../shared/errors/cluster-error.js";
+import { NotAManagerError, SwarmLockedError } from "../../../shared/errors/cluster-error.js";
 
 export function notInSwarm(): NotAManagerError {
   return new NotAManagerError(
@@ -21,8 +21,8 @@ export function notAManager(managers: readonly string[]): NotAManagerError {
 }
 
 /** The error for a manager that has restarted with autolock, and waits for `docker swarm unlock`. */
-export function swarmLocked(): NotAManagerError {
-  return new NotAManagerError(
+export function swarmLocked(): SwarmLockedError {
+  return new SwarmLockedError(
     "Swarm is encrypted and needs to be unlocked before it can be used. " +
       'Please use "docker swarm unlock" to unlock it.',
   );

@@ -1,10 +1,5 @@
 /** The state of each route and router, with what is wrong. */
-import {
-  REFUSED_BY_CADDY,
-  type RouteList,
-  type RouterStatus,
-  type RouteStatus,
-} from "../../../shared/docker-api/routes.js";
+import type { RouteList, RouterStatus, RouteStatus } from "../../../shared/docker-api/routes.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import { isRouteNetwork, type Network, networkName } from "../../../shared/model/network.js";
@@ -33,7 +28,7 @@ import { formatTime } from "../core/format-time.js";
 
 type State = RouteStatus["State"];
 /** The state that a route has at best with this problem. */
-type Finding = readonly [State, string];
+type Finding = readonly [state: State, problem: string, kind?: "refusal"];
 
 interface Router {
   readonly node: Node;
@@ -96,6 +91,7 @@ function showRoute(
     },
     State: (["failing", "pending"] as const).find((one) => states.includes(one)) ?? "ready",
     Problems: [...others.map(([, text]) => text), ...(problem === undefined ? [] : [problem])],
+    Refusals: others.flatMap(([, text, kind]) => (kind === "refusal" ? text : [])),
   };
 }
 
@@ -211,7 +207,7 @@ function deliveryFindings(
   const refused = serving
     .flatMap(({ id }) => observed.reportOf(id)?.refused ?? [])
     .find((one) => one.address === address);
-  return refused === undefined ? [] : [["failing", `${REFUSED_BY_CADDY} ${refused.problem}`]];
+  return refused === undefined ? [] : [["failing", `Caddy refuses ${refused.problem}`, "refusal"]];
 }
 
 function servingTasks(

@@ -7,7 +7,7 @@ import { createHash } from "node:crypto";
 import type { FastifyInstance } from "fastify";
 
 import { Limiter } from "../../../shared/async/limiter.js";
-import { differences } from "../../../shared/differences.js";
+import { describeDifference, findDifferences } from "../../../shared/differences.js";
 import type { NetworkCreateRequest } from "../../../shared/docker-api/network.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import {
@@ -200,15 +200,16 @@ class StackDryRun {
     const Plan = dryRunChange(this.#input, () => change, this.#state);
     const after = findService(view, id);
     checkServiceChange(view, after, before, this.#client, this.#unread);
-    if (before === undefined) return { Do: "create", Changes: [], Forced, Plan };
+    if (before === undefined) return { Do: "create", Changes: [], Differences: [], Forced, Plan };
     const isNewRevision = after.revision !== before.revision;
     // Canaries are additional tasks, and replace none.
     const holds = canaryRevision(after) !== undefined;
     if (isNewRevision && !holds && Plan.Totals.Created > 0) this.#replaced.add(Plan.Name);
-    const Changes = differences(old, namedSpec(view, after));
+    const Differences = findDifferences(old, namedSpec(view, after));
+    const Changes = Differences.map(describeDifference);
     // The same spec continues an update that is paused.
     const isKept = !isNewRevision && Changes.length === 0 && !isUpdatePaused(before.update);
-    return { Do: isKept ? "keep" : "update", Changes, Forced, Plan };
+    return { Do: isKept ? "keep" : "update", Changes, Differences, Forced, Plan };
   }
 
   #apply(changes: readonly Change[]): void {

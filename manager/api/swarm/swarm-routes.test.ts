@@ -38,6 +38,7 @@ describe("outside a swarm", () => {
       body: { Name: "web", TaskTemplate: TASK_TEMPLATE },
     });
     expect([created.status, created.json]).toEqual([503, { message }]);
+    expect(created.headers["x-skep-error-code"]).toBe("not-a-manager");
     const ping = await callApi(host.socketPath, { path: "/_ping" });
     expect(ping.headers["swarm"]).toBe(role === "none" ? "inactive" : "active/worker");
     const info = (await callApi(host.socketPath, { path: "/info" })).json;
@@ -184,4 +185,14 @@ describe("swarm", () => {
     expect((await host.post("/swarm/unlock", { UnlockKey: "SWMKEY-1-x" })).status).toBe(200);
     expect((await host.get("/nodes")).status).toBe(200);
   });
+});
+
+test("errors with the same status differ in their codes", async () => {
+  await using host = await ApiFixture.start();
+  const codeOf = async (path: string) =>
+    (await callApi(host.socketPath, { path })).headers["x-skep-error-code"];
+  expect(await codeOf("/nodes/missing")).toBe("not-found");
+  expect(await codeOf("/skep/v1/missing")).toBe("unknown-route");
+  host.lockedWith = "key";
+  expect(await codeOf("/swarm")).toBe("locked");
 });

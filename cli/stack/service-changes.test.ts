@@ -1,0 +1,34 @@
+import { describe, expect, test } from "vitest";
+
+import { differences, findDifferences } from "../../shared/differences.js";
+import { changesInShort, createsRevision } from "./service-changes.js";
+
+describe.each(["this release", "0.3.0"])("in a plan of %s", (release) => {
+  function stepOf(before: object, after: object) {
+    const specs = [{ TaskTemplate: before }, { TaskTemplate: after }] as const;
+    return release === "0.3.0"
+      ? { Do: "update" as const, Changes: differences(...specs) }
+      : { Do: "update" as const, Changes: [], Differences: findDifferences(...specs) };
+  }
+
+  test("a change of only the placement gets no new commit, which would replace the tasks", () => {
+    const Placement = { MaxReplicas: 2 };
+    expect(createsRevision(stepOf({}, { Placement }))).toBe(false);
+    expect(createsRevision(stepOf({}, { Placement, ContainerSpec: { Image: "b" } }))).toBe(true);
+  });
+
+  test("files are named by their paths, and digests are cut", () => {
+    const file = (Name: string, ConfigName: string) => ({ File: { Name }, ConfigName });
+    const before = { Configs: [file("/a", "a1"), file("/b", "b")] };
+    const after = {
+      Configs: [file("/a", "a2"), file('/c"d', "c")],
+      Image: `web@sha256:${"0".repeat(64)}`,
+    };
+    expect(changesInShort(stepOf({ ContainerSpec: before }, { ContainerSpec: after }))).toEqual([
+      "~ file /a",
+      "- file /b",
+      '+ file /c"d',
+      "+ TaskTemplate.ContainerSpec.Image: web@sha256:000000000000",
+    ]);
+  });
+});

@@ -1,0 +1,30 @@
+/**
+ * Releases up to 0.3.0 stored and answered some facts only as sentences. This is the one place that
+ * reads such sentences, for callers that find the field for the fact missing. The texts here are
+ * those of these releases, and never change.
+ */
+import type { Difference } from "../docker-api/stack-plan.js";
+import type { ErrorCode } from "../errors/cluster-error.js";
+
+/** Only the codes that the status of the response does not imply. */
+export function earlierErrorCode(message: string): ErrorCode | undefined {
+  if (message.endsWith("page not found")) return "unknown-route";
+  return message.includes("not a swarm manager") ? "not-a-manager" : undefined;
+}
+
+/** @param problems those of a route */
+export function earlierRefusals(problems: readonly string[]): string[] {
+  return problems.filter((problem) => problem.startsWith("Caddy refuses"));
+}
+
+/** @param line one of the `Changes` in the plan of a stack */
+export function earlierDifference(line: string): Difference {
+  const text = line.slice(2);
+  if (line.startsWith("~")) {
+    const [, Path = text, Before = "", After = ""] = /^(.*?): (.*?) → (.*)$/s.exec(text) ?? [];
+    return { Path, Before, After };
+  }
+  const [, Path = text, Entry, value = ""] = /^(.*?)(?:\[(.*)\]|: (.+))$/s.exec(text) ?? [];
+  const place = Entry === undefined ? { Path } : { Path, Entry };
+  return line.startsWith("+") ? { ...place, After: value } : { ...place, Before: value };
+}
