@@ -10,11 +10,11 @@ import type { Change, StoreEvent } from "./core/change.js";
 import { Draft } from "./core/draft.js";
 import type { Head } from "./core/head.js";
 import { checkReadableByManagers } from "./core/manager-formats.js";
-import type { StoreView } from "./core/view.js";
+import { fitToFormat } from "./core/optional-fields.js";
 import type { Transaction } from "./store-access.js";
 
 export class HeadTransaction implements Transaction {
-  readonly view: StoreView;
+  readonly view: Head;
   readonly atMs: number;
   readonly #draft: Draft;
   readonly #writer: CommandWriter;
@@ -50,7 +50,7 @@ export class HeadTransaction implements Transaction {
     assert(this.#open, "a transaction was used after its write function had returned");
     this.throwIfFailed();
     try {
-      const added = this.#writer.add(change);
+      const added = this.#writer.add(fitToFormat(change, this.view));
       if (this.#writer.format > 1) checkReadableByManagers(this.view, this.#writer.format);
       // Only the proposer validates, because the schemas of releases differ.
       const problem = added.kind === "put-record" ? recordProblem(added.storedRecord) : undefined;

@@ -5,6 +5,7 @@
  */
 import type { Difference } from "../docker-api/stack-plan.js";
 import type { ErrorCode } from "../errors/cluster-error.js";
+import type { RollbackCause } from "./rollback-cause.js";
 
 /** Only the codes that the status of the response does not imply. */
 export function earlierErrorCode(message: string): ErrorCode | undefined {
@@ -27,4 +28,17 @@ export function earlierDifference(line: string): Difference {
   const [, Path = text, Entry, value = ""] = /^(.*?)(?:\[(.*)\]|: (.+))$/s.exec(text) ?? [];
   const place = Entry === undefined ? { Path } : { Path, Entry };
   return line.startsWith("+") ? { ...place, After: value } : { ...place, Before: value };
+}
+
+/** @param message that of a rollback */
+export function earlierRollbackCause(message: string): RollbackCause | undefined {
+  if (message === "manually requested rollback") return "user";
+  if (message === "canaries aborted by a user") return "user-abort";
+  if (message.startsWith("canaries aborted")) return "canary-errors";
+  return message.startsWith("update rolled back") ? "failed-tasks" : undefined;
+}
+
+/** @param message that of a new task */
+export function earlierIsHeldBack(message: string): boolean {
+  return message === "waiting for its volumes";
 }

@@ -5,6 +5,7 @@
 import type { ServiceFrame, UpdateState } from "../docker-api/service-spec.js";
 import type { NodeId, ServiceId } from "./ids.js";
 import type { ServiceEndpoint } from "./network.js";
+import type { RollbackCause } from "./rollback-cause.js";
 import type { ScheduleState } from "./schedule.js";
 
 export interface Service {
@@ -56,6 +57,8 @@ export interface UpdateProgress {
   readonly completedAtMs?: number;
   /** Set while the update holds: the tasks of this and of later revisions are its canaries. */
   readonly canaryFrom?: number;
+  /** Why a rollback runs, or has completed. Earlier formats of the state lack it: see `rollback.ts`. */
+  readonly cause?: RollbackCause;
 }
 
 export interface PreviousService {

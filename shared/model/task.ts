@@ -2,6 +2,7 @@
  * A task: one run of a service's slot on one node. It refers to its service's revision instead of
  * copying the spec, which keeps it small. Tasks never move to another node; they are replaced.
  */
+import { earlierIsHeldBack } from "./earlier-releases.js";
 import type { NodeId, ServiceId, TaskId } from "./ids.js";
 import type { NetworkAddresses } from "./network.js";
 import { type DesiredState, observedRank, type ObservedState } from "./task-state.js";
@@ -52,12 +53,12 @@ export function isPlaced(task: Task): boolean {
   return task.nodeId !== undefined && observedRank(task.status.state) >= observedRank("assigned");
 }
 
-/** The message of a new task that is neither allocated nor placed. Its error says what it waits for. */
-export const HELD_BACK = "waiting for its volumes";
-
-/** The orchestrator replaces such a task once it knows where its volumes are. */
+/**
+ * Whether it is a new task that is neither allocated nor placed. Its error says what it waits for.
+ * The orchestrator replaces it once it knows where its volumes are.
+ */
 export function isHeldBack({ status }: Task): boolean {
-  return status.state === "new" && status.message === HELD_BACK;
+  return status.state === "new" && (status.heldBack ?? earlierIsHeldBack(status.message));
 }
 
 export interface TaskStatus {
@@ -71,6 +72,8 @@ export interface TaskStatus {
   readonly container?: ContainerStatus;
   /** Host-published ports of the task. */
   readonly ports?: readonly PublishedPort[];
+  /** Earlier formats of the state lack it, so read it with `isHeldBack`. */
+  readonly heldBack?: true;
 }
 
 export interface ContainerStatus {

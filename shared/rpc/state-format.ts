@@ -127,6 +127,8 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
     RemoveRecord: 1,
     SnapshotItem: 15,
     StoredRecord: 10,
+    TaskStatus: 7,
+    UpdateProgress: 6,
   },
 ];
 

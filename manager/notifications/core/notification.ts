@@ -1,5 +1,6 @@
 /** Decides which events of the cluster are notifications, and puts them into words. */
 import type { ServiceId, TaskId } from "../../../shared/model/ids.js";
+import { wasRequestedByUser } from "../../../shared/model/rollback.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
 import { formatHash, stableHash } from "../../../shared/model/stable-hash.js";
 import type { Task } from "../../../shared/model/task.js";
@@ -7,10 +8,7 @@ import { shouldRun } from "../../../shared/model/task-state.js";
 import type { WebhookEvent } from "../../../shared/model/webhook.js";
 import type { ClusterEvent } from "../../monitoring/events/core/cluster-event.js";
 import { decideRestart } from "../../orchestration/orchestrator/core/restart.js";
-import {
-  isUpdatePaused,
-  wasRequestedByUser,
-} from "../../orchestration/orchestrator/core/updater/update-settings.js";
+import { isUpdatePaused } from "../../orchestration/orchestrator/core/updater/update-settings.js";
 import type { StoreView } from "../../store/core/view.js";
 
 export interface Notification {

@@ -8,7 +8,7 @@ import type { Random } from "../../../shared/ports/random.js";
 import { ControlLoop } from "../../loops/control-loop.js";
 import type { StoreAccess } from "../../store/store-access.js";
 import { byCountedRevision } from "../canaries/core/sum-traffic.js";
-import { ABORTED, judgeCanaries } from "../canaries/core/verdict.js";
+import { judgeCanaries } from "../canaries/core/verdict.js";
 import { TrafficTable } from "../canaries/traffic-table.js";
 import type { Action } from "./core/action.js";
 import { executeAction } from "./execute-action.js";
@@ -63,7 +63,12 @@ export class CanaryJudge {
     const action: Action = {
       kind: "roll-back",
       basis: service.version,
-      update: { state: "rollback_started", message: `${ABORTED}: ${reason}`, startedAtMs },
+      update: {
+        state: "rollback_started",
+        cause: "canary-errors",
+        message: `canaries aborted: ${reason}`,
+        startedAtMs,
+      },
     };
     await store.update((tx) => executeAction(tx, { serviceId, action }, random));
   }

@@ -48,6 +48,10 @@ export class Head extends State {
     return this.#tables.sequence + this.#inFlight;
   }
 
+  get committedFormat(): number {
+    return this.#tables.format;
+  }
+
   /** Marks the changes since the last call as one proposed command. */
   proposed(): void {
     this.#writer++;

@@ -33,10 +33,6 @@ import {
   nextRevision,
   restoreRevision,
 } from "../../../orchestration/orchestrator/core/updater/restore-revision.js";
-import {
-  USER_ABORT,
-  USER_ROLLBACK,
-} from "../../../orchestration/orchestrator/core/updater/update-settings.js";
 import type { Change } from "../../../store/core/change.js";
 import { missingFiles } from "../../../store/core/missing-files.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -238,8 +234,9 @@ type PlannedChange = Extract<Change, { readonly kind: "update-service" }>;
 function rollbackStarted(service: Service, startedAtMs: number): Pick<PlannedChange, "update"> {
   if (isJob(service.frame) || isScheduled(service.frame)) return {};
   const holds = canaryRevision(service) !== undefined;
-  const message = holds ? USER_ABORT : USER_ROLLBACK;
-  return { update: { state: "rollback_started", message, startedAtMs } };
+  const cause = holds ? "user-abort" : "user";
+  const message = holds ? "canaries aborted by a user" : "manually requested rollback";
+  return { update: { state: "rollback_started", cause, message, startedAtMs } };
 }
 
 function authorship(by: string | undefined): Pick<Revision, "by"> {

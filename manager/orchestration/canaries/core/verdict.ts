@@ -1,6 +1,6 @@
 /** Decides from the routers' counts whether canaries answer with too many errors. */
 import { canarySettings } from "../../../../shared/model/canary.js";
-import type { Service, UpdateProgress } from "../../../../shared/model/service.js";
+import type { Service } from "../../../../shared/model/service.js";
 import { type Counts, NO_REQUESTS, type ServiceTraffic } from "./sum-traffic.js";
 
 export interface Verdict {
@@ -8,9 +8,6 @@ export interface Verdict {
   readonly kind: "none" | "passing" | "failing";
   readonly reason: string;
 }
-
-/** Begins the message of the rollback that ends a hold. */
-export const ABORTED = "canaries aborted";
 
 /** With fewer, the retries of a single client could abort an update. */
 const REQUESTS_MIN = 20;
@@ -39,10 +36,6 @@ export function judgeCanaries(
   return (all.errors / all.requests) * 100 > maxErrors
     ? { kind: "none", reason: `${describe(all)}, but that may be chance` }
     : { kind: "passing", reason: describe(all) };
-}
-
-export function wasAborted(update: UpdateProgress | undefined): boolean {
-  return update?.message.startsWith(ABORTED) === true;
 }
 
 /** The lower end of the score interval of the ratio of errors (Wilson, 1927). */

@@ -10,8 +10,8 @@ import {
   nodeAvailability,
   nodeHostname,
 } from "../../../../shared/model/node.js";
+import { wasAborted } from "../../../../shared/model/rollback.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
-import { wasAborted } from "../../canaries/core/verdict.js";
 import type { ServiceContext } from "../../orchestrator/core/service-context.js";
 import {
   isRollback,

@@ -6,7 +6,7 @@
 import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import { lastRunNumber } from "../../../../shared/model/schedule.js";
 import type { Service, UpdateProgress } from "../../../../shared/model/service.js";
-import { HELD_BACK, isPlaced, type Task, type TaskStatus } from "../../../../shared/model/task.js";
+import { isPlaced, type Task, type TaskStatus } from "../../../../shared/model/task.js";
 import {
   desiredRank,
   type DesiredState,
@@ -192,5 +192,6 @@ function placementOf(
   const service = view.service(serviceId);
   const { nodeId, wait } = service === undefined ? {} : volumePlace(view, service, slot, revision);
   if (wait === undefined) return nodeId === undefined ? { slot } : { slot, nodeId };
-  return { slot, status: { state: "new", atMs, message: HELD_BACK, error: wait.reason } };
+  const message = "waiting for its volumes";
+  return { slot, status: { state: "new", heldBack: true, atMs, message, error: wait.reason } };
 }

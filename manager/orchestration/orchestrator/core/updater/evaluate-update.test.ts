@@ -162,6 +162,7 @@ describe("the update status", () => {
   ] as const)("%s", (_, made, update, state, message, startedAtMs, completedAtMs) => {
     expect(progressAfter(made, update, 50)).toEqual({
       state,
+      ...(made.kind === "roll-back" && { cause: "failed-tasks" }),
       message,
       startedAtMs,
       ...(completedAtMs === undefined ? {} : { completedAtMs }),

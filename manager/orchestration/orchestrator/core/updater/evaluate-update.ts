@@ -2,9 +2,9 @@
  * Decides on a rolling update as a whole: start, complete, pause or roll back. Status messages are
  * Docker's, because users and tools rely on them.
  */
+import { wasAborted } from "../../../../../shared/model/rollback.js";
 import type { Service, UpdateProgress } from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
-import { wasAborted } from "../../../canaries/core/verdict.js";
 import type { SlotProgress } from "./slot-progress.js";
 import {
   isRollback,
@@ -107,7 +107,8 @@ export function progressAfter(
         ? {
             state: "rollback_completed",
             // The counts that led to an abort are stored nowhere else.
-            message: (wasAborted(update) ? update?.message : undefined) ?? "rollback completed",
+            message: update && wasAborted(update) ? update.message : "rollback completed",
+            ...(update?.cause !== undefined && { cause: update.cause }),
             startedAtMs,
             completedAtMs: atMs,
           }
@@ -120,6 +121,11 @@ export function progressAfter(
         ...(update?.canaryFrom !== undefined && { canaryFrom: update.canaryFrom }),
       };
     case "roll-back":
-      return { state: "rollback_started", message: decision.message, startedAtMs };
+      return {
+        state: "rollback_started",
+        cause: "failed-tasks",
+        message: decision.message,
+        startedAtMs,
+      };
   }
 }

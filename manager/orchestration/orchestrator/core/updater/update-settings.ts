@@ -4,7 +4,6 @@
 import { NS_PER_MS } from "../../../../../shared/core/time.js";
 import type { UpdateConfig } from "../../../../../shared/docker-api/service-spec.js";
 import type { Service, UpdateProgress } from "../../../../../shared/model/service.js";
-import { ABORTED } from "../../../canaries/core/verdict.js";
 
 export interface UpdateSettings {
   /** Slots at a time. */
@@ -35,14 +34,6 @@ export function updateSettings({ frame, update }: Service): UpdateSettings {
 
 export function isRollback(update: UpdateProgress | undefined): boolean {
   return update !== undefined && update.state.startsWith("rollback_");
-}
-
-/** The messages of the rollbacks that users start. The first is Docker's. */
-export const USER_ROLLBACK = "manually requested rollback";
-export const USER_ABORT = `${ABORTED} by a user`;
-
-export function wasRequestedByUser({ message }: UpdateProgress): boolean {
-  return message === USER_ROLLBACK || message === USER_ABORT;
 }
 
 /** Whether tasks are still being replaced or monitored. */

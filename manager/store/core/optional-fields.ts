@@ -1,0 +1,32 @@
+/**
+ * The cause of a rollback and the mark of a task that is held back have fields since format 9. Earlier
+ * formats express both in the message, so neither may raise the format: that would fail beside an
+ * earlier manager, and the backups of a cluster without secrets would begin to need a key.
+ */
+import type { Change } from "./change.js";
+import type { Head } from "./head.js";
+import { isReadableByManagers } from "./manager-formats.js";
+
+const FORMAT = 9;
+
+/** Leaves these fields out unless the state already has their format, and every manager reads it. */
+export function fitToFormat(change: Change, head: Head): Change {
+  const plain = withoutOptionalFields(change);
+  if (plain === change) return change;
+  return head.committedFormat >= FORMAT && isReadableByManagers(head, FORMAT) ? change : plain;
+}
+
+function withoutOptionalFields(change: Change): Change {
+  if (change.kind === "create-task" && change.task.status.heldBack) {
+    const { heldBack: _inMessage, ...status } = change.task.status;
+    return { ...change, task: { ...change.task, status } };
+  }
+  if (
+    (change.kind === "observe-update" || change.kind === "update-service") &&
+    change.update?.cause !== undefined
+  ) {
+    const { cause: _inMessage, ...update } = change.update;
+    return { ...change, update };
+  }
+  return change;
+}

@@ -1,0 +1,18 @@
+/** Says why a service was rolled back, in any format of the state. */
+import { earlierRollbackCause } from "./earlier-releases.js";
+import type { RollbackCause } from "./rollback-cause.js";
+import type { UpdateProgress } from "./service.js";
+
+export function wasAborted(update: UpdateProgress): boolean {
+  const cause = causeOf(update);
+  return cause === "user-abort" || cause === "canary-errors";
+}
+
+export function wasRequestedByUser(update: UpdateProgress): boolean {
+  const cause = causeOf(update);
+  return cause === "user" || cause === "user-abort";
+}
+
+function causeOf({ cause, message }: UpdateProgress): RollbackCause | undefined {
+  return cause ?? earlierRollbackCause(message);
+}
