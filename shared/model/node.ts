@@ -100,12 +100,14 @@ export function nodeHostname(node: Node): string {
 export const ENCRYPTION_PLUGIN = "overlay-encrypted";
 /** Engine label with the reason why a node cannot encrypt cluster networks. */
 export const ENCRYPTION_LABEL = "skep.network.encrypted";
+/** Precedes the reason in the value of such a label. */
+export const UNAVAILABLE_PREFIX = "unavailable: ";
 
 /** Why the node cannot have encrypted networks, as a phrase that follows its name. */
 export function encryptionObstacle(node: Node): string | undefined {
   if (hasNetworkPlugin(node, ENCRYPTION_PLUGIN)) return undefined;
   const label = node.description?.Engine?.Labels?.[ENCRYPTION_LABEL];
-  return `cannot encrypt networks: ${label?.replace(/^unavailable: /, "") ?? "its release of Skep does not support it"}`;
+  return `cannot encrypt networks: ${label?.replace(UNAVAILABLE_PREFIX, "") ?? "its release of Skep does not support it"}`;
 }
 
 /**

@@ -61,6 +61,13 @@ export function isHeldBack({ status }: Task): boolean {
   return status.state === "new" && (status.heldBack ?? earlierIsHeldBack(status.message));
 }
 
+/** Docker's words in the errors of tasks, for which scripts search. */
+export const UNHEALTHY = "dockerexec: unhealthy container";
+
+export function nonZeroExit(exitCode: number): string {
+  return `task: non-zero exit (${exitCode})`;
+}
+
 export interface TaskStatus {
   readonly state: ObservedState;
   /** Wall clock of the observing host; for display, never compared. */

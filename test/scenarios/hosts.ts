@@ -10,7 +10,7 @@ import type { ContainerSpec, HealthConfig } from "../../shared/docker-api/contai
 import { ProposalDroppedError } from "../../shared/errors/cluster-error.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import { serviceName } from "../../shared/model/service.js";
-import type { Task, TaskStatus } from "../../shared/model/task.js";
+import { nonZeroExit, type Task, type TaskStatus } from "../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import { nextStep as stepOfAgent } from "../../worker/agent/core/task-machine.js";
@@ -233,6 +233,7 @@ function ended(exitCode: number): Report {
   return {
     state: "failed",
     message: "started",
-    error: `task: non-zero exit (${exitCode})`,
+    error: nonZeroExit(exitCode),
+    container: { containerId: "", pid: 0, exitCode },
   };
 }

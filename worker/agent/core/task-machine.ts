@@ -10,7 +10,12 @@
  * - Nothing starts before the desired state is `running`.
  */
 import { assertNever } from "../../../shared/errors/assert.js";
-import type { ContainerStatus, PublishedPort } from "../../../shared/model/task.js";
+import {
+  type ContainerStatus,
+  nonZeroExit,
+  type PublishedPort,
+  UNHEALTHY,
+} from "../../../shared/model/task.js";
 import {
   type DesiredState,
   isTerminal,
@@ -62,7 +67,6 @@ export type Step =
   | { readonly kind: "wait" };
 
 const WAIT: Step = { kind: "wait" };
-const UNHEALTHY = "dockerexec: unhealthy container";
 
 export function nextStep(situation: TaskSituation): Step {
   const { desired: desired, reported, observed } = situation;
@@ -174,7 +178,7 @@ function exitStatus(
   { isReportedUnhealthy, reportedError = UNHEALTHY }: TaskSituation,
   observed: TaskObservation & { kind: "exited" },
 ): StatusChange {
-  const exit = withDetail(`task: non-zero exit (${observed.exitCode})`, observed.reason);
+  const exit = withDetail(nonZeroExit(observed.exitCode), observed.reason);
   if (isReportedUnhealthy) {
     const error = withDetail(exit, reportedError);
     return { state: "failed", message: "unhealthy", error, ...containerOf(observed) };

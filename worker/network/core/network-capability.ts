@@ -4,7 +4,11 @@
  * `overlay` or not. If not, an engine label has the reason.
  */
 import type { NodeDescription, PluginDescription } from "../../../shared/docker-api/node-spec.js";
-import { ENCRYPTION_LABEL, ENCRYPTION_PLUGIN } from "../../../shared/model/node.js";
+import {
+  ENCRYPTION_LABEL,
+  ENCRYPTION_PLUGIN,
+  UNAVAILABLE_PREFIX,
+} from "../../../shared/model/node.js";
 
 export type NetworkCapability =
   | {
@@ -76,11 +80,11 @@ export function describeNetwork(
     ({ Type, Name }) => Type !== "Network" || Name !== "overlay",
   );
   if (network.kind === "unavailable") {
-    const labels = { ...engine.Labels, [NETWORK_LABEL]: `unavailable: ${network.reason}` };
+    const labels = { ...engine.Labels, [NETWORK_LABEL]: `${UNAVAILABLE_PREFIX}${network.reason}` };
     return { ...description, Engine: { ...engine, Labels: labels, Plugins: others } };
   }
   const { encryptionObstacle: obstacle } = network;
-  const labels = { ...engine.Labels, [ENCRYPTION_LABEL]: `unavailable: ${obstacle}` };
+  const labels = { ...engine.Labels, [ENCRYPTION_LABEL]: `${UNAVAILABLE_PREFIX}${obstacle}` };
   const own = obstacle === undefined ? ["overlay", ENCRYPTION_PLUGIN] : ["overlay"];
   const Plugins = insertPlugins(others, own);
   return {

@@ -10,7 +10,7 @@ import type {
 } from "../../../../shared/docker-api/plan-and-explain.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
-import type { Task } from "../../../../shared/model/task.js";
+import { nonZeroExit, type Task, UNHEALTHY } from "../../../../shared/model/task.js";
 import type { ServiceExplanation } from "../../../orchestration/explain/core/explain-service.js";
 import type { TaskExplanation } from "../../../orchestration/explain/core/explain-task.js";
 import { signalOf } from "../../../orchestration/explain/core/last-failure.js";
@@ -54,8 +54,7 @@ function showFailure(view: StoreView, task: Task): TaskFailure {
   const ExitCode = container?.exitCode;
   const Signal = signalOf(ExitCode);
   const Name = taskName(view, task);
-  const exit = `exit code $1${Signal === undefined ? "" : ` (${Signal})`}`;
-  const cause = error.replace(/^task: non-zero exit \((\d+)\)/, exit).replace("dockerexec: ", "");
+  const cause = ExitCode === undefined ? error : inPlainWords(error, ExitCode);
   const where = `${state === "failed" ? "failed" : "was rejected"} on ${nodeOf(view, task).Node ?? ""}`;
   return {
     ID: task.id,
@@ -65,6 +64,12 @@ function showFailure(view: StoreView, task: Task): TaskFailure {
     ...(ExitCode !== undefined && { ExitCode }),
     ...(Signal !== undefined && { Signal }),
   };
+}
+
+function inPlainWords(error: string, exitCode: number): string {
+  const signal = signalOf(exitCode);
+  const exit = `exit code ${exitCode}${signal === undefined ? "" : ` (${signal})`}`;
+  return error.replace(nonZeroExit(exitCode), exit).replace(UNHEALTHY, "unhealthy container");
 }
 
 function showTask(view: StoreView, task: Task, summary: string): ExplainedTask {
