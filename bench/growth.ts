@@ -117,8 +117,10 @@ async function catchUp(away: Daemon, sequence: number): Promise<number> {
   }
 }
 
-/** 0 without a response: the daemon closes connections from before the pause when it resumes. */
-/** A manager answers this from its own state, and forwards the report of Raft to the leader. */
+/**
+ * Reads the manager's own state, because it would forward the report of Raft to the leader.
+ * @returns 0 without a response: the daemon closes connections from before the pause when it resumes
+ */
 async function appliedAt(daemon: Daemon): Promise<number> {
   try {
     return (await daemon.request("GET /skep/v1/state")).sequence;

@@ -16,11 +16,12 @@ const CREATE = "service create --detach --no-resolve-image --name";
 interface Keys {
   readonly service?: string;
   readonly volume?: string;
+  readonly volumes?: string;
   readonly top?: string;
 }
 
-function compose({ service = "", top = "", volume = "" }: Keys): string {
-  return `${top}\nservices: { w: { image: a, volumes: [d:/d], ${service} } }\nvolumes: { d: { ${volume} } }`;
+function compose({ service = "", top = "", volume = "", volumes = "" }: Keys): string {
+  return `${top}\nservices: { w: { image: a, volumes: [d:/d], ${service} } }\nvolumes: { d: { ${volume} }, ${volumes} }`;
 }
 
 async function labelsOf(service: string): Promise<Record<string, string>> {
@@ -40,6 +41,12 @@ test.each<[Keys, RegExp]>([
   [{ service: "x-shedule: '@yearly'" }, /x-shedule is .*NAME.x-schedule/],
   [{ service: "x-backup: {}" }, /services.w.x-backup is .* volumes.NAME.x-backup/],
   [{ volume: "x-backups: {}" }, /:3: volumes.d.x-backups is .* volumes.NAME.x-backup/],
+  [{ volumes: "x-backup: {}" }, /:3: volumes.x-backup is .* volumes.NAME.x-backup/],
+  [{ volumes: "x-backup: { schedule: '@daily' }" }, /did you mean volumes.NAME.x-backup/],
+  [
+    { service: "deploy: { update_config: { x-canary: { share: 200 } } }" },
+    /services.w.deploy.update_config.x-canary: share: must be/,
+  ],
   [{ top: "x-backup: { keep: 3 }" }, /:1: x-backup is .* volumes.NAME.x-backup/],
   [{ service: "labels: [skep.route=a.test:80]" }, /skep.route of a container .*deploy.labels/],
   [{ service: "deploy: { labels: [skep.publish.adress=a] }" }, /adress .* skep.publish.address/],

@@ -1,6 +1,6 @@
 /** Shapes of lists and mappings, and how those of several files merge. */
 import { nearest } from "../../../shared/model/similar-word.js";
-import { intendedKey } from "./own-keys.js";
+import { intendedKey, outdentedKey } from "./own-keys.js";
 import {
   inside,
   type MergeRules,
@@ -69,6 +69,7 @@ export function mapOf<T>(value: Shape<T>): Shape<ReadonlyMap<string, T>> {
     keys: value.keys,
     read(node, reading) {
       if (node.kind !== "map") return refuse(node, reading, "a mapping");
+      for (const [key, one] of node.entries) checkName(one, inside(reading, key));
       const entries = [...node.entries].map(
         ([key, one]) => [key, readEntry(value, one, inside(reading, key))] as const,
       );
@@ -151,6 +152,11 @@ function readEntry(shape: Shape<unknown>, value: YamlNode, reading: Reading): Ya
   return value.tag === "reset" ? value : shape.read(value, reading);
 }
 
+function checkName({ at }: YamlNode, { path, problems }: Reading): void {
+  const intended = outdentedKey(path);
+  if (intended !== undefined) problems.warn(at, `${path} is read as a name: write ${intended}`);
+}
+
 function checkExtension(key: string, { at }: YamlNode, reading: Reading): void {
   const intended = intendedKey(key);
   // The top level is the usual place for the values that anchors share.
@@ -165,7 +171,7 @@ function refuseKey(
   known: readonly string[],
 ): void {
   const where = path === "" ? key : `${path}.${key}`;
-  const similar = nearest(key, known) ?? intendedKey(key);
+  const similar = outdentedKey(path) ?? nearest(key, known) ?? intendedKey(key);
   const hint = similar === undefined ? "" : ` (did you mean ${similar}?)`;
   problems.error(value.at, `${where} is not a key of the Compose specification${hint}`);
 }

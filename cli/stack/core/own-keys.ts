@@ -15,6 +15,16 @@ export function intendedKey(key: string): string | undefined {
   return own && `${COMPOSE_SECTIONS[own.section]}.${own.key}`;
 }
 
+/**
+ * A key that is indented too little becomes the name of a service or a volume.
+ * @param path such as `volumes.x-backup`
+ * @returns as `intendedKey`
+ */
+export function outdentedKey(path: string): string | undefined {
+  const own = OWN_KEYS.find(({ key }) => path === `services.${key}` || path === `volumes.${key}`);
+  return own && intendedKey(own.key);
+}
+
 /** Two typing errors would turn `route` into `role` or `root`, so only swapped letters may count as two. */
 function resembles(word: string, name: string): boolean {
   if (word.startsWith(name)) return true;

@@ -6,12 +6,12 @@ import type { Position } from "./yaml-tree.js";
 const ERRORS_MAX = 20;
 
 export class ComposeFileError extends InvalidArgumentError {
-  /** The key, within the value being read, that is wrong. */
-  readonly key: string | undefined;
+  /** The keys that lead from the value being read to the one that is wrong. */
+  readonly keys: readonly string[];
 
-  constructor(message: string, key?: string) {
+  constructor(message: string, ...keys: readonly string[]) {
     super(message);
-    this.key = key;
+    this.keys = keys;
   }
 }
 

@@ -14,25 +14,29 @@ import { groupsIn, keysOf, type SettingValues } from "../schema/settings.js";
 export function settingLabels(service: ComposeService): Record<string, string> {
   return Object.fromEntries([
     ...labelsIn("service", service),
-    ...labelsIn("update", service.deploy?.update_config ?? {}, "deploy"),
+    ...labelsIn("update", service.deploy?.update_config ?? {}, ["deploy", "update_config"]),
   ]);
 }
 
 /**
  * The text of each setting that a group's mapping gives.
- * @param at the key at which errors are reported
+ * @param at the path at which errors are reported
  * @throws ComposeFileError
  */
-export function settingTexts(group: Group, given: SettingValues, at?: string): [Setting, string][] {
+export function settingTexts(
+  group: Group,
+  given: SettingValues,
+  at: readonly string[] = [],
+): [Setting, string][] {
   const values = { ...group.compose?.implied, ...given };
   return group.settings.flatMap((setting): [Setting, string][] => {
     const { id, key = "", syntax } = setting;
     const value = values[key];
     if (value === undefined && id === group.main)
-      throw new ComposeFileError(`${key} is missing: it must be ${syntax.expected}`, at);
+      throw new ComposeFileError(`${key} is missing: it must be ${syntax.expected}`, ...at);
     if (value === undefined || isOff(setting, value)) return [];
     const problem = valueProblem(setting, String(value));
-    if (problem !== undefined) throw new ComposeFileError(`${key}: ${problem}`, at);
+    if (problem !== undefined) throw new ComposeFileError(`${key}: ${problem}`, ...at);
     return [[setting, String(value)]];
   });
 }
@@ -40,14 +44,14 @@ export function settingTexts(group: Group, given: SettingValues, at?: string): [
 function labelsIn(
   section: ComposeSection,
   mapping: Readonly<Record<string, unknown>>,
-  at?: string,
+  at: readonly string[] = [],
 ): [string, string][] {
   return groupsIn(section).flatMap((group) => {
     const [key, other] = keysOf(group).filter((one) => one in mapping);
     if (key === undefined) return [];
-    if (other !== undefined) throw new ComposeFileError(`it has both ${key} and ${other}`, at);
+    if (other !== undefined) throw new ComposeFileError(`it has both ${key} and ${other}`, ...at);
     // The group's shape has read it.
-    const texts = settingTexts(group, mapping[key] as SettingValues, at ?? key);
+    const texts = settingTexts(group, mapping[key] as SettingValues, [...at, key]);
     return texts.map(([{ label }, text]): [string, string] => [label, text]);
   });
 }

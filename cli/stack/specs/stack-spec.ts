@@ -49,8 +49,7 @@ export function stackSpec(stack: string, project: Project, sources: DataSources)
       return [build()];
     } catch (error) {
       if (!(error instanceof InvalidArgumentError)) throw error;
-      const key = error instanceof ComposeFileError ? error.key : undefined;
-      const exact = key === undefined ? path : [...path, key];
+      const exact = error instanceof ComposeFileError ? [...path, ...error.keys] : path;
       problems.error(positionOf(project.root, exact), `${exact.join(".")}: ${error.message}`);
       return [];
     }
