@@ -39,9 +39,10 @@ async function put(role: ClientRole, body: object, rollback = ""): Promise<strin
 
 test.each([
   ["keep", "3", "1"],
+  ["keep", "all", ""],
   ["recover_after", "1h", "1s"],
   ["timeout", "24h", "1s"],
-])("only an administrator sets, changes or removes %s", async (name, value, other) => {
+])("only an administrator sets, changes or removes %s=%s", async (name, value, other) => {
   const refusal = `needs the role admin: skep.backup.data.${name}`;
   const policy = { ...DAILY, [`data.${name}`]: value };
   expect(await put("operator", db(policy))).toContain(refusal);

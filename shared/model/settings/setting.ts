@@ -154,8 +154,7 @@ export function valueForAdmins(setting: Setting, label: string | undefined): str
   const { harmless = [], role, syntax } = setting;
   const text = givenText(setting, label);
   if (role !== "admin" || text === undefined) return undefined;
-  const value = syntax.parse(text);
-  return (Array.isArray(value) ? value.map(String) : [text]).find((one) => !harmless.includes(one));
+  return (syntax.items?.(text) ?? [text]).find((one) => !harmless.includes(one));
 }
 
 /** The label as the manual and the messages write it. */

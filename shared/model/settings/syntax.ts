@@ -12,6 +12,8 @@ export interface Syntax<T> {
   readonly notation?: Notation;
   /** All values, if there are only a few. */
   readonly words?: readonly string[];
+  /** For a list whose items need a role one by one. Undefined if the text is no list. */
+  readonly items?: (text: string) => readonly string[] | undefined;
 }
 
 /** Values that flags, Compose files or managers treat as more than plain text. */
@@ -89,6 +91,7 @@ export function lines(item: Syntax<string>): Syntax<readonly string[]> {
 export function jsonList(item: Syntax<string>): Syntax<readonly string[]> {
   return {
     expected: `a list in JSON of ${item.expected}`,
+    items: parseTexts,
     parse(text) {
       const items = parseTexts(text);
       return items && firstProblem(item, items) === undefined ? items : undefined;
