@@ -8,6 +8,7 @@ import type { RepositorySettings } from "../../shared/model/backup.js";
 import { newId, type SecretId } from "../../shared/model/ids.js";
 import type { ReservedPrefix } from "../../shared/model/reserved-secrets.js";
 import type { Random } from "../../shared/ports/random.js";
+import { privateText } from "../records/private-text.js";
 import type { StoreView } from "../store/core/view.js";
 import type { Transaction } from "../store/store-access.js";
 
@@ -30,10 +31,8 @@ export interface Repository {
 }
 
 export function readRepository(view: StoreView, kind: RepositoryKind): Repository | undefined {
-  const data = view.secretByName(BACKUP_SECRETS + kind)?.data;
-  return data === undefined
-    ? undefined
-    : (JSON.parse(Buffer.from(data, "base64").toString()) as Repository);
+  const secret = view.secretByName(BACKUP_SECRETS + kind);
+  return secret && (JSON.parse(privateText(secret)) as Repository);
 }
 
 export function putRepository(

@@ -11,8 +11,8 @@ import {
 } from "../../../shared/errors/cluster-error.js";
 import type { Cluster, JoinTokens } from "../../../shared/model/cluster.js";
 import type { NodeId } from "../../../shared/model/ids.js";
-import { readableFormat } from "../../../shared/model/node.js";
 import type { Random } from "../../../shared/ports/random.js";
+import { isReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import { newJoinTokens } from "../../trust/ca/join-tokens.js";
 import { writerFor } from "../access/client-writer.js";
@@ -103,8 +103,7 @@ export function noSwarm(): UnavailableError {
 
 /** With a manager of an earlier release, a new key is the only one at once. */
 function canMarkUnseen(view: StoreView): boolean {
-  const managers = view.nodes().filter(({ manager }) => manager !== undefined);
-  return managers.every((node) => readableFormat(node) >= UNSEEN_KEY_FORMAT);
+  return isReadableByManagers(view, UNSEEN_KEY_FORMAT);
 }
 
 function rotateTokens(

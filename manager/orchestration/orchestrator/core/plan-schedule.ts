@@ -3,7 +3,6 @@
  * the running ones, and stops all others.
  */
 import { goDuration, NS_PER_MS } from "../../../../shared/core/time.js";
-import { readableFormat } from "../../../../shared/model/node.js";
 import {
   isScheduled,
   lastRunNumber,
@@ -14,6 +13,7 @@ import {
   type ScheduleState,
 } from "../../../../shared/model/schedule.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
+import { isReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { Action } from "./action.js";
 import { currentState, failed, isRunning, withDueRun } from "./due-runs.js";
 import { planRun } from "./plan-run.js";
@@ -35,8 +35,7 @@ export function planSchedule(context: ServiceContext): SchedulePlan | undefined 
   if (service.schedule === undefined) {
     // An earlier release may have stored the labels. They have no effect while it can still lead.
     if (!isScheduled(service.frame)) return undefined;
-    const managers = view.nodes().filter(({ manager }) => manager !== undefined);
-    if (managers.some((node) => readableFormat(node) < SCHEDULE_FORMAT)) return undefined;
+    if (!isReadableByManagers(view, SCHEDULE_FORMAT)) return undefined;
   }
   const schedule = scheduleOf(service.frame);
   // The record is removed last, so that a plan that is interrupted is made again.
