@@ -8,6 +8,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import type { Mount } from "../../shared/docker-api/mount.js";
 import { acceptUpgrade, sendJson } from "../../shared/http-proxy.js";
+import type { BackupRequest } from "../../shared/model/backup.js";
 import type { ServiceId, TaskId } from "../../shared/model/ids.js";
 import { BackupWorld, DB, N1 } from "../../test/backups/backup-world.js";
 import { sampleTask } from "../../test/samples/objects.js";
@@ -25,12 +26,13 @@ const ENV = ["AZURE_ACCOUNT_SAS=sv=1&sig=hunter3%2B", "AWS_DEFAULT_REGION=north"
 
 let world: BackupWorld;
 let engine: Server;
-/** A command with this word fails, and prints its arguments and variables. The others print `[]`. */
+/** A command with this word fails, and prints its arguments and variables. The others succeed. */
 let failing: string;
+let execs: { Cmd: string[]; Env: string[] }[];
 
 beforeEach(async () => {
   failing = "plain";
-  const execs: { Cmd: string[]; Env: string[] }[] = [];
+  execs = [];
   const execOf = (url = "") => execs[Number(url.split("/")[2])]!;
   engine = createServer((request, response) => {
     if (request.method === "GET")
@@ -43,7 +45,7 @@ beforeEach(async () => {
     const { Cmd, Env } = execOf(request.url);
     const [stream, text] = Cmd.includes(failing)
       ? [2, [...Cmd.slice(3), ...Env].join()]
-      : [1, "[]"];
+      : [1, Cmd.includes("backup") ? "snapshot 0123abcd saved" : "[]"];
     acceptUpgrade(socket.resume().on("error", () => undefined));
     if (Cmd.includes("/dump")) return;
     socket.end(Buffer.from([stream, 0, 0, 0, 0, 0, 0, text.length, ...Buffer.from(text)]));
@@ -58,8 +60,11 @@ beforeEach(async () => {
     }),
   );
   world.store.watch(({ events }) => {
-    for (const { after, before, type } of events)
-      if (type === "service" && after && !before) queueMicrotask(() => void runTask(after.id));
+    for (const { after, before, type } of events) {
+      if (type !== "service") continue;
+      if (after && !before) queueMicrotask(() => void runTask(after.id));
+      if (before && !after) queueMicrotask(() => void stopTask(before.id));
+    }
   });
 });
 afterEach(() => void engine.close());
@@ -76,6 +81,11 @@ function runTask(serviceId: ServiceId): Promise<void> {
   return world.apply({ kind: "create-task", task: { ...task, status } });
 }
 
+function stopTask(serviceId: ServiceId): Promise<void> {
+  const status = { state: "shutdown", atMs: 0, message: "" } as const;
+  return world.apply({ kind: "observe-task", taskId: `of-${serviceId}` as TaskId, status });
+}
+
 function update(Mounts: Mount[], labels = {}): Promise<void> {
   const { frame, revision, version } = world.store.committed.service(DB)!;
   const present = world.store.committed.revision(DB, revision)!;
@@ -89,9 +99,12 @@ function update(Mounts: Mount[], labels = {}): Promise<void> {
   });
 }
 
-async function backUp(owned = policyOf(world.store.committed, "data")!): Promise<string> {
+async function backUp(
+  owned = policyOf(world.store.committed, "data")!,
+  request: Partial<BackupRequest> = {},
+): Promise<string> {
   await world.put(
-    withRun(world.record, { id: "1", operation: "backup", by: "user", startedAtMs: 0 }),
+    withRun(world.record, { id: "1", operation: "backup", by: "user", startedAtMs: 0, ...request }),
   );
   const open = () => Promise.resolve(connect((engine.address() as AddressInfo).port, "127.0.0.1"));
   const { random, record, store } = world;
@@ -128,4 +141,15 @@ test("a failure of restic, which viewers read, quotes no credential", async () =
   failing = "snapshots";
   const message = await backUp();
   expect(revealed(message, "hunter", "north")).toEqual(["north"]);
+});
+
+test.each([
+  [{}, ["--tag=skep"]],
+  [{ isByOperator: true }, ["--tag=skep", "--tag=operator"]],
+] as const)("a backup with %j displaces only those with %j", async (request, tags) => {
+  await update([DATA], { "skep.backup.data.dump": "", "skep.backup.data.keep": "3" });
+  expect(await backUp(undefined, request)).toBe("backup 0123abcd is stored");
+  const argumentsOf = (verb: string) => execs.find(({ Cmd }) => Cmd.includes(verb))!.Cmd;
+  expect(argumentsOf("backup").filter((one) => one.startsWith("--tag"))).toEqual(tags);
+  expect(argumentsOf("forget")).toContain("--group-by=host,tags");
 });

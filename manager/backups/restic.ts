@@ -8,6 +8,7 @@ import { type HelperVolume, repositoryInHelper, resticTemplate } from "./core/he
 import { NO_REPOSITORY } from "./core/policies.js";
 import {
   CONTENT_PATHS,
+  OPERATOR_TAG,
   parseSnapshots,
   SNAPSHOT_TAG,
   type Snapshots,
@@ -142,6 +143,7 @@ export class Restic {
   /** @returns the beginning of the snapshot's id */
   async backUp(content: BackupSnapshot["content"]): Promise<string> {
     const names = [`--host=${this.#operation.volume}`, `--tag=${SNAPSHOT_TAG}`];
+    if (this.#operation.run.isByOperator) names.push(`--tag=${OPERATOR_TAG}`);
     const backup = ["backup", "--retry-lock=10s", ...names, CONTENT_PATHS[content]];
     for (;;) {
       try {
@@ -164,7 +166,7 @@ export class Restic {
       const { incomplete = [] } = this.#operation.view.backup(volume) ?? {};
       // They would take the places of good ones.
       if (incomplete.length > 0) await this.#run(["forget", ...incomplete]);
-      const which = [`--host=${volume}`, `--tag=${SNAPSHOT_TAG}`, "--group-by=host"];
+      const which = [`--host=${volume}`, `--tag=${SNAPSHOT_TAG}`, "--group-by=host,tags"];
       if (keep.length > 0) await this.#run(["forget", "--quiet", "--prune", ...which, ...keep]);
     }
   }

@@ -83,6 +83,8 @@ export interface BackupRequest {
   /** `recovery`: a restore that the policy began, because the volume's node is lost. */
   readonly by: "user" | "schedule" | "recovery";
   readonly startedAtMs: number;
+  /** A backup that an operator began. It displaces only others of its kind. */
+  readonly isByOperator?: true;
   /** Where a restore puts the volume. */
   readonly nodeId?: NodeId;
   /** The beginning of the id of the snapshot to read. */

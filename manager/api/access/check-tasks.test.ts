@@ -75,6 +75,14 @@ test.each([
   expect(await post("operator", `/skep/v1/${route}`)).toMatch(answer);
 });
 
+test.each([
+  ["operator", true],
+  ["admin", undefined],
+] as const)("a backup that an %s begins has isByOperator: %s", async (role, expected) => {
+  await api.callAs(role, { path: `/skep/v1/backups/${CLUSTER_BACKUP}/run`, body: {} });
+  expect(recordOf(api.store.committed, CLUSTER_BACKUP).run!.isByOperator).toBe(expected);
+});
+
 test("an operator cannot change, enter or remove the helper of a restore", async () => {
   const { revision, service } = sampleService({ name: "db" });
   const frame = { ...service.frame, Labels: { [BACKUP_HELPER_LABEL]: "data" } };

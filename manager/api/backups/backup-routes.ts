@@ -34,7 +34,7 @@ import { serve } from "../route-handler.js";
 import { showBackups } from "./core/show-backups.js";
 import { acceptRepository } from "./repository-request.js";
 
-type Choice = Pick<BackupRequest, "nodeId" | "snapshotId" | "untilMs">;
+type Choice = Pick<BackupRequest, "isByOperator" | "nodeId" | "snapshotId" | "untilMs">;
 
 export function serveBackups(app: FastifyInstance, context: ApiContext): void {
   serve(
@@ -64,7 +64,8 @@ export function serveBackups(app: FastifyInstance, context: ApiContext): void {
         return await begin(request, context, volume, operation, ({ view }) => {
           checkOperation(view, volume, operation);
           checkBackupTasks(view, volume, operation, clientOf(request));
-          return operation === "backup" ? {} : readChoice(request, view, volume);
+          if (operation !== "backup") return readChoice(request, view, volume);
+          return clientOf(request).role === "admin" ? {} : { isByOperator: true };
         });
       },
     );

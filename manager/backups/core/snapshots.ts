@@ -6,6 +6,8 @@ import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js
 import type { BackupRecord, BackupRequest, BackupSnapshot } from "../../../shared/model/backup.js";
 
 export const SNAPSHOT_TAG = "skep";
+/** `keep` counts the snapshots with this tag separately, or an operator could displace all others. */
+export const OPERATOR_TAG = "operator";
 
 export const CONTENT_PATHS = {
   files: "/volume",
