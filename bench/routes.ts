@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { Laboratory } from "../deploy/lab/laboratory.js";
 import { runProgram } from "../deploy/lab/run-program.js";
 import { installMissing } from "../deploy/provision/packages.mjs";
-import { DEFAULT_ROUTER_IMAGE } from "../shared/model/settings/table/router.js";
+import { DEFAULT_ROUTER_IMAGE } from "../shared/model/router.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { type ClientsResult, withClients } from "../test/routes/clients.js";
 import { createApp } from "../test/routes/routed-app.js";

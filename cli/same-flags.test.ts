@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 
 import { describe, expect, test } from "vitest";
 
+import { SETTINGS as OWN_SETTINGS } from "../shared/model/settings/settings.js";
 import type { Command } from "./command.js";
 import { COMMAND_TREE, findSubcommand } from "./command-tree.js";
 import { SERVICE_COMMANDS } from "./commands/service.js";
@@ -82,23 +83,15 @@ const SETTINGS = [
   ...["orphan-after", "session-limit", "silence-limit", "stop-patience"],
 ];
 
-const OPTIONS = ["gpus", "ipc", "pid", "platform", "privileged", "pull", "runtime", "shm-size"];
-
-const CANARIES = ["canary", "canary-header", "canary-max-errors", "canary-share"];
-
-const SCHEDULES = ["", "-max-delay", "-overlap", "-suspended", "-time-zone", "-timeout"];
+/** The flags of the table of settings, of which `--mount` is Docker's. Those of lists have two forms in an update. */
+const OWN_FLAGS = OWN_SETTINGS.filter(
+  ({ flag, heading }) => heading.place !== "cluster" && flag !== "mount",
+).flatMap(({ flag }) => flag ?? []);
 
 const ADDED_FLAGS = [
-  ...SCHEDULES.flatMap((end) => [
-    `service create --schedule${end}`,
-    `service update --schedule${end}`,
-  ]),
-  ...CANARIES.flatMap((name) => [`service create --${name}`, `service update --${name}`]),
-  ...OPTIONS.flatMap((name) => [`service create --${name}`, `service update --${name}`]),
-  ...["device", "security-opt", "tmpfs"].flatMap((name) => [
+  ...[...OWN_FLAGS, "schedule-time-zone"].flatMap((name) => [
     `service create --${name}`,
-    `service update --${name}-add`,
-    `service update --${name}-rm`,
+    ...["", "-add", "-rm"].map((end) => `service update --${name}${end}`),
   ]),
   ...SETTINGS.flatMap((name) => [`swarm init --${name}`, `swarm update --${name}`]),
   "swarm init --placement-strategy",
@@ -110,7 +103,6 @@ const ADDED_FLAGS = [
   "swarm update --rebalance-cool-down",
   "swarm update --rebalance-parallelism",
   "service rollback --to",
-  ...["service create --route", "service update --route-add", "service update --route-rm"],
   "stack config --profile",
   "stack deploy --plan",
   "stack deploy --profile",

@@ -150,7 +150,7 @@ function labelsPage(): string[] {
   return [
     "# Skep's own settings",
     "Settings that Docker Swarm lacks are labels, so every Docker client can set them and keeps them. The flags of `skep service` and `skep router update`, and the keys of Compose files, set these labels. `docker stack deploy` skips the keys: write the labels of a service under `deploy.labels`, and those of a container under `labels`.",
-    "A label that is unknown, misspelt or on the wrong kind of object gets a warning with the right form. Every client gets the warnings about a service, its containers and its volumes, but `docker stack deploy` prints them only when it updates the service. `docker info` has those about the cluster and its nodes. For networks, secrets and configs, `skep` prints them.",
+    "A label that is unknown, misspelt or on the wrong kind of object gets a warning with the right form. Every client gets the warnings about a service, its containers and its volumes, but `docker stack deploy` prints them only when it updates the service. `skep service explain` and the dashboard repeat them. `docker info` has those about the cluster and its nodes. For networks, secrets and configs, `skep` prints them.",
     "`timezone` may also be written `time-zone` or `time_zone`, in labels, flags and keys. To remove a label with Docker's command line, give the name under which it is stored.",
     ...GROUPS.flatMap(sectionOf),
   ];

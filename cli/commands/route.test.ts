@@ -2,8 +2,8 @@
 import { describe, expect, test } from "vitest";
 
 import type { RouteList, RouterStatus, RouteStatus } from "../../shared/docker-api/routes.js";
-import { ROUTER_LABELS } from "../../shared/model/router.js";
-import { DEFAULT_ROUTER_IMAGE } from "../../shared/model/settings/table/router.js";
+import { DEFAULT_ROUTER_IMAGE } from "../../shared/model/router.js";
+import { ROUTER_LABELS } from "../../shared/model/settings/table/router.js";
 import { FakeDaemon, type RequestHandler } from "../../test/setup/fake-daemon.js";
 import { runSkep, type SkepRun } from "../../test/setup/run-skep.js";
 import { SleepingClock } from "../../test/setup/sleeping-clock.js";

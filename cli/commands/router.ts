@@ -1,6 +1,6 @@
 /** `skep router`: the proxies that serve the routes, and their settings. */
 import type { RouterStatus } from "../../shared/docker-api/routes.js";
-import { routerSettings } from "../../shared/model/router.js";
+import { routerSettings } from "../../shared/model/settings/table/router.js";
 import { type Command, defineCommand, NO_ARGUMENTS } from "../command.js";
 import { printLine } from "../context.js";
 import { toggle } from "../flags/numbers.js";

@@ -47,6 +47,12 @@ test.each<[Keys, RegExp]>([
     { service: "deploy: { update_config: { x-canary: { share: 200 } } }" },
     /services.w.deploy.update_config.x-canary: share: must be/,
   ],
+  [
+    { service: "x-schedule: { schedule: '@daily' }" },
+    /not a setting of Skep; use one of cron, timezone/,
+  ],
+  [{ volume: "x-backup: { cron: '@daily' }" }, /not a setting of Skep; use one of schedule, /],
+  [{ volume: "x-backup: { kep: 3 }" }, /not a setting of Skep \(did you mean keep/],
   [{ top: "x-backup: { keep: 3 }" }, /:1: x-backup is .* volumes.NAME.x-backup/],
   [{ service: "labels: [skep.route=a.test:80]" }, /skep.route of a container .*deploy.labels/],
   [{ service: "deploy: { labels: [skep.publish.adress=a] }" }, /adress .* skep.publish.address/],
@@ -88,6 +94,18 @@ test("each command that sends labels prints the warning", async () => {
     const { status, stderr } = await swarm.skep(line, { files: { "/data": "a" } });
     expect([line, status, stderr]).toEqual([line, 0, expect.stringContaining("publish.address")]);
   }
+});
+
+test("explain repeats the warning, which `docker stack deploy` does not print for a new service", async () => {
+  await swarm.skep(`${CREATE} quiet --label skep.publish.adress=127.0.0.1:80 a`);
+  expect((await swarm.skep("service explain quiet")).stdout).toContain(
+    "write skep.publish.address",
+  );
+});
+
+test("an invalid time zone is refused under the name that is taught", async () => {
+  const flags = "--schedule @daily --label skep.schedule.timezone=Berlin";
+  expect((await swarm.skep(`${CREATE} zone ${flags} a`)).stderr).toContain("schedule.timezone:");
 });
 
 test("info warns of the cluster's labels, whose update has no answer for it", async () => {

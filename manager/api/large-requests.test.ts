@@ -38,7 +38,8 @@ test("a long name of an unknown field is not repeated for each of its values", a
   await api.create("web", spec(1));
   const { status, text } = await api.post(PLAN, { Services: [{ Spec: spec(2) }] });
   expect(status).toBe(200);
-  expect(text.length).toBeLessThan(10 * name.length);
+  // Once in `Changes`, and once in `Differences`.
+  expect(text.match(/x{100,}/g)).toEqual([name, name]);
 });
 
 test("a request cannot name thousands of subnets", async () => {

@@ -4,9 +4,9 @@
  */
 import { MIB } from "../../shared/core/bytes.js";
 import type { NodeId } from "../../shared/model/ids.js";
+import { canRunRouter } from "../../shared/model/node.js";
 import { routeAddress } from "../../shared/model/route.js";
 import type { RouterReport } from "../../shared/model/route-table.js";
-import { canRunRouter } from "../../shared/model/router.js";
 import { isPlaced } from "../../shared/model/task.js";
 import { shouldRun } from "../../shared/model/task-state.js";
 import type { RevisionTraffic } from "../../shared/model/traffic.js";

@@ -2,8 +2,8 @@
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import { canaryRevision, canarySettings } from "../../shared/model/canary.js";
 import type { RouteTable, ServedCertificate, ServedRoute } from "../../shared/model/route-table.js";
-import { routerSettings } from "../../shared/model/router.js";
 import type { Service } from "../../shared/model/service.js";
+import { routerSettings } from "../../shared/model/settings/table/router.js";
 import type { StoreView } from "../store/core/view.js";
 import { routeCertificates } from "./certificates/route-certificates.js";
 import { claimedRoutes } from "./core/claimed-routes.js";

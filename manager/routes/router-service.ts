@@ -10,9 +10,8 @@ import {
   ROUTER_FOLDER,
   ROUTER_MARK,
   ROUTER_SERVICE,
-  type RouterSettings,
-  routerSettings,
 } from "../../shared/model/router.js";
+import { type RouterSettings, routerSettings } from "../../shared/model/settings/table/router.js";
 import { nextRevision } from "../orchestration/orchestrator/core/updater/restore-revision.js";
 import type { Change } from "../store/core/change.js";
 import type { StoreView } from "../store/core/view.js";

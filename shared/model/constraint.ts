@@ -5,8 +5,7 @@
 import ipaddr from "ipaddr.js";
 
 import { InvalidArgumentError } from "../errors/cluster-error.js";
-import { type Node, nodeHostname, nodeRole } from "./node.js";
-import { canRunRouter } from "./router.js";
+import { canRunRouter, type Node, nodeHostname, nodeRole } from "./node.js";
 
 export interface Constraint {
   /** Lower case except for label names: `node.hostname`, `node.labels.zone`. */

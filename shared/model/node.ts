@@ -7,6 +7,7 @@ import type { NodeId } from "./ids.js";
 import { canonicalAddress } from "./ip-address.js";
 import type { NetworkAddresses } from "./network.js";
 import { isIpv6 } from "./node-networks.js";
+import { ROUTES_FORMAT } from "./router.js";
 import { NODE } from "./settings/table/node.js";
 
 export interface Node {
@@ -90,6 +91,10 @@ export function readableFormat({ description }: Node): number {
 
 /** Names the nodes that this one replaces, by id or hostname, separated by commas. */
 export const REPLACES_LABEL = NODE.labels.replaces;
+
+export function canRunRouter(node: Node): boolean {
+  return hasNetworkPlugin(node, "overlay") && readableFormat(node) >= ROUTES_FORMAT;
+}
 
 /** The hostname, or the node's id until the host has reported one. */
 export function nodeHostname(node: Node): string {

@@ -3,9 +3,6 @@
  * spec, which only administrators change and Docker's clients keep.
  */
 import type { ServiceFrame } from "../docker-api/service-spec.js";
-import type { SwarmSpec } from "../docker-api/swarm-spec.js";
-import { hasNetworkPlugin, type Node, readableFormat } from "./node.js";
-import { ROUTER } from "./settings/table/router.js";
 
 /** The leader creates, changes and removes this service; clients cannot. */
 export const ROUTER_SERVICE = "skep-router";
@@ -20,10 +17,6 @@ export function isRouter(frame: Pick<ServiceFrame, "Labels" | "Name"> | undefine
 /** The releases that read this format of the state also know routes. */
 export const ROUTES_FORMAT = 7;
 
-export function canRunRouter(node: Node): boolean {
-  return hasNetworkPlugin(node, "overlay") && readableFormat(node) >= ROUTES_FORMAT;
-}
-
 /** The secrets that hold accounts and certificates begin with this reserved prefix. */
 export const ROUTER_SECRET_PREFIX = "skep.router.";
 
@@ -37,10 +30,4 @@ export const HTTPS_PORT = 443;
 /** Every router answers `GET ${CHALLENGE_PATH}TOKEN` on port 80 with `TOKEN.SUFFIX` (RFC 8555, 8.3). */
 export const CHALLENGE_PATH = "/.well-known/acme-challenge/";
 
-export const ROUTER_LABELS = ROUTER.labels;
-
-export type RouterSettings = ReturnType<typeof ROUTER.read>;
-
-export function routerSettings({ Labels }: Pick<SwarmSpec, "Labels"> = {}): RouterSettings {
-  return ROUTER.read(Labels);
-}
+export const DEFAULT_ROUTER_IMAGE = "caddy:2.11.2-alpine";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import { runProgram } from "../../deploy/lab/run-program.js";
 import { provideCached } from "../../deploy/provision/cache.mjs";
-import { DEFAULT_ROUTER_IMAGE } from "../../shared/model/settings/table/router.js";
+import { DEFAULT_ROUTER_IMAGE } from "../../shared/model/router.js";
 import { provideConda } from "../setup/conda.mjs";
 
 const VERSION = /:([\d.]+)/.exec(DEFAULT_ROUTER_IMAGE)?.[1] ?? "";

@@ -2,8 +2,12 @@
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { SwarmSpec } from "../../../shared/docker-api/swarm-spec.js";
-import { ROUTER_LABELS, ROUTER_SERVICE, routerSettings } from "../../../shared/model/router.js";
-import { ROUTER } from "../../../shared/model/settings/table/router.js";
+import { ROUTER_SERVICE } from "../../../shared/model/router.js";
+import {
+  ROUTER,
+  ROUTER_LABELS,
+  routerSettings,
+} from "../../../shared/model/settings/table/router.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";

@@ -93,7 +93,11 @@ interface StructShape<T> extends Shape<T> {
   merge(base: YamlNode, over: YamlNode, rules: MergeRules): MapNode;
 }
 
-export function struct<F extends Fields>(fields: F): StructShape<Struct<F>> {
+/** @param refuseKey reports a key that is neither a field nor an extension */
+export function struct<F extends Fields>(
+  fields: F,
+  refuseKey: typeof refuseComposeKey = refuseComposeKey,
+): StructShape<Struct<F>> {
   const fieldOf = (key: string): Shape<unknown> | undefined =>
     Object.hasOwn(fields, key) ? fields[key] : undefined;
   const inOrder = (node: MapNode): MapNode => {
@@ -164,7 +168,7 @@ function checkExtension(key: string, { at }: YamlNode, reading: Reading): void {
   reading.problems.warn(at, `${inside(reading, key).path} is ignored: write ${intended}`);
 }
 
-function refuseKey(
+function refuseComposeKey(
   key: string,
   value: YamlNode,
   { path, problems }: Reading,

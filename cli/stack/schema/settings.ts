@@ -2,6 +2,7 @@
 import type { ComposeSection, Group, Setting } from "../../../shared/model/settings/setting.js";
 import { GROUPS } from "../../../shared/model/settings/settings.js";
 import type { Notation } from "../../../shared/model/settings/syntax.js";
+import { nearest } from "../../../shared/model/similar-word.js";
 import { type Fields, struct } from "../core/collections.js";
 import {
   choice,
@@ -9,6 +10,7 @@ import {
   FALSE,
   flag,
   plain,
+  type Reading,
   scalarOr,
   type Shape,
   textOrNumber,
@@ -52,12 +54,26 @@ export function settingKeys(section: ComposeSection): Fields {
 /** A mapping, or the value of the group's main setting alone. @param more keys that are no settings */
 export function groupShape({ main, settings }: Group, more: Fields = {}): Shape<SettingValues> {
   const fields = Object.fromEntries(settings.map((one) => [one.key ?? "", shapeOf(one)]));
-  const mapping = withAliases(struct({ ...fields, ...more }) as Shape<SettingValues>, settings);
+  const mapping = withAliases(
+    struct({ ...fields, ...more }, refuseKey) as Shape<SettingValues>,
+    settings,
+  );
   const single = settings.find(({ id }) => id === main);
   if (single === undefined) return mapping;
   const shape = shapeOf(single);
   const valueOf = (node: YamlNode): SettingValues => ({ [single.key ?? ""]: shape.valueOf(node) });
   return scalarOr({ ...shape, valueOf }, mapping);
+}
+
+function refuseKey(
+  key: string,
+  { at }: YamlNode,
+  { path, problems }: Reading,
+  known: readonly string[],
+): void {
+  const similar = nearest(key, known);
+  const hint = similar ? ` (did you mean ${similar}?)` : `; use one of ${known.join(", ")}`;
+  problems.error(at, `${path}.${key} is not a setting of Skep${hint}`);
 }
 
 /** The values are checked once the files are merged, because a later file may replace them. */

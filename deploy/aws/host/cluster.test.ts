@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
 import type { Swarm } from "../../../shared/docker-api/swarm-spec.js";
-import { routerSettings } from "../../../shared/model/router.js";
+import { routerSettings } from "../../../shared/model/settings/table/router.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
 import { Cluster } from "./cluster.js";
 

@@ -7,7 +7,7 @@ import { MINUTE_NS } from "../../../shared/core/time.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { RegistryLogin } from "../../../shared/docker-api/registry.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
-import { ROUTER_LABELS } from "../../../shared/model/router.js";
+import { ROUTER_LABELS } from "../../../shared/model/settings/table/router.js";
 import { isTerminal, observedRank, type ObservedState } from "../../../shared/model/task-state.js";
 import { DRAIN_DEADLINE_MINUTES } from "../core/shared-settings.js";
 import { isDisposable } from "./core/handover.js";

@@ -78,6 +78,8 @@ test("an operator cannot apply the default retention to the backups of a removed
   expect(await put("operator", db(DAILY))).toContain("the volume data has backups");
   expect(await put("admin", db(DAILY))).toBe("done");
   expect(await put("operator", db({ "data.schedule": "@hourly" }))).toBe("done");
+  // A typing error would otherwise end the backups, and its correction would be refused.
+  expect(await put("operator", db({}))).toContain("would end the backups of the volume data");
 });
 
 test("an operator's policy does not stop a service with access to its host", async () => {

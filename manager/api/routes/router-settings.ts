@@ -4,10 +4,14 @@ import { X509Certificate } from "node:crypto";
 import type { SwarmSpec } from "../../../shared/docker-api/swarm-spec.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
-import { canRunRouter, ROUTER_LABELS, routerSettings } from "../../../shared/model/router.js";
+import { canRunRouter } from "../../../shared/model/node.js";
 import { labelsProblem } from "../../../shared/model/settings/check-labels.js";
 import type { Setting } from "../../../shared/model/settings/setting.js";
-import { ROUTER } from "../../../shared/model/settings/table/router.js";
+import {
+  ROUTER,
+  ROUTER_LABELS,
+  routerSettings,
+} from "../../../shared/model/settings/table/router.js";
 import { withStoredImage } from "../../images/core/image-use.js";
 import { routerService } from "../../routes/core/claimed-routes.js";
 import type { StoreView } from "../../store/core/view.js";

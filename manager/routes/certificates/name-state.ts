@@ -1,5 +1,8 @@
 /** Collects the records that decide about the ACME certificate of a name. */
-import { type RouterSettings, routerSettings } from "../../../shared/model/router.js";
+import {
+  type RouterSettings,
+  routerSettings,
+} from "../../../shared/model/settings/table/router.js";
 import { formatHash, stableHash } from "../../../shared/model/stable-hash.js";
 import { findRecord } from "../../records/core/read-records.js";
 import type { StoreView } from "../../store/core/view.js";

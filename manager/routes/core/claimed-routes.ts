@@ -3,14 +3,9 @@ import type { ServiceFrame } from "../../../shared/docker-api/service-spec.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { type Route, routeAddress, routesOf } from "../../../shared/model/route.js";
 import type { Account } from "../../../shared/model/route-table.js";
-import {
-  HTTP_PORT,
-  HTTPS_PORT,
-  isRouter,
-  ROUTER_SERVICE,
-  routerSettings,
-} from "../../../shared/model/router.js";
+import { HTTP_PORT, HTTPS_PORT, isRouter, ROUTER_SERVICE } from "../../../shared/model/router.js";
 import type { Service } from "../../../shared/model/service.js";
+import { routerSettings } from "../../../shared/model/settings/table/router.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 

@@ -32,9 +32,9 @@ export function labelsProblem(place: LabelPlace, labels: Labels = {}): string | 
     if (setting === undefined && group.unknown === "refused" && isBelowPrefix)
       return `unknown label ${shortened(label)}: ${advice(place, label)}`;
     // A spec may name thousands of volumes. Their values are checked once their number is accepted.
-    if (group.labelPrefix.endsWith(VOLUME)) continue;
-    const problem = setting && valueProblem(setting, labels[label]);
-    if (problem !== undefined) return `invalid label ${shortened(label)}: ${problem}`;
+    if (setting === undefined || group.labelPrefix.endsWith(VOLUME)) continue;
+    const problem = valueProblem(setting, labels[label]);
+    if (problem !== undefined) return `invalid label ${taughtLabel(setting)}: ${problem}`;
   }
   return undefined;
 }

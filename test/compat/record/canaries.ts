@@ -2,7 +2,7 @@
 import { join } from "node:path";
 
 import type { Swarm } from "../../../shared/docker-api/swarm-spec.js";
-import { ROUTER_LABELS } from "../../../shared/model/router.js";
+import { ROUTER_LABELS } from "../../../shared/model/settings/table/router.js";
 import { startHost } from "../open-sample.js";
 import { skep } from "../skep-line.js";
 import { createService, nodeIdOf, saveSample, settledState, writeMany } from "./recording.js";

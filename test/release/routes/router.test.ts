@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 
 import { beforeAll, expect, test } from "vitest";
 
-import { DEFAULT_ROUTER_IMAGE } from "../../../shared/model/settings/table/router.js";
+import { DEFAULT_ROUTER_IMAGE } from "../../../shared/model/router.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
 import { ADDRESS_OF, type Host, HOSTS } from "../../e2e/cluster/test-cluster.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";

@@ -43,9 +43,11 @@ export function changeForAdmins(
     );
     if (setting !== undefined)
       return `${backupLabel(volume, setting.name)} is a setting for administrators, and only they can add, change or remove a policy that has it`;
-    const isNew = policies[0] !== undefined && backupPolicyOf(before, volume) === undefined;
-    if (isNew && (view.backup(volume)?.snapshots.length ?? 0) > 0)
+    if ((view.backup(volume)?.snapshots.length ?? 0) === 0) continue;
+    const [has, had] = [policies[0] !== undefined, backupPolicyOf(before, volume) !== undefined];
+    if (has && !had)
       return `the volume ${volume} has backups, which a new policy could read and delete`;
+    if (had && !has) return `this change would end the backups of the volume ${volume}`;
   }
   return undefined;
 }

@@ -18,6 +18,7 @@ import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { formatTime } from "../../core/format-time.js";
 import { showSchedule } from "../../core/show-schedule.js";
+import { ignoredLabels } from "../../services/core/service-warnings.js";
 import { showSteps, showWaiting } from "./show-steps.js";
 
 type FromLeader = Pick<ShownService, "FromLeader">;
@@ -38,7 +39,7 @@ export function showServiceExplanation(
     Revision: service.revision,
     Running: explained.running,
     Tasks: explained.tasks.map(({ task, standing }) => showTask(view, task, standing)),
-    Circumstances: [...explained.conditions],
+    Circumstances: [...explained.conditions, ...ignoredLabels(service, template)],
     Waiting: explained.waiting.map((one) => showWaiting(view, one)),
     Next: showSteps(view, service.id, dryRun.steps),
     Outlook: dryRun.outlook,

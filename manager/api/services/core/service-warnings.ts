@@ -20,9 +20,7 @@ export function serviceWarnings(view: StoreView, id: ServiceId): string[] {
   const template = service && view.revision(id, service.revision)?.template;
   if (service === undefined || template === undefined) return [];
   const own = [
-    ...labelWarnings("service", service.frame.Labels),
-    ...labelWarnings("container", template.ContainerSpec?.Labels),
-    ...labelWarnings("volume", volumeLabels(template)),
+    ...ignoredLabels(service, template),
     ...templateWarnings(template),
     ...portWarnings(view, service),
     ...canaryWarnings(view, service),
@@ -32,6 +30,15 @@ export function serviceWarnings(view: StoreView, id: ServiceId): string[] {
   return [
     ...volumeWarnings(view, id),
     ...own.map((text) => `${serviceName(service.frame)}: ${text}`),
+  ];
+}
+
+/** A sentence for each label of the service, its containers or its volumes that has no effect. */
+export function ignoredLabels({ frame }: Service, template: TaskSpec = {}): string[] {
+  return [
+    ...labelWarnings("service", frame.Labels),
+    ...labelWarnings("container", template.ContainerSpec?.Labels),
+    ...labelWarnings("volume", volumeLabels(template)),
   ];
 }
 

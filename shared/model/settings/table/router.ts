@@ -1,11 +1,11 @@
 /** The settings of the routers. */
 import ipaddr from "ipaddr.js";
 
+import type { SwarmSpec } from "../../../docker-api/swarm-spec.js";
 import { parseImageReference } from "../../image-reference.js";
+import { DEFAULT_ROUTER_IMAGE } from "../../router.js";
 import { group } from "../setting.js";
 import { anyText, checked, lines, oneOf, type Syntax } from "../syntax.js";
-
-export const DEFAULT_ROUTER_IMAGE = "caddy:2.11.2-alpine";
 
 const IMAGE = named("the name of an image", (text) => !("reason" in parseImageReference(text)));
 
@@ -90,4 +90,12 @@ export const ROUTER = group(
 
 function named(expected: string, accepts: (text: string) => boolean): Syntax<string> {
   return checked(expected, (text) => (accepts(text) ? undefined : `${text} is not ${expected}`));
+}
+
+export const ROUTER_LABELS = ROUTER.labels;
+
+export type RouterSettings = ReturnType<typeof ROUTER.read>;
+
+export function routerSettings({ Labels }: Pick<SwarmSpec, "Labels"> = {}): RouterSettings {
+  return ROUTER.read(Labels);
 }
