@@ -17,10 +17,10 @@ import { eventuallyPasses } from "../eventually.js";
  */
 const SERVER = `
   const name = require("os").hostname();
+  process.on("SIGTERM", () => server.close(() => process.exit(0)));
   const server = require("net").createServer((socket) => {
     socket.on("data", () => socket.write(name + "\\n")).on("error", () => socket.destroy());
   }).listen(80);
-  process.on("SIGTERM", () => server.close(() => process.exit(0)));
   const datagrams = require("dgram").createSocket("udp4");
   datagrams.on("message", (_, { port, address }) => datagrams.send(name, port, address)).bind(53);
 `;
@@ -153,6 +153,9 @@ describeWithLab("long-lived connections and UDP flows", () => {
     const old = await tasks();
     const idle = old.find((one) => !names.includes(nameOf(one)))!;
     await cluster.run(idle.host, ["docker", "kill", idle.id]);
+    // The first process of a container ignores SIGTERM until it has a handler, which these have once they listen.
+    await cluster.converged();
+    await cluster.allListen("conn-app", "conn-front");
     for (const echo of both) await echo.continuesFor(1);
     await cluster.docker([
       "service",
