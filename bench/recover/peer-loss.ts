@@ -1,6 +1,7 @@
 /** The same loss of a host in Docker Swarm and in Nomad, on the same engines. */
 import type { Laboratory } from "../../deploy/lab/laboratory.js";
 import { SECOND_NS } from "../../shared/core/time.js";
+import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { HostContainers } from "../host-containers.js";
 import { SHORT_HEARTBEATS } from "../nomad/agent-config.js";
@@ -26,11 +27,15 @@ export interface RecoveryPeer {
   ) => Promise<PeerCluster | undefined>;
   /** The ratio that Skep is to reach when a worker is lost. */
   readonly workerTarget?: number;
+  /** What its tasks have besides the settings of Skep's. */
+  readonly template?: TaskSpec;
 }
 
 export const TUNED_SWARM: RecoveryPeer = {
   form: (lab, managers) => SwarmMode.form(lab.hosts, managers, SECOND_NS),
   workerTarget: 0.5,
+  // Unlike Skep, it also applies the default delay of 5 s to the tasks of a lost host.
+  template: { RestartPolicy: { Delay: 0 } },
 };
 
 export const ALL_PEERS: readonly RecoveryPeer[] = [
@@ -60,10 +65,10 @@ export async function losePeerHosts(
   progress: Progress,
 ): Promise<PeerLoss[]> {
   const losses: PeerLoss[] = [];
-  for (const { form, workerTarget } of peers) {
+  for (const { form, template, workerTarget } of peers) {
     await using peer = await form(lab, managers, progress);
     if (peer === undefined) continue;
-    const loss = await loseHost(lab, peer, managers === 1 ? "worker" : "leader");
+    const loss = await loseHost(lab, peer, managers === 1 ? "worker" : "leader", template);
     progress(`${peer.name}: the tasks ran elsewhere after ${loss.tasksS.toFixed(2)} s`);
     losses.push({ ...loss, workerTarget });
   }
@@ -74,10 +79,12 @@ async function loseHost(
   lab: Laboratory,
   peer: PeerCluster,
   role: "leader" | "worker",
+  template: TaskSpec = {},
 ): Promise<PeerLoss> {
   const containers = await HostContainers.watch(lab.hosts, RUN);
   try {
-    await peer.create(serviceSpec(RUN, lab.hosts.length * REPLICAS_PER_HOST));
+    const spec = serviceSpec(RUN, lab.hosts.length * REPLICAS_PER_HOST);
+    await peer.create({ ...spec, TaskTemplate: { ...spec.TaskTemplate, ...template } });
     const isSpread = (): boolean =>
       lab.hosts.every(({ name }) => containers.on(name).length === REPLICAS_PER_HOST);
     await containers.waitUntil(isSpread, AbortSignal.timeout(LIMIT_MS));
