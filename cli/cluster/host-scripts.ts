@@ -71,12 +71,17 @@ trap '' HUP PIPE
 chmod 755 "$folder"
 echo "$folder" || :
 cat >/dev/null || :
-flock /run/skep-setup.lock rm -rf "$folder"`;
+flock "$folder" flock /run/skep-setup.lock rm -rf "$folder"`;
 
-/** Stores its input as the package, and unpacks the runtime, which tests the ports. */
+/**
+ * Stores its input as the package, and unpacks the runtime, which tests the ports. It locks the folder,
+ * whose removal would fail if a file appeared meanwhile.
+ */
 export function receivePackage(folder: string, format: "deb" | "files"): string {
   const tar = format === "deb" ? "dpkg-deb --fsys-tarfile package.deb" : "gzip -dc package.files";
   return `cd ${folder}
+exec 8<.
+flock 8
 cat >package.${format}
 ${tar} | tar -xO ./usr/lib/skep/node >node
 chmod +x node
