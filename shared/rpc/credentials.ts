@@ -22,6 +22,7 @@ import { type IdentitySource, readNodeCertificate, type TlsIdentity } from "./tl
 /**
  * A client sends a key for the first group only. Where the host's settings of OpenSSL put P-384 first,
  * a handshake takes three times as long. OpenSSL 3.5 has the group that withstands quantum computers.
+ * It sends a key for each group with a star, so a server without that group does not ask for another key.
  */
 const FAST_GROUPS = "X25519:P-256:P-384:P-521";
 const HAS_ML_KEM = process.versions.openssl.localeCompare("3.5", "en", { numeric: true }) >= 0;
@@ -29,7 +30,9 @@ const HAS_ML_KEM = process.versions.openssl.localeCompare("3.5", "en", { numeric
 /** In FIPS mode the host's settings choose the groups. */
 const PROTOCOL: SecureContextOptions = {
   minVersion: "TLSv1.3",
-  ...(getFips() === 0 && { ecdhCurve: HAS_ML_KEM ? `X25519MLKEM768:${FAST_GROUPS}` : FAST_GROUPS }),
+  ...(getFips() === 0 && {
+    ecdhCurve: HAS_ML_KEM ? `*X25519MLKEM768:*${FAST_GROUPS}` : FAST_GROUPS,
+  }),
 };
 
 /** How a client verifies the server, and the certificate that it presents. */
