@@ -176,9 +176,10 @@ export class Fleet implements Disposable {
   }
 }
 
-function troubleOf(error: unknown): string {
+/** Why the daemon of a host gave no answer. */
+export function troubleOf(error: unknown): string {
   return error instanceof SshError && error.isDaemonUnreachable
-    ? "it does not run. Start it there with systemctl start skepd, or read journalctl -u skepd"
+    ? `it does not answer. Start it there with systemctl start skepd, or read journalctl -u skepd (${error.message})`
     : messageOf(error);
 }
 
