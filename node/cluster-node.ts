@@ -203,8 +203,8 @@ export class ClusterNode {
     readonly manner: LeaveManner;
     readonly signal: AbortSignal;
   }): Promise<void> {
-    if (manner !== "removed") await this.#role.resign(this.#stopping.signal);
     await this.#stopLoops("this host leaves the cluster");
+    if (manner !== "removed") await this.#role.resign(signal);
     const former = await this.#formerEngine?.remove(signal);
     if (former === "failed" && manner !== "forced")
       throw new EngineUnavailableError("the tasks in this host's former engine cannot be stopped");

@@ -4,7 +4,7 @@
  */
 import { JOIN_RAFT, LEAVE_RAFT } from "../../manager/consensus/membership/membership-rpc.js";
 import type { Manager, ManagerOptions } from "../../manager/manager.js";
-import type { NodeRole } from "../../shared/model/node.js";
+import { type NodeRole, nodeRole } from "../../shared/model/node.js";
 import { formatHostPort } from "../../shared/rpc/host-port.js";
 import { hasJoinedRaftGroup } from "../data-folder/manager-folder.js";
 import type { NodeSettings } from "../data-folder/node-settings.js";
@@ -101,14 +101,15 @@ export class ManagerRole {
 
   /**
    * Leaves the Raft group, so that the quorum does not include a manager that will not return. If
-   * that fails, a user has to demote the node.
+   * that fails, a user has to demote the node. Not while `run` is active: a late message with the
+   * former role would start the manager again.
    */
   async resign(signal: AbortSignal): Promise<void> {
     const local = this.#local;
     if (local === undefined || local.manager.isOnlyManager) return;
-    const { client, clock, logger } = this.#options;
+    const { clock, logger } = this.#options;
     try {
-      await client.call((manager) => manager.call(LEAVE_RAFT, {}));
+      await this.#requestDemotion(local.manager);
       const endMs = clock.nowMs() + RESIGN_TIMEOUT_MS;
       while (local.manager.isMember && clock.nowMs() < endMs) {
         await clock.sleep(RESIGN_POLL_MS, signal);
@@ -122,6 +123,17 @@ export class ManagerRole {
   /** Stops the manager and keeps its state. */
   async close(): Promise<void> {
     await this.#local?.close();
+  }
+
+  async #requestDemotion({ store }: Manager): Promise<void> {
+    const { client, identity } = this.#options;
+    try {
+      await client.call((manager) => manager.call(LEAVE_RAFT, {}));
+    } catch (error) {
+      // A demoted leader hands over at once, which can cut off the answer.
+      const node = store.committed.node(identity.node.nodeId);
+      if (node === undefined || nodeRole(node) === "manager") throw error;
+    }
   }
 
   /** Stops the manager after the Raft group has removed it; the node becomes a worker. */

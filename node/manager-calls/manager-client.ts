@@ -25,8 +25,8 @@ export interface ManagerClientOptions {
 
 /** Each manager gets this time: an unresponsive one must not delay leaving. */
 const LEAVE_TIMEOUT_MS = 2_000;
-/** A leader that shuts down has only just handed over, and the next one takes no calls at first. */
-const SHUTDOWN_REPORT = { forMs: 2_000, everyMs: 200 };
+/** A leader that departs has only just handed over, and the next one takes no calls at first. */
+const REPORT = { forMs: 2_000, everyMs: 200 };
 
 export class ManagerClient {
   readonly #options: ManagerClientOptions;
@@ -76,36 +76,30 @@ export class ManagerClient {
     return (request, response) => images.nodes.handle(request, response, identity.node.nodeId);
   }
 
-  /**
-   * Reports the departure, so that the node is marked down at once. If that fails, the heartbeat
-   * timeout has the same effect.
-   */
-  async reportLeave(): Promise<void> {
-    try {
-      await this.call((client) => client.call(LEAVE, {}, { timeoutMs: LEAVE_TIMEOUT_MS }));
-    } catch (error) {
-      this.#options.logger.warn(
-        { error },
-        "failed to report to the managers that this node leaves",
-      );
-    }
+  /** The node is then down at once. If the report fails, the session limit has the same effect. */
+  reportLeave(): Promise<void> {
+    return this.#report(LEAVE, "failed to report to the managers that this node leaves");
   }
 
   /** The node is then down at once. If the report fails, probes find that the host is gone. */
-  async reportShutdown(): Promise<void> {
+  reportShutdown(): Promise<void> {
+    return this.#report(SHUT_DOWN, "failed to report to the managers that this host shuts down");
+  }
+
+  async #report(method: typeof LEAVE, warning: string): Promise<void> {
     const { clock, logger } = this.#options;
-    const endMs = clock.nowMs() + SHUTDOWN_REPORT.forMs;
+    const endMs = clock.nowMs() + REPORT.forMs;
     for (;;) {
       try {
-        await this.call((client) => client.call(SHUT_DOWN, {}, { timeoutMs: LEAVE_TIMEOUT_MS }));
+        await this.call((client) => client.call(method, {}, { timeoutMs: LEAVE_TIMEOUT_MS }));
         return;
       } catch (error) {
         if (clock.nowMs() >= endMs) {
-          logger.warn({ error }, "failed to report to the managers that this host shuts down");
+          logger.warn({ error }, warning);
           return;
         }
       }
-      await clock.sleep(SHUTDOWN_REPORT.everyMs, new AbortController().signal);
+      await clock.sleep(REPORT.everyMs, new AbortController().signal);
     }
   }
 }
