@@ -1,0 +1,64 @@
+/** The port through which operations reach the repository. It decides nothing, and writes no record of a volume. */
+import type { NodeId } from "../../shared/model/ids.js";
+import type { Snapshot } from "../../shared/records/backups.js";
+
+export interface StorageJob {
+  /** The calls of one operation share their helper services until `close`. */
+  readonly operationId: string;
+  /** Where restic runs. */
+  readonly nodeId: NodeId;
+  readonly signal: AbortSignal;
+  /** Reports what the call does now, for users. */
+  readonly onStep: (step: string) => void;
+}
+
+export interface Upload {
+  /** The key of the volume, or `CLUSTER_BACKUP`. */
+  readonly key: string;
+  /** A dump is that of the volume's policy. The state includes the cluster's images. */
+  readonly source:
+    | { readonly content: "files"; readonly name: string }
+    | { readonly content: "dump" | "state" };
+  /** The time of the snapshot, in whole seconds. */
+  readonly atMs: number;
+  readonly lineage: string;
+  /** Such backups displace only each other. */
+  readonly isByOperator: boolean;
+}
+
+export interface Uploaded {
+  readonly id: string;
+  /** Why the snapshot is no good backup: restic has stored it, but could not read every file. */
+  readonly incomplete?: string;
+}
+
+export interface Download {
+  readonly key: string;
+  readonly snapshot: Snapshot;
+  /** The name of an empty volume on the job's node. */
+  readonly into: string;
+}
+
+/** Each method throws a ClusterError that names the cause. */
+export interface BackupStorage {
+  /** Creates or opens the repository that `backup setup` has proposed, and makes it the cluster's. */
+  setUp(job: StorageJob): Promise<void>;
+  /** All snapshots by key, newest first. */
+  list(job: StorageJob): Promise<ReadonlyMap<string, readonly Snapshot[]>>;
+  upload(job: StorageJob, upload: Upload): Promise<Uploaded>;
+  /** Restores the files, or loads the dumps, and syncs the disk. No container mounts the volumes afterwards. */
+  download(job: StorageJob, downloads: readonly Download[]): Promise<void>;
+  /**
+   * As `download`, and runs the policies' checks. For the state, it decrypts and reads the snapshot.
+   * @returns by key, why a backup has failed its check; it throws if that could not be found out
+   */
+  verify(job: StorageJob, downloads: readonly Download[]): Promise<ReadonlyMap<string, string>>;
+  /** The ids that the rules of `keep` would remove, each lineage by itself. It removes nothing. */
+  expired(job: StorageJob, key: string, keep: readonly string[]): Promise<readonly string[]>;
+  /** Removes snapshots and their data. It locks the repository, so it fails while an upload runs. */
+  forget(job: StorageJob, ids: readonly string[]): Promise<void>;
+  /** Ends the processes, locks and helper services of an operation, including those that a former leader began. */
+  close(operationId: string, signal: AbortSignal): Promise<void>;
+  /** The operations that have something to close. */
+  unclosed(): readonly string[];
+}

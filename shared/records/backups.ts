@@ -1,0 +1,58 @@
+/** What the cluster knows of its repository, and of the backups of a volume or of its own state. */
+import { type Static, Type } from "@sinclair/typebox";
+
+import { choice, Text, TextList } from "../docker-api/schema.js";
+import { EndedOperation } from "./volume-operation.js";
+
+export const Snapshot = Type.Object({
+  id: Text,
+  /** The backups that one operation took of a group have the same time. */
+  atMs: Type.Number(),
+  content: choice("files", "dump", "state"),
+  bytes: Type.Number(),
+  /** That of the copy that was read. Absent: the empty one. */
+  lineage: Type.Optional(Text),
+  /** The result of its last verification. */
+  check: Type.Optional(choice("passed", "failed")),
+});
+export type Snapshot = Static<typeof Snapshot>;
+
+export const BackupLog = Type.Object({
+  /** The newest good backups in the repository when it was last read, newest first. */
+  snapshots: Type.Array(Snapshot),
+  /** Snapshots that restic stored although it could not read every file. They are yet to be removed. */
+  incomplete: TextList,
+  /** When the newest good backup began. */
+  lastGoodMs: Type.Optional(Type.Number()),
+  /** Absent while nothing asks for backups. */
+  plan: Type.Optional(
+    Type.Object({
+      /** The hash of the schedules. A change of them begins a new plan, so that it starts no operation. */
+      schedules: Text,
+      sinceMs: Type.Number(),
+      /** The next scheduled operation of each kind is the first after this time. */
+      backupAfterMs: Type.Number(),
+      verifyAfterMs: Type.Number(),
+    }),
+  ),
+  /** The past operations of all kinds, newest first. */
+  history: Type.Array(EndedOperation),
+});
+export type BackupLog = Static<typeof BackupLog>;
+
+/** There is one such record, with the key `CLUSTER_BACKUP`. The credentials are in a secret. */
+export const RepositoryFacts = Type.Object({
+  /** Absent until the repository is set up. `RepositorySettings` describes the fields. */
+  settings: Type.Optional(
+    Type.Object({
+      repository: Text,
+      image: Text,
+      schedule: Text,
+      timezone: Type.Optional(Text),
+      keep: Text,
+    }),
+  ),
+  /** Those of the cluster's state. */
+  backups: BackupLog,
+});
+export type RepositoryFacts = Static<typeof RepositoryFacts>;

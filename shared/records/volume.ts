@@ -1,0 +1,74 @@
+/**
+ * The record of a volume. It outlives services and nodes. Its key is the volume's name, and `NAME@SLOT`
+ * for each further volume of that name where replicas have their own. The key never changes, and also
+ * names the volume's backups in the repository.
+ */
+import { type Static, Type } from "@sinclair/typebox";
+
+import { choice, Text, TextList, TextMap } from "../docker-api/schema.js";
+import type { NodeId, ServiceId } from "../model/ids.js";
+import { BackupLog } from "./backups.js";
+
+/** One volume of one engine. */
+export const VolumeCopy = Type.Object({
+  /** It is stored on the disk, so it outlasts a change of the node's id, and of the copy's name. */
+  id: Text,
+  /** Its name in the engine. Tasks can mount only a copy that has the volume's name. */
+  name: Text,
+  /** The node that reported it last, which may have been removed since. */
+  nodeId: Type.Unsafe<NodeId>(Text),
+  hostname: Text,
+  /**
+   * `current`: tasks use it; a volume has at most one. `kept`: it stays until a user removes it.
+   * `scratch`: an operation builds or reads it, and it is removed when that ends.
+   */
+  role: choice("current", "kept", "scratch"),
+  origin: Type.Object({
+    /** `found`: it was made by hand, or before its record. */
+    kind: choice("empty", "found", "archive", "backup", "restore", "recovery", "move"),
+    atMs: Type.Number(),
+    /** The id of the snapshot, or the host name of the original. */
+    from: Type.Optional(Text),
+    operationId: Type.Optional(Text),
+  }),
+  /**
+   * Copies that descend from each other share it, and an empty start begins a new one. Backups displace
+   * only those of their own lineage. It is empty for content that is older than its record.
+   */
+  lineage: Text,
+  /** When it stopped being current. Copies that were replaced together have the same time. */
+  replacedAtMs: Type.Optional(Type.Number()),
+  /** The name that the leader gives it as soon as its node answers. */
+  renameTo: Type.Optional(Text),
+});
+export type VolumeCopy = Static<typeof VolumeCopy>;
+
+export const VolumeFacts = Type.Object({
+  /** The name that tasks mount, with placeholders filled in. */
+  name: Text,
+  /** The cluster's epoch. In a later one, the disks may be ahead of this record. */
+  epoch: Type.Number(),
+  /** The slots whose content it holds: `db.1`, or `agent.NODE_ID` in a global service. */
+  slots: TextList,
+  copies: Type.Array(VolumeCopy),
+  /** What it was created with. The engine applies no later change of these. */
+  options: Type.Object({ driver: TextMap, labels: TextMap }),
+  policy: Type.Optional(
+    Type.Object({
+      /** As `parseBackupPolicy` reads them. */
+      settings: TextMap,
+      /** The service that runs the policy's commands. It may have been removed. */
+      serviceId: Type.Unsafe<ServiceId>(Text),
+    }),
+  ),
+  backups: BackupLog,
+});
+export type VolumeFacts = Static<typeof VolumeFacts>;
+
+export interface Volume extends Readonly<VolumeFacts> {
+  readonly key: string;
+}
+
+export function currentCopy({ copies }: Pick<Volume, "copies">): VolumeCopy | undefined {
+  return copies.find(({ role }) => role === "current");
+}
