@@ -106,6 +106,15 @@ export const ContainerOptionsDescription = struct({
 });
 export type ContainerOptionsDescription = Static<typeof ContainerOptionsDescription>;
 
+export const VolumeDetail = struct({
+  /** It is read from the disk, and differs for a volume that was removed and created again. */
+  ID: Text,
+  Labels: TextMap,
+  /** Those of the driver. */
+  Options: TextMap,
+});
+export type VolumeDetail = Static<typeof VolumeDetail>;
+
 export const NodeDescription = struct({
   Hostname: Text,
   Platform,
@@ -124,10 +133,12 @@ export const NodeDescription = struct({
   Volumes: TextMap,
   /** Extension: those of `Volumes` that replace earlier copies, each with the time of its restore. */
   RestoredVolumes: TextMap,
+  /** Extension: for each of `Volumes`. Releases up to 0.3.0 do not report it. */
+  VolumeDetails: Type.Record(Text, VolumeDetail),
 });
 export type NodeDescription = Static<typeof NodeDescription>;
 export type ReportedVolumes = Required<Pick<NodeDescription, "Volumes">> &
-  Pick<NodeDescription, "RestoredVolumes">;
+  Pick<NodeDescription, "RestoredVolumes" | "VolumeDetails">;
 
 export const NodeState = choice("unknown", "down", "ready", "disconnected");
 export type NodeState = Static<typeof NodeState>;

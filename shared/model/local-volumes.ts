@@ -15,6 +15,9 @@ export const VOLUME_SLOT_LABEL = "skep.slot";
 /** Label of volumes that were restored to replace all earlier copies: the time, in RFC 3339. */
 export const VOLUME_RESTORED_LABEL = "skep.restored";
 
+/** Label of volumes with the id of the copy, which outlasts a change of its name and of the node's id. */
+export const VOLUME_COPY_LABEL = "skep.copy";
+
 /** The name contains the task's id: each task has a volume of its own. */
 const PER_TASK = /\{\{[^{}]*\.Task\.(?:ID|Name)\b/;
 

@@ -1,0 +1,21 @@
+/** Stores the records of volumes and of the repository. Nothing is written if nothing has changed. */
+import { CLUSTER_BACKUP } from "../../shared/model/backup.js";
+import type { RepositoryFacts } from "../../shared/records/backups.js";
+import type { Volume } from "../../shared/records/volume.js";
+import { findRecord } from "../records/core/read-records.js";
+import { createRecord, updateRecord } from "../records/write-records.js";
+import type { Transaction } from "../store/store-access.js";
+
+/** @throws FailedPreconditionError a manager is too old for records */
+export function putVolume(tx: Transaction, { key, ...facts }: Volume): void {
+  const before = findRecord(tx.view, "volume", key);
+  if (before === undefined) createRecord(tx, { kind: "volume", key, facts });
+  else updateRecord(tx, before, { policy: undefined, ...facts });
+}
+
+/** @throws FailedPreconditionError a manager is too old for records */
+export function putRepository(tx: Transaction, facts: RepositoryFacts): void {
+  const before = findRecord(tx.view, "repository", CLUSTER_BACKUP);
+  if (before === undefined) createRecord(tx, { kind: "repository", key: CLUSTER_BACKUP, facts });
+  else updateRecord(tx, before, { settings: undefined, ...facts });
+}
