@@ -12,7 +12,7 @@
  * - `connection`: the request turns into a connection.
  */
 import type { ShownAuditEntry } from "./audit.js";
-import type { BackupList, BegunOperation, RepositoryRequest } from "./backups.js";
+import type { BackupList, BegunOperation, OperationStatus, RepositoryRequest } from "./backups.js";
 import type {
   ClientCertificateRequest,
   IssuedClientCertificate,
@@ -70,7 +70,7 @@ import type {
 } from "./swarm-spec.js";
 import type { SystemInfo, SystemVersion } from "./system.js";
 import type { Task } from "./task.js";
-import type { ClusterVolume, VolumeCreateResponse } from "./volume.js";
+import type { ClusterVolume, VolumeCreateResponse, VolumeStatus } from "./volume.js";
 import type { ShownWebhook, WebhookRequest, WebhookResult } from "./webhook.js";
 
 /** The routes whose handlers are registered in `manager/api/server.ts`. */
@@ -175,6 +175,11 @@ export interface ServedRoutes {
   "GET /skep/v1/volumes/:id/content": { download: true };
   "POST /skep/v1/volumes/:id/content": { upload: true; response: VolumeCreateResponse };
   "DELETE /skep/v1/volumes/:id": { response: undefined };
+  "POST /skep/v1/volumes/:id/move": { response: BegunOperation };
+  "POST /skep/v1/volumes/:id/revert": { response: BegunOperation };
+  "POST /skep/v1/volumes/:id/cancel": { response: undefined };
+  "GET /skep/v1/volume-status": { response: readonly VolumeStatus[] };
+  "GET /skep/v1/volume-operations/:id": { response: OperationStatus };
   "GET /skep/v1/backups": { response: BackupList };
   "POST /skep/v1/backups/:id/run": { response: BegunOperation };
   "POST /skep/v1/backups/:id/restore": { response: BegunOperation };

@@ -28,7 +28,10 @@ export interface BackupList {
 }
 
 export interface BackupStatus {
+  /** The key of the volume. */
   readonly Name: string;
+  /** The keys of the volumes that are used together, including its own. */
+  readonly Group?: readonly string[];
   /** Without a policy, earlier backups can be restored, and no new ones are taken. */
   readonly HasPolicy: boolean;
   readonly ServiceID?: string;
@@ -39,20 +42,32 @@ export interface BackupStatus {
   readonly Overdue: boolean;
   /** What needs the user's attention. */
   readonly Problems: readonly string[];
-  readonly Running?: BackupRunStatus & { readonly Step: string };
+  readonly Running?: RunningOperation;
   /** Newest first, as are the snapshots. */
-  readonly History: readonly EndedBackupRun[];
+  readonly History: readonly EndedOperationStatus[];
   readonly Snapshots: readonly ShownSnapshot[];
 }
 
-interface BackupRunStatus {
+interface OperationStart {
   readonly ID: string;
-  readonly Operation: "backup" | "restore" | "verify" | "set-up" | "list";
+  readonly Operation: "backup" | "restore" | "verify" | "move" | "revert" | "set-up" | "list";
   readonly By: "user" | "schedule" | "recovery";
   readonly StartedAt: string;
 }
 
-export interface EndedBackupRun extends BackupRunStatus {
+export interface RunningOperation extends OperationStart {
+  readonly Step: string;
+  /** The keys of its volumes. */
+  readonly Volumes?: readonly string[];
+  /** Where it runs, or puts the volumes. */
+  readonly NodeID?: string;
+  readonly Progress?: { readonly Bytes: number; readonly TotalBytes: number };
+}
+
+/** Only one that has ended has a `Result`. */
+export type OperationStatus = EndedOperationStatus | RunningOperation;
+
+export interface EndedOperationStatus extends OperationStart {
   readonly EndedAt: string;
   readonly Result: "completed" | "failed";
   readonly Message: string;
@@ -63,9 +78,15 @@ export interface ShownSnapshot {
   readonly Time: string;
   readonly Content: "files" | "dump" | "state";
   readonly Bytes: number;
+  /** The result of its last verification. */
+  readonly Check?: "passed" | "failed";
 }
 
 /** The answer to a request that begins an operation. */
 export interface BegunOperation {
+  /** Empty after `?dryRun=1`, and if the volumes of a move are on its node already. */
   readonly ID: string;
+  /** The keys of all volumes that it concerns. */
+  readonly Volumes?: readonly string[];
+  readonly Warnings?: readonly string[];
 }

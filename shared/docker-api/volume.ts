@@ -1,10 +1,13 @@
-/** `GET /skep/v1/volumes`: the volumes of all nodes. An extension to Docker's API. */
+/** The bodies of `/skep/v1/volumes…`, an extension to Docker's API. */
 import { type Static, Type } from "@sinclair/typebox";
 
-import { reply, Text, TextList, Timestamp } from "./schema.js";
+import type { EndedOperationStatus, RunningOperation, ShownSnapshot } from "./backups.js";
+import { choice, reply, Text, TextList, Timestamp } from "./schema.js";
 
+/** One copy of a volume. Managers of earlier releases send no field from `Key` on. */
 export const ClusterVolume = reply(
   {
+    /** Its name in the engine, which is the volume's unless it was set aside: `data.kept-ID`. */
     Name: Text,
     NodeID: Text,
     Hostname: Text,
@@ -20,11 +23,52 @@ export const ClusterVolume = reply(
     Bound: TextList,
     /** When it was restored to replace all earlier copies. */
     RestoredAt: Timestamp,
+    /** Names the volume in requests and in the list of backups: `data`, or `data@db.2` for a replica's own. */
+    Key: Text,
+    CopyID: Text,
+    /** Tasks use the `current` copy. A `kept` one stays until a user removes it. An operation builds a `scratch` one. */
+    Role: choice("current", "kept", "scratch"),
+    Origin: reply(
+      {
+        Kind: choice("empty", "found", "archive", "backup", "restore", "recovery", "move"),
+        At: Timestamp,
+      },
+      /** The id of the backup, or the host of the original. */
+      { From: Text },
+    ),
+    /** When it stopped being current. */
+    ReplacedAt: Timestamp,
+    /** Why it is out of reach: its node is `down`, is `gone` from the cluster, or reports it as `missing`. The last two are listed only with `?all=1`. */
+    Unreachable: choice("down", "gone", "missing"),
+    /** The keys of the volumes that are moved and restored together, including its own. */
+    Group: TextList,
+    /** When the volume's newest good backup began. */
+    LastBackupAt: Timestamp,
+    /** What follows the loss of its node, if the group has `recover_after`: a recovery after this time, or why none. */
+    Recovery: reply({}, { AfterSeconds: Type.Number(), Obstacle: Text }),
   },
 );
 export type ClusterVolume = Static<typeof ClusterVolume>;
 
 export const ClusterVolumes = Type.Array(ClusterVolume);
+
+/** A volume with all its copies. */
+export interface VolumeStatus {
+  readonly Key: string;
+  readonly Name: string;
+  readonly Slots: readonly string[];
+  readonly Group: readonly string[];
+  readonly Copies: readonly ClusterVolume[];
+  /** The driver's options and the labels that it was created with. */
+  readonly Options: Readonly<Record<string, string>>;
+  readonly Labels: Readonly<Record<string, string>>;
+  /** The settings of its backup policy. */
+  readonly Policy?: Readonly<Record<string, string>>;
+  readonly LastBackup?: ShownSnapshot;
+  readonly Running?: RunningOperation;
+  /** Newest first. */
+  readonly History: readonly EndedOperationStatus[];
+}
 
 /** `POST /skep/v1/volumes/{name}/content` */
 export interface VolumeCreateResponse {

@@ -1,7 +1,11 @@
 /** The backups of a laboratory's cluster, and a service whose volume shows whether a copy is whole. */
 import { expect } from "vitest";
 
-import type { BackupList, BackupStatus, EndedBackupRun } from "../../shared/docker-api/backups.js";
+import type {
+  BackupList,
+  BackupStatus,
+  EndedOperationStatus,
+} from "../../shared/docker-api/backups.js";
 import { backupLabel, type BackupSettings } from "../../shared/model/backup-policy.js";
 import type { TestCluster } from "../e2e/cluster/test-cluster.js";
 import { eventually, eventuallyPasses } from "../e2e/eventually.js";
@@ -64,7 +68,7 @@ export class BackupClient {
   }
 
   /** The result of the last operation, once none runs. */
-  result(volume: string): Promise<EndedBackupRun> {
+  result(volume: string): Promise<EndedOperationStatus> {
     const ended = async () => {
       const { History, Running } = await this.status(volume);
       return Running ? undefined : History[0];

@@ -1,7 +1,7 @@
 /** `skep backup ls`: the volumes with backups, or the backups of one volume. */
 import type {
   BackupStatus,
-  EndedBackupRun,
+  EndedOperationStatus,
   ShownSnapshot,
 } from "../../../shared/docker-api/backups.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
@@ -102,7 +102,7 @@ function snapshotsAt(wallMs: number): ListView<ShownSnapshot> {
   };
 }
 
-const HISTORY: ListView<EndedBackupRun> = {
+const HISTORY: ListView<EndedOperationStatus> = {
   fields: {
     Operation: { header: "OPERATION", of: ({ Operation }) => Operation },
     By: { header: "BY", of: ({ By }) => By },

@@ -2,7 +2,7 @@
 import type {
   BackupList,
   BackupStatus,
-  EndedBackupRun,
+  EndedOperationStatus,
 } from "../../../../shared/docker-api/backups.js";
 import type { BackupRecord, EndedRun } from "../../../../shared/model/backup.js";
 import { serviceName } from "../../../../shared/model/service.js";
@@ -66,7 +66,7 @@ function showStart({
   operation,
   startedAtMs,
 }: Pick<EndedRun, "by" | "id" | "operation" | "startedAtMs">): Omit<
-  EndedBackupRun,
+  EndedOperationStatus,
   "EndedAt" | "Message" | "Result"
 > {
   return { ID: id, Operation: operation, By: by, StartedAt: formatTime(startedAtMs) };
