@@ -214,7 +214,10 @@ const CHANGES: { readonly [Kind in Change["kind"]]: readonly Extract<Change, { k
   "create-task": [
     { kind: "create-task", task },
     { kind: "create-task", task: { ...task, addresses } },
-    { kind: "create-task", task: { ...task, nodeId: node.id, relieves: node.id, run: 2 } },
+    {
+      kind: "create-task",
+      task: { ...task, nodeId: node.id, relieves: node.id, run: 2, holdId: "hold" },
+    },
     { kind: "create-task", task: { ...task, nodeId: node.id, generics } },
     { kind: "create-task", task: sampleTask({ slot: 0, node: "node1", state: "running" }) },
   ],

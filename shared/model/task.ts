@@ -46,6 +46,8 @@ export interface Task {
   readonly relieves?: NodeId;
   /** The number of the run of a scheduled job that it belongs to. */
   readonly run?: number;
+  /** Set if it takes the place of a task that an operation on its volumes has stopped with this hold. */
+  readonly holdId?: string;
 }
 
 /** The scheduler has assigned the task to a node, and the node may have received it. */
@@ -59,6 +61,12 @@ export function isPlaced(task: Task): boolean {
  */
 export function isHeldBack({ status }: Task): boolean {
   return status.state === "new" && (status.heldBack ?? earlierIsHeldBack(status.message));
+}
+
+/** Whether it keeps the place of a stopped task, and neither a manager nor its agent has started it. */
+export function waitsForHold({ desired, holdId, status }: Task): boolean {
+  if (holdId === undefined || desired !== "ready") return false;
+  return observedRank(status.state) <= observedRank("accepted");
 }
 
 /** Docker's words in the errors of tasks, for which scripts search. */

@@ -154,6 +154,7 @@ function copyTask(task: Task): { -readonly [Field in keyof Task]: Task[Field] } 
     generics: task.generics,
     relieves: task.relieves,
     run: task.run,
+    holdId: task.holdId,
   };
   return copy as Task;
 }
