@@ -149,13 +149,19 @@ describe("mounts", () => {
       },
     ],
     [
-      "a volume that stays, labelled with the slot",
+      "a volume that stays, labelled with the slot and an id",
       { Type: "volume", Source: "v", Target: "/data", VolumeOptions: { Labels: { a: "b" } } },
       {
         Type: "volume",
         Source: "v",
         Target: "/data",
-        VolumeOptions: { Labels: { a: "b", "skep.slot": "web.3" } },
+        VolumeOptions: {
+          Labels: {
+            a: "b",
+            "skep.slot": "web.3",
+            "skep.copy": expect.stringMatching(/^\w{25}$/) as string,
+          },
+        },
       },
     ],
     [

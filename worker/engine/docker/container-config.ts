@@ -11,7 +11,11 @@ import type { EveryField } from "../../../shared/docker-api/schema.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { containerOptions, targetAndOptions } from "../../../shared/model/container-options.js";
 import { containerImageName } from "../../../shared/model/image-name.js";
-import { localVolumes, VOLUME_SLOT_LABEL } from "../../../shared/model/local-volumes.js";
+import {
+  localVolumes,
+  VOLUME_COPY_LABEL,
+  VOLUME_SLOT_LABEL,
+} from "../../../shared/model/local-volumes.js";
 import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
 import { portKey } from "../../../shared/model/port-key.js";
 import type { HostPortConfig } from "../../../shared/model/revision.js";
@@ -23,6 +27,7 @@ import {
 import { genericEnvironment } from "../core/generic-environment.js";
 import type { FileMount } from "./file-mounts.js";
 import { engineSecurityOptions, optionFields, type TaskDevices } from "./option-config.js";
+import { derivedCopyId } from "./volume-ids.js";
 
 export type ContainerConfig = Readonly<Record<string, unknown>>;
 
@@ -200,7 +205,7 @@ function stopTimeoutSeconds({ StopGracePeriod }: ContainerSpec): number | undefi
 
 /** As in Docker, placeholders are expanded in names and paths, not in the other mount options. */
 function filledMount(mount: Mount, values: PlaceholderValues): ContainerConfig {
-  const volume = withSlot(mount, values);
+  const volume = withMarks(mount, values);
   const driver = volume?.DriverConfig;
   return compact({
     ...mount,
@@ -220,16 +225,21 @@ function filledMount(mount: Mount, values: PlaceholderValues): ContainerConfig {
   });
 }
 
-/** The engine labels the volume if it creates it, and ignores the label otherwise. */
-function withSlot(
+/** The engine labels the volume if it creates it, and ignores the labels otherwise. */
+function withMarks(
   mount: Mount,
   { Node, Service, Task }: PlaceholderValues,
 ): Mount["VolumeOptions"] {
   const { VolumeOptions: volume } = mount;
+  const [name] = localVolumes({ ContainerSpec: { Mounts: [mount] } });
+  if (name === undefined) return volume;
   const isGlobal = Task.Slot === Node.ID;
-  if (isGlobal || localVolumes({ ContainerSpec: { Mounts: [mount] } }).length === 0) return volume;
-  const slot = `${Service.Name}.${Task.Slot}`;
-  return { ...volume, Labels: { ...volume?.Labels, [VOLUME_SLOT_LABEL]: slot } };
+  const Labels = {
+    ...volume?.Labels,
+    [VOLUME_COPY_LABEL]: derivedCopyId(Task.ID, name),
+    ...(!isGlobal && { [VOLUME_SLOT_LABEL]: `${Service.Name}.${Task.Slot}` }),
+  };
+  return { ...volume, Labels };
 }
 
 function filledMap(

@@ -1,4 +1,8 @@
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 
 import { EngineClient } from "../../../shared/engine/engine-client.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
@@ -7,6 +11,7 @@ import { reply, ScriptedEngine } from "../../../test/scripted-engine.js";
 import { VolumeList } from "./volume-list.js";
 
 const NEVER = new AbortController().signal;
+const ID: unknown = expect.stringMatching(/^\w{25}$/);
 
 let engine: ScriptedEngine;
 let volumes: object[];
@@ -20,7 +25,8 @@ beforeEach(async () => {
   changes = 0;
   engine = await ScriptedEngine.listen((request, response) => {
     const isVolumes = request.url?.includes("/volumes") === true;
-    reply(response, 200, isVolumes ? { Volumes: volumes } : containers);
+    const Volumes = volumes.map((one) => ({ Mountpoint: "/out/of/sight/_data", ...one }));
+    reply(response, 200, isVolumes ? { Volumes } : containers);
   });
   const client = new EngineClient(() => engine.socketPath, systemClock);
   list = new VolumeList({ client, onChange: () => changes++, logger: silentLogger });
@@ -41,6 +47,11 @@ test("reports local volumes with a name, and nothing that is elsewhere or unfini
   await list.refresh(NEVER);
   expect(list.reported).toEqual({
     Volumes: { "by-hand": "", data: "db.1", back: "" },
+    VolumeDetails: {
+      "by-hand": { ID, Labels: {}, Options: {} },
+      data: { ID, Labels: { "skep.slot": "db.1" }, Options: {} },
+      back: { ID, Labels: { "skep.restored": "2026-01-01T00:00:00Z" }, Options: {} },
+    },
     RestoredVolumes: { back: "2026-01-01T00:00:00Z" },
   });
 });
@@ -48,7 +59,7 @@ test("reports local volumes with a name, and nothing that is elsewhere or unfini
 test("an engine without volumes reports none, which differs from not knowing them", async () => {
   volumes = [];
   await list.refresh(NEVER);
-  expect(list.reported).toEqual({ Volumes: {} });
+  expect(list.reported).toEqual({ Volumes: {}, VolumeDetails: {} });
   expect(changes).toBe(1);
 });
 
@@ -57,11 +68,39 @@ test("changes are announced once, and the volumes of a new task at once", async 
   await list.refresh(NEVER);
   expect(changes).toBe(1);
   volumes.push({ Name: "logs", Driver: "local" });
-  await list.include(["data"], NEVER);
+  await list.include([], NEVER);
   expect(changes).toBe(1);
   await list.include(["data", "logs"], NEVER);
   expect(changes).toBe(2);
   expect(list.reported?.Volumes).toHaveProperty("logs");
+});
+
+test("a volume without an id has a fingerprint, which lasts as long as its directory", async () => {
+  const root = mkdtempSync(join(tmpdir(), "skep-volumes-"));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const Mountpoint = join(root, "data", "_data");
+  volumes = [{ Name: "data", Driver: "local", Mountpoint }];
+  const id = () => list.refresh(NEVER).then(() => list.reported?.VolumeDetails?.["data"]?.ID);
+  mkdirSync(Mountpoint, { recursive: true });
+  const first = await id();
+  writeFileSync(join(Mountpoint, "file"), "");
+  expect(await id()).toBe(first);
+  renameSync(join(root, "data"), join(root, "removed"));
+  expect(await id()).toBeUndefined();
+  mkdirSync(Mountpoint, { recursive: true });
+  expect([undefined, first]).not.toContain(await id());
+});
+
+test("a copy has its former name until its rename has ended, also on the way back", async () => {
+  volumes = [
+    { Name: "a", Driver: "local", Labels: { "skep.copy": "c", "skep.renamed": "2:b" } },
+    { Name: "b", Driver: "local", Labels: { "skep.copy": "c", "skep.renamed": "1:a" } },
+  ];
+  await list.refresh(NEVER);
+  expect(list.reported?.Volumes).toEqual({ b: "" });
+  volumes[1] = { Name: "b", Driver: "local", Labels: { "skep.copy": "d", "skep.renamed": "1:a" } };
+  await list.refresh(NEVER);
+  expect(list.reported?.VolumeDetails).toMatchObject({ a: { ID: "c" }, b: { ID: "d" } });
 });
 
 test("of too many volumes those of tasks are reported", async () => {

@@ -2,37 +2,40 @@
  * The volumes whose content exists on this host only, as the managers get to know them. They place
  * tasks by this list, so it is complete before a new task's status is reported.
  */
-import type { ReportedVolumes } from "../../../shared/docker-api/node-spec.js";
+import { Limiter } from "../../../shared/async/limiter.js";
+import type { ReportedVolumes, VolumeDetail } from "../../../shared/docker-api/node-spec.js";
 import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import {
   isLocalVolume,
+  VOLUME_COPY_LABEL,
   VOLUME_RESTORED_LABEL,
   VOLUME_SLOT_LABEL,
 } from "../../../shared/model/local-volumes.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
 import type { Logger } from "../../../shared/ports/logger.js";
+import {
+  type EngineVolume,
+  type LocalCopy,
+  RENAMED_LABEL,
+  unfinishedRenames,
+  withIds,
+} from "./volume-ids.js";
 
 /** Label of the containers through which volumes are written, with the name of the volume. */
 export const UNFINISHED_VOLUME_LABEL = "skep.volume.unfinished";
 
-/** Each with its name and slot: about 100 kB in the state of the cluster. */
+/** Each is in the state of the cluster, with its name, id and labels. */
 const VOLUMES_MAX = 1_000;
 /** The engine's name for a volume without one, which is removed with its container. */
 const ANONYMOUS = /^[0-9a-f]{64}$/;
-
-/** The fields in use of `GET /volumes`. */
-interface EngineVolume {
-  readonly Name: string;
-  readonly Driver: string;
-  readonly Labels?: Readonly<Record<string, string>> | null;
-  readonly Options?: Readonly<Record<string, string>> | null;
-}
 
 export class VolumeList {
   readonly #client: EngineClient;
   readonly #onChange: () => void;
   readonly #logger: Logger;
+  /** An earlier answer of the engine must not replace a later one. */
+  readonly #refreshes = new Limiter(1);
   #reported: ReportedVolumes | undefined;
 
   constructor(options: {
@@ -51,15 +54,20 @@ export class VolumeList {
   }
 
   /** @throws EngineUnavailableError */
-  async refresh(signal: AbortSignal): Promise<void> {
-    const docker = dockerodeOf(this.#client, signal);
-    const [{ Volumes }, writers] = await Promise.all([
-      docker.listVolumes(),
-      docker.listContainers({ all: true, filters: UNFINISHED }),
+  refresh(signal: AbortSignal): Promise<void> {
+    return this.#refreshes.run(() => this.#refresh(signal), signal);
+  }
+
+  async #refresh(signal: AbortSignal): Promise<void> {
+    const [copies, writers] = await Promise.all([
+      localCopies(this.#client, signal),
+      dockerodeOf(this.#client, signal).listContainers({ all: true, filters: UNFINISHED }),
     ]);
-    const unfinished = writers.map(({ Labels }) => Labels[UNFINISHED_VOLUME_LABEL] ?? "");
-    // oxlint-disable-next-line typescript/no-unnecessary-condition -- engines send null for none
-    const found = reportedVolumes(Volumes ?? [], new Set(unfinished));
+    const unfinished = new Set([
+      ...writers.map(({ Labels }) => Labels[UNFINISHED_VOLUME_LABEL]),
+      ...unfinishedRenames(copies).map(({ to }) => to.Name),
+    ]);
+    const found = reportedVolumes(copies.filter(({ Name }) => !unfinished.has(Name)));
     if (canonicalText(found) === canonicalText(this.#reported)) return;
     if (Object.keys(found.Volumes).length === VOLUMES_MAX)
       this.#logger.warn({ limit: VOLUMES_MAX }, "too many volumes: the managers only know some");
@@ -69,24 +77,34 @@ export class VolumeList {
 
   /** A task was created with these volumes. @throws EngineUnavailableError */
   async include(names: readonly string[], signal: AbortSignal): Promise<void> {
-    const reported = this.#reported?.Volumes ?? {};
-    if (names.some((name) => !Object.hasOwn(reported, name))) await this.refresh(signal);
+    // A known name may be a new copy, if the volume was removed by hand.
+    if (names.length > 0) await this.refresh(signal);
   }
 }
 
 const UNFINISHED = JSON.stringify({ label: [UNFINISHED_VOLUME_LABEL] });
 
-/** The volumes of tasks come first: they matter most if there are too many. */
-function reportedVolumes(
-  volumes: readonly EngineVolume[],
-  unfinished: ReadonlySet<string>,
-): ReportedVolumes {
-  const local = volumes.filter(
+/** The named volumes whose content is on this host, including unfinished ones. */
+export async function localCopies(client: EngineClient, signal: AbortSignal): Promise<LocalCopy[]> {
+  const listed: { Volumes?: EngineVolume[] | null } = await dockerodeOf(
+    client,
+    signal,
+  ).listVolumes();
+  const local = listed.Volumes?.filter(
     ({ Driver: Name, Name: name, Options }) =>
-      isLocalVolume({ Name, ...(Options && { Options }) }) &&
-      !ANONYMOUS.test(name) &&
-      !unfinished.has(name),
+      isLocalVolume({ Name, ...(Options && { Options }) }) && !ANONYMOUS.test(name),
   );
+  return await withIds(local ?? []);
+}
+
+/** The labels that another copy of the volume has as well. */
+export function contentLabels({ Labels }: EngineVolume): Record<string, string> {
+  const { [VOLUME_COPY_LABEL]: _id, [RENAMED_LABEL]: _renamed, ...labels } = Labels ?? {};
+  return labels;
+}
+
+/** The volumes of tasks come first: they matter most if there are too many. */
+function reportedVolumes(local: readonly LocalCopy[]): ReportedVolumes {
   const entries = local
     .map(({ Name, Labels }) => [Name, Labels?.[VOLUME_SLOT_LABEL] ?? ""] as const)
     .sort(([a, slotA], [b, slotB]) =>
@@ -97,5 +115,17 @@ function reportedVolumes(
     const time = Labels?.[VOLUME_RESTORED_LABEL];
     return time !== undefined && Object.hasOwn(Volumes, Name) ? [[Name, time] as const] : [];
   });
-  return { Volumes, ...(restored.length > 0 && { RestoredVolumes: Object.fromEntries(restored) }) };
+  const details = local
+    .filter(({ Name }) => Object.hasOwn(Volumes, Name))
+    .map((copy) => [copy.Name, detailOf(copy)] as const);
+  return {
+    Volumes,
+    VolumeDetails: Object.fromEntries(details),
+    ...(restored.length > 0 && { RestoredVolumes: Object.fromEntries(restored) }),
+  };
+}
+
+function detailOf({ id, Labels, Options }: LocalCopy): VolumeDetail {
+  const { [RENAMED_LABEL]: _renamed, ...labels } = Labels ?? {};
+  return { ID: id, Labels: labels, Options: Options ?? {} };
 }
