@@ -1,7 +1,6 @@
 /** The loops that a manager starts in each term in which it leads. */
 import { fileURLToPath } from "node:url";
 
-import { BackupKeeper } from "./backups/backup-keeper.js";
 import type { Consensus, ConsensusOptions } from "./consensus/consensus.js";
 import { createBackup } from "./consensus/force-new-cluster.js";
 import { MembershipReconciler } from "./consensus/membership/membership-reconciler.js";
@@ -52,15 +51,6 @@ export function loopsOfLeader(
       random: random.fork("certificates"),
       logger,
       acmeProgram,
-    }),
-    new BackupKeeper({
-      store,
-      tunnels,
-      volumes,
-      state: () => createBackup(store, log).content,
-      clock,
-      random: random.fork("backups"),
-      logger,
     }),
     ...(measurements ? [new TaskStartMeter(store, measurements.taskStarts, clock)] : []),
   ];

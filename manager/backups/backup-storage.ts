@@ -3,7 +3,7 @@ import type { NodeId } from "../../shared/model/ids.js";
 import type { Snapshot } from "../../shared/records/backups.js";
 
 export interface StorageJob {
-  /** The calls of one operation share their helper services until `close`. */
+  /** The calls of one operation follow each other, and share their helper services until `close`. */
   readonly operationId: string;
   /** Where restic runs. */
   readonly nodeId: NodeId;
@@ -27,6 +27,7 @@ export interface Upload {
 }
 
 export interface Uploaded {
+  /** The beginning of the snapshot's id. */
   readonly id: string;
   /** Why the snapshot is no good backup: restic has stored it, but could not read every file. */
   readonly incomplete?: string;

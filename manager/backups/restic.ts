@@ -1,31 +1,27 @@
 /** restic's commands, in a helper on one node. */
 import { MINUTE_MS } from "../../shared/core/time.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
-import type { BackupSnapshot } from "../../shared/model/backup.js";
-import type { NodeId } from "../../shared/model/ids.js";
+import type { Snapshot } from "../../shared/records/backups.js";
 import type { TaskContainer } from "../node-access/tunnels/task-exec.js";
-import { type HelperVolume, repositoryInHelper, resticTemplate } from "./core/helper-templates.js";
-import { NO_REPOSITORY } from "./core/policies.js";
+import type { Upload, Uploaded } from "./backup-storage.js";
+import { repositoryInHelper } from "./core/helper-templates.js";
 import {
   CONTENT_PATHS,
-  OPERATOR_TAG,
+  describeSnapshot,
+  parseExpired,
   parseSnapshots,
   SNAPSHOT_TAG,
   type Snapshots,
-  withSnapshots,
+  snapshotTags,
 } from "./core/snapshots.js";
-import {
-  CommandFailedError,
-  type HelperCommand,
-  run,
-  stream,
-  withHelper,
-} from "./helper-services.js";
-import type { Operation } from "./operation.js";
-import { readRepository, type Repository } from "./repository.js";
+import { CommandFailedError, type HelperCommand, run, stream } from "./helper-commands.js";
+import type { Repository } from "./repository.js";
+import { within, type Work } from "./work.js";
 
 /** restic's exit statuses since 0.17.1. */
 const STATUS = { incomplete: 3, noRepository: 10, locked: 11, wrongPassword: 12 } as const;
+/** Statuses from this one are those of a process that a signal has ended. */
+const KILLED = 128;
 /** `init` has no status for it, and its words depend on the storage. */
 const EXISTS = /already (?:exists|initialized)/;
 /** By itself, restic tries a server that does not answer for 15 minutes. */
@@ -34,51 +30,32 @@ const OPEN_LIMIT_MS = MINUTE_MS;
 const FILES = { sshKey: "/dev/shm/key", knownHosts: "/dev/shm/hosts", caCerts: "/dev/shm/ca" };
 const SSH_ARGS = `-i ${FILES.sshKey} -o UserKnownHostsFile=${FILES.knownHosts} -o StrictHostKeyChecking=yes -o BatchMode=yes -o ServerAliveInterval=15`;
 
-export interface ResticPlace {
-  readonly nodeId: NodeId;
-  readonly volume?: HelperVolume;
-  /** Default: the cluster's. */
-  readonly repository?: Repository;
-}
+type ResticWork = Pick<Work, "clock" | "onStep" | "signal" | "tunnels">;
 
-export function repositoryOf({ view }: Operation): Repository {
-  const repository = readRepository(view, "repository");
-  if (repository === undefined) throw new FailedPreconditionError(NO_REPOSITORY);
-  return repository;
-}
-
-export function withRestic<T>(
-  operation: Operation,
-  { nodeId, repository = repositoryOf(operation), volume }: ResticPlace,
-  work: (restic: Restic) => Promise<T>,
-): Promise<T> {
-  const template = resticTemplate(
-    repository.settings,
-    { nodeId, recordId: operation.volume },
-    volume,
-  );
-  return withHelper(
-    operation,
-    { purpose: "restic", title: "restic", template },
-    async (container) => {
-      const restic = new Restic(operation, container, repository);
-      for (const name of ["sshKey", "knownHosts", "caCerts"] as const)
-        if (repository[name] !== "")
-          await restic.writeFile(FILES[name], [Buffer.from(repository[name])]);
-      return await work(restic);
-    },
-  );
+export interface ResticHelper {
+  readonly container: TaskContainer;
+  readonly repository: Repository;
+  /** A command that locks the repository has begun, and was not seen to end by itself. */
+  mayHaveLock: boolean;
+  /** The repository has answered. */
+  isOpen: boolean;
 }
 
 export class Restic {
-  readonly #operation: Operation;
-  readonly #container: TaskContainer;
-  readonly #repository: Repository;
+  readonly repository: Repository;
+  readonly #work: ResticWork;
+  readonly #helper: ResticHelper;
 
-  constructor(operation: Operation, container: TaskContainer, repository: Repository) {
-    this.#operation = operation;
-    this.#container = container;
-    this.#repository = repository;
+  constructor(work: ResticWork, helper: ResticHelper) {
+    this.repository = helper.repository;
+    this.#work = work;
+    this.#helper = helper;
+  }
+
+  async writeCredentials(): Promise<void> {
+    for (const name of ["sshKey", "knownHosts", "caCerts"] as const)
+      if (this.repository[name] !== "")
+        await this.writeFile(FILES[name], [Buffer.from(this.repository[name])]);
   }
 
   /** @returns the size of the file @throws unless all of the content has arrived */
@@ -92,14 +69,14 @@ export class Restic {
     }
     const command = ["sh", "-c", 'umask 077 && cat > "$0" && wc -c < "$0"', path];
     const write = { title: `writing ${path}`, command, input: input() };
-    const written = Number(await run(this.#operation, this.#container, write));
+    const written = Number(await run(this.#work, this.#helper.container, write));
     if (written === bytes) return bytes;
     throw new FailedPreconditionError(`only ${written} of ${bytes} bytes have arrived in ${path}`);
   }
 
   /** Creates the repository if there is none, and gives the nodes a key to it. */
   async setUp(): Promise<void> {
-    const { nodeKey, password } = this.#repository;
+    const { nodeKey, password } = this.repository;
     // Only `init` creates a missing bucket: every other command would wait for it.
     const isNew = await this.#open(["init"], password).then(
       () => true,
@@ -122,58 +99,64 @@ export class Restic {
     await this.#open(add, password);
   }
 
+  /** @throws unless the repository answers soon */
+  async open(): Promise<void> {
+    if (!this.#helper.isOpen) await this.#read(["cat", "config"]);
+  }
+
   async snapshots(): Promise<Snapshots> {
-    const list = ["snapshots", "--json", "--no-lock", `--tag=${SNAPSHOT_TAG}`];
-    const json = await this.#open(list).catch((error: unknown) => {
-      statusOf(error, STATUS.noRepository);
-      const { repository } = this.#repository.settings;
-      const hint = repository.startsWith("/") ? "; every node must mount the same folder" : "";
-      throw new FailedPreconditionError(`this node finds no repository at ${repository}${hint}`);
-    });
-    return parseSnapshots(json);
+    return parseSnapshots(await this.#read(["snapshots", "--json", `--tag=${SNAPSHOT_TAG}`]));
   }
 
-  /** As `snapshots`, and stores those of the operation's volume in its record. */
-  async recordSnapshots(): Promise<Snapshots> {
-    const snapshots = await this.snapshots();
-    await this.#operation.update((record) => withSnapshots(record, snapshots));
-    return snapshots;
-  }
-
-  /** @returns the beginning of the snapshot's id */
-  async backUp(content: BackupSnapshot["content"]): Promise<string> {
-    const names = [`--host=${this.#operation.volume}`, `--tag=${SNAPSHOT_TAG}`];
-    if (this.#operation.run.isByOperator) names.push(`--tag=${OPERATOR_TAG}`);
-    const backup = ["backup", "--retry-lock=10s", ...names, CONTENT_PATHS[content]];
+  async backUp(upload: Upload): Promise<Uploaded> {
+    const time = new Date(upload.atMs)
+      .toISOString()
+      .replace("T", " ")
+      .replace(/\.\d+Z/, "");
+    const tags = snapshotTags(upload).map((tag) => `--tag=${tag}`);
+    const flags = ["--retry-lock=10s", `--host=${upload.key}`, `--time=${time}`, ...tags];
+    this.#work.onStep("uploading");
     for (;;) {
       try {
-        return savedId(await this.#run(backup));
+        return {
+          id: savedId(await this.#run(["backup", ...flags, CONTENT_PATHS[upload.source.content]])),
+        };
       } catch (error) {
-        if (statusOf(error, STATUS.locked, STATUS.incomplete) === STATUS.incomplete) {
-          await this.#reject(savedId((error as CommandFailedError).output));
-          throw error;
-        }
-        await this.#operation.step("waiting for a lock on the repository");
-        await this.#run(["unlock"]);
+        if (error instanceof CommandFailedError && error.exitCode === STATUS.incomplete)
+          return { id: savedId(error.output), incomplete: error.message };
+        statusOf(error, STATUS.locked);
+        this.#work.onStep("waiting for a lock on the repository");
+        await this.unlock();
       }
     }
   }
 
-  /** @param rules by volume, the flags that say which backups are kept */
-  async forget(rules: ReadonlyMap<string, readonly string[]>): Promise<void> {
-    await this.#run(["unlock"]);
-    for (const [volume, keep] of rules) {
-      const { incomplete = [] } = this.#operation.view.backup(volume) ?? {};
-      // They would take the places of good ones.
-      if (incomplete.length > 0) await this.#run(["forget", ...incomplete]);
-      const which = [`--host=${volume}`, `--tag=${SNAPSHOT_TAG}`, "--group-by=host,tags"];
-      if (keep.length > 0) await this.#run(["forget", "--quiet", "--prune", ...which, ...keep]);
+  /** @param keep the flags that say which backups are kept */
+  async expired(key: string, keep: readonly string[]): Promise<readonly string[]> {
+    const which = [`--host=${key}`, `--tag=${SNAPSHOT_TAG}`, "--group-by=host,tags"];
+    return parseExpired(await this.#read(["forget", "--dry-run", "--json", ...which, ...keep]));
+  }
+
+  async forget(ids: readonly string[]): Promise<void> {
+    const forget = ["forget", "--quiet", "--prune", ...ids];
+    try {
+      await this.#run(forget);
+    } catch (error) {
+      statusOf(error, STATUS.locked);
+      await this.unlock();
+      await this.#run(forget);
     }
   }
 
-  /** Restores the snapshot's path in the container. The lock of a lost host must not prevent that. */
-  async restore({ id }: BackupSnapshot): Promise<void> {
-    const restore = ["restore", "--quiet", "--target=/", id];
+  /** Removes the locks that are older than 30 minutes, and those of ended processes with this host name. */
+  async unlock(): Promise<void> {
+    await this.#open(["unlock"]);
+  }
+
+  /** Restores the snapshot's path below a folder of the container. The lock of a lost host must not prevent that. */
+  async restore(snapshot: Snapshot, folder = "/"): Promise<void> {
+    this.#work.onStep(`downloading ${describeSnapshot(snapshot)}`);
+    const restore = ["restore", "--quiet", "--sparse", `--target=${folder}`, snapshot.id];
     try {
       await this.#run([...restore, "--retry-lock=5s"]);
     } catch (error) {
@@ -182,31 +165,49 @@ export class Restic {
     }
   }
 
-  readFile(path: string): AsyncIterable<Uint8Array> {
-    const read = { title: `reading ${path}`, command: ["cat", path] };
-    return stream(this.#operation, this.#container, read);
+  /** Writes the file systems of these paths to their disks. */
+  async sync(paths: readonly string[]): Promise<void> {
+    const sync = { title: "syncing the disk", command: ["sync", "-f", ...paths] };
+    await run(this.#work, this.#helper.container, sync);
   }
 
-  async #reject(id: string): Promise<void> {
-    await this.#operation.update((record) => ({
-      ...record,
-      incomplete: [...record.incomplete, id],
-    }));
-    await this.#run(["forget", id]).catch((error: unknown) => statusOf(error, STATUS.locked));
+  readFile(path: string): AsyncIterable<Uint8Array> {
+    const read = { title: `reading ${path}`, command: ["cat", path] };
+    return stream(this.#work, this.#helper.container, read);
+  }
+
+  async #read(args: readonly string[]): Promise<string> {
+    const output = await this.#open([...args, "--no-lock"]).catch((error: unknown) => {
+      statusOf(error, STATUS.noRepository);
+      const { repository } = this.repository.settings;
+      const hint = repository.startsWith("/") ? "; every node must mount the same folder" : "";
+      throw new FailedPreconditionError(`this node finds no repository at ${repository}${hint}`);
+    });
+    this.#helper.isOpen = true;
+    return output;
   }
 
   #open(args: readonly string[], password?: string): Promise<string> {
-    return this.#operation.within(OPEN_LIMIT_MS, "opening the repository", (limited) =>
-      run(limited, this.#container, this.#command(args, password)),
+    return within(this.#work, OPEN_LIMIT_MS, "opening the repository", (limited) =>
+      run(limited, this.#helper.container, this.#command(args, password)),
     );
   }
 
-  #run(args: readonly string[]): Promise<string> {
-    return run(this.#operation, this.#container, this.#command(args));
+  async #run(args: readonly string[]): Promise<string> {
+    this.#helper.mayHaveLock = true;
+    const output = await run(this.#work, this.#helper.container, this.#command(args)).catch(
+      (error: unknown) => {
+        if (error instanceof CommandFailedError)
+          this.#helper.mayHaveLock = error.exitCode >= KILLED;
+        throw error;
+      },
+    );
+    this.#helper.mayHaveLock = false;
+    return output;
   }
 
-  #command(args: readonly string[], password = this.#repository.nodeKey): HelperCommand {
-    const { caCerts, env, nodeKey, settings, sshKey } = this.#repository;
+  #command(args: readonly string[], password = this.repository.nodeKey): HelperCommand {
+    const { caCerts, env, nodeKey, settings, sshKey } = this.repository;
     return {
       title: `restic ${args[0] ?? ""}`,
       command: ["restic", ...(sshKey === "" ? [] : [`--option=sftp.args=${SSH_ARGS}`]), ...args],
@@ -217,6 +218,7 @@ export class Restic {
         `RESTIC_REPOSITORY=${repositoryInHelper(settings)}`,
         `RESTIC_PASSWORD=${password}`,
         "RESTIC_CACHE_DIR=/tmp/restic",
+        "TZ=UTC",
       ],
     };
   }
@@ -232,10 +234,9 @@ function credentialsIn(variable: string): readonly string[] {
   return [value, encodeURIComponent(value), ...(/\bsig=[^&]+/.exec(value) ?? [])];
 }
 
-/** @throws the error, unless restic has ended with one of these statuses */
-function statusOf(error: unknown, ...expected: readonly number[]): number {
-  if (error instanceof CommandFailedError && expected.includes(error.exitCode))
-    return error.exitCode;
+/** @throws the error, unless restic has ended with this status */
+function statusOf(error: unknown, expected: number): number {
+  if (error instanceof CommandFailedError && error.exitCode === expected) return error.exitCode;
   throw error;
 }
 

@@ -16,10 +16,14 @@ export function isVolumeName(name: string): boolean {
 /** The releases that read this format of the state also know backups. */
 export const BACKUPS_FORMAT = 8;
 
+export const NO_REPOSITORY = "no repository for backups is set up: run `skep backup setup`";
+
 export const DEFAULT_RESTIC_IMAGE = "restic/restic:0.18.1";
 
-/** The label of the services that the leader creates for an operation. Its value is the record's id. */
+/** The label of the services that the leader creates for an operation. Its value is a volume's key. */
 export const BACKUP_HELPER_LABEL = "skep.backup";
+/** The id of a helper's operation. The helpers of 0.3.0 lack it. */
+export const HELPER_OPERATION_LABEL = "skep.volume-operation";
 
 export function isBackupHelper(frame: Pick<ServiceFrame, "Labels"> | undefined): boolean {
   return frame?.Labels?.[BACKUP_HELPER_LABEL] !== undefined;

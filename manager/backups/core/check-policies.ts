@@ -8,6 +8,7 @@ import {
   BACKUPS_FORMAT,
   isBackupHelper,
   isVolumeName,
+  NO_REPOSITORY,
 } from "../../../shared/model/backup.js";
 import {
   backupPolicyOf,
@@ -24,17 +25,18 @@ import { BACKUP } from "../../../shared/model/settings/table/backup.js";
 import { hasOneCopy } from "../../orchestration/orchestrator/core/shared-volumes.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
-import { NO_REPOSITORY, repositorySettings } from "./policies.js";
+import { operationOf, repositoryFacts } from "../../volumes/core/read-volumes.js";
 
 /** Each policy is compared with those of all other services, and is a record of the state. */
 const POLICIES_MAX = 256;
 
 /** @throws InvalidArgumentError, FailedPreconditionError */
 export function checkBackupPolicies(view: StoreView, service: Service, before?: Service): void {
-  const busy = view.backup(service.frame.Labels?.[BACKUP_HELPER_LABEL] ?? "");
-  if (busy?.run !== undefined)
+  const key = service.frame.Labels?.[BACKUP_HELPER_LABEL];
+  const busy = key === undefined ? undefined : operationOf(view, key);
+  if (busy !== undefined)
     throw new FailedPreconditionError(
-      `service ${serviceName(service.frame)} belongs to the ${busy.run.operation} of ${busy.id}, and cannot be changed: try again when that has ended`,
+      `service ${serviceName(service.frame)} belongs to the ${busy.operation} of ${busy.volumes.join(", ")}, and cannot be changed: try again when that has ended`,
     );
   if (isBackupHelper(service.frame))
     throw new InvalidArgumentError(
@@ -103,7 +105,9 @@ export function backupWarnings(view: StoreView, service: Service): string[] {
   const left =
     own.length === 0 ? [] : volumesOf(view, service).filter((name) => !recovered.has(name));
   return [
-    ...(repositorySettings(view) === undefined ? [`no backups are taken: ${NO_REPOSITORY}.`] : []),
+    ...(repositoryFacts(view).settings === undefined
+      ? [`no backups are taken: ${NO_REPOSITORY}.`]
+      : []),
     ...(hasOneCopy(service)
       ? []
       : ["backups fail while its tasks have volumes of the same name on several nodes."]),

@@ -1,12 +1,28 @@
 /** The containers in which an operation runs its commands. Each is the one task of a short-lived service. */
+import { SECOND_NS } from "../../../shared/core/time.js";
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import type { RepositorySettings } from "../../../shared/model/backup.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { formatHash, stableHash } from "../../../shared/model/stable-hash.js";
-import { CONTENT_PATHS } from "./snapshots.js";
 
 const REPOSITORY_FOLDER = "/repository";
+
+/** When the helper is stopped, restic gets the time to remove its lock. That needs no manager. */
+const IDLE = `finish() {
+  for process in /proc/[0-9]*; do
+    read -r name <$process/comm && [ "$name" = restic ] && kill \${process#/proc/} || continue
+    while [ -e $process ]; do sleep 0.1; done
+  done
+  exit 0
+}
+trap finish TERM; sleep 2147483647 & wait`;
+
+/**
+ * The engine creates a volume that is missing, and an empty one would become the newest backup. It reads
+ * options only then, and refuses this one with a message that quotes it.
+ */
+const MUST_EXIST = { Name: "local", Options: { "the volume does not exist": "" } };
 
 /** The repository as restic finds it in its container. */
 export function repositoryInHelper({ repository }: RepositorySettings): string {
@@ -15,34 +31,37 @@ export function repositoryInHelper({ repository }: RepositorySettings): string {
 
 export interface HelperVolume {
   readonly name: string;
+  readonly path: string;
   readonly access: "read" | "write";
 }
 
 /**
  * On the host's network, restic reaches what the host reaches, and operators cannot enter its container.
  * restic removes a lock of its own host name if it sees no such process. So only helpers that never run at
- * the same time share a name: those of one record on one node.
+ * the same time share a name: those of one key on one node.
  */
 export function resticTemplate(
   { image, repository }: RepositorySettings,
-  { nodeId, recordId }: { readonly nodeId: NodeId; readonly recordId: string },
-  volume?: HelperVolume,
+  { nodeId, key }: { readonly nodeId: NodeId; readonly key: string },
+  volumes: readonly HelperVolume[],
 ): TaskSpec {
   const Mounts: Mount[] = [];
   if (repository.startsWith("/"))
     Mounts.push({ Type: "bind", Source: repository, Target: REPOSITORY_FOLDER });
-  if (volume !== undefined) {
-    const place = { Source: volume.name, Target: CONTENT_PATHS.files };
-    const ReadOnly = volume.access === "read";
-    Mounts.push({ Type: "volume", ...place, ReadOnly, VolumeOptions: { NoCopy: true } });
+  for (const { access, name: Source, path: Target } of volumes) {
+    const VolumeOptions = { NoCopy: true, DriverConfig: MUST_EXIST };
+    Mounts.push({ Type: "volume", Source, Target, ReadOnly: access === "read", VolumeOptions });
   }
   return {
     ContainerSpec: {
       Image: image,
-      Command: ["sleep", "2147483647"],
-      Hostname: `skep-${nodeId}-${formatHash(stableHash(recordId))}`,
+      Command: ["sh", "-c", IDLE],
+      Hostname: `skep-${nodeId}-${formatHash(stableHash(key))}`,
       User: "0",
-      StopSignal: "SIGKILL",
+      // Without it, the kernel hides the attributes `trusted.*`, and refuses to set most of `security.*`.
+      ...(volumes.length > 0 && { CapabilityAdd: ["CAP_SYS_ADMIN"] }),
+      StopSignal: "SIGTERM",
+      StopGracePeriod: 10 * SECOND_NS,
       Healthcheck: { Test: ["NONE"] },
       Mounts,
     },
@@ -51,14 +70,22 @@ export function resticTemplate(
   };
 }
 
+export interface StandInCopy {
+  /** As the service's mount has it. */
+  readonly source: string;
+  readonly name: string;
+  /** A command may write to its volume even if the service only reads it. */
+  readonly hasCommand: boolean;
+}
+
 /**
- * The service's own container on a restored copy. It has no network and writes to no other storage, so
+ * The service's own container on restored copies. It has no network and writes to no other storage, so
  * it cannot act on the real data. It reserves nothing, because it runs beside the real one.
  */
 export function standInTemplate(
   { ContainerSpec = {}, Resources }: TaskSpec,
   nodeId: NodeId,
-  { copy, volume }: { readonly copy: string; readonly volume: string },
+  copies: readonly StandInCopy[],
 ): TaskSpec {
   const Mounts = (ContainerSpec.Mounts ?? []).flatMap((mount): Mount | [] => {
     // A socket, such as the engine's, takes orders even if it is mounted read-only.
@@ -66,9 +93,10 @@ export function standInTemplate(
     const { ReadOnly: _, ...writable } = mount;
     if (mount.Type === "tmpfs") return mount;
     if (mount.Type !== "volume") return { ...mount, ReadOnly: true };
-    if (mount.Source !== volume) return { Type: "volume", Target: mount.Target ?? "" };
+    const copy = copies.find(({ source }) => source === mount.Source);
+    if (copy === undefined) return { Type: "volume", Target: mount.Target ?? "" };
     const { DriverConfig: _driver, ...VolumeOptions } = mount.VolumeOptions ?? {};
-    return { ...writable, Source: copy, VolumeOptions };
+    return { ...(copy.hasCommand ? writable : mount), Source: copy.name, VolumeOptions };
   });
   return {
     ContainerSpec: { ...ContainerSpec, Mounts },

@@ -15,3 +15,28 @@ const PIPE = /(?<!\|)\|(?!\|)/;
 export function shellCommand(line: string): readonly string[] {
   return ["sh", "-c", SCRIPT, line, PIPE.test(line) ? "piped" : "plain"];
 }
+
+/**
+ * The engine cannot end a command, but closes its input when the connection ends. Children are ended before
+ * their parents: the container's first process inherits orphans, and PostgreSQL restarts if one is killed.
+ */
+const SUPERVISOR = `end() {
+  set -- $1 $(cat /proc/$1/task/*/children)
+  if [ $# = 1 ]; then kill -$signal $1; else shift; for child do end $child; done; fi
+}
+exec 3<&0
+"$@" </dev/null 3<&- & command=$!
+exec >/dev/null 2>&1
+{
+  read -r line <&3; trap '' TERM
+  for signal in TERM TERM TERM KILL KILL KILL; do kill -0 $command || exit 0; end $command; sleep 1; done
+  kill -KILL $command; exit 0
+} & watcher=$!
+wait $command; status=$?
+kill $watcher; wait $watcher && kill -KILL -$$
+exit $status`;
+
+/** The command and its children end when the input does. */
+export function whileInputIsOpen(command: readonly string[]): readonly string[] {
+  return ["sh", "-c", SUPERVISOR, "sh", ...command];
+}

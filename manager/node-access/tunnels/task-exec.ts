@@ -29,6 +29,8 @@ export interface ExecRequest {
   readonly env?: readonly string[];
   /** An error that it throws is thrown by the output. */
   readonly input?: AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+  /** The command gets an empty input that ends only with the connection. */
+  readonly keepsInputOpen?: boolean;
 }
 
 export interface ExecResult {
@@ -50,10 +52,11 @@ export interface ExecOptions {
 export async function* execInTask(
   options: ExecOptions,
   { containerId, nodeId }: TaskContainer,
-  { command: Cmd, env: Env = [], input }: ExecRequest,
+  { command: Cmd, env: Env = [], input, keepsInputOpen = false }: ExecRequest,
   result: ExecResult,
 ): AsyncGenerator<Uint8Array, void> {
-  const streams = { AttachStdin: input !== undefined, AttachStdout: true, AttachStderr: true };
+  const AttachStdin = keepsInputOpen || input !== undefined;
+  const streams = { AttachStdin, AttachStdout: true, AttachStderr: true };
   try {
     const create = `/containers/${containerId}/exec`;
     const { Id } = await call<{ Id: string }>(options, nodeId, create, { ...streams, Cmd, Env });

@@ -30,6 +30,7 @@ export const MARKS: Readonly<Record<LabelPlace, readonly string[]>> = {
     "skep.import.host-ports",
     "skep.import.waiting",
     "skep.router",
+    "skep.volume-operation",
   ],
   volume: AGENT_MARKS.volume,
 };

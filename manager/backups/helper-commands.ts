@@ -1,0 +1,86 @@
+/** Commands in the containers of helpers and tasks, and what their failures say. */
+import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import { printable } from "../../shared/printable-text.js";
+import {
+  execInTask,
+  type ExecOptions,
+  type ExecRequest,
+  type ExecResult,
+  type TaskContainer,
+} from "../node-access/tunnels/task-exec.js";
+
+/** A list of some 50,000 snapshots. */
+const OUTPUT_BYTES_MAX = 32 * 1024 * 1024;
+const CAUSE_LENGTH_MAX = 400;
+
+export interface HelperCommand extends ExecRequest {
+  /** What messages call it. */
+  readonly title: string;
+  /** These are removed from its error output, which viewers and chats get. */
+  readonly credentials?: readonly string[];
+}
+
+export class CommandFailedError extends FailedPreconditionError {
+  readonly exitCode: number;
+  readonly #hasCause: boolean;
+  /** The standard output, if it was collected. */
+  output = "";
+
+  constructor(title: string, { errors, exitCode = 0 }: ExecResult) {
+    super(`${title} failed with status ${exitCode}${causeOf(errors)}`);
+    this.exitCode = exitCode;
+    this.#hasCause = errors.trim() !== "";
+  }
+
+  addOutput(output: string): void {
+    this.output = output;
+    if (!this.#hasCause) this.message += causeOf(output.slice(-2 * CAUSE_LENGTH_MAX));
+  }
+}
+
+function causeOf(errors: string): string {
+  const text = printable(errors.trim().replaceAll(/\s*\n\s*/g, "; "));
+  if (text === "") return "";
+  return `: ${text.length > CAUSE_LENGTH_MAX ? `…${text.slice(-CAUSE_LENGTH_MAX)}` : text}`;
+}
+
+/** The command's output. @throws CommandFailedError after the output, unless its status is 0 */
+export async function* stream(
+  options: ExecOptions,
+  container: TaskContainer,
+  command: HelperCommand,
+): AsyncGenerator<Uint8Array, void> {
+  const result: ExecResult = { errors: "" };
+  const errors = (): string =>
+    (command.credentials ?? []).reduce((text, one) => text.replaceAll(one, "***"), result.errors);
+  try {
+    yield* execInTask(options, container, command, result);
+  } catch (cause) {
+    if (!options.signal.aborted || result.errors === "") throw cause;
+    // A command that runs out of time has often said what it waits for.
+    throw new FailedPreconditionError((cause as Error).message + causeOf(errors()), { cause });
+  }
+  if (result.exitCode !== 0)
+    throw new CommandFailedError(command.title, { ...result, errors: errors() });
+}
+
+/** @returns the end of the command's output @throws CommandFailedError */
+export async function run(
+  options: ExecOptions,
+  container: TaskContainer,
+  command: HelperCommand,
+): Promise<string> {
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  try {
+    for await (const chunk of stream(options, container, command)) {
+      bytes += chunk.length;
+      chunks.push(chunk);
+      while (bytes > OUTPUT_BYTES_MAX) bytes -= chunks.shift()?.length ?? 0;
+    }
+  } catch (error) {
+    if (error instanceof CommandFailedError) error.addOutput(Buffer.concat(chunks).toString());
+    throw error;
+  }
+  return Buffer.concat(chunks).toString();
+}

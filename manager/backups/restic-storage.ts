@@ -1,0 +1,143 @@
+/** The repository of backups, through restic in short-lived services on the nodes. */
+import { childController } from "../../shared/async/signals.js";
+import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import { CLUSTER_BACKUP } from "../../shared/model/backup.js";
+import { canonicalText } from "../../shared/model/stable-hash.js";
+import type { BackupStorage, Download, StorageJob, Upload, Uploaded } from "./backup-storage.js";
+import { planStandIns } from "./core/policy-commands.js";
+import { CONTENT_PATHS, describeSnapshot, type Snapshots } from "./core/snapshots.js";
+import { writeDump } from "./dump.js";
+import { putRepository, readRepository } from "./repository.js";
+import type { Restic } from "./restic.js";
+import { ResticHelpers, type ResticNeeds } from "./restic-helpers.js";
+import { runStandIn, type StandInCalls } from "./stand-ins.js";
+import { uploadState, verifyState } from "./state-snapshot.js";
+import type { StorageOptions, Work } from "./work.js";
+
+export class ResticStorage implements BackupStorage {
+  readonly #options: StorageOptions;
+  readonly #helpers: ResticHelpers;
+
+  constructor(options: StorageOptions) {
+    this.#options = options;
+    this.#helpers = new ResticHelpers(options);
+  }
+
+  setUp(job: StorageJob): Promise<void> {
+    return this.#withRestic(job, { kind: "next" }, async (restic, { random, store }) => {
+      await restic.setUp();
+      await store.update((tx) => {
+        if (canonicalText(readRepository(tx.view, "next")) !== canonicalText(restic.repository))
+          throw new FailedPreconditionError("it was cancelled");
+        putRepository(tx, random, "repository", restic.repository);
+      });
+    });
+  }
+
+  list(job: StorageJob): Promise<Snapshots> {
+    return this.#withRestic(job, {}, (restic) => restic.snapshots());
+  }
+
+  upload(job: StorageJob, upload: Upload): Promise<Uploaded> {
+    const { key, source } = upload;
+    const volumes =
+      source.content === "files"
+        ? [{ name: source.name, path: CONTENT_PATHS.files, access: "read" } as const]
+        : [];
+    return this.#withRestic(job, { key, volumes }, async (restic, work) => {
+      await restic.open();
+      if (source.content === "state") return await uploadState(work, restic, upload);
+      if (source.content === "dump") await writeDump(work, restic, key);
+      return await restic.backUp(upload);
+    });
+  }
+
+  download(job: StorageJob, downloads: readonly Download[]): Promise<void> {
+    return this.#restore(job, downloads, "restore", (_key, error) => {
+      throw error;
+    });
+  }
+
+  async verify(
+    job: StorageJob,
+    downloads: readonly Download[],
+  ): Promise<ReadonlyMap<string, string>> {
+    const failures = new Map<string, string>();
+    const state = downloads.find(({ key }) => key === CLUSTER_BACKUP);
+    if (state === undefined)
+      await this.#restore(job, downloads, "verify", (key, { message }) => {
+        if (!failures.has(key)) failures.set(key, message);
+      });
+    else
+      await this.#withRestic(job, {}, async (restic, work) => {
+        await restic.open();
+        const failure = await verifyState(work, restic, state.snapshot);
+        if (failure !== undefined) failures.set(state.key, failure);
+      });
+    return failures;
+  }
+
+  async expired(job: StorageJob, key: string, keep: readonly string[]): Promise<readonly string[]> {
+    if (keep.length === 0) return [];
+    return await this.#withRestic(job, {}, (restic) => restic.expired(key, keep));
+  }
+
+  async forget(job: StorageJob, ids: readonly string[]): Promise<void> {
+    if (ids.length === 0) return;
+    await this.#withRestic(job, {}, (restic) => {
+      job.onStep("removing old backups");
+      return restic.forget(ids);
+    });
+  }
+
+  close(operationId: string, signal: AbortSignal): Promise<void> {
+    return this.#helpers.close(operationId, signal);
+  }
+
+  unclosed(): readonly string[] {
+    return this.#helpers.unclosed();
+  }
+
+  /** Each volume is mounted where restic creates `/volume`, so that it gets the attributes of that directory. */
+  async #restore(
+    job: StorageJob,
+    downloads: readonly Download[],
+    purpose: "restore" | "verify",
+    onFailure: StandInCalls["onFailure"],
+  ): Promise<void> {
+    const state = downloads.find(({ snapshot }) => snapshot.content === "state");
+    if (state !== undefined)
+      throw new FailedPreconditionError(`${describeSnapshot(state.snapshot)} is not of a volume`);
+    const folderOf = (key: string): string =>
+      `/restore/${downloads.findIndex((one) => one.key === key)}`;
+    const volumes = downloads.map(
+      ({ into: name, key }) =>
+        ({ name, path: folderOf(key) + CONTENT_PATHS.files, access: "write" }) as const,
+    );
+    await this.#withRestic(job, { volumes }, async (restic, work) => {
+      await restic.open();
+      for (const { key, snapshot } of downloads) await restic.restore(snapshot, folderOf(key));
+      const dumpOf = (key: string): AsyncIterable<Uint8Array> =>
+        restic.readFile(folderOf(key) + CONTENT_PATHS.dump);
+      for (const standIn of planStandIns(work.store.committed, job.nodeId, downloads, purpose))
+        await runStandIn(work, standIn, { dumpOf, onFailure });
+      if (purpose === "restore") await restic.sync(volumes.map(({ path }) => path));
+    });
+    await this.close(job.operationId, job.signal);
+  }
+
+  async #withRestic<T>(
+    job: StorageJob,
+    needs: ResticNeeds,
+    call: (restic: Restic, work: Work) => Promise<T>,
+  ): Promise<T> {
+    using ending = childController(job.signal);
+    const work = { ...this.#options, ...job, signal: ending.signal };
+    try {
+      return await call(await this.#helpers.provide(work, needs), work);
+    } finally {
+      // If one end of a pipe fails, the connection to the other is still open.
+      ending.abort(new FailedPreconditionError("the operation has ended"));
+    }
+  }
+}
