@@ -53,6 +53,8 @@ import { Issuer } from "./trust/ca/issuer.js";
 export interface ManagerOptions extends Omit<ConsensusOptions, "onLeader" | "onLeadership"> {
   /** Answers public API requests that other managers forward. */
   readonly answerRequest: (request: HttpRequest) => Promise<HttpAnswer>;
+  /** The images that this host has kept from its last time as a manager of the cluster. */
+  readonly keptImagesDir: string;
   /** From `--image-store-limit`. */
   readonly imageLimitBytes?: number | undefined;
 }

@@ -22,6 +22,7 @@ import { ManagerRole } from "./as-manager/manager-role.js";
 import { FormerEngine } from "./as-worker/former-engine.js";
 import { type LeaveManner, Worker, type WorkerOptions } from "./as-worker/worker.js";
 import { removeClusterState } from "./data-folder/delete-cluster-state.js";
+import { keepImages } from "./data-folder/keep-images.js";
 import { type NodeSettings, writeNodeSettings } from "./data-folder/node-settings.js";
 import type { NodeIdentity } from "./identity/identity.js";
 import { RootFollower } from "./identity/root-follower.js";
@@ -212,6 +213,7 @@ export class ClusterNode {
     const mustReport = this.manager === undefined && !this.isLocked && manner !== "removed";
     if (mustReport) await this.#client.reportLeave();
     await this.close();
+    await keepImages(this.#options);
     await removeClusterState(this.#options.dataDir);
   }
 

@@ -6,6 +6,7 @@ import { printLine } from "../context.js";
 import { namesOf } from "../flags/completion-sources.js";
 import { text } from "../flags/flag.js";
 import { toggle } from "../flags/numbers.js";
+import { missingImagesAdvice } from "../images/missing-images.js";
 import { forEachReference } from "../operations/for-each.js";
 import { ellipsis, humanDuration, humanSize } from "../output/human.js";
 import { LIST_FORMAT_FLAG, printList } from "../output/list-format.js";
@@ -67,7 +68,7 @@ const listCommand = defineCommand({
   synopsis: "[OPTIONS]",
   arguments: NO_ARGUMENTS,
   flags: { format: LIST_FORMAT_FLAG },
-  async run({ client, clock, stdout }, { flags }) {
+  async run({ client, clock, stderr, stdout }, { flags }) {
     const images = await client.request("GET /skep/v1/images");
     const rows = images.flatMap((image) => {
       const ageMs = clock.wallMs() - Date.parse(image.CreatedAt);
@@ -75,6 +76,8 @@ const listCommand = defineCommand({
       return names.map((name) => ({ ...image, name, ageMs }));
     });
     await printList(stdout, VIEW, rows, { format: flags.format, ids: "with-columns" });
+    const advice = missingImagesAdvice(images);
+    if (advice !== undefined) printLine(stderr, advice);
   },
 });
 

@@ -3,7 +3,7 @@
  * content was verified and synced, so a crash leaves none that is incomplete.
  */
 import { createHash, randomUUID } from "node:crypto";
-import { type FileHandle, open, readdir, rename, rm, stat, statfs } from "node:fs/promises";
+import { type FileHandle, open, rename, rm, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 
 import { Wakeup } from "../../shared/async/wakeup.js";
@@ -15,6 +15,7 @@ import {
 } from "../../shared/errors/cluster-error.js";
 import type { Blob } from "../../shared/model/stored-image.js";
 import type { Clock } from "../../shared/ports/clock.js";
+import { blobPath, namesIn } from "./blob-files.js";
 import { isDigest } from "./core/manifest.js";
 
 /** The Raft log is on the same disk, and must not find it full. */
@@ -53,10 +54,7 @@ export class BlobFolder {
   /** Reads the folder, and removes what a crash has left. */
   async load(): Promise<void> {
     const { clock, path } = this.#options;
-    const names = await readdir(path).catch((error: unknown) => {
-      if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-      return [];
-    });
+    const names = await namesIn(path);
     for (const name of names) {
       const [digest, file] = [`sha256:${name}`, join(path, name)];
       if (!isDigest(digest)) await rm(file, { force: true, recursive: true });
@@ -95,7 +93,7 @@ export class BlobFolder {
   }
 
   pathOf(digest: string): string {
-    return join(this.#options.path, digest.slice("sha256:".length));
+    return blobPath(this.#options.path, digest);
   }
 
   async remove(digest: string): Promise<void> {

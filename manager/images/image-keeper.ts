@@ -12,6 +12,7 @@ import type { StoreReader, StoreWatcher } from "../store/store-access.js";
 import type { BlobFolder } from "./blob-folder.js";
 import { expiredImages, GRACE_MS } from "./core/image-use.js";
 import type { ImageRecords } from "./image-records.js";
+import type { KeptImages } from "./kept-images.js";
 import type { Replicator } from "./replicator.js";
 import type { Uploads } from "./uploads.js";
 
@@ -27,6 +28,7 @@ export interface ImageKeeperOptions {
   readonly uploads: Uploads;
   readonly replicator: Replicator;
   readonly records: ImageRecords;
+  readonly kept: KeptImages;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -105,6 +107,7 @@ export class ImageKeeper {
   async #clean(): Promise<void> {
     const { catchUp, clock, folder, leads, records, store, uploads } = this.#options;
     await uploads.cancelIdle();
+    await this.#options.kept.listUnknown();
     if (leads() && expiredImages(store.committed, clock.wallMs()).length > 0)
       await records.removeExpired();
     if (this.#unneeded().length > 0) {

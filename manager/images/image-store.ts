@@ -1,16 +1,16 @@
 /** The cluster's images on one manager (`docs/design/images.md`). This file only connects the parts. */
-import { join } from "node:path";
-
 import { GIB } from "../../shared/core/bytes.js";
 import { IMAGES_STREAM } from "../../shared/images/manager-request.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { nodeHostname } from "../../shared/model/node.js";
 import { IMAGE_STORE_GIB } from "../../shared/model/stored-image.js";
 import type { RpcServer } from "../../shared/rpc/rpc-server.js";
+import { imageFolder } from "./blob-files.js";
 import { BlobFolder } from "./blob-folder.js";
 import { ImageContent } from "./image-content.js";
 import { ImageKeeper, type ImageKeeperOptions } from "./image-keeper.js";
 import { ImageRecords, type ImageRecordsOptions } from "./image-records.js";
+import { KeptImages } from "./kept-images.js";
 import { NodeListener } from "./node-listener.js";
 import { Registry } from "./registry.js";
 import { Replicator, type ReplicatorOptions } from "./replicator.js";
@@ -23,6 +23,7 @@ export interface ImageStoreOptions
     Pick<ImageKeeperOptions, "catchUp" | "clock" | "leads" | "logger"> {
   /** The folder of the manager. */
   readonly dataDir: string;
+  readonly keptImagesDir: string;
   readonly imageLimitBytes?: number | undefined;
 }
 
@@ -34,6 +35,7 @@ export class ImageStore {
   readonly #records: ImageRecords;
   readonly #replicator: Replicator;
   readonly #uploads: Uploads;
+  readonly #kept: KeptImages;
   readonly #keeper: ImageKeeper;
   readonly #closing = new AbortController();
   #running: Promise<void> | undefined;
@@ -45,7 +47,7 @@ export class ImageStore {
       const node = store.committed.node(id);
       return node === undefined ? id : nodeHostname(node);
     };
-    const folder = new BlobFolder({ path: join(dataDir, "images"), limitBytes, clock });
+    const folder = new BlobFolder({ path: imageFolder(dataDir), limitBytes, clock });
     const replicator = new Replicator({ ...options, folder, nameOf });
     const [records, uploads] = [new ImageRecords(options), new Uploads(folder, clock)];
     const parts = { ...options, folder, replicator, records, uploads };
@@ -54,16 +56,18 @@ export class ImageStore {
     this.#records = records;
     this.#replicator = replicator;
     this.#uploads = uploads;
-    this.#keeper = new ImageKeeper(parts);
     const onDamage = (): void => this.#keeper.wake();
     const content = new ImageContent({ folder, replicator, onDamage, logger });
+    this.#kept = new KeptImages({ ...parts, content });
+    this.#keeper = new ImageKeeper({ ...parts, kept: this.#kept });
     this.registry = new Registry({ ...parts, content });
     this.nodes = new NodeListener({ ...options, registry: this.registry });
   }
 
   /** Call it before `serveOn`. */
-  load(): Promise<void> {
-    return this.#folder.load();
+  async load(): Promise<void> {
+    await this.#kept.linkInto(imageFolder(this.#options.dataDir));
+    await this.#folder.load();
   }
 
   serveOn(server: Pick<RpcServer, "bulk">, leader: Pick<RpcServer, "unary">): void {

@@ -12,10 +12,14 @@ import { RpcServer } from "../../shared/rpc/rpc-server.js";
 import { interfaceAddresses } from "../addresses/addresses.js";
 import { explainListenError } from "../addresses/port-conflicts.js";
 import { managerAdvertiseHost } from "../addresses/resolve-addresses.js";
+import { keepImages, keptImagesFolder } from "../data-folder/keep-images.js";
 import { hasJoinedRaftGroup, managerFolder } from "../data-folder/manager-folder.js";
 import type { NodeAddresses } from "../data-folder/node-settings.js";
 
-export interface LocalManagerOptions extends Omit<ManagerOptions, "dataDir" | "address" | "join"> {
+export interface LocalManagerOptions extends Omit<
+  ManagerOptions,
+  "dataDir" | "address" | "join" | "keptImagesDir"
+> {
   /** This host's data folder; the manager uses a subfolder. */
   readonly dataDir: string;
   readonly addresses: NodeAddresses;
@@ -26,7 +30,7 @@ export interface LocalManagerOptions extends Omit<ManagerOptions, "dataDir" | "a
 export class LocalManager {
   readonly manager: Manager;
   readonly #server: RpcServer;
-  readonly #dataDir: string;
+  readonly #options: LocalManagerOptions;
   /** The addresses, with the actual port and the detected address. */
   addresses: NodeAddresses;
 
@@ -52,9 +56,11 @@ export class LocalManager {
       manager = await Manager.open({
         ...options,
         dataDir: managerFolder(dataDir),
+        keptImagesDir: keptImagesFolder(options),
         address: () => formatIfKnown(addressOf(addresses)),
         join: async () => {
           const response = await options.join(addressOf(addresses));
+          await keepImages(options);
           // A log of a former member: the others send the state to the new one.
           await rm(managerFolder(dataDir), { recursive: true, force: true });
           addresses = { ...addresses, found: parseHostPort(response.self.address).host };
@@ -65,7 +71,7 @@ export class LocalManager {
       manager.serveOn(server);
       if (hasJoined) await listen();
       await manager.start(addressOf(addresses));
-      return new LocalManager({ manager, server, dataDir, addresses });
+      return new LocalManager({ manager, server, options, addresses });
     } catch (error) {
       server.close();
       await manager?.close();
@@ -76,12 +82,12 @@ export class LocalManager {
   private constructor(parts: {
     readonly manager: Manager;
     readonly server: RpcServer;
-    readonly dataDir: string;
+    readonly options: LocalManagerOptions;
     readonly addresses: NodeAddresses;
   }) {
     this.manager = parts.manager;
     this.#server = parts.server;
-    this.#dataDir = parts.dataDir;
+    this.#options = parts.options;
     this.addresses = parts.addresses;
   }
 
@@ -98,7 +104,8 @@ export class LocalManager {
 
   /** Deletes the manager's state after a demotion. */
   async removeState(): Promise<void> {
-    await rm(managerFolder(this.#dataDir), { recursive: true, force: true });
+    await keepImages(this.#options, this.manager.store.committed);
+    await rm(managerFolder(this.#options.dataDir), { recursive: true, force: true });
   }
 }
 

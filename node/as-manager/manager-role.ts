@@ -15,7 +15,7 @@ import { RoleReconciler } from "./role-reconciler.js";
 
 export interface ManagerRoleOptions extends Omit<
   ManagerOptions,
-  "address" | "identity" | "join" | "founding"
+  "address" | "identity" | "join" | "founding" | "keptImagesDir"
 > {
   readonly identity: NodeIdentity;
   readonly client: ManagerClient;

@@ -24,6 +24,7 @@ import { hasRunAsNode, removeClusterState } from "../data-folder/delete-cluster-
 import { type FormerNode, readFormerNode, removeFormerNode } from "../data-folder/former-node.js";
 import { explainFullDisk } from "../data-folder/full-disk.js";
 import { hasIdentity, missingIdentity } from "../data-folder/identity-files.js";
+import { keepImages } from "../data-folder/keep-images.js";
 import { managerFolder } from "../data-folder/manager-folder.js";
 import {
   changeEngine,
@@ -251,6 +252,8 @@ export class NodeLifecycle implements SwarmLifecycle {
       try {
         const dataDir = managerFolder(this.#options.dataDir);
         const unlockKey = identity.unlockKeys.at(-1);
+        // Its log may lack the last pushes, whose files it has.
+        await keepImages({ ...this.#options, identity });
         await forceNewCluster({ ...this.#options, dataDir, unlockKey });
         const moved = { ...settings, addresses };
         this.#node = await this.#start({ identity, settings: moved, entry: "again" });

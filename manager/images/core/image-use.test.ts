@@ -1,3 +1,4 @@
+import { blobsToKeep } from "./kept-blobs.js";
 import { expect, test } from "vitest";
 
 import type { NodeId } from "../../../shared/model/ids.js";
@@ -12,6 +13,9 @@ function imageOf(id: string, changes: Partial<StoredImage> = {}): StoredImage {
   const blobs = [{ digest: `layer-of-${id}`, size: 1 }];
   return { id, ...times, names: [], adminNames: [], blobs, platforms: [], holders: [], ...changes };
 }
+
+const nodeOf = (id: string, Role: string, state = "ready"): Node =>
+  ({ id, spec: { Role }, manager: {}, status: { state } }) as unknown as Node;
 
 /** The service `web` has had the image `old`, has `new` now, and has a task on the node `w`. */
 function viewOf(images: readonly StoredImage[], nodes: readonly Node[] = []): StoreView {
@@ -49,8 +53,6 @@ test.each([
 });
 
 test("a manager with the only copy is demoted only if it is down", () => {
-  const nodeOf = (id: string, Role: string, state = "ready"): Node =>
-    ({ id, spec: { Role }, manager: {}, status: { state } }) as unknown as Node;
   const check = (first: Node, second: Node, holders: string[]) => () =>
     checkCopiesRemain(
       viewOf([imageOf("i", { holders: holders as NodeId[] })], [first, second]),
@@ -76,4 +78,16 @@ test("a name is an administrator's only until an operator pushes another image u
   expect(push("one", "admin")).toEqual(["one"]);
   expect(push("one", "operator")).toEqual(["one"]);
   expect(push("two", "operator")).toEqual([]);
+});
+
+test.each([
+  ["it was demoted", "worker", "ready", ["layer-of-own"]],
+  ["the other holder is down", "worker", "down", ["layer-of-own", "layer-of-both"]],
+  ["its state is outdated", "manager", "ready", ["layer-of-own", "layer-of-both", "unlisted"]],
+])("a former manager keeps what may exist nowhere else: %s", (_case, role, other, kept) => {
+  const [a, b] = [nodeOf("a", role), nodeOf("b", "manager", other)];
+  const images = [imageOf("own", { holders: [a.id] }), imageOf("both", { holders: [a.id, b.id] })];
+  const onDisk = ["layer-of-own", "layer-of-both", "unlisted"];
+  expect(blobsToKeep(viewOf(images, [a, b]), a.id, onDisk)).toEqual(kept);
+  expect(blobsToKeep(undefined, a.id, onDisk)).toEqual(onDisk);
 });

@@ -105,20 +105,24 @@ export function holdersOf(view: StoreView, { holders }: StoredImage): readonly N
   return holders.filter((id) => view.node(id)?.manager !== undefined);
 }
 
+/** Whether another manager has the image, is up, and stays a manager. */
+export function hasOtherHolder(view: StoreView, { holders }: StoredImage, nodeId: NodeId): boolean {
+  return holders.some((id) => {
+    const other = view.node(id);
+    if (id === nodeId || other?.manager === undefined) return false;
+    return nodeRole(other) === "manager" && other.status.state !== "down";
+  });
+}
+
 /**
- * A demoted manager deletes its files. One that is down can be demoted, or it could never be replaced.
+ * A demoted manager serves no images. One that is down can be demoted, or it could never be replaced.
  * @throws FailedPreconditionError
  */
 export function checkCopiesRemain(view: StoreView, node: Node): void {
   if (node.status.state === "down") return;
-  const stays = (id: NodeId): boolean => {
-    const other = view.node(id);
-    if (id === node.id || other?.manager === undefined) return false;
-    return nodeRole(other) === "manager" && other.status.state !== "down";
-  };
   const last = view
     .images()
-    .find(({ holders }) => holders.includes(node.id) && !holders.some(stays));
+    .find((image) => image.holders.includes(node.id) && !hasOtherHolder(view, image, node.id));
   if (last === undefined) return;
   throw new FailedPreconditionError(
     `${nodeHostname(node)} has the only copy of the image ${last.names[0] ?? last.id}: try again when skep image ls shows a further copy`,

@@ -5,6 +5,7 @@ import { CORE_MUTANTS } from "./core-mutants.js";
 import { DISK_MUTANTS } from "./disk-mutants.js";
 import { DRIVER_MUTANTS } from "./driver-mutants.js";
 import { ELECTION_MUTANTS } from "./election-mutants.js";
+import { IMAGE_MUTANTS } from "./image-mutants.js";
 import { MANAGERS_MUTANTS } from "./managers-mutants.js";
 import type { Mutant } from "./mutant.js";
 import { NETWORK_MUTANTS } from "./network-mutants.js";
@@ -14,6 +15,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CORE_MUTANTS,
   ...DRIVER_MUTANTS,
   ...DISK_MUTANTS,
+  ...IMAGE_MUTANTS,
   ...AGENT_MUTANTS,
   ...CLUSTER_MUTANTS,
   ...MANAGERS_MUTANTS,
