@@ -32,7 +32,12 @@ export class NodeAccess {
     this.logs = new LogReader({ store, streams: this.#logStreams, clock });
     this.tunnels = new Tunnels({ ...options, random: random.fork("tunnels") });
     this.usage = new UsageReader(this.tunnels, clock);
-    this.volumes = new VolumeAccess(this.#volumeStreams);
+    this.volumes = new VolumeAccess({
+      streams: this.#volumeStreams,
+      bulk: this.tunnels.bulk,
+      clock,
+      random: random.fork("copies"),
+    });
   }
 
   /** @param access the same server, but refuses callers that are no manager any more */

@@ -41,7 +41,8 @@ import { Kernel } from "../../worker/network/kernel/kernel.js";
 import { ListeningPorts } from "../../worker/network/listening-ports.js";
 import { Router } from "../../worker/router/router.js";
 import { withRouter } from "../../worker/router/router-engine.js";
-import { VolumeContent } from "../../worker/volumes/volume-content.js";
+import { hostVolumes } from "../../worker/volumes/host-volumes.js";
+import { VolumeHolds } from "../../worker/volumes/volume-holds.js";
 import { VolumeServer } from "../../worker/volumes/volume-server.js";
 import { probeNode } from "../../worker/witness/probe-node.js";
 import type { EngineKind } from "../data-folder/node-settings.js";
@@ -187,8 +188,9 @@ export class Worker {
       clock,
       accept: (socket) => containerApi.accept(socket),
     });
-    this.#volumes = createVolumeServer(options, host, (id) => this.#agent.isShutDown(id));
-    this.#agent = this.#createAgent(options, host);
+    const holds = new VolumeHolds({ clock });
+    this.#volumes = createVolumeServer(options, host, holds, (id) => this.#agent.isShutDown(id));
+    this.#agent = this.#createAgent(options, host, holds);
   }
 
   /** `host:port` of the managers that the cluster reported last. */
@@ -315,7 +317,7 @@ export class Worker {
     });
   }
 
-  #createAgent(options: WorkerOptions, { engine, volumes }: HostEngine): Agent {
+  #createAgent(options: WorkerOptions, { engine, volumes }: HostEngine, holds: VolumeHolds): Agent {
     const { address, clock, genericResources, hostname, identity } = options;
     const { logger, managers, onRole, onRoots, random, storage } = options;
     const router = this.#router;
@@ -334,6 +336,7 @@ export class Worker {
       }),
       tls: () => identity.tls,
       ...(volumes && { volumes: () => volumes.reported }),
+      holds,
       managers,
       connect: dispatcherConnector({ kind: "member", identity }, clock),
       ...(address !== undefined && { address }),
@@ -363,18 +366,16 @@ export class Worker {
 }
 
 function createVolumeServer(
-  { clock, engineSocket, identity, logger, random }: WorkerOptions,
+  { clock, dataDir, engineSocket, hostname, identity, logger, random }: WorkerOptions,
   { volumes: list }: HostEngine,
+  holds: VolumeHolds,
   isShutDown: Agent["isShutDown"],
 ): VolumeServer | undefined {
   if (list === undefined) return undefined;
   const { clusterId, nodeId } = identity.node;
   const client = new EngineClient(() => engineSocket, clock);
-  return new VolumeServer({
-    content: new VolumeContent({ client, identity: { clusterId, nodeId }, isShutDown, list }),
-    trust: { kind: "member", identity },
-    clock,
-    logger,
-    random: random.fork("volumes"),
-  });
+  const shared = { holds, clock, logger, random: random.fork("volumes") };
+  const host = { client, dataDir, identity: { clusterId, nodeId, hostname }, isShutDown, list };
+  const trust = { kind: "member", identity } as const;
+  return new VolumeServer({ ...shared, ...hostVolumes({ ...shared, ...host }), trust });
 }

@@ -1,31 +1,42 @@
 /** Volumes of a scripted node, through a manager's streams and real gRPC. */
+import { buffer } from "node:stream/consumers";
+import { pipeline } from "node:stream/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { MessageStreams } from "../../manager/node-access/message-streams.js";
-import { VolumeAccess } from "../../manager/node-access/volumes/volume-access.js";
-import { VOLUME_STREAMS } from "../../manager/node-access/volumes/volume-streams.js";
-import { AlreadyExistsError, NotFoundError } from "../../shared/errors/cluster-error.js";
+import type { VolumeAccess } from "../../manager/node-access/volumes/volume-access.js";
+import {
+  AlreadyExistsError,
+  FailedPreconditionError,
+  NotFoundError,
+  UnavailableError,
+} from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";
-import { silentLogger } from "../../shared/ports/logger.js";
-import { seededRandom } from "../../shared/ports/random.js";
-import { RpcServer } from "../../shared/rpc/rpc-server.js";
-import { testCluster } from "../../test/identities.js";
+import type { CopyOrder, NodeOrder } from "../../shared/model/volume-orders.js";
 import { patientClock } from "../../test/setup/patient-clock.js";
 import { waitFor } from "../../test/setup/wait-for.js";
-import { VolumeServer, type VolumeServerOptions } from "../../worker/volumes/volume-server.js";
+import { startVolumeAgents } from "../../test/volume-agents.js";
+import { VolumeHolds } from "../../worker/volumes/volume-holds.js";
+import type { VolumeServerOptions } from "../../worker/volumes/volume-server.js";
 
 type Content = VolumeServerOptions["content"];
 
 const NODE = "node1" as NodeId;
+const OTHER = "node2" as NodeId;
+const COPY = { name: "data", id: "c1" };
+const MOVE: CopyOrder = {
+  kind: "copy",
+  from: { ...COPY, nodeId: OTHER },
+  to: { name: "new", id: "c2" },
+};
 const NEVER = new AbortController().signal;
 const CHUNK = Buffer.alloc(64 * 1024, "x");
 const CHUNKS = 200;
 
-let server: RpcServer;
 let access: VolumeAccess;
-let stopping: AbortController;
+let close: () => void;
+let carryOut: VolumeServerOptions["copies"]["carryOut"];
 /** What the node does; tests replace single operations. */
 let node: { -readonly [Operation in keyof Content]: Content[Operation] };
 let chunksRead: number;
@@ -57,14 +68,7 @@ beforeEach(async () => {
       }
     },
   };
-  const cluster = await testCluster();
-  const [manager, worker] = await Promise.all([
-    cluster.certify("manager"),
-    cluster.certify("worker", { nodeId: NODE }),
-  ]);
-  const [clock, logger] = [patientClock, silentLogger];
-  server = new RpcServer({ identity: manager.identity, clock, logger });
-  const agent = new VolumeServer({
+  ({ access, close } = await startVolumeAgents([NODE, OTHER], () => ({
     content: {
       read: (...args) => node.read(...args),
       write: (...args) => node.write(...args),
@@ -72,27 +76,12 @@ beforeEach(async () => {
       remove: (...args) => node.remove(...args),
       removeLeftovers: (signal) => node.removeLeftovers(signal),
     },
-    trust: { kind: "member", identity: worker.identity },
-    ...{ clock, logger, random: seededRandom("agent") },
-  });
-  stopping = new AbortController();
-  void agent.run(stopping.signal);
-  let address = "";
-  const streams = new MessageStreams(VOLUME_STREAMS, {
-    leader: { call: ({ handleLocally }) => handleLocally() },
-    dispatcher: { connectAgent: (_purpose, target) => agent.connect(target) },
-    address: () => address,
-    ...{ clock, random: seededRandom("streams") },
-  });
-  streams.serveOn(server, server);
-  address = `127.0.0.1:${await server.listen({ host: "127.0.0.1", port: 0 })}`;
-  access = new VolumeAccess(streams);
+    copies: { carryOut: (...args) => carryOut(...args), finishRenames: () => Promise.resolve() },
+    holds: new VolumeHolds({ clock: patientClock }),
+  })));
 });
 
-afterEach(() => {
-  stopping.abort(new Error("the agent stops"));
-  server.close();
-});
+afterEach(() => close());
 
 async function* chunks(count: number, failure?: Error): AsyncIterable<Uint8Array> {
   for (let i = 0; i < count; i++) yield await Promise.resolve(CHUNK);
@@ -139,4 +128,59 @@ test("a node that refuses need not read the content", async () => {
     code: "already-exists",
     message: "volume data already exists",
   });
+});
+
+test.each<NodeOrder>([
+  { kind: "create", copy: COPY, labels: { a: "b" } },
+  { kind: "rename", copy: COPY, to: "kept", labels: { a: "" } },
+  { kind: "discard", copy: COPY },
+  { kind: "discard", copy: COPY, holdId: "h1" },
+  MOVE,
+  { ...MOVE, holdId: "h1" },
+])("an order arrives unchanged: %j", async (order) => {
+  const orders: unknown[] = [];
+  carryOut = (one) => Promise.resolve(void orders.push(one));
+  await access.carryOut(OTHER, order, { signal: NEVER });
+  expect(orders).toEqual([order]);
+});
+
+test("a hold can be sealed only between its order and its release", async () => {
+  const order = (one: NodeOrder) => access.carryOut(NODE, one, { signal: NEVER });
+  const seal = { kind: "hold", holdId: "h1", names: ["data"], limitMs: "sealed" } as const;
+  await expect(order(seal)).rejects.toMatchObject({ code: "failed-precondition" });
+  await order({ ...seal, limitMs: 60_000 });
+  await order(seal);
+  await order({ kind: "release", holdId: "h1" });
+  await expect(order(seal)).rejects.toMatchObject({ code: "failed-precondition" });
+});
+
+test("a copy is relayed only as fast as its target reads", async () => {
+  const count = 1_000;
+  let [sent, ahead, bytes] = [0, 0, 0];
+  function* content() {
+    for (; sent < count; sent++) yield CHUNK;
+  }
+  carryOut = async (order, { connect, offer }, signal) => {
+    if (order.kind === "send") {
+      offer({});
+      await pipeline(content, await connect(order.connectionId, signal));
+    } else if (order.kind === "receive") {
+      const socket = await connect(order.connectionId, signal);
+      await sleep(300);
+      ahead = sent;
+      bytes = (await buffer(socket)).length;
+    }
+  };
+  await access.carryOut(NODE, MOVE, { signal: NEVER });
+  expect(ahead).toBeLessThan(count / 2);
+  expect(bytes).toBe(count * CHUNK.length);
+});
+
+test("a copy fails with its cause, even if the other side reports the effect first", async () => {
+  carryOut = async ({ kind }, { offer }) => {
+    if (kind === "receive") throw await sleep(50, new FailedPreconditionError("No space left"));
+    offer({});
+    throw new UnavailableError("broken pipe");
+  };
+  await expect(access.carryOut(NODE, MOVE, { signal: NEVER })).rejects.toThrow("No space left");
 });

@@ -5,6 +5,14 @@ import {
   FailedPreconditionError,
   InvalidArgumentError,
 } from "../errors/cluster-error.js";
+import type { Labels } from "../model/settings/setting.js";
+import type {
+  CopyName,
+  CopyProgress,
+  HoldOrder,
+  NodeOrder,
+  ReleaseOrder,
+} from "../model/volume-orders.js";
 import { converted, type Decoded, type Encodable, methodAt } from "./protocol.js";
 import { isSet } from "./protos.js";
 import { ANY_NODE, type Empty, type StreamMethod, type UnaryMethod } from "./rpc-method.js";
@@ -35,10 +43,35 @@ export type VolumeRequest =
   /** `unused`: refuse if a container uses the volume. */
   | { readonly kind: "read"; readonly name: string; readonly unused: boolean }
   | ({ readonly kind: "write" } & NewVolume)
-  | ({ readonly kind: "copy" } & VolumeCopy)
+  /** Only managers of earlier releases ask for this. */
+  | ({ readonly kind: "copy-of" } & VolumeCopy)
   | { readonly kind: "remove"; readonly name: string };
 
+/** The source's half of a `CopyOrder` between two nodes. */
+export interface SendOrder {
+  readonly kind: "send";
+  readonly copy: CopyName;
+  /** The manager accepts one bulk connection of the node with this id. */
+  readonly connectionId: string;
+  readonly holdId?: string;
+}
+
+/** The target's half. */
+export interface ReceiveOrder {
+  readonly kind: "receive";
+  readonly copy: CopyName;
+  readonly connectionId: string;
+  readonly labels: Labels;
+  readonly isLast: boolean;
+}
+
+/** A `copy` is within the node here. */
+export type DiskOrder = Exclude<NodeOrder, HoldOrder | ReleaseOrder> | ReceiveOrder | SendOrder;
+
 export type VolumeOrder =
+  | DiskOrder
+  | HoldOrder
+  | ReleaseOrder
   | VolumeRequest
   | { readonly kind: "content"; readonly bytes: Uint8Array }
   | { readonly kind: "end" };
@@ -46,6 +79,8 @@ export type VolumeOrder =
 export type VolumeReply =
   | { readonly kind: "hello"; readonly streamId: string }
   | { readonly kind: "content"; readonly bytes: Uint8Array }
+  | { readonly kind: "offer"; readonly labels: Labels }
+  | { readonly kind: "progress"; readonly progress: CopyProgress }
   | { readonly kind: "done"; readonly failure?: VolumeFailure };
 
 export interface VolumeFailure {
@@ -77,6 +112,10 @@ function replyToWire(reply: VolumeReply): Encodable<"skep.volumes.v1.VolumeReply
       return { hello: { streamId: reply.streamId } };
     case "content":
       return { content: reply.bytes };
+    case "offer":
+      return { offer: { labels: reply.labels } };
+    case "progress":
+      return { progress: reply.progress };
     case "done": {
       const { code: errorCode = "", message: error = "" } = reply.failure ?? {};
       return { done: { errorCode, error } };
@@ -88,8 +127,12 @@ function replyFromWire({
   hello,
   content,
   done,
+  offer,
+  progress,
 }: Decoded<"skep.volumes.v1.VolumeReply">): VolumeReply {
   if (isSet(hello)) return { kind: "hello", streamId: hello.streamId };
+  if (isSet(offer)) return { kind: "offer", labels: offer.labels };
+  if (isSet(progress)) return { kind: "progress", progress };
   if (isSet(done)) {
     const { error: message, errorCode } = done;
     if (errorCode === "" && message === "") return { kind: "done" };
@@ -106,7 +149,7 @@ function orderToWire(order: VolumeOrder): Encodable<"skep.volumes.v1.VolumeOrder
       return { read: { name: order.name, unused: order.unused } };
     case "write":
       return { write: { name: order.name, slot: order.slot, restoredAt: order.restoredAt } };
-    case "copy": {
+    case "copy-of": {
       const { from: copyOf, name, replacesOriginal = false, restoredAt, slot } = order;
       return { write: { name, slot, restoredAt, copyOf, replacesOriginal } };
     }
@@ -116,26 +159,66 @@ function orderToWire(order: VolumeOrder): Encodable<"skep.volumes.v1.VolumeOrder
       return { content: order.bytes };
     case "end":
       return { end: {} };
+    case "copy":
+      return { copy: { ...order, nodeId: order.from.nodeId } };
+    case "hold": {
+      const { holdId, limitMs, names } = order;
+      return {
+        hold: { holdId, names, ...(limitMs === "sealed" ? { sealed: true } : { limitMs }) },
+      };
+    }
+    case "create":
+    case "send":
+    case "receive":
+    case "rename":
+    case "discard":
+    case "release":
+      return { [order.kind]: order };
   }
 }
 
-function orderFromWire({
-  read,
-  write,
-  remove,
-  content,
-  end,
-}: Decoded<"skep.volumes.v1.VolumeOrder">): VolumeOrder {
+function orderFromWire(order: Decoded<"skep.volumes.v1.VolumeOrder">): VolumeOrder {
+  const { content, end, hold, read, release, remove, write } = order;
   if (isSet(read)) return { kind: "read", name: read.name, unused: read.unused };
   if (isSet(write)) {
     const { copyOf: from, name, replacesOriginal, restoredAt, slot } = write;
     const volume = { name, slot, restoredAt };
     return from === ""
       ? { kind: "write", ...volume }
-      : { kind: "copy", from, replacesOriginal, ...volume };
+      : { kind: "copy-of", from, replacesOriginal, ...volume };
   }
   if (isSet(remove)) return { kind: "remove", name: remove.name };
   if (isSet(end)) return { kind: "end" };
   if (isSet(content)) return { kind: "content", bytes: content };
+  if (isSet(hold)) {
+    const { holdId, limitMs, names, sealed } = hold;
+    return { kind: "hold", holdId, names, limitMs: sealed ? "sealed" : limitMs };
+  }
+  if (isSet(release)) return { kind: "release", holdId: release.holdId };
+  return diskOrderFromWire(order);
+}
+
+function diskOrderFromWire(order: Decoded<"skep.volumes.v1.VolumeOrder">): DiskOrder {
+  const { copy, create, discard, receive, rename, send } = order;
+  if (isSet(create)) return { kind: "create", ...create, copy: named(create.copy) };
+  if (isSet(receive)) return { kind: "receive", ...receive, copy: named(receive.copy) };
+  if (isSet(rename)) return { kind: "rename", ...rename, copy: named(rename.copy) };
+  if (isSet(discard)) return { kind: "discard", copy: named(discard.copy), ...held(discard) };
+  if (isSet(send))
+    return { kind: "send", copy: named(send.copy), connectionId: send.connectionId, ...held(send) };
+  if (isSet(copy)) {
+    const from = { ...named(copy.from), nodeId: copy.nodeId };
+    return { kind: "copy", from, to: named(copy.to), ...held(copy) };
+  }
   throw new InvalidArgumentError("unknown kind of order for a volume");
+}
+
+function named(copy: CopyName | null): CopyName {
+  if (copy === null || copy.name === "" || copy.id === "")
+    throw new InvalidArgumentError("an order must give the name and the id of its copy");
+  return copy;
+}
+
+function held({ holdId }: { readonly holdId: string }): { readonly holdId?: string } {
+  return holdId === "" ? {} : { holdId };
 }

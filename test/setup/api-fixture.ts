@@ -51,6 +51,12 @@ export type VolumesOfNodes = ApiManager["volumes"];
 const NO_AGENTS: { open: () => Promise<never> } = {
   open: () => Promise.reject(new UnavailableError("it has no connection to the leader")),
 };
+const NO_VOLUMES = new VolumeAccess({
+  streams: NO_AGENTS,
+  bulk: { expect: () => () => undefined },
+  clock: patientClock,
+  random,
+});
 
 export const TASK_TEMPLATE = {
   ContainerSpec: { Image: "skep/busybox:1", Args: ["sleep", "9"] },
@@ -97,7 +103,7 @@ export class ApiFixture {
       readonly volumes?: VolumesOfNodes;
     } = {},
   ) {
-    this.#volumes = options.volumes ?? new VolumeAccess(NO_AGENTS);
+    this.#volumes = options.volumes ?? NO_VOLUMES;
     this.#logStreams = options.logStreams ?? NO_AGENTS;
     this.#tunnels = options.tunnels ?? NO_AGENTS;
     this.#folder = mkdtempSync(join(tmpdir(), "skep-api-"));

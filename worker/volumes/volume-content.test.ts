@@ -6,11 +6,14 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { EngineClient } from "../../shared/engine/engine-client.js";
 import type { ClusterId, NodeId } from "../../shared/model/ids.js";
 import { silentLogger } from "../../shared/ports/logger.js";
+import { seededRandom } from "../../shared/ports/random.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { BLOCK_BYTES } from "../../shared/tar/tar-header.js";
 import { reply, ScriptedEngine } from "../../test/scripted-engine.js";
 import { VolumeList } from "../engine/docker/volume-list.js";
-import { VolumeContent } from "./volume-content.js";
+import { hostVolumes } from "./host-volumes.js";
+import type { VolumeContent } from "./volume-content.js";
+import { VolumeHolds } from "./volume-holds.js";
 
 const NEVER = new AbortController().signal;
 const TASK = { "skep.cluster.id": "c1", "skep.node.id": "n1", "skep.task.id": "t1" };
@@ -30,8 +33,14 @@ beforeEach(async () => {
   });
   const client = new EngineClient(() => engine.socketPath, systemClock);
   const list = new VolumeList({ client, onChange: () => undefined, logger: silentLogger });
-  const identity = { clusterId: "c1" as ClusterId, nodeId: "n1" as NodeId };
-  content = new VolumeContent({ client, identity, list, isShutDown: (id) => id === "stopped" });
+  const identity = { clusterId: "c1" as ClusterId, nodeId: "n1" as NodeId, hostname: "host1" };
+  ({ content } = hostVolumes({
+    ...{ client, identity, list, clock: systemClock, logger: silentLogger },
+    holds: new VolumeHolds({ clock: systemClock }),
+    dataDir: `${engine.socketPath}-data`,
+    random: seededRandom("content"),
+    isShutDown: (id) => id === "stopped",
+  }));
 });
 afterEach(() => engine.close());
 
@@ -45,19 +54,23 @@ test("leftovers are removed: a volume only if its content is incomplete", async 
   await content.removeLeftovers(NEVER);
   expect(engine.requests[0]).toContain('"skep.volume.node=n1"'); // other agents share the engine
   expect(removals()).toEqual([
-    "DELETE /containers/reader?force=true",
-    "DELETE /containers/writer?force=true",
+    "DELETE /containers/reader?force=true&v=true",
+    "DELETE /containers/writer?force=true&v=true",
     "DELETE /volumes/half",
   ]);
 });
 
 test.each([
   ["that has ended", "exited", TASK],
+  ["that is being removed", "removing", TASK],
   ["that was stopped before it started", "created", { ...TASK, "skep.task.id": "stopped" }],
 ])("a volume is removed with the container of a task %s", async (_what, State, Labels) => {
   containers = [{ Id: "ended", Names: ["/db.1.t1"], State, Labels }];
   await content.remove("data", NEVER);
-  expect(removals()).toEqual(["DELETE /containers/ended?force=true", "DELETE /volumes/data"]);
+  expect(removals()).toEqual([
+    "DELETE /containers/ended?force=true&v=true",
+    "DELETE /volumes/data",
+  ]);
 });
 
 test.each([

@@ -1,6 +1,6 @@
 /**
- * Reads, creates and removes volumes of the host's Docker engine. Their content passes through
- * containers that mount them and never start, so it needs no access to the engine's folders.
+ * Reads, creates and removes volumes of the host's Docker engine. Archives pass through
+ * containers that mount them and never start, so they need no access to the engine's folders.
  *
  * A volume that is being written has such a container with a label. Until that is removed, the
  * managers do not know the volume, and what an interruption leaves is removed at the next start.
@@ -13,18 +13,17 @@ import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { promisify } from "node:util";
 
-import type { VolumeInspectInfo } from "dockerode";
-
 import { dockerodeOf } from "../../shared/engine/dockerode-modem.js";
-import { type EngineClient, EngineResponseError } from "../../shared/engine/engine-client.js";
-import { isConflict, isMissing, undefinedIfMissing } from "../../shared/engine/response-status.js";
+import { EngineResponseError } from "../../shared/engine/engine-client.js";
+import { AlreadyExistsError, NotFoundError } from "../../shared/errors/cluster-error.js";
+import { newId, type TaskId } from "../../shared/model/ids.js";
 import {
-  AlreadyExistsError,
-  FailedPreconditionError,
-  NotFoundError,
-} from "../../shared/errors/cluster-error.js";
-import type { TaskId } from "../../shared/model/ids.js";
-import { VOLUME_RESTORED_LABEL, VOLUME_SLOT_LABEL } from "../../shared/model/local-volumes.js";
+  VOLUME_COPY_LABEL,
+  VOLUME_RESTORED_LABEL,
+  VOLUME_SLOT_LABEL,
+} from "../../shared/model/local-volumes.js";
+import type { Labels } from "../../shared/model/settings/setting.js";
+import type { Random } from "../../shared/ports/random.js";
 import {
   irreplaceableError,
   type NewVolume,
@@ -36,26 +35,29 @@ import {
   VOLUME_FOLDER,
 } from "../../shared/tar/volume-archive.js";
 import { taskOf } from "../engine/docker/container-labels.js";
-import { UNFINISHED_VOLUME_LABEL, type VolumeList } from "../engine/docker/volume-list.js";
+import {
+  contentLabels,
+  UNFINISHED_VOLUME_LABEL,
+  type VolumeList,
+} from "../engine/docker/volume-list.js";
 import type { EngineIdentity } from "../engine/engine.js";
+import type { Copier } from "./copier.js";
+import { OrderQueue } from "./order-queue.js";
+import {
+  type EngineContainer,
+  HELPER_LABEL,
+  inUseError,
+  type VolumeEngine,
+  volumeMount,
+} from "./volume-engine.js";
 
-/** An image without files, created where it is missing: it needs no registry. */
-const EMPTY_IMAGE = "skep/empty:1";
-const EMPTY_TAR = "\0".repeat(1_024);
-/** Label of the containers, with the id of the node whose agent created them. */
-const OWNER_LABEL = "skep.volume.node";
-
-const NEVER = new AbortController().signal;
-
-interface EngineContainer {
-  readonly Id: string;
-  readonly Names: readonly string[];
-  readonly State: string;
-  readonly Labels?: Readonly<Record<string, string>> | null;
-}
+const NEVER_STARTED = ["never started"];
+const FOLDER = `/${VOLUME_FOLDER}`;
 
 export interface VolumeContentOptions {
-  readonly client: EngineClient;
+  readonly engine: VolumeEngine;
+  readonly copier: Copier;
+  readonly random: Random;
   readonly identity: Omit<EngineIdentity, "hostname">;
   readonly list: VolumeList;
   /** Whether the managers have ended the task, so that its container will never start. */
@@ -63,18 +65,13 @@ export interface VolumeContentOptions {
 }
 
 export class VolumeContent {
-  readonly #client: EngineClient;
-  readonly #identity: Omit<EngineIdentity, "hostname">;
-  readonly #list: VolumeList;
-  readonly #isShutDown: VolumeContentOptions["isShutDown"];
-  /** The copies that run, with the names of their two volumes. */
-  readonly #copies = new Map<Promise<void>, readonly string[]>();
+  readonly #options: VolumeContentOptions;
+  readonly #engine: VolumeEngine;
+  readonly #queue = new OrderQueue();
 
-  constructor({ client, identity, isShutDown, list }: VolumeContentOptions) {
-    this.#client = client;
-    this.#identity = identity;
-    this.#list = list;
-    this.#isShutDown = isShutDown;
+  constructor(options: VolumeContentOptions) {
+    this.#options = options;
+    this.#engine = options.engine;
   }
 
   /**
@@ -88,13 +85,14 @@ export class VolumeContent {
     signal: AbortSignal,
   ): AsyncGenerator<Uint8Array, void> {
     if (!(await this.#exists(name, signal))) throw new NotFoundError("volume", name);
-    if (use === "unused") await this.#endedTasksWith(name, signal);
-    const container = await this.#createContainer(name, {}, signal);
+    if (use === "unused") await this.#idleContainers(name, signal);
+    const HostConfig = { Mounts: [volumeMount(name, FOLDER, "read")] };
+    const container = await this.#engine.createHelper({ Cmd: NEVER_STARTED, HostConfig }, signal);
     try {
-      const source = dockerodeOf(this.#client, signal).getContainer(container);
-      yield* (await source.getArchive({ path: `/${VOLUME_FOLDER}` })) as AsyncIterable<Buffer>;
+      const source = dockerodeOf(this.#engine.client, signal).getContainer(container);
+      yield* (await source.getArchive({ path: FOLDER })) as AsyncIterable<Buffer>;
     } finally {
-      await this.#removeContainer(container);
+      await this.#engine.removeContainer(container);
     }
   }
 
@@ -103,74 +101,92 @@ export class VolumeContent {
    * @throws AlreadyExistsError, what `content` throws, and as `read`
    */
   async write(
-    { name, restoredAt, slot }: NewVolume,
+    volume: NewVolume,
     content: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<void> {
-    if (await this.#exists(name, signal)) throw new AlreadyExistsError("volume", name);
-    const labels = {
-      ...(slot !== "" && { [VOLUME_SLOT_LABEL]: slot }),
-      ...(restoredAt !== "" && { [VOLUME_RESTORED_LABEL]: restoredAt }),
-    };
-    const container = await this.#createContainer(name, { unfinished: true, labels }, signal);
-    try {
+    await this.#create(volume, {}, signal, async (container) => {
       // With the whole trailer, newer engines answer and hang up before the request has ended.
       await this.#upload(container, checkedArchive(content, "cut"), signal);
-      await this.#sync(name, signal);
-    } catch (error) {
-      await this.#removeUnfinished(container, name);
-      throw error;
-    }
-    await this.#removeContainer(container);
-    await this.#list.refresh(signal);
+      await this.#sync(volume.name, signal);
+    });
   }
 
-  /** Creates a volume with the content of an unused one. @throws as `write` */
+  /** Creates a volume with the content and the user's labels of an unused one. @throws as `write` */
   async copy(
     { from, replacesOriginal, ...volume }: VolumeCopy,
     signal: AbortSignal,
   ): Promise<void> {
-    const { Options } = (await this.#inspect(from, signal)) ?? {};
-    if (replacesOriginal === true && Object.keys(Options ?? {}).length > 0)
-      throw irreplaceableError(from);
-    const names = [from, volume.name];
-    const content = this.read(from, "unused", signal);
-    const copying = this.#afterCopies(names)
-      .then(() => this.write(volume, content, signal))
-      .finally(() => content.return());
-    this.#copies.set(copying, names);
-    await copying.finally(() => this.#copies.delete(copying));
+    const copy = async (until: AbortSignal): Promise<void> => {
+      const original = await this.#engine.inspect(from, until);
+      if (original === undefined) throw new NotFoundError("volume", from);
+      if (replacesOriginal === true && Object.keys(original.Options ?? {}).length > 0)
+        throw irreplaceableError(from);
+      await this.#idleContainers(from, until);
+      const {
+        [VOLUME_SLOT_LABEL]: _slot,
+        [VOLUME_RESTORED_LABEL]: _time,
+        ...labels
+      } = contentLabels(original);
+      await this.#create(volume, labels, until, () =>
+        this.#options.copier.run({ from, to: volume.name, pass: "last" }, until),
+      );
+    };
+    await this.#queue.run([from, volume.name], copy, signal);
   }
 
   /** This also removes the containers of ended tasks that have the volume. @throws as `read` */
   async remove(name: string, signal: AbortSignal): Promise<void> {
-    await this.#afterCopies([name]);
-    if (!(await this.#exists(name, signal))) throw new NotFoundError("volume", name);
-    for (const { Id } of await this.#endedTasksWith(name, signal)) await this.#removeContainer(Id);
-    try {
-      await this.#removeVolume(name, signal);
-    } catch (error) {
-      // A container was created in the meantime.
-      if (!isConflict(error)) throw error;
-      throw new FailedPreconditionError(error.message, { cause: error });
-    }
-    await this.#list.refresh(signal);
+    const remove = async (until: AbortSignal): Promise<void> => {
+      if (!(await this.#exists(name, until))) throw new NotFoundError("volume", name);
+      for (const { Id } of await this.#idleContainers(name, until))
+        await this.#engine.removeContainer(Id);
+      await this.#engine.removeVolume(name);
+    };
+    await this.#queue.run([name], remove, signal);
+    await this.#options.list.refresh(signal);
   }
 
   /** Removes what a former process of this agent has left. @throws EngineUnavailableError */
   async removeLeftovers(signal: AbortSignal): Promise<void> {
-    const label = [`${OWNER_LABEL}=${this.#identity.nodeId}`];
-    for (const { Id, Labels } of await this.#containers({ label }, signal)) {
-      const unfinished = Labels?.[UNFINISHED_VOLUME_LABEL];
-      if (unfinished === undefined) await this.#removeContainer(Id);
-      else await this.#removeUnfinished(Id, unfinished);
+    const unfinished = new Map<string, string>();
+    for (const helper of await this.#engine.helpers(signal)) {
+      const name = helper.Labels?.[UNFINISHED_VOLUME_LABEL];
+      if (name === undefined) await this.#engine.removeContainer(helper.Id);
+      else unfinished.set(helper.Id, name);
     }
+    // These come last, because rsync's container may have had the volume too.
+    for (const [container, name] of unfinished) await this.#removeUnfinished(container, name);
+    await this.#options.copier.removeLeftovers();
   }
 
-  /** The copy of a former leader may still be ending, and its containers would look like users. */
-  async #afterCopies(names: readonly string[]): Promise<void> {
-    const copies = [...this.#copies].filter(([, used]) => used.some((one) => names.includes(one)));
-    await Promise.allSettled(copies.map(([copying]) => copying));
+  async #create(
+    { name, restoredAt, slot }: NewVolume,
+    inherited: Labels,
+    signal: AbortSignal,
+    fill: (container: string) => Promise<void>,
+  ): Promise<void> {
+    if (await this.#exists(name, signal)) throw new AlreadyExistsError("volume", name);
+    const labels = {
+      ...inherited,
+      [VOLUME_COPY_LABEL]: newId(this.#options.random),
+      ...(slot !== "" && { [VOLUME_SLOT_LABEL]: slot }),
+      ...(restoredAt !== "" && { [VOLUME_RESTORED_LABEL]: restoredAt }),
+    };
+    const config = {
+      Cmd: NEVER_STARTED,
+      Labels: { [UNFINISHED_VOLUME_LABEL]: name },
+      HostConfig: { Mounts: [volumeMount(name, FOLDER, "write", labels)] },
+    };
+    const container = await this.#engine.createHelper(config, signal);
+    try {
+      await fill(container);
+    } catch (error) {
+      await this.#removeUnfinished(container, name);
+      throw error;
+    }
+    await this.#engine.removeContainer(container);
+    await this.#options.list.refresh(signal);
   }
 
   /**
@@ -178,88 +194,35 @@ export class VolumeContent {
    * see the engine's folder, all file systems are synced.
    */
   async #sync(name: string, signal: AbortSignal): Promise<void> {
-    const { Mountpoint = "" } = (await this.#inspect(name, signal)) ?? {};
+    const { Mountpoint = "" } = (await this.#engine.inspect(name, signal)) ?? {};
     const run = promisify(execFile);
     await run("sync", existsSync(Mountpoint) ? ["-f", Mountpoint] : [], { signal });
   }
 
   async #exists(name: string, signal: AbortSignal): Promise<boolean> {
-    return (await this.#inspect(name, signal)) !== undefined;
+    return (await this.#engine.inspect(name, signal)) !== undefined;
   }
 
-  #inspect(name: string, signal: AbortSignal): Promise<VolumeInspectInfo | undefined> {
-    const volume = dockerodeOf(this.#client, signal).getVolume(encodeURIComponent(name));
-    return volume.inspect().catch(undefinedIfMissing);
-  }
-
-  /** @throws FailedPreconditionError another container has the volume */
-  async #endedTasksWith(name: string, signal: AbortSignal): Promise<readonly EngineContainer[]> {
-    const containers = await this.#containers({ volume: [name] }, signal);
-    const isEndedTask = ({ Labels, State }: EngineContainer): boolean => {
-      const taskId = taskOf(Labels, this.#identity);
+  /**
+   * The containers with the volume, which are ended tasks and helpers that only read.
+   * @throws FailedPreconditionError another container has it
+   */
+  async #idleContainers(name: string, signal: AbortSignal): Promise<readonly EngineContainer[]> {
+    const { identity, isShutDown } = this.#options;
+    const containers = await this.#engine.containersWith(name, signal);
+    const isIdle = ({ Labels: labels, State }: EngineContainer): boolean => {
+      if (labels?.[HELPER_LABEL] !== undefined)
+        return State !== "running" && labels[UNFINISHED_VOLUME_LABEL] === undefined;
+      const taskId = taskOf(labels, identity);
       if (taskId === undefined) return false;
       return (
-        ["exited", "dead"].includes(State) || (State === "created" && this.#isShutDown(taskId))
+        ["exited", "dead", "removing"].includes(State) ||
+        (State === "created" && isShutDown(taskId))
       );
     };
-    const [user] = containers.filter((one) => !isEndedTask(one));
-    if (user === undefined) return containers;
-    const container = user.Names[0]?.replace(/^\//, "") ?? user.Id;
-    throw new FailedPreconditionError(`volume ${name} is in use by container ${container}`);
-  }
-
-  async #containers(
-    filters: Readonly<Record<string, readonly string[]>>,
-    signal: AbortSignal,
-  ): Promise<readonly EngineContainer[]> {
-    return await dockerodeOf(this.#client, signal).listContainers({
-      all: true,
-      filters: JSON.stringify(filters),
-    });
-  }
-
-  /** Creates the volume if it is missing. */
-  async #createContainer(
-    name: string,
-    volume: { readonly unfinished?: true; readonly labels?: Readonly<Record<string, string>> },
-    signal: AbortSignal,
-  ): Promise<string> {
-    const { labels: Labels = {}, unfinished } = volume;
-    const body: object = {
-      Image: EMPTY_IMAGE,
-      Cmd: ["never started"],
-      Labels: {
-        [OWNER_LABEL]: this.#identity.nodeId,
-        ...(unfinished && { [UNFINISHED_VOLUME_LABEL]: name }),
-      },
-      HostConfig: {
-        NetworkMode: "none",
-        Mounts: [
-          {
-            Type: "volume",
-            Source: name,
-            Target: `/${VOLUME_FOLDER}`,
-            VolumeOptions: { NoCopy: true, Labels },
-          },
-        ],
-      },
-    };
-    const create = async (): Promise<string> =>
-      (await dockerodeOf(this.#client, signal).createContainer(body)).id;
-    try {
-      return await create();
-    } catch (error) {
-      if (!isMissing(error)) throw error;
-      await this.#createImage(signal);
-      return await create();
-    }
-  }
-
-  async #createImage(signal: AbortSignal): Promise<void> {
-    const [repo = "", tag = ""] = EMPTY_IMAGE.split(":");
-    const query = { fromSrc: "-", repo, tag };
-    const request = { method: "POST", path: "/images/create", query, body: EMPTY_TAR };
-    await this.#client.request(request, signal);
+    const user = containers.find((one) => !isIdle(one));
+    if (user !== undefined) throw inUseError(name, user);
+    return containers;
   }
 
   /** The engine may answer before the end of the content, with the reason of a failure. */
@@ -269,7 +232,7 @@ export class VolumeContent {
     signal: AbortSignal,
   ): Promise<void> {
     const stopping = new AbortController();
-    const request = this.#client.open({
+    const request = this.#engine.client.open({
       method: "PUT",
       path: `/containers/${container}/archive?path=/`,
       headers: { host: "docker", "content-type": VOLUME_ARCHIVE_TYPE },
@@ -296,21 +259,8 @@ export class VolumeContent {
   }
 
   async #removeUnfinished(container: string, name: string): Promise<void> {
-    await this.#removeContainer(container);
-    await this.#removeVolume(name, NEVER);
-  }
-
-  /** Not cancelled with the transfer, or it would stay. */
-  async #removeContainer(id: string): Promise<void> {
-    await dockerodeOf(this.#client, NEVER)
-      .getContainer(id)
-      .remove({ force: true })
-      .catch(undefinedIfMissing);
-  }
-
-  async #removeVolume(name: string, signal: AbortSignal): Promise<void> {
-    const volume = dockerodeOf(this.#client, signal).getVolume(encodeURIComponent(name));
-    await volume.remove().catch(undefinedIfMissing);
+    await this.#engine.removeContainer(container);
+    await this.#engine.removeVolume(name);
   }
 }
 

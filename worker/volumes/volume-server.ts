@@ -3,9 +3,10 @@
  * fast as its slower side, so a stalled user costs no memory.
  */
 import { setMaxListeners } from "node:events";
+import type { Duplex } from "node:stream";
 
 import { retry } from "../../shared/async/retry.js";
-import { whenAborted } from "../../shared/async/signals.js";
+import { abortable, onAbort, whenAborted } from "../../shared/async/signals.js";
 import { EngineResponseError } from "../../shared/engine/engine-client.js";
 import {
   ClusterError,
@@ -13,27 +14,47 @@ import {
   InvalidArgumentError,
   UnavailableError,
 } from "../../shared/errors/cluster-error.js";
+import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
+import type { CopyProgress } from "../../shared/model/volume-orders.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
+import { openBulkConnection } from "../../shared/rpc/bulk-connection.js";
 import type { ClientTrust } from "../../shared/rpc/credentials.js";
 import { RpcClient } from "../../shared/rpc/rpc-client.js";
 import type { RpcStream } from "../../shared/rpc/rpc-stream.js";
 import type { StreamTarget } from "../../shared/rpc/stream-target.js";
 import {
+  type DiskOrder,
   TRANSFER_VOLUME,
   type VolumeFailure,
   type VolumeOrder,
   type VolumeReply,
 } from "../../shared/rpc/volumes-rpc.js";
 import type { VolumeContent } from "./volume-content.js";
+import type { OrderSource, VolumeCopies } from "./volume-copies.js";
+import type { VolumeHolds } from "./volume-holds.js";
 
 /** Between attempts to remove leftovers while the engine is away. */
 const ENGINE_RETRY = { firstMs: 1_000, limitMs: 30_000 };
+/** rsync reports after each file. */
+const PROGRESS_PERIOD_MS = 250;
+/** A connection is idle while rsync compares contents, and firewalls forget idle connections. */
+const KEEPALIVE_MS = 30_000;
+
+/** The stream of one order. */
+interface Exchange {
+  readonly address: string;
+  readonly stream: RpcStream<VolumeOrder, VolumeReply>;
+  /** The messages after the order. */
+  readonly orders: AsyncIterator<VolumeOrder>;
+}
 
 export interface VolumeServerOptions {
   readonly content: Pick<VolumeContent, "read" | "write" | "copy" | "remove" | "removeLeftovers">;
-  readonly trust: ClientTrust;
+  readonly copies: Pick<VolumeCopies, "carryOut" | "finishRenames">;
+  readonly holds: VolumeHolds;
+  readonly trust: Extract<ClientTrust, { kind: "member" }>;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -55,7 +76,7 @@ export class VolumeServer {
     const { clock, logger, trust } = this.#options;
     if (this.#closing.signal.aborted) return;
     const client = new RpcClient({ address, trust, clock });
-    this.#serve(client, streamId)
+    this.#serve(client, { address, streamId })
       .catch((error: unknown) => {
         if (error instanceof ClusterError)
           logger.debug({ manager: address, reason: error.message }, "volume stream ended");
@@ -67,7 +88,7 @@ export class VolumeServer {
 
   /** Resolves when `signal` aborts, which ends all transfers. */
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, content, random } = this.#options;
+    const { clock, content, copies, random } = this.#options;
     const options = {
       ...ENGINE_RETRY,
       clock,
@@ -76,17 +97,19 @@ export class VolumeServer {
         if (!(cause instanceof ClusterError)) throw cause;
       },
     };
-    this.#cleaned = retry(() => content.removeLeftovers(signal), options, signal).catch(
-      (error: unknown) => {
-        if (!signal.aborted) throw error;
-      },
-    );
+    const clean = async (): Promise<void> => {
+      await content.removeLeftovers(signal);
+      await copies.finishRenames(signal);
+    };
+    this.#cleaned = retry(clean, options, signal).catch((error: unknown) => {
+      if (!signal.aborted) throw error;
+    });
     const ended = whenAborted(signal);
     await Promise.race([ended, this.#cleaned.then(() => ended)]);
     this.#closing.abort(signal.reason);
   }
 
-  async #serve(client: RpcClient, streamId: string): Promise<void> {
+  async #serve(client: RpcClient, { address, streamId }: StreamTarget): Promise<void> {
     const stream = client.open(TRANSFER_VOLUME, { signal: this.#closing.signal });
     setMaxListeners(0, stream.ended);
     stream.send({ kind: "hello", streamId });
@@ -95,18 +118,15 @@ export class VolumeServer {
     if (first.done === true) return;
     // Otherwise its container would count as one.
     await this.#cleaned;
-    const failure = await this.#execute(first.value, orders, stream);
+    const failure = await this.#execute(first.value, { address, orders, stream });
     stream.send({ kind: "done", ...(failure && { failure }) });
     // The manager ends the stream once it has the answer.
     while ((await orders.next()).done !== true);
   }
 
-  async #execute(
-    order: VolumeOrder,
-    orders: AsyncIterator<VolumeOrder>,
-    stream: RpcStream<VolumeOrder, VolumeReply>,
-  ): Promise<VolumeFailure | undefined> {
-    const { content, logger } = this.#options;
+  async #execute(order: VolumeOrder, exchange: Exchange): Promise<VolumeFailure | undefined> {
+    const { content, holds, logger } = this.#options;
+    const { orders, stream } = exchange;
     try {
       switch (order.kind) {
         case "read": {
@@ -121,11 +141,25 @@ export class VolumeServer {
         case "write":
           await content.write(order, contentOf(orders), stream.ended);
           return undefined;
-        case "copy":
+        case "copy-of":
           await content.copy(order, stream.ended);
           return undefined;
         case "remove":
           await content.remove(order.name, stream.ended);
+          return undefined;
+        case "hold":
+          holds.hold(order);
+          return undefined;
+        case "release":
+          holds.release(order.holdId);
+          return undefined;
+        case "create":
+        case "copy":
+        case "send":
+        case "receive":
+        case "rename":
+        case "discard":
+          await this.#carryOut(order, exchange);
           return undefined;
         case "content":
         case "end":
@@ -136,6 +170,42 @@ export class VolumeServer {
       if (!stream.ended.aborted) logger.error({ error }, "an order for a volume failed");
       return { code: "unavailable", message: (error as Error).message };
     }
+  }
+
+  async #carryOut(order: DiskOrder, exchange: Exchange): Promise<void> {
+    const { clock, copies } = this.#options;
+    const { stream } = exchange;
+    let latest: CopyProgress | undefined;
+    let dueMs = clock.nowMs();
+    const source: OrderSource = {
+      connect: (id, signal) => abortable(this.#connect(id, exchange), signal),
+      offer: (labels) => stream.send({ kind: "offer", labels }),
+      onProgress: (progress) => {
+        latest = progress;
+        if (clock.nowMs() < dueMs || stream.backlog > 0) return;
+        dueMs = clock.nowMs() + PROGRESS_PERIOD_MS;
+        stream.send({ kind: "progress", progress });
+      },
+    };
+    await copies.carryOut(order, source, stream.ended).catch((cause: unknown) => {
+      // The engine may have carried it out.
+      throw cause instanceof EngineUnavailableError
+        ? new UnavailableError(cause.message, { cause })
+        : cause;
+    });
+    if (latest !== undefined) stream.send({ kind: "progress", progress: latest });
+  }
+
+  #connect(streamId: string, { address, stream }: Exchange): Promise<Duplex> {
+    const { current: identity } = this.#options.trust.identity;
+    return new Promise((resolve, reject) => {
+      const socket = openBulkConnection({ address, streamId }, identity, resolve);
+      socket.setKeepAlive(true, KEEPALIVE_MS);
+      socket.once("close", () =>
+        reject(new UnavailableError(`failed to connect to manager ${address} for a copy`)),
+      );
+      onAbort(stream.ended, () => socket.destroy());
+    });
   }
 }
 

@@ -27,9 +27,23 @@ export class BulkTunnels {
   serveOn(server: Pick<RpcServer, "bulk">): void {
     server.bulk((socket, { nodeId, streamId }) => {
       const expected = this.#expected.get(streamId);
-      if (expected?.nodeId === nodeId) expected.accept(socket);
-      else socket.destroy();
+      if (expected?.nodeId === nodeId) {
+        this.#expected.delete(streamId);
+        expected.accept(socket);
+      } else socket.destroy();
     });
+  }
+
+  /**
+   * Accepts one connection of this node with this id.
+   * @returns a function after which it is refused
+   */
+  expect(
+    { nodeId, streamId }: { readonly nodeId: NodeId; readonly streamId: string },
+    accept: (socket: Duplex) => void,
+  ): () => void {
+    this.#expected.set(streamId, { nodeId, accept });
+    return () => this.#expected.delete(streamId);
   }
 
   /**

@@ -40,7 +40,7 @@ export interface TunnelLimits {
 
 export class Tunnels {
   readonly #agents: AgentStreams<TunnelChunk, TunnelChunk>;
-  readonly #bulk: BulkTunnels;
+  readonly bulk: BulkTunnels;
   readonly #limits: TunnelLimits;
   /** Open and opening connections by node. */
   readonly #counts = new Map<NodeId, number>();
@@ -52,7 +52,7 @@ export class Tunnels {
     limits: TunnelLimits = { perNode: NODE_LIMIT, total: TOTAL_LIMIT },
   ) {
     this.#agents = new AgentStreams(PROTOCOL, options);
-    this.#bulk = new BulkTunnels(options.clock);
+    this.bulk = new BulkTunnels(options.clock);
     this.#limits = limits;
     setMaxListeners(0, this.#closing.signal); // one per tunnel that is opening
   }
@@ -60,7 +60,7 @@ export class Tunnels {
   /** @param access the same server, but refuses callers that are no manager any more */
   serveOn(server: Pick<RpcServer, "bulk" | "stream">, access: Pick<RpcServer, "unary">): void {
     this.#agents.serveOn(server, access);
-    this.#bulk.serveOn(server);
+    this.bulk.serveOn(server);
   }
 
   /** @throws TryAgainError there are too many; otherwise as `AgentStreams` */
@@ -94,7 +94,7 @@ export class Tunnels {
     const { bulk, streamId = "" } = agent.first;
     if (content !== "bulk" || bulk !== true) return socket;
     const request = (): void => agent.stream.send({ bulk: true });
-    return await this.#bulk.open({ nodeId, streamId }, socket, request);
+    return await this.bulk.open({ nodeId, streamId }, socket, request);
   }
 
   #reserve(nodeId: NodeId): void {

@@ -1,15 +1,22 @@
-/** Reads, writes and removes volumes on any node, through the node's agent. */
-import { UnavailableError } from "../../../shared/errors/cluster-error.js";
+/** Reads, writes, copies and removes volumes on any node, through the node's agent. */
 import type { NodeId } from "../../../shared/model/ids.js";
-import { RemoteError } from "../../../shared/rpc/rpc-error.js";
-import type { VolumeRequest } from "../../../shared/rpc/volumes-rpc.js";
-import type { VolumeStream, VolumeStreams } from "./volume-streams.js";
+import type { NodeOrder } from "../../../shared/model/volume-orders.js";
+import type { VolumeOrder, VolumeRequest } from "../../../shared/rpc/volumes-rpc.js";
+import type { NodeVolumes, OrderContext } from "./node-volumes.js";
+import { relayCopy, type RelayOptions } from "./relay-copy.js";
+import { awaitDone, nextReply, type VolumeStream } from "./volume-streams.js";
 
-export class VolumeAccess {
-  readonly #streams: Pick<VolumeStreams, "open">;
+export class VolumeAccess implements NodeVolumes {
+  readonly #options: RelayOptions;
 
-  constructor(streams: Pick<VolumeStreams, "open">) {
-    this.#streams = streams;
+  constructor(options: RelayOptions) {
+    this.#options = options;
+  }
+
+  carryOut(nodeId: NodeId, order: NodeOrder, context: OrderContext): Promise<void> {
+    return order.kind === "copy" && order.from.nodeId !== nodeId
+      ? relayCopy(this.#options, nodeId, order, context)
+      : this.#order(nodeId, order, context);
   }
 
   /**
@@ -22,7 +29,7 @@ export class VolumeAccess {
     request: Extract<VolumeRequest, { kind: "read" }>,
     signal: AbortSignal,
   ): Promise<AsyncIterable<Uint8Array>> {
-    const stream = await this.#streams.open(nodeId, signal);
+    const stream = await this.#options.streams.open(nodeId, signal);
     try {
       stream.send(request);
       const first = await receive(stream, nodeId, signal);
@@ -40,7 +47,7 @@ export class VolumeAccess {
     content: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<void> {
-    const stream = await this.#streams.open(nodeId, signal);
+    const stream = await this.#options.streams.open(nodeId, signal);
     try {
       stream.send(request);
       const answer = receive(stream, nodeId, signal);
@@ -53,19 +60,14 @@ export class VolumeAccess {
 
   /** @throws as `read` */
   remove(nodeId: NodeId, name: string, signal: AbortSignal): Promise<void> {
-    return this.order(nodeId, { kind: "remove", name }, signal);
+    return this.#order(nodeId, { kind: "remove", name }, { signal });
   }
 
-  /** An order that the node carries out by itself. @throws as `read` */
-  async order(
-    nodeId: NodeId,
-    request: Extract<VolumeRequest, { kind: "copy" | "remove" }>,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const stream = await this.#streams.open(nodeId, signal);
+  async #order(nodeId: NodeId, order: VolumeOrder, context: OrderContext): Promise<void> {
+    const stream = await this.#options.streams.open(nodeId, context.signal);
     try {
-      stream.send(request);
-      await receive(stream, nodeId, signal);
+      stream.send(order);
+      await awaitDone(stream, nodeId, context);
     } finally {
       stream.close();
     }
@@ -109,12 +111,6 @@ async function receive(
   nodeId: NodeId,
   signal: AbortSignal,
 ): Promise<Uint8Array | undefined> {
-  const reply = await stream.next(signal);
-  if (reply === undefined || reply.kind === "hello")
-    throw new UnavailableError(`the agent of node ${nodeId} has disconnected`);
-  if (reply.kind === "content") return reply.bytes;
-  const { failure } = reply;
-  if (failure !== undefined)
-    throw new RemoteError(failure.code, failure.message, { address: nodeId });
-  return undefined;
+  const reply = await nextReply(stream, nodeId, signal);
+  return reply.kind === "content" ? reply.bytes : undefined;
 }

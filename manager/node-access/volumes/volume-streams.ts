@@ -1,4 +1,7 @@
 /** The streams on which agents send and receive the content of volumes. */
+import { UnavailableError } from "../../../shared/errors/cluster-error.js";
+import type { NodeId } from "../../../shared/model/ids.js";
+import { RemoteError } from "../../../shared/rpc/rpc-error.js";
 import {
   CONNECT_VOLUME,
   TRANSFER_VOLUME,
@@ -7,6 +10,7 @@ import {
 } from "../../../shared/rpc/volumes-rpc.js";
 import type { AgentStreamProtocol } from "../agent-streams.js";
 import type { MessageStream, MessageStreams } from "../message-streams.js";
+import type { OrderContext } from "./node-volumes.js";
 
 export const VOLUME_STREAMS: AgentStreamProtocol<VolumeReply, VolumeOrder> = {
   purpose: "volume",
@@ -19,3 +23,32 @@ export const VOLUME_STREAMS: AgentStreamProtocol<VolumeReply, VolumeOrder> = {
 export type VolumeStream = MessageStream<VolumeReply, VolumeOrder>;
 
 export type VolumeStreams = MessageStreams<VolumeReply, VolumeOrder>;
+
+/** @throws the agent's error; UnavailableError the result is unknown */
+export async function nextReply(
+  stream: VolumeStream,
+  nodeId: NodeId,
+  signal: AbortSignal,
+): Promise<VolumeReply> {
+  const reply = await stream.next(signal);
+  if (reply === undefined || reply.kind === "hello")
+    throw new UnavailableError(`the agent of node ${nodeId} has disconnected`);
+  if (reply.kind !== "done" || reply.failure === undefined) return reply;
+  const { code, message } = reply.failure;
+  throw code === "unavailable"
+    ? new UnavailableError(message)
+    : new RemoteError(code, message, { address: nodeId });
+}
+
+/** @throws as `nextReply` */
+export async function awaitDone(
+  stream: VolumeStream,
+  nodeId: NodeId,
+  { onProgress, signal }: OrderContext,
+): Promise<void> {
+  for (;;) {
+    const reply = await nextReply(stream, nodeId, signal);
+    if (reply.kind === "done") return;
+    if (reply.kind === "progress") onProgress?.(reply.progress);
+  }
+}

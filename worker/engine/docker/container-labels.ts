@@ -3,7 +3,7 @@
  * (Traefik, Prometheus, log collectors); the Skep labels name the agent that owns the container,
  * and an agent only touches its own.
  */
-import type { TaskId } from "../../../shared/model/ids.js";
+import type { ClusterId, TaskId } from "../../../shared/model/ids.js";
 import { ENGINE_NETWORK_LABEL, ENGINE_NETWORK_NAME_LABEL } from "../../../shared/model/network.js";
 import type { NetworkAttachment } from "../../network/network-plane.js";
 import type { EngineIdentity, TaskRun } from "../engine.js";
@@ -108,6 +108,14 @@ export function taskOf(
   identity: Omit<EngineIdentity, "hostname">,
 ): TaskId | undefined {
   return isOwn(labels, identity) ? (labels?.[TASK] as TaskId | undefined) : undefined;
+}
+
+/** It includes the tasks that this host had as another node, before it joined again. */
+export function isTaskOfCluster(
+  labels: Readonly<Record<string, string>> | null | undefined,
+  clusterId: ClusterId,
+): boolean {
+  return labels?.[CLUSTER] === clusterId && labels[TASK] !== undefined;
 }
 
 function isOwn(

@@ -1,0 +1,114 @@
+/**
+ * Runs a shell script with the host's own programs in a helper container. `skepd` itself may not write to the
+ * engine's directories, and the script can write only to what is mounted for it.
+ */
+import { existsSync } from "node:fs";
+import type { Duplex } from "node:stream";
+
+import type { ContainerCreateOptions, HostConfig, MountSettings } from "dockerode";
+
+import { abortable } from "../../shared/async/signals.js";
+import { logFrames } from "../../shared/docker-api/stream-frame.js";
+import { dockerodeOf } from "../../shared/engine/dockerode-modem.js";
+import { type EngineClient, EngineResponseError } from "../../shared/engine/engine-client.js";
+import type { ScriptResult } from "./core/rsync.js";
+import type { VolumeEngine } from "./volume-engine.js";
+
+const PROGRAMS = ["/usr", "/bin", "/lib", "/lib64", "/etc/ld.so.cache"];
+/** The first errors name the cause. */
+const ERRORS_LENGTH_MAX = 65_536;
+
+/** Only `skepd` holds the container's input open, so the script ends with that process. */
+const SUPERVISE = `exec 9<&0
+  sh -c "$@" &
+  script=$!
+  { read -r _ <&9; kill -KILL $script; } &
+  wait $script`;
+
+export interface HostScript {
+  readonly text: string;
+  readonly args: readonly string[];
+  readonly access: Pick<HostConfig, "CapAdd" | "UsernsMode"> & { readonly Mounts: MountSettings[] };
+  readonly onLine?: (line: string) => void;
+}
+
+/** When it returns or throws, the container and its processes are gone. */
+export async function runScript(
+  engine: VolumeEngine,
+  script: HostScript,
+  signal: AbortSignal,
+): Promise<ScriptResult> {
+  const id = await engine.createHelper(configOf(script), signal);
+  const container = dockerodeOf(engine.client, signal).getContainer(id);
+  let socket: Duplex | undefined;
+  try {
+    socket = await attach(engine.client, id, signal);
+    await engine.client.request({ method: "POST", path: `/containers/${id}/start` }, signal);
+    const output = readOutput(socket, script).catch((cause: unknown) => {
+      throw engine.client.unreachableError(cause);
+    });
+    const errors = await abortable(output, signal);
+    const { StatusCode: status } = (await container.wait()) as { StatusCode: number };
+    return { status, errors };
+  } finally {
+    socket?.destroy();
+    await engine.removeContainer(id);
+  }
+}
+
+function configOf({ access, args, text }: HostScript): ContainerCreateOptions {
+  const programs = PROGRAMS.filter((path) => existsSync(path)).map((path): MountSettings => ({
+    Type: "bind",
+    Source: path,
+    Target: path,
+    ReadOnly: true,
+  }));
+  return {
+    Cmd: ["/bin/sh", "-c", SUPERVISE, "sh", text, "sh", ...args],
+    OpenStdin: true,
+    StdinOnce: true,
+    NetworkDisabled: true,
+    HostConfig: {
+      ...access,
+      Mounts: [...programs, ...access.Mounts],
+      ReadonlyRootfs: true,
+      // An engine that adds its init by default would mount it among the host's programs.
+      Init: false,
+      LogConfig: { Type: "none", Config: {} },
+      SecurityOpt: ["label=disable", "no-new-privileges"],
+    },
+  };
+}
+
+function attach(client: EngineClient, id: string, signal: AbortSignal): Promise<Duplex> {
+  const path = `/containers/${id}/attach?stream=1&stdin=1&stdout=1&stderr=1`;
+  const headers = { host: "docker", connection: "Upgrade", upgrade: "tcp" };
+  return new Promise((resolve, reject) => {
+    client
+      .open({ method: "POST", path, headers, signal })
+      .on("upgrade", (_response, socket) => resolve(socket.on("error", () => undefined)))
+      .on("response", (response) => {
+        response.destroy();
+        reject(
+          new EngineResponseError(
+            "the engine did not attach to a helper container",
+            response.statusCode ?? 500,
+          ),
+        );
+      })
+      .on("error", (cause) =>
+        reject(signal.aborted ? (signal.reason as Error) : client.unreachableError(cause)),
+      )
+      .end();
+  });
+}
+
+/** @returns the error output */
+async function readOutput(socket: Duplex, { onLine }: HostScript): Promise<string> {
+  let errors = "";
+  for await (const { stream, text } of logFrames(socket)) {
+    if (stream === "stdout") for (const line of text.toString().split(/[\r\n]/)) onLine?.(line);
+    else if (errors.length < ERRORS_LENGTH_MAX) errors += text.toString();
+  }
+  return errors;
+}

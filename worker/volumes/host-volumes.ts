@@ -1,0 +1,37 @@
+/** Connects the parts that work on the volumes of a host. */
+import { join } from "node:path";
+
+import type { EngineClient } from "../../shared/engine/engine-client.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import type { Logger } from "../../shared/ports/logger.js";
+import type { EngineIdentity } from "../engine/engine.js";
+import { Copier } from "./copier.js";
+import { VolumeContent, type VolumeContentOptions } from "./volume-content.js";
+import { VolumeCopies } from "./volume-copies.js";
+import { VolumeEngine } from "./volume-engine.js";
+import type { VolumeHolds } from "./volume-holds.js";
+import { VolumeUsers } from "./volume-users.js";
+
+interface HostVolumesOptions extends Pick<VolumeContentOptions, "isShutDown" | "list" | "random"> {
+  readonly client: EngineClient;
+  readonly identity: EngineIdentity;
+  readonly holds: VolumeHolds;
+  readonly dataDir: string;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export function hostVolumes(options: HostVolumesOptions): {
+  readonly content: VolumeContent;
+  readonly copies: VolumeCopies;
+} {
+  const { client, clock, dataDir } = options;
+  const { clusterId, hostname, nodeId } = options.identity;
+  const engine = new VolumeEngine(client, nodeId);
+  const copier = new Copier({ engine, hostname, directory: join(dataDir, "worker", "copies") });
+  const users = new VolumeUsers({ engine, clusterId, clock });
+  return {
+    content: new VolumeContent({ ...options, engine, copier }),
+    copies: new VolumeCopies({ ...options, engine, copier, users }),
+  };
+}

@@ -1,0 +1,143 @@
+/** The engine's volumes, the containers that have them, and the helper containers through which Skep reaches them. */
+import type { ContainerCreateOptions, MountSettings } from "dockerode";
+
+import { dockerodeOf } from "../../shared/engine/dockerode-modem.js";
+import type { EngineClient } from "../../shared/engine/engine-client.js";
+import { isConflict, isMissing, undefinedIfMissing } from "../../shared/engine/response-status.js";
+import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import type { NodeId } from "../../shared/model/ids.js";
+import type { EngineVolume } from "../engine/docker/volume-ids.js";
+
+/** An image without files, created where it is missing: it needs no registry. */
+const EMPTY_IMAGE = "skep/empty:1";
+const EMPTY_TAR = "\0".repeat(1_024);
+/** Label of helpers, with the id of the node whose agent created them. */
+export const HELPER_LABEL = "skep.volume.node";
+
+export interface EngineContainer {
+  readonly Id: string;
+  readonly Names: readonly string[];
+  readonly State: string;
+  readonly Labels?: Readonly<Record<string, string>> | null;
+}
+
+/** Changes are not cancelled, because the engine would complete them after the next order has begun. */
+export function uncancelled(): AbortSignal {
+  return new AbortController().signal;
+}
+
+export class VolumeEngine {
+  readonly client: EngineClient;
+  readonly #nodeId: NodeId;
+
+  constructor(client: EngineClient, nodeId: NodeId) {
+    this.client = client;
+    this.#nodeId = nodeId;
+  }
+
+  inspect(name: string, signal: AbortSignal): Promise<EngineVolume | undefined> {
+    const volume = dockerodeOf(this.client, signal).getVolume(encodeURIComponent(name));
+    return volume.inspect().catch(undefinedIfMissing);
+  }
+
+  /** @returns the volume that has the name, which is unchanged if it existed */
+  createVolume({
+    Labels,
+    Name,
+    Options,
+  }: Pick<EngineVolume, "Labels" | "Name" | "Options">): Promise<EngineVolume> {
+    const body = { Name, Labels, DriverOpts: Options };
+    return this.client.request({ method: "POST", path: "/volumes/create", body }, uncancelled());
+  }
+
+  /** @throws FailedPreconditionError a container has it */
+  async removeVolume(name: string): Promise<void> {
+    const volume = dockerodeOf(this.client, uncancelled()).getVolume(encodeURIComponent(name));
+    try {
+      await volume.remove().catch(undefinedIfMissing);
+    } catch (error) {
+      if (!isConflict(error)) throw error;
+      throw new FailedPreconditionError(error.message, { cause: error });
+    }
+  }
+
+  containersWith(name: string, signal: AbortSignal): Promise<readonly EngineContainer[]> {
+    return this.#containers({ volume: [name] }, signal);
+  }
+
+  helpers(signal: AbortSignal): Promise<readonly EngineContainer[]> {
+    return this.#containers({ label: [`${HELPER_LABEL}=${this.#nodeId}`] }, signal);
+  }
+
+  /** @returns the id of a container without files and without a network */
+  async createHelper(config: ContainerCreateOptions, signal: AbortSignal): Promise<string> {
+    const body = {
+      ...config,
+      Image: EMPTY_IMAGE,
+      Labels: { ...config.Labels, [HELPER_LABEL]: this.#nodeId },
+      HostConfig: { ...config.HostConfig, NetworkMode: "none" },
+    };
+    const create = async (): Promise<string> =>
+      (await dockerodeOf(this.client, signal).createContainer(body)).id;
+    try {
+      return await create();
+    } catch (error) {
+      if (!isMissing(error)) throw error;
+      await this.#createImage(signal);
+      return await create();
+    }
+  }
+
+  /** Resolves when the container is gone, also if its removal had begun already. */
+  async removeContainer(id: string): Promise<void> {
+    const container = dockerodeOf(this.client, uncancelled()).getContainer(id);
+    try {
+      await container.remove({ force: true, v: true }).catch(undefinedIfMissing);
+    } catch (error) {
+      if (!isConflict(error)) throw error;
+      await container.wait({ condition: "removed" }).catch(undefinedIfMissing);
+    }
+  }
+
+  #containers(
+    filters: Readonly<Record<string, readonly string[]>>,
+    signal: AbortSignal,
+  ): Promise<readonly EngineContainer[]> {
+    return dockerodeOf(this.client, signal).listContainers({
+      all: true,
+      filters: JSON.stringify(filters),
+    });
+  }
+
+  async #createImage(signal: AbortSignal): Promise<void> {
+    const [repo = "", tag = ""] = EMPTY_IMAGE.split(":");
+    const query = { fromSrc: "-", repo, tag };
+    const request = { method: "POST", path: "/images/create", query, body: EMPTY_TAR };
+    await this.client.request(request, signal);
+  }
+}
+
+/** The engine creates a missing volume, with these labels. */
+export function volumeMount(
+  Source: string,
+  Target: string,
+  access: "read" | "write",
+  Labels: Readonly<Record<string, string>> = {},
+): MountSettings {
+  const VolumeOptions = { NoCopy: true, Labels };
+  return {
+    Type: "volume",
+    Source,
+    Target,
+    ReadOnly: access === "read",
+    VolumeOptions,
+  } as MountSettings;
+}
+
+export function inUseError(
+  volume: string,
+  { Id, Names }: Pick<EngineContainer, "Id" | "Names">,
+): FailedPreconditionError {
+  const container = Names[0]?.replace(/^\//, "") ?? Id;
+  return new FailedPreconditionError(`volume ${volume} is in use by container ${container}`);
+}
