@@ -11,6 +11,13 @@ import { MIXED_HOSTS } from "../matrix/host-sets.js";
 import { provideHosts } from "../matrix/provide-hosts.js";
 import { ensureEngine } from "./engine.mjs";
 
+const PROGRAMS = [
+  { name: "tmux", files: ["/usr/bin/tmux"] },
+  { name: "acl", files: ["/usr/bin/setfacl"] },
+  { name: "attr", files: ["/usr/bin/setfattr"] },
+  { name: "rsync", files: ["/usr/bin/rsync"] },
+];
+
 /** The value of `inject("engine")` in a test. */
 export type ProvidedEngine =
   | { readonly kind: "ready"; readonly socket: string }
@@ -42,7 +49,7 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
 async function providePrograms(): Promise<void> {
   if (process.getuid?.() !== 0 || !hasApt()) return;
   try {
-    await installMissing([{ name: "tmux", files: ["/usr/bin/tmux"] }], console.log);
+    await installMissing(PROGRAMS, console.log);
     if (process.env["CI"] === "true") await provideChromium();
   } catch (error) {
     console.log((error as Error).message);
