@@ -1,6 +1,7 @@
 /** The loops that a manager starts in each term in which it leads. */
 import { fileURLToPath } from "node:url";
 
+import { ResticStorage } from "./backups/restic-storage.js";
 import type { Consensus, ConsensusOptions } from "./consensus/consensus.js";
 import { createBackup } from "./consensus/force-new-cluster.js";
 import { MembershipReconciler } from "./consensus/membership/membership-reconciler.js";
@@ -13,6 +14,7 @@ import { RecordMigrator } from "./records/record-migrator.js";
 import { CertificateKeeper } from "./routes/certificates/certificate-keeper.js";
 import { RouterKeeper } from "./routes/router-keeper.js";
 import { RootRotator } from "./trust/ca/root-rotator.js";
+import { OperationKeeper } from "./volume-operations/operation-keeper.js";
 
 /** This file is as deep in the sources as its chunk is in the bundle. */
 const acmeProgram = fileURLToPath(
@@ -51,6 +53,21 @@ export function loopsOfLeader(
       random: random.fork("certificates"),
       logger,
       acmeProgram,
+    }),
+    new OperationKeeper({
+      store,
+      nodes: volumes,
+      storage: new ResticStorage({
+        store,
+        tunnels,
+        state: () => createBackup(store, log).content,
+        clock,
+        random: random.fork("backups"),
+        logger,
+      }),
+      clock,
+      random: random.fork("volume operations"),
+      logger,
     }),
     ...(measurements ? [new TaskStartMeter(store, measurements.taskStarts, clock)] : []),
   ];

@@ -1,6 +1,7 @@
 /** The port through which operations reach the repository. It decides nothing, and writes no record of a volume. */
 import type { NodeId } from "../../shared/model/ids.js";
 import type { Snapshot } from "../../shared/records/backups.js";
+import type { Download, Upload, Uploaded } from "./core/transfers.js";
 
 export interface StorageJob {
   /** The calls of one operation follow each other, and share their helper services until `close`. */
@@ -12,33 +13,7 @@ export interface StorageJob {
   readonly onStep: (step: string) => void;
 }
 
-export interface Upload {
-  /** The key of the volume, or `CLUSTER_BACKUP`. */
-  readonly key: string;
-  /** A dump is that of the volume's policy. The state includes the cluster's images. */
-  readonly source:
-    | { readonly content: "files"; readonly name: string }
-    | { readonly content: "dump" | "state" };
-  /** The time of the snapshot, in whole seconds. */
-  readonly atMs: number;
-  readonly lineage: string;
-  /** Such backups displace only each other. */
-  readonly isByOperator: boolean;
-}
-
-export interface Uploaded {
-  /** The beginning of the snapshot's id. */
-  readonly id: string;
-  /** Why the snapshot is no good backup: restic has stored it, but could not read every file. */
-  readonly incomplete?: string;
-}
-
-export interface Download {
-  readonly key: string;
-  readonly snapshot: Snapshot;
-  /** The name of an empty volume on the job's node. */
-  readonly into: string;
-}
+export type { Download, Upload, Uploaded };
 
 /** Each method throws a ClusterError that names the cause. */
 export interface BackupStorage {

@@ -22,6 +22,8 @@ export const BackupLog = Type.Object({
   snapshots: Type.Array(Snapshot),
   /** Snapshots that restic stored although it could not read every file. They are yet to be removed. */
   incomplete: TextList,
+  /** A backup was stored, and `keep` has not been applied since. */
+  needsPruning: Type.Optional(Type.Boolean()),
   /** When the newest good backup began. */
   lastGoodMs: Type.Optional(Type.Number()),
   /** Absent while nothing asks for backups. */
@@ -52,6 +54,8 @@ export const RepositoryFacts = Type.Object({
       keep: Text,
     }),
   ),
+  /** The last epoch of the cluster in which the whole repository was listed, or that was tried. */
+  listedEpoch: Type.Optional(Type.Number()),
   /** Those of the cluster's state. */
   backups: BackupLog,
 });

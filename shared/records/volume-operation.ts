@@ -21,6 +21,19 @@ export const EndedOperation = Type.Object({
 });
 export type EndedOperation = Static<typeof EndedOperation>;
 
+/** A copy that an operation builds, or returns to. */
+export const Part = Type.Object({
+  /** That of its volume. */
+  key: Text,
+  copyId: Text,
+  /** Where its content comes from. */
+  source: choice("backup", "current", "kept"),
+  snapshotId: Type.Optional(Text),
+  /** The copy that was current when the part was planned. */
+  formerId: Type.Optional(Text),
+});
+export type Part = Static<typeof Part>;
+
 export const VolumeOperation = Type.Object({
   ...REQUEST,
   epoch: Type.Number(),
@@ -33,5 +46,26 @@ export const VolumeOperation = Type.Object({
   progress: Type.Optional(Type.Object({ bytes: Type.Number(), totalBytes: Type.Number() })),
   /** The tasks that mount the current copies of these volumes are stopped. Their nodes have the hold already. */
   stop: Type.Optional(Type.Object({ holdId: Text, volumes: TextList })),
+  /** Those of `volumes` that a user or their own schedule asked for. The others belong to their group. */
+  named: Type.Optional(TextList),
+  /** The beginning of the id of the snapshot to read. */
+  snapshotId: Type.Optional(Text),
+  /** The newest snapshots up to this time are read. */
+  untilMs: Type.Optional(Type.Number()),
+  /** The name or id of the kept copy to return to. Absent: the one that was replaced last. */
+  copy: Type.Optional(Text),
+  /** A move may stop tasks. */
+  mayStop: Type.Optional(Type.Boolean()),
+  /** A backup that an operator began. It displaces only others of its kind. */
+  isByOperator: Type.Optional(Type.Boolean()),
+  /** The number of leaders that have begun it. */
+  attempts: Type.Optional(Type.Number()),
+  parts: Type.Optional(Type.Array(Part)),
+  /** The time of a backup's snapshots. */
+  momentMs: Type.Optional(Type.Number()),
+  /** A backup has finished its uploads, and removes old backups of these volumes. */
+  pruning: Type.Optional(TextList),
+  /** The parts are the current copies. Tasks with a later version than `sequence` use them. */
+  committed: Type.Optional(Type.Object({ message: Text, sequence: Type.Number() })),
 });
 export type VolumeOperation = Static<typeof VolumeOperation>;

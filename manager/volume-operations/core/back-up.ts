@@ -1,0 +1,131 @@
+/**
+ * Backs up a group. The services wait for the last pass of a copy on their own disk, and not for the
+ * upload. One volume's failed upload fails the operation, but does not keep the others from theirs.
+ */
+import { SECOND_MS } from "../../../shared/core/time.js";
+import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import { currentCopy } from "../../../shared/records/volume.js";
+import type { Upload } from "../../backups/core/transfers.js";
+import { backupLogOf, policyOf } from "../../volumes/core/read-volumes.js";
+import { stopLimitOf } from "./choose-node.js";
+import { copyOfPart, requireHome, volumeOf } from "./copies.js";
+import { end } from "./ending.js";
+import { listRepository } from "./listing.js";
+import { checkParts, copyParts, planParts } from "./parts.js";
+import { claimPruning, prune, pruningProblem } from "./retention.js";
+import { attempt, change, changeOnce, fail, firstStep, type Run, type Step } from "./step.js";
+import { released, whileStopped } from "./stop.js";
+
+export function planBackup(run: Run): Step {
+  const { operation, view } = run;
+  const { momentMs, parts = [], pruning, volumes } = operation;
+  if (pruning !== undefined) return prune(run, pruning) ?? conclude(run);
+  if (volumes.some((key) => !policyOf(view, key))) fail("its policy was removed");
+  if (momentMs === undefined) return prepare(run);
+  const hasPart = (key: string): boolean => parts.some((part) => part.key === key);
+  // A dump needs a running task, so it precedes the stop.
+  const dumped = volumes.filter(
+    (key) => !hasPart(key) && policyOf(view, key)?.policy.dump !== undefined,
+  );
+  const step =
+    firstStep(dumped, (key) => upload(run, key, momentMs)) ??
+    copyWhileStopped(run) ??
+    firstStep(volumes, (key) => upload(run, key, momentMs));
+  if (step !== undefined) return step;
+  const stored = volumes.filter((key) => failureOf(run, key) === undefined);
+  if (stored.length === 0) return conclude(run);
+  return listRepository(run, "stored") ?? claimPruning(run, stored);
+}
+
+function prepare(run: Run): Step {
+  const { atMs, operation, view } = run;
+  const stopped = operation.volumes.filter((key) => stopLimitOf(view, key) !== undefined);
+  checkParts(run);
+  const step =
+    // No service is stopped for a repository that does not answer.
+    (stopped.length > 0 ? listRepository(run, "list") : undefined) ??
+    planParts(run, () => stopped.map((key) => ({ key }))) ??
+    copyParts(run);
+  if (step !== undefined) return step;
+  const taken = new Set(
+    operation.volumes.flatMap((key) => backupLogOf(view, key).snapshots.map((one) => one.atMs)),
+  );
+  let momentMs = atMs - (atMs % SECOND_MS);
+  while (taken.has(momentMs)) momentMs += SECOND_MS;
+  return change({ operation: { ...operation, momentMs } });
+}
+
+function copyWhileStopped(run: Run): Step | undefined {
+  const { operation, results, view } = run;
+  const { parts = [] } = operation;
+  if (parts.length === 0 || results.has("copied")) return undefined;
+  checkParts(run);
+  const limitsMs = parts.map(({ key }) => stopLimitOf(view, key) ?? fail("its policy has changed"));
+  const uploading = { ...released(operation), step: "uploading" };
+  return whileStopped(run, Math.min(...limitsMs), () => ({
+    kind: "change",
+    name: "copied",
+    operation: uploading,
+  }));
+}
+
+function upload(run: Run, key: string, atMs: number): Step | undefined {
+  const { nodeId, operation, results, view } = run;
+  const name = `upload ${key}`;
+  if (!results.has(name)) {
+    // An operator can set the schedule that has taken this volume along.
+    const isByOperator =
+      operation.isByOperator === true ||
+      (operation.by === "schedule" && !operation.named?.includes(key));
+    return attempt(run, name, {
+      kind: "upload",
+      nodeId,
+      upload: { key, atMs, isByOperator, ...contentOf(run, key) },
+    });
+  }
+  const { uploaded } = results.get(name) ?? {};
+  if (uploaded?.incomplete === undefined) return undefined;
+  const log = backupLogOf(view, key);
+  return changeOnce(run, `reject ${key}`, () => ({
+    logs: [[key, { ...log, incomplete: [...log.incomplete, uploaded.id] }]],
+  }));
+}
+
+function contentOf(
+  { nodeId, operation, view }: Run,
+  key: string,
+): Pick<Upload, "lineage" | "source"> {
+  if (key === CLUSTER_BACKUP) return { source: { content: "state" }, lineage: "" };
+  const part = operation.parts?.find((one) => one.key === key);
+  if (part !== undefined) {
+    const { lineage, name } = copyOfPart(view, part);
+    return { source: { content: "files", name }, lineage };
+  }
+  const volume = volumeOf(view, key);
+  if (requireHome(view, volume).id !== nodeId)
+    fail(`volume ${key} is on another node than its group`);
+  const hasDump = policyOf(view, key)?.policy.dump !== undefined;
+  return {
+    source: hasDump ? { content: "dump" } : { content: "files", name: volume.name },
+    lineage: currentCopy(volume)?.lineage ?? "",
+  };
+}
+
+function failureOf({ results }: Run, key: string): string | undefined {
+  const { error, uploaded } = results.get(`upload ${key}`) ?? {};
+  return error?.message ?? uploaded?.incomplete;
+}
+
+function conclude(run: Run): Step {
+  const failed = run.operation.volumes.find((key) => failureOf(run, key) !== undefined);
+  const problem = pruningProblem(run);
+  const others =
+    failed === undefined
+      ? ""
+      : `, but that of ${failed} has failed: ${failureOf(run, failed) ?? ""}`;
+  const warning = problem === undefined ? "" : `; old backups stay until the next one: ${problem}`;
+  return end(run, failed === undefined ? "completed" : "failed", (key) => {
+    const { id = "" } = run.results.get(`upload ${key}`)?.uploaded ?? {};
+    return failureOf(run, key) ?? `backup ${id} is stored${others}${warning}`;
+  });
+}

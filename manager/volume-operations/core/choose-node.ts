@@ -1,0 +1,156 @@
+/** Chooses the node of an operation, and checks that it can take the volumes. */
+import { BACKUPS_FORMAT, CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import type { NodeId } from "../../../shared/model/ids.js";
+import { isDown, type Node, nodeHostname, readableFormat } from "../../../shared/model/node.js";
+import type { Volume } from "../../../shared/records/volume.js";
+import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
+import type { StoreView } from "../../store/core/view.js";
+import { operationOf, policyOf, volumesNamed } from "../../volumes/core/read-volumes.js";
+import { homeOf, reports, requireHome, volumeOf } from "./copies.js";
+import { constraintObstacle, imageObstacle, isBoundFor, roomObstacle } from "./service-fit.js";
+import { fail } from "./step.js";
+
+/** How many nodes a refusal describes. */
+const OBSTACLES_MAX = 3;
+
+/** An operation, or the request for one. */
+export type Intent = Pick<
+  VolumeOperation,
+  | "by"
+  | "copy"
+  | "mayStop"
+  | "named"
+  | "nodeId"
+  | "operation"
+  | "snapshotId"
+  | "untilMs"
+  | "volumes"
+>;
+
+/** The volume that an id or a name in the request refers to. */
+export function firstKey({ named, volumes }: Pick<Intent, "named" | "volumes">): string {
+  return (named ?? volumes)[0] ?? "";
+}
+
+export function usesRepository({ operation }: Pick<Intent, "operation">): boolean {
+  return operation !== "move" && operation !== "revert";
+}
+
+/** @throws FailedPreconditionError */
+export function chooseNode(view: StoreView, intent: Intent): NodeId {
+  const key = firstKey(intent);
+  if (key === CLUSTER_BACKUP) {
+    // Setting up hands the repository's password to the node, so managers come first.
+    const nodes = ranked(
+      view.nodes(),
+      (node) => (node.manager ? 0 : 2) + Number(node.status.state !== "ready"),
+    );
+    return firstFit(nodes, resticObstacle, "no node can run restic");
+  }
+  if (intent.operation === "backup") {
+    const home = requireHome(view, volumeOf(view, key));
+    const stops = intent.volumes.some((one) => stopLimitOf(view, one) !== undefined);
+    refuse(stops ? orderObstacle(home) : resticObstacle(home));
+    return home.id;
+  }
+  if (intent.nodeId === undefined) return chooseTarget(view, intent, view.nodes());
+  refuse(targetObstacle(view, intent, view.node(intent.nodeId) ?? fail("the node was removed")));
+  return intent.nodeId;
+}
+
+/** A node that has the volumes, else the one with the fewest tasks. @throws FailedPreconditionError */
+export function chooseTarget(view: StoreView, intent: Intent, nodes: readonly Node[]): NodeId {
+  const homes = intent.volumes.map((key) => homeOf(view, volumeOf(view, key))?.id);
+  const rankOf = ({ id, status }: Node): number => {
+    if (homes.includes(id)) return -1;
+    return status.state === "ready" ? view.tasksOfNode(id).length : Number.MAX_SAFE_INTEGER;
+  };
+  return firstFit(
+    ranked(nodes, rankOf),
+    (node) => targetObstacle(view, intent, node),
+    `no node can take the volume ${firstKey(intent)} and its services`,
+  );
+}
+
+/** Undefined unless the volume's backups stop its services. */
+export function stopLimitOf(view: StoreView, key: string): number | undefined {
+  const { dump, stopMs } = policyOf(view, key)?.policy ?? {};
+  return dump === undefined ? stopMs : undefined;
+}
+
+/** Why the node cannot carry out orders, as a sentence. */
+export function orderObstacle(node: Node): string | undefined {
+  const isOld = node.description?.VolumeDetails === undefined;
+  return (
+    resticObstacle(node) ??
+    (isOld ? `node ${nodeHostname(node)} needs a newer release of Skep` : undefined)
+  );
+}
+
+/** @throws FailedPreconditionError if there is an obstacle */
+export function refuse(obstacle: string | undefined): void {
+  if (obstacle !== undefined) fail(obstacle);
+}
+
+export function resticObstacle(node: Node): string | undefined {
+  const name = `node ${nodeHostname(node)}`;
+  if (isDown(node)) return `${name} is down`;
+  if (readableFormat(node) < BACKUPS_FORMAT) return `${name} needs a newer release of Skep`;
+  return node.description?.Volumes === undefined ? `${name} has no Docker engine` : undefined;
+}
+
+function targetObstacle(view: StoreView, intent: Intent, node: Node): string | undefined {
+  const volumes = intent.volumes.map((key) => volumeOf(view, key));
+  const isHome = volumes.every((volume) => homeOf(view, volume)?.id === node.id);
+  if (isHome && intent.operation === "move") return undefined;
+  const obstacle = orderObstacle(node);
+  if (isHome || obstacle !== undefined) return obstacle;
+  // A user must always be able to choose a copy. It can be moved afterwards.
+  if (intent.operation === "revert") return nameObstacle(view, volumes, node);
+  const excluded = constraintObstacle(view, volumes, node);
+  if (excluded !== undefined || intent.operation === "verify") return excluded;
+  // After a disaster, a user may restore the volumes before the images.
+  const needsImages = intent.operation === "move" || intent.by === "recovery";
+  return (
+    nameObstacle(view, volumes, node) ??
+    roomObstacle(view, volumes, node) ??
+    (needsImages ? imageObstacle(view, volumes) : undefined)
+  );
+}
+
+/** A copy of the same volume makes way, but that of another slot cannot. */
+function nameObstacle(view: StoreView, volumes: readonly Volume[], node: Node): string | undefined {
+  const taken = volumes.find(({ copies, key, name }) => {
+    const isOwn = copies.some(({ id }) => reports(node, { id, name }));
+    if (Object.hasOwn(node.description?.Volumes ?? {}, name)) return !isOwn;
+    return volumesNamed(view, name).some(
+      (other) =>
+        other.key !== key &&
+        (homeOf(view, other)?.id === node.id || isBoundFor(operationOf(view, other.key), node)),
+    );
+  });
+  return taken && `node ${nodeHostname(node)} has the volume ${taken.name} of another slot`;
+}
+
+function ranked(nodes: readonly Node[], rankOf: (node: Node) => number): readonly Node[] {
+  return nodes
+    .map((node) => ({ node, rank: rankOf(node) }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ node }) => node);
+}
+
+function firstFit(
+  nodes: readonly Node[],
+  obstacleOf: (node: Node) => string | undefined,
+  refusal: string,
+): NodeId {
+  const obstacles = new Set<string>();
+  for (const node of nodes) {
+    const obstacle = obstacleOf(node);
+    if (obstacle === undefined) return node.id;
+    obstacles.add(obstacle);
+  }
+  return fail(
+    `${refusal}: ${[...obstacles].slice(0, OBSTACLES_MAX).join("; ") || "there is no other node"}`,
+  );
+}

@@ -1,0 +1,99 @@
+/** Where the copies of a volume are, and whether they are within reach. */
+import { MINUTE_MS } from "../../../shared/core/time.js";
+import type { NodeId } from "../../../shared/model/ids.js";
+import { isDown, type Node, nodeHostname } from "../../../shared/model/node.js";
+import type { Task } from "../../../shared/model/task.js";
+import type { CopyName } from "../../../shared/model/volume-orders.js";
+import { currentCopy, type Volume, type VolumeCopy } from "../../../shared/records/volume.js";
+import type { Part } from "../../../shared/records/volume-operation.js";
+import type { StoreView } from "../../store/core/view.js";
+import { findVolume, newVolume, nodeOfCopy } from "../../volumes/core/read-volumes.js";
+import { usersOf, type VolumeUser } from "../../volumes/core/volume-users.js";
+import { fail, type Situation, type Step, waitUpTo } from "./step.js";
+
+export function epochOf(view: StoreView): number {
+  return view.cluster()?.epoch ?? 0;
+}
+
+export function volumeOf(view: StoreView, key: string): Volume {
+  return findVolume(view, key) ?? newVolume(view, key);
+}
+
+export function findCopy(
+  view: StoreView,
+  key: string,
+  id: string | undefined,
+): VolumeCopy | undefined {
+  return findVolume(view, key)?.copies.find((copy) => copy.id === id);
+}
+
+/** @throws FailedPreconditionError */
+export function copyOfPart(view: StoreView, { copyId, key }: Part): VolumeCopy {
+  return findCopy(view, key, copyId) ?? fail(`the copy of ${key} was removed`);
+}
+
+/** An agent of release 0.3.0 reports only names. */
+export function reports({ description }: Node, { id, name }: CopyName): boolean {
+  const { VolumeDetails: details, Volumes: names = {} } = description ?? {};
+  return details === undefined ? Object.hasOwn(names, name) : details[name]?.ID === id;
+}
+
+/** Undefined if the node is down or removed, or no longer has the copy. */
+export function liveNodeOf(view: StoreView, copy: VolumeCopy | undefined): Node | undefined {
+  const node = copy && nodeOfCopy(view, copy);
+  if (copy === undefined || node === undefined || isDown(node)) return undefined;
+  // A node whose engine has not answered yet reports no volumes, and a rename may hide one for a moment.
+  const isUnknown = node.description?.Volumes === undefined || copy.renameTo !== undefined;
+  return isUnknown || reports(node, copy) ? node : undefined;
+}
+
+/** The node on which the current copy is within reach. */
+export function homeOf(view: StoreView, volume: Volume): Node | undefined {
+  return liveNodeOf(view, currentCopy(volume));
+}
+
+/** @throws FailedPreconditionError */
+export function requireHome(view: StoreView, volume: Volume): Node {
+  const home = homeOf(view, volume);
+  if (home !== undefined) return home;
+  const { copies, key } = volume;
+  const current = currentCopy(volume);
+  if (current && isDown(nodeOfCopy(view, current)))
+    fail(`node ${current.hostname} is down, and has the volume ${key}`);
+  if (copies.some(({ role }) => role === "kept"))
+    fail(
+      `no node has a current copy of the volume ${key}: choose one with \`skep volume revert ${key}\``,
+    );
+  return fail(`no node has the volume ${key}`);
+}
+
+/** Those of the driver. A new copy would lack them, and be on the engine's own disk. */
+export function hasOptions(view: StoreView, volume: Volume): boolean {
+  const reported = homeOf(view, volume)?.description?.VolumeDetails?.[volume.name]?.Options;
+  return Object.keys({ ...volume.options.driver, ...reported }).length > 0;
+}
+
+/** The slots that use one of the volumes and are not scaled away, each once. */
+export function slotsOf(view: StoreView, volumes: readonly Volume[]): readonly VolumeUser[] {
+  const users = volumes.flatMap((volume) => usersOf(view, volume));
+  const bySlot = new Map(users.map((user) => [`${user.service.id}.${user.slot}`, user]));
+  return [...bySlot.values()].filter(
+    (user) =>
+      user.service.frame.Mode?.Replicated === undefined ||
+      tasksOfUser(view, user).some(({ desired }) => desired !== "remove"),
+  );
+}
+
+export function tasksOfUser(view: StoreView, { service, slot }: VolumeUser): readonly Task[] {
+  if (typeof slot === "number") return view.tasksOfSlot(service.id, slot);
+  return view.tasksOfNode(slot).filter(({ serviceId }) => serviceId === service.id);
+}
+
+/** After an election, nodes take a moment to return. @throws FailedPreconditionError */
+export function untilConnected(now: Situation, nodeId: NodeId): Step | undefined {
+  const node = now.view.node(nodeId) ?? fail("the node was removed");
+  if (node.status.state === "ready") return undefined;
+  const name = `node ${nodeHostname(node)}`;
+  if (isDown(node)) fail(`${name} is down`);
+  return waitUpTo(now, name, MINUTE_MS) ?? fail(`${name} is not connected`);
+}

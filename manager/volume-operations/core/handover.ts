@@ -1,0 +1,114 @@
+/**
+ * An operation whose copies have become current: it watches the renames and the services, and a move then
+ * removes its originals. The renames go on even if the operation ends.
+ */
+import { MINUTE_MS, NS_PER_MS } from "../../../shared/core/time.js";
+import type { Part, VolumeOperation } from "../../../shared/records/volume-operation.js";
+import { dropCopy } from "./clean-up.js";
+import {
+  copyOfPart,
+  findCopy,
+  liveNodeOf,
+  reports,
+  slotsOf,
+  untilConnected,
+  volumeOf,
+} from "./copies.js";
+import { describeUnfinished, end } from "./ending.js";
+import { describeUnrenamed } from "./parts.js";
+import { lostWarnings } from "./sources.js";
+import { startState, UNUSED } from "./start-state.js";
+import {
+  attempt,
+  fail,
+  firstStep,
+  hasSucceeded,
+  ordering,
+  type Run,
+  type Step,
+  waitUpTo,
+} from "./step.js";
+import { holdIdOf } from "./stop.js";
+
+const RENAME_LIMIT_MS = 2 * MINUTE_MS;
+const START_LIMIT_MS = 10 * MINUTE_MS;
+const STARTING = "starting the services";
+
+export function planHandover(
+  run: Run,
+  { message, sequence }: NonNullable<VolumeOperation["committed"]>,
+): Step {
+  const { nodeId, operation, view } = run;
+  const { parts = [] } = operation;
+  const step = untilConnected(run, nodeId) ?? firstStep(parts, (part) => untilRenamed(run, part));
+  if (step !== undefined) return step;
+  const [lost] = lostWarnings(view, operation, parts);
+  if (lost !== undefined) return end(run, "completed", describeUnfinished(run, lost));
+  const slots = slotsOf(
+    view,
+    parts.map(({ key }) => volumeOf(view, key)),
+  );
+  const state = startState(view, slots, { nodeId, sequence });
+  if (state.kind === "failed") fail(state.text);
+  if (state.kind === "starting")
+    return waitUpTo(run, "start", START_LIMIT_MS, STARTING) ?? fail(state.text);
+  if (operation.operation === "move" && state.kind !== "blocked")
+    return discardOriginals(
+      run,
+      state.kind === "running" || state === UNUSED ? message : `${message}, but ${state.text}`,
+    );
+  if (state.kind !== "running") return end(run, "completed", describeUnfinished(run, state.text));
+  // As in an update, a service must keep running for its monitor period.
+  const monitorNs = Math.max(
+    ...slots.map(({ service }) => service.frame.UpdateConfig?.Monitor ?? 0),
+  );
+  const monitorMs = Math.min(START_LIMIT_MS, monitorNs / NS_PER_MS);
+  return waitUpTo(run, "monitor", monitorMs, STARTING) ?? end(run, "completed", message);
+}
+
+function untilRenamed(run: Run, part: Part): Step | undefined {
+  const { key } = part;
+  const copy = copyOfPart(run.view, part);
+  if (copy.role !== "current") fail(`another copy of ${key} has become current since`);
+  if (copy.renameTo === undefined && liveNodeOf(run.view, copy)) return undefined;
+  return waitUpTo(run, "renames", RENAME_LIMIT_MS) ?? fail(describeUnrenamed(run, key));
+}
+
+/** The node refuses unless its hold has lasted since the last pass. */
+function discardOriginals(run: Run, message: string): Step {
+  const { operation, results, view } = run;
+  const { parts = [] } = operation;
+  const holdId = holdIdOf(operation);
+  const problems: string[] = [];
+  const step = firstStep(parts, ({ formerId, key }) => {
+    const original = findCopy(view, key, formerId);
+    if (original === undefined) return undefined;
+    const node = liveNodeOf(view, original);
+    const name = `discard ${key}`;
+    const copy = { id: original.id, name: original.name };
+    if (hasSucceeded(run, name)) {
+      const reported =
+        node && reports(node, copy) ? waitUpTo(run, "removal", MINUTE_MS) : undefined;
+      return reported ?? dropCopy(volumeOf(view, key), original);
+    }
+    problems.push(results.get(name)?.error?.message ?? `node ${original.hostname} is down`);
+    return (
+      node &&
+      attempt(
+        run,
+        name,
+        ordering(node.id, { kind: "discard", copy, holdId }),
+        "removing the original",
+      )
+    );
+  });
+  const [problem] = problems;
+  return (
+    step ??
+    end(
+      run,
+      "completed",
+      problem === undefined ? message : describeUnfinished(run, `the original is kept: ${problem}`),
+    )
+  );
+}

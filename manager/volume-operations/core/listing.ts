@@ -1,0 +1,130 @@
+/** Reads the repository, which is the truth: the state may be older than it, or the repository another one. */
+import { CLUSTER_BACKUP, isVolumeName } from "../../../shared/model/backup.js";
+import { canonicalText } from "../../../shared/model/stable-hash.js";
+import type { BackupLog, Snapshot } from "../../../shared/records/backups.js";
+import type { StoreView } from "../../store/core/view.js";
+import {
+  allVolumes,
+  backupLogOf,
+  operationOf,
+  repositoryFacts,
+} from "../../volumes/core/read-volumes.js";
+import { epochOf } from "./copies.js";
+import { end } from "./ending.js";
+import type { SnapshotsOf } from "./moments.js";
+import { change, changeOnce, type Listing, perform, type Run, type Step } from "./step.js";
+
+/** A record is written whole. Older snapshots can be restored all the same. */
+const RECORDED_MAX = 100;
+/** One command holds their records. */
+const VOLUMES_PER_COMMAND = 50;
+/** Whoever can write to the repository must not be able to fill the state. */
+const VOLUMES_MAX = 1_000;
+
+/** The operations `set-up` and `list`. */
+export function planListing(run: Run): Step {
+  const { nodeId, operation, view } = run;
+  const step =
+    (operation.operation === "set-up"
+      ? perform(run, "set-up", { kind: "set-up", nodeId })
+      : undefined) ?? listRepository(run, "list");
+  if (step !== undefined) return step;
+  const listing = listingOf(run, "list");
+  const found = [...listing.keys()].filter(isVolumeKey).slice(0, VOLUMES_MAX);
+  const logs = [...new Set([...allVolumes(view).map(({ key }) => key), ...found])].flatMap(
+    (key) => {
+      const log = backupLogOf(view, key);
+      // A backup that ran meanwhile may have stored a snapshot that this listing lacks.
+      const isNewer =
+        operationOf(view, key)?.momentMs !== undefined ||
+        log.history.some(
+          (one) =>
+            one.operation === "backup" &&
+            one.result === "completed" &&
+            one.endedAtMs > operation.startedAtMs &&
+            one.endedAtMs <= run.atMs,
+        );
+      const listed = withListing(log, listing.get(key));
+      return isNewer || canonicalText(listed) === canonicalText(log)
+        ? []
+        : [[key, listed] as const];
+    },
+  );
+  if (logs.length > 0) return change({ logs: logs.slice(0, VOLUMES_PER_COMMAND) });
+  const count = [...listing.values()].flat().length;
+  const repository = { ...repositoryFacts(view), listedEpoch: epochOf(view) };
+  const message = `the repository ${repository.settings?.repository ?? ""} has ${count} backup${count === 1 ? "" : "s"}`;
+  return { ...end(run, "completed", message), repository };
+}
+
+/** Whether schedules and recoveries wait for the repository to be read. A failure ends the wait. */
+export function awaitsListing(view: StoreView): boolean {
+  const { by, operation } = operationOf(view, CLUSTER_BACKUP) ?? {};
+  return (
+    repositoryFacts(view).listedEpoch !== epochOf(view) ||
+    (operation === "list" && by === "schedule")
+  );
+}
+
+/** Lists the snapshots, and records those of the operation's volumes. */
+export function listRepository(run: Run, name: string): Step | undefined {
+  return (
+    perform(run, name, { kind: "list", nodeId: run.nodeId }) ??
+    changeOnce(run, `record ${name}`, () => ({
+      logs: run.operation.volumes.map((key) => [
+        key,
+        withListing(backupLogOf(run.view, key), listingOf(run, name).get(key)),
+      ]),
+    }))
+  );
+}
+
+/** All that `listRepository` has found, including what the records have no room for. */
+export function listedSnapshots(run: Run, name: string): SnapshotsOf {
+  return (key) => goodSnapshots(backupLogOf(run.view, key), listingOf(run, name).get(key) ?? []);
+}
+
+export function withListing(log: BackupLog, stored: readonly Snapshot[] = []): BackupLog {
+  const incomplete = log.incomplete.filter((one) => stored.some(({ id }) => id.startsWith(one)));
+  return withSnapshots({ ...log, incomplete }, goodSnapshots(log, stored));
+}
+
+/** Only the record has the results of checks, so some of the older snapshots stay in it. */
+export function withSnapshots(
+  { lastGoodMs: _, ...log }: BackupLog,
+  all: readonly Snapshot[],
+): BackupLog {
+  const needed = new Set([...newestByLineage(all), ...lastVerified(all)]);
+  const snapshots = all
+    .filter((one, at) => at < RECORDED_MAX || needed.has(one) || one.check === "failed")
+    .slice(0, 2 * RECORDED_MAX);
+  return { ...log, snapshots, ...(snapshots[0] && { lastGoodMs: snapshots[0].atMs }) };
+}
+
+/** One for each lineage. */
+export function lastVerified(snapshots: readonly Snapshot[]): readonly Snapshot[] {
+  return newestByLineage(snapshots.filter(({ check }) => check === "passed"));
+}
+
+export function isVolumeKey(key: string): boolean {
+  const parts = key.split("@");
+  return parts.length <= 2 && parts.every(isVolumeName);
+}
+
+function newestByLineage(snapshots: readonly Snapshot[]): readonly Snapshot[] {
+  return [...new Map(snapshots.toReversed().map((one) => [one.lineage ?? "", one])).values()];
+}
+
+function listingOf({ results }: Run, name: string): Listing {
+  return results.get(name)?.listing ?? new Map();
+}
+
+function goodSnapshots(log: BackupLog, stored: readonly Snapshot[]): readonly Snapshot[] {
+  const checks = new Map(log.snapshots.map(({ check, id }) => [id, check]));
+  return stored
+    .filter(({ id }) => !log.incomplete.some((start) => id.startsWith(start)))
+    .map((snapshot) => {
+      const check = checks.get(snapshot.id);
+      return check === undefined ? snapshot : { ...snapshot, check };
+    });
+}

@@ -1,0 +1,121 @@
+/**
+ * The planner: from the state, the time and what this leader has done, it derives the next step for a
+ * subject. It is asked again after each step and each change. docs/design/volumes.md gives the reasons.
+ */
+import { ClusterError } from "../../../shared/errors/cluster-error.js";
+import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import { DEFAULT_BACKUP_TIMEOUT_MS } from "../../../shared/model/backup-policy.js";
+import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
+import { findRecord } from "../../records/core/read-records.js";
+import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
+import { isReadableByManagers } from "../../store/core/manager-formats.js";
+import { allOperations, policyOf } from "../../volumes/core/read-volumes.js";
+import { planBackup } from "./back-up.js";
+import { chooseNode, usesRepository } from "./choose-node.js";
+import { planCopies } from "./clean-up.js";
+import { epochOf, untilConnected } from "./copies.js";
+import { end } from "./ending.js";
+import { planHandover } from "./handover.js";
+import { planListing } from "./listing.js";
+import { planRecovery } from "./recovery.js";
+import { planReplacement } from "./replace.js";
+import { planSchedule } from "./schedule.js";
+import { change, fail, insist, type Run, type Situation, type Step, within } from "./step.js";
+import { planVerification } from "./verify.js";
+
+/** An operation that ends one leader after the other is given up. */
+const ATTEMPTS_MAX = 3;
+/** All volumes may have the same schedule, and restic uses every core of its node. */
+const BACKUPS_AT_ONCE = 4;
+
+const PLANS = {
+  operation: planOperation,
+  schedule: planSchedule,
+  recovery: planRecovery,
+  copies: planCopies,
+};
+
+/** The id of an operation, or the key of a volume, follows the slash. */
+export type Subject = `${keyof typeof PLANS}/${string}`;
+
+export function idOfSubject(subject: Subject): string {
+  return subject.slice(subject.indexOf("/") + 1);
+}
+
+/** Undefined: there is nothing to do, and the memory of the subject is not needed. */
+export function nextStep(now: Situation, subject: Subject): Step | undefined {
+  const kind = subject.slice(0, subject.indexOf("/")) as keyof typeof PLANS;
+  const step = PLANS[kind](now, idOfSubject(subject));
+  if (step?.kind !== "change" || isReadableByManagers(now.view, RECORDS_FORMAT)) return step;
+  return { kind: "wait", name: "upgrade" };
+}
+
+function planOperation(now: Situation, id: string): Step | undefined {
+  const operation = findRecord(now.view, "volume-operation", id)?.facts;
+  if (operation === undefined)
+    return now.unclosed().includes(id) ? insist(now, "close", { kind: "close" }) : undefined;
+  try {
+    return advance(now, operation);
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    return end({ ...now, operation }, "failed", error.message);
+  }
+}
+
+function advance(now: Situation, operation: VolumeOperation): Step {
+  const { committed, nodeId, operation: kind, volumes } = operation;
+  if (operation.epoch !== epochOf(now.view)) {
+    // The backup of the state always contains its own operation.
+    if (kind === "backup" && volumes.includes(CLUSTER_BACKUP)) return change({ ended: operation });
+    fail("the cluster was restored, or lost its quorum, before the result was known");
+  }
+  if (committed && nodeId) return planHandover({ ...now, operation, nodeId }, committed);
+  if (nodeId === undefined || !now.results.has("begin")) return begin(now, operation);
+  const run = { ...now, operation, nodeId };
+  const limit = { from: "begin", limitMs: limitOf(run), what: `the ${kind}` };
+  return within(run, limit, () => untilConnected(run, nodeId) ?? planKind(run));
+}
+
+function planKind(run: Run): Step {
+  switch (run.operation.operation) {
+    case "backup":
+      return planBackup(run);
+    case "verify":
+      return planVerification(run);
+    case "restore":
+    case "move":
+    case "revert":
+      return planReplacement(run);
+    case "set-up":
+    case "list":
+      return planListing(run);
+  }
+}
+
+/** A new leader first ends the former one's stop. A move goes on with what has been copied. */
+function begin(now: Situation, stored: VolumeOperation): Step {
+  const { momentMs: _moment, parts, pruning: _pruning, stop, ...rest } = stored;
+  const operation = { ...rest, ...(parts && stored.operation === "move" && { parts }) };
+  if (stop !== undefined) return change({ operation: { ...operation, step: "interrupted" } });
+  const { attempts = 0 } = operation;
+  if (attempts >= ATTEMPTS_MAX)
+    fail(`it was interrupted ${ATTEMPTS_MAX} times by a change of leader`);
+  const nodeId = chooseNode(now.view, operation);
+  if (attempts === 0 && operation.operation === "backup") {
+    const running = allOperations(now.view).filter(
+      (one) => one.operation === "backup" && one.attempts,
+    );
+    if (running.length >= BACKUPS_AT_ONCE) return { kind: "wait", name: "turn" };
+  }
+  return {
+    kind: "change",
+    name: "begin",
+    operation: { ...operation, nodeId, attempts: attempts + 1 },
+  };
+}
+
+function limitOf({ operation, view }: Run): number {
+  if (!usesRepository(operation)) return Infinity;
+  const limits = operation.volumes.flatMap((key) => policyOf(view, key)?.policy.timeoutMs ?? []);
+  return limits.length === 0 ? DEFAULT_BACKUP_TIMEOUT_MS : Math.max(...limits);
+}

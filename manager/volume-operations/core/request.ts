@@ -1,0 +1,165 @@
+/** Checks a user's request, and extends it to the group of its volumes. */
+import {
+  FailedPreconditionError,
+  InvalidArgumentError,
+  NotFoundError,
+} from "../../../shared/errors/cluster-error.js";
+import { CLUSTER_BACKUP, NO_REPOSITORY } from "../../../shared/model/backup.js";
+import type { NodeId } from "../../../shared/model/ids.js";
+import type { Volume } from "../../../shared/records/volume.js";
+import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
+import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
+import { checkReadableByManagers } from "../../store/core/manager-formats.js";
+import type { StoreView } from "../../store/core/view.js";
+import {
+  backupLogOf,
+  findVolume,
+  operationOf,
+  policyOf,
+  repositoryFacts,
+} from "../../volumes/core/read-volumes.js";
+import { groupOf } from "../../volumes/core/volume-users.js";
+import { chooseNode, type Intent, usesRepository } from "./choose-node.js";
+import { epochOf, homeOf, volumeOf } from "./copies.js";
+import { isVolumeKey } from "./listing.js";
+import { type Backup, backupWarnings, chooseBackups } from "./moments.js";
+import { checkMayStop, keptSources, lostWarnings, withRestOfGroup } from "./sources.js";
+import { fail, type Situation } from "./step.js";
+
+export interface OperationRequest extends Pick<
+  VolumeOperation,
+  "copy" | "isByOperator" | "mayStop" | "nodeId" | "operation" | "snapshotId" | "untilMs"
+> {
+  /** The keys of volumes of one group, or `CLUSTER_BACKUP`. `copy` and `snapshotId` refer to the first. */
+  readonly volumes: readonly string[];
+}
+
+export interface Preview {
+  readonly volumes: string[];
+  readonly nodeId?: NodeId;
+  readonly warnings: string[];
+  /** The running operation that serves this request too. */
+  readonly joins?: VolumeOperation;
+}
+
+/** @throws FailedPreconditionError, InvalidArgumentError */
+export function previewOperation(view: StoreView, request: OperationRequest): Preview {
+  checkRequest(view, request);
+  const { operation: kind } = request;
+  const volumes = membersOf(view, request);
+  for (const key of [...request.volumes, ...volumes]) {
+    const running = operationOf(view, key);
+    if (running === undefined) continue;
+    if (canJoin(request, running))
+      return { volumes: running.volumes, warnings: [], joins: running };
+    fail(
+      `a ${running.operation} of ${key} is running (${running.step}): wait for it, or end it with \`skep backup cancel ${key}\``,
+    );
+  }
+  if (kind === "backup" || volumes.includes(CLUSTER_BACKUP)) return { volumes, warnings: [] };
+  const asked: Intent = { ...request, by: "user", named: [...request.volumes], volumes };
+  const kept = kind === "revert" ? keptSources(view, asked) : undefined;
+  const nodeId = chooseNode(view, { ...asked, ...(kept && { nodeId: kept.nodeId }) });
+  const intent = { ...asked, nodeId };
+  const backups = kind === "restore" ? recordedBackups(view, intent) : [];
+  if (kind === "verify" || backups === undefined) return { volumes, nodeId, warnings: [] };
+  const sources = withRestOfGroup(view, intent, kept?.sources ?? backups);
+  checkMayStop(view, intent, sources);
+  const unchanged =
+    kind === "move"
+      ? []
+      : volumes.filter(
+          (key) =>
+            homeOf(view, volumeOf(view, key)) &&
+            !(kept?.sources ?? backups).some((one) => one.key === key),
+        );
+  const warnings = [
+    ...backupWarnings(backups),
+    ...unchanged.map(
+      (key) =>
+        `volume ${key} has no ${kept ? "kept copy" : "backup"} of that time, and keeps its present content`,
+    ),
+    ...lostWarnings(view, intent, sources),
+  ];
+  return { volumes, nodeId, warnings };
+}
+
+export function newOperation(
+  { atMs, newId, view }: Pick<Situation, "atMs" | "newId" | "view">,
+  intent: Intent,
+): VolumeOperation {
+  return { ...intent, id: newId(), startedAtMs: atMs, epoch: epochOf(view), step: "waiting" };
+}
+
+/** The named volumes, and those of their group that take part. @throws InvalidArgumentError */
+export function membersOf(view: StoreView, { operation, volumes }: OperationRequest): string[] {
+  const [first = ""] = volumes;
+  const group = groupOf(view, first);
+  const stranger = volumes.find((key) => key !== first && !group.some((one) => one.key === key));
+  if (stranger !== undefined)
+    throw new InvalidArgumentError(
+      `no service uses ${first} together with ${stranger}: ask for each by itself`,
+    );
+  const homeId = homeOf(view, volumeOf(view, first))?.id;
+  const takesPart = (volume: Volume): boolean => {
+    if (volumes.includes(volume.key) || (operation !== "backup" && operation !== "verify"))
+      return true;
+    if (policyOf(view, volume.key) === undefined) return false;
+    return operation === "backup"
+      ? homeOf(view, volume)?.id === homeId
+      : volume.backups.snapshots.length > 0;
+  };
+  return group.length === 0 ? [first] : group.filter(takesPart).map(({ key }) => key);
+}
+
+function checkRequest(view: StoreView, request: OperationRequest): void {
+  const { nodeId, operation, volumes } = request;
+  checkReadableByManagers(view, RECORDS_FORMAT);
+  if (usesRepository(request) && operation !== "set-up" && !repositoryFacts(view).settings)
+    fail(NO_REPOSITORY);
+  if (volumes.length === 0) throw new InvalidArgumentError("name a volume");
+  if (operation === "move" && nodeId === undefined)
+    throw new InvalidArgumentError("name the node that gets the volume");
+  for (const key of volumes) {
+    if (key === CLUSTER_BACKUP && operation === "restore")
+      throw new InvalidArgumentError(
+        "the state of the cluster is restored on a new host, with `skep swarm restore`",
+      );
+    if (key !== CLUSTER_BACKUP && !isVolumeKey(key))
+      throw new InvalidArgumentError(`${JSON.stringify(key)} is not the name of a volume`);
+    if (!usesRepository(request) && !findVolume(view, key)) throw new NotFoundError("volume", key);
+    if (operation === "backup" && policyOf(view, key) === undefined)
+      fail(
+        `volume ${key} has no backup policy: give it x-backup in the Compose file, or give its service the label skep.backup.${volumeOf(view, key).name}.schedule`,
+      );
+  }
+}
+
+/**
+ * A client may ask for the volumes of a group one by one. Any other request must get a backup with what
+ * was written before it, so it joins only one that has not read the volumes yet.
+ */
+function canJoin(request: OperationRequest, running: VolumeOperation): boolean {
+  const { by, momentMs, named = [], volumes } = running;
+  if (request.operation === "list") return running.operation === "list";
+  return (
+    request.operation === "backup" &&
+    running.operation === "backup" &&
+    Boolean(request.isByOperator) === Boolean(running.isByOperator) &&
+    request.volumes.every(
+      (key) =>
+        volumes.includes(key) &&
+        (momentMs === undefined || (by === "user" && !named.includes(key))),
+    )
+  );
+}
+
+/** Undefined if the records have none that fit. The operation reads the repository, which may have more. */
+function recordedBackups(view: StoreView, intent: Intent): readonly Backup[] | undefined {
+  try {
+    return chooseBackups(view, intent, (key) => backupLogOf(view, key).snapshots);
+  } catch (error) {
+    if (error instanceof FailedPreconditionError) return undefined;
+    throw error;
+  }
+}

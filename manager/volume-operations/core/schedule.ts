@@ -1,0 +1,153 @@
+/** Begins the backups and verifications that are due. After an outage, each kind runs once. */
+import { backOffMs } from "../../../shared/core/back-off.js";
+import { HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
+import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import type { BackupPolicy } from "../../../shared/model/backup-policy.js";
+import { type Cron, nextTimeMs } from "../../../shared/model/cron.js";
+import { canonicalText, formatHash, stableHash } from "../../../shared/model/stable-hash.js";
+import type { BackupLog } from "../../../shared/records/backups.js";
+import type { StoreView } from "../../store/core/view.js";
+import {
+  backupLogOf,
+  operationOf,
+  policyOf,
+  repositoryFacts,
+} from "../../volumes/core/read-volumes.js";
+import { resticObstacle, stopLimitOf } from "./choose-node.js";
+import { epochOf, volumeOf } from "./copies.js";
+import { awaitsListing } from "./listing.js";
+import { membersOf, newOperation } from "./request.js";
+import { change, type Situation, type Step } from "./step.js";
+
+/** A scheduled backup that has failed is tried again after these times. */
+const RETRIES_MS = [5 * MINUTE_MS, 30 * MINUTE_MS];
+/** A backup is overdue once its time, its retries and its usual duration have passed. */
+const OVERDUE_AFTER_MS = HOUR_MS;
+
+const LISTING_RETRY = { firstMs: MINUTE_MS, limitMs: HOUR_MS };
+
+type Plan = NonNullable<BackupLog["plan"]>;
+
+export function nextBackupMs(
+  { history, plan }: BackupLog,
+  { schedule }: BackupPolicy,
+): number | undefined {
+  if (plan === undefined || schedule === undefined) return undefined;
+  const regularMs = nextTimeMs(schedule, plan.backupAfterMs);
+  const tries = history.filter(
+    ({ operation, startedAtMs }) => operation === "backup" && startedAtMs >= plan.backupAfterMs,
+  );
+  const [last] = tries;
+  const retryMs = RETRIES_MS[tries.length - 1];
+  if (last?.result !== "failed" || last.by !== "schedule" || retryMs === undefined)
+    return regularMs;
+  return Math.min(regularMs ?? Infinity, last.endedAtMs + retryMs);
+}
+
+/** Whether a backup that the schedule asked for has not succeeded. */
+export function isOverdue(log: BackupLog, { schedule }: BackupPolicy, atMs: number): boolean {
+  const { history, lastGoodMs = 0, plan } = log;
+  if (plan === undefined || schedule === undefined) return false;
+  const last = history.find((one) => one.operation === "backup" && one.result === "completed");
+  const usualMs = last === undefined ? 0 : last.endedAtMs - last.startedAtMs;
+  const dueMs = nextTimeMs(schedule, Math.max(lastGoodMs, plan.sinceMs)) ?? Infinity;
+  return atMs > dueMs + usualMs + OVERDUE_AFTER_MS;
+}
+
+export function planSchedule(now: Situation, key: string): Step | undefined {
+  const { atMs, view } = now;
+  const { plan: former, ...rest } = backupLogOf(view, key);
+  const { policy } = policyOf(view, key) ?? {};
+  if (policy === undefined) return former && change({ logs: [[key, rest]] });
+  const log = { ...rest, plan: planOf(former, policy, atMs) };
+  if (canonicalText(log.plan) !== canonicalText(former)) return change({ logs: [[key, log]] });
+  if (repositoryFacts(view).settings === undefined || operationOf(view, key)) return undefined;
+  const listing = key === CLUSTER_BACKUP ? beginListing(now) : undefined;
+  if (listing !== undefined || awaitsListing(view)) return listing;
+  const backupMs = nextBackupMs(log, policy) ?? Infinity;
+  const verifyMs =
+    log.snapshots.length > 0 ? dueAfter(policy.verify, log.plan.verifyAfterMs) : Infinity;
+  const wakeInMs = Math.min(backupMs, verifyMs) - atMs;
+  if (wakeInMs > 0) return { kind: "wait", name: "due", wakeInMs };
+  // The one that has waited longer goes first, or backups without a pause would leave no turn.
+  return beginDue(now, key, verifyMs < backupMs ? "verify" : "backup");
+}
+
+/** The operation also counts for the other volumes of the group that are due. */
+function beginDue(now: Situation, key: string, operation: "backup" | "verify"): Step {
+  const { atMs, view } = now;
+  const members = membersOf(view, { operation, volumes: [key] });
+  const named = [
+    key,
+    ...members.filter((one) => one !== key && operation === "backup" && isBackupDue(now, one)),
+  ];
+  const volumes = operation === "backup" ? withoutFurtherStops(view, members, named) : members;
+  if (volumes.some((one) => operationOf(view, one)))
+    return { kind: "wait", name: "group", wakeInMs: SECOND_MS };
+  const after = operation === "backup" ? "backupAfterMs" : "verifyAfterMs";
+  const logs = volumes.flatMap((one) => {
+    const log = backupLogOf(view, one);
+    const cron = policyOf(view, one)?.policy[operation === "backup" ? "schedule" : "verify"];
+    if (log.plan === undefined || dueAfter(cron, log.plan[after]) > atMs) return [];
+    return [[one, { ...log, plan: { ...log.plan, [after]: atMs } }] as const];
+  });
+  return change({
+    logs,
+    operation: newOperation(now, { operation, by: "schedule", named, volumes }),
+  });
+}
+
+function isBackupDue({ atMs, view }: Situation, key: string): boolean {
+  const { policy } = policyOf(view, key) ?? {};
+  return ((policy && nextBackupMs(backupLogOf(view, key), policy)) ?? Infinity) <= atMs;
+}
+
+/** An hourly backup of one volume must not stop the service that another's policy stops only at night. */
+function withoutFurtherStops(
+  view: StoreView,
+  members: readonly string[],
+  due: readonly string[],
+): string[] {
+  const stoppedBy = (key: string): readonly string[] =>
+    stopLimitOf(view, key) === undefined ? [] : volumeOf(view, key).slots;
+  const stopped = new Set(due.flatMap(stoppedBy));
+  return members.filter((key) => stoppedBy(key).every((slot) => stopped.has(slot)));
+}
+
+/** A restored state lacks the backups that were taken after it. */
+function beginListing(now: Situation): Step | undefined {
+  const { atMs, view } = now;
+  const repository = repositoryFacts(view);
+  const [last, ...earlier] = repository.backups.history.filter(
+    ({ operation }) => operation === "list" || operation === "set-up",
+  );
+  const failures = 1 + earlier.filter(({ result }) => result === "failed").length;
+  const isRetry =
+    last?.by === "schedule" &&
+    last.result === "failed" &&
+    atMs >= last.endedAtMs + backOffMs(LISTING_RETRY, failures);
+  if (!(isRetry || awaitsListing(view)) || view.nodes().every(resticObstacle)) return undefined;
+  const operation = newOperation(now, {
+    operation: "list",
+    by: "schedule",
+    volumes: [CLUSTER_BACKUP],
+  });
+  return change({ repository: { ...repository, listedEpoch: epochOf(view) }, operation });
+}
+
+function dueAfter(cron: Cron | undefined, afterMs: number): number {
+  return (cron && nextTimeMs(cron, afterMs)) ?? Infinity;
+}
+
+/** Times in the future are those of a clock that was wrong, and would put off every backup. */
+function planOf(former: Plan | undefined, policy: BackupPolicy, atMs: number): Plan {
+  const schedules = formatHash(stableHash({ backup: policy.schedule, verify: policy.verify }));
+  const kept = former?.schedules === schedules ? former : undefined;
+  const past = (ms = atMs): number => (ms > atMs + HOUR_MS ? atMs : ms);
+  return {
+    schedules,
+    sinceMs: past(kept?.sinceMs),
+    backupAfterMs: past(kept?.backupAfterMs),
+    verifyAfterMs: past(kept?.verifyAfterMs),
+  };
+}

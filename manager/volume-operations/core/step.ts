@@ -1,0 +1,218 @@
+/** What the planner reads, and the steps that it answers with. */
+import { backOffMs } from "../../../shared/core/back-off.js";
+import { SECOND_MS } from "../../../shared/core/time.js";
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
+import type { NodeId } from "../../../shared/model/ids.js";
+import { nodeHostname } from "../../../shared/model/node.js";
+import type { NodeOrder } from "../../../shared/model/volume-orders.js";
+import type { BackupLog, RepositoryFacts, Snapshot } from "../../../shared/records/backups.js";
+import type { Volume } from "../../../shared/records/volume.js";
+import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
+import type { Download, Upload, Uploaded } from "../../backups/core/transfers.js";
+import { formatDuration } from "../../orchestration/explain/core/format-duration.js";
+import type { StoreView } from "../../store/core/view.js";
+import { copiedBytes } from "./parts.js";
+
+/** Nodes need a moment to connect to a new leader. */
+const ORDER_TRIES = 10;
+/** For what is tried until it works. */
+const RETRY = { firstMs: 250, limitMs: 30 * SECOND_MS };
+
+export type Step = ChangeStep | EffectStep | WaitStep;
+
+/** The writes of one transaction. */
+export interface Writes {
+  readonly repository?: RepositoryFacts;
+  readonly volumes?: readonly Volume[];
+  /** By the key of a volume, or `CLUSTER_BACKUP`. */
+  readonly logs?: readonly (readonly [key: string, log: BackupLog])[];
+  readonly operation?: VolumeOperation;
+  /** Its record is removed. */
+  readonly ended?: VolumeOperation;
+}
+
+export interface ChangeStep extends Writes {
+  readonly kind: "change";
+  /** With a name, it has a result once it is committed. */
+  readonly name?: string;
+}
+
+interface Lasting {
+  /** The step goes on for as long as the planner answers with this name. */
+  readonly name: string;
+  /** For users. */
+  readonly text?: string | undefined;
+  readonly wakeInMs?: number;
+}
+
+export interface EffectStep extends Lasting {
+  readonly kind: "effect";
+  readonly effect: Effect;
+}
+
+export interface WaitStep extends Lasting {
+  readonly kind: "wait";
+}
+
+/** `order` is for a node, and the others are the methods of `BackupStorage`. */
+export type Effect = { readonly kind: "close" } | (Call & { readonly nodeId: NodeId });
+
+export type Call =
+  | { readonly kind: "order"; readonly order: NodeOrder }
+  | { readonly kind: "set-up" | "list" }
+  | { readonly kind: "upload"; readonly upload: Upload }
+  | { readonly kind: "download" | "verify"; readonly downloads: readonly Download[] }
+  | { readonly kind: "expired"; readonly key: string; readonly keep: readonly string[] }
+  | { readonly kind: "forget"; readonly ids: readonly string[] };
+
+/** The snapshots of the repository by key, newest first. */
+export type Listing = ReadonlyMap<string, readonly Snapshot[]>;
+
+/** What an effect has returned or thrown. */
+export interface Answer {
+  readonly error?: { readonly message: string; readonly isUnavailable: boolean };
+  readonly listing?: Listing;
+  readonly uploaded?: Uploaded;
+  readonly failedChecks?: ReadonlyMap<string, string>;
+  readonly expired?: readonly string[];
+  readonly copiedBytes?: number;
+}
+
+export interface Result extends Answer {
+  /** Of the first try. */
+  readonly startedMs: number;
+  readonly endedMs: number;
+  readonly tries: number;
+}
+
+/** What this leader has done about one subject. The next one starts without it. */
+export interface Memory {
+  /** By the names of steps. */
+  readonly results: ReadonlyMap<string, Result>;
+  readonly present?: { readonly name: string; readonly sinceMs: number } | undefined;
+}
+
+export interface Situation extends Memory {
+  readonly view: StoreView;
+  /** The monotonic clock, which the memory uses too. */
+  readonly nowMs: number;
+  /** The wall clock. */
+  readonly atMs: number;
+  readonly newId: () => string;
+  /** The operations that have something to close in the storage. */
+  readonly unclosed: () => readonly string[];
+  /** Why a copy of the volume could not be renamed or removed. */
+  readonly problemOf: (key: string) => string | undefined;
+}
+
+/** The situation of an operation that has its node. */
+export interface Run extends Situation {
+  readonly operation: VolumeOperation;
+  readonly nodeId: NodeId;
+}
+
+export function change(writes: Writes): ChangeStep {
+  return { kind: "change", ...writes };
+}
+
+export function changeOnce(now: Situation, name: string, writes: () => Writes): Step | undefined {
+  return now.results.has(name) ? undefined : { kind: "change", name, ...writes() };
+}
+
+export function ordering(nodeId: NodeId, order: NodeOrder): Effect {
+  return { kind: "order", nodeId, order };
+}
+
+/** Undefined once the effect has a result, which may be a failure. */
+export function attempt(
+  now: Situation,
+  name: string,
+  effect: Effect,
+  text?: string,
+): Step | undefined {
+  const result = now.results.get(name);
+  const step: Step = { kind: "effect", name, effect, text };
+  if (result === undefined) return step;
+  const isRepeated =
+    effect.kind === "order" && result.error?.isUnavailable && result.tries < ORDER_TRIES;
+  return isRepeated ? notBefore(now, result.endedMs + SECOND_MS, step) : undefined;
+}
+
+/** Undefined once the effect has succeeded. @throws FailedPreconditionError it has failed */
+export function perform(
+  now: Situation,
+  name: string,
+  effect: Effect,
+  text?: string,
+): Step | undefined {
+  const step = attempt(now, name, effect, text);
+  const error = now.results.get(name)?.error;
+  if (step !== undefined || error === undefined) return step;
+  // The errors of connections to a node do not name it.
+  const node = error.isUnavailable && effect.kind !== "close" && now.view.node(effect.nodeId);
+  return fail(node ? `on node ${nodeHostname(node)}: ${error.message}` : error.message);
+}
+
+/** Repeats an effect, ever more rarely, for as long as the state calls for it. */
+export function insist(now: Situation, name: string, effect: Effect): Step {
+  const result = now.results.get(name);
+  const step: Step = { kind: "effect", name, effect };
+  if (result === undefined) return step;
+  const pauseMs = result.error ? backOffMs(RETRY, result.tries) : RETRY.limitMs;
+  return notBefore(now, result.endedMs + pauseMs, step);
+}
+
+export function hasSucceeded({ results }: Memory, name: string): boolean {
+  return results.has(name) && results.get(name)?.error === undefined;
+}
+
+/** Undefined once the wait with this name has lasted for the time. */
+export function waitUpTo(
+  { nowMs, present }: Situation,
+  name: string,
+  limitMs: number,
+  text?: string,
+): Step | undefined {
+  const wakeInMs = limitMs - (present?.name === name ? nowMs - present.sinceMs : 0);
+  return wakeInMs > 0 ? { kind: "wait", name, text, wakeInMs } : undefined;
+}
+
+/** Plans under a limit that counts from the step named `from`. @throws FailedPreconditionError */
+export function within<Planned extends Step | undefined>(
+  now: Situation,
+  {
+    from,
+    limitMs,
+    what,
+  }: { readonly from: string; readonly limitMs: number; readonly what: string },
+  plan: () => Planned,
+): Planned {
+  const sinceMs =
+    now.results.get(from)?.startedMs ??
+    (now.present?.name === from ? now.present.sinceMs : now.nowMs);
+  const leftMs = sinceMs + limitMs - now.nowMs;
+  if (leftMs <= 0) fail(`${what} took longer than ${formatDuration(limitMs)}`);
+  const step = plan();
+  if (step === undefined || step.kind === "change") return step;
+  return { ...step, wakeInMs: Math.min(leftMs, step.wakeInMs ?? leftMs) };
+}
+
+export function firstStep<Item>(
+  items: Iterable<Item>,
+  plan: (item: Item) => Step | undefined,
+): Step | undefined {
+  for (const item of items) {
+    const step = plan(item);
+    if (step !== undefined) return step;
+  }
+  return undefined;
+}
+
+/** Refuses a request, or ends an operation. */
+export function fail(message: string): never {
+  throw new FailedPreconditionError(message);
+}
+
+function notBefore({ nowMs }: Situation, dueMs: number, step: Step): Step {
+  return nowMs >= dueMs ? step : { kind: "wait", name: "pause", wakeInMs: dueMs - nowMs };
+}

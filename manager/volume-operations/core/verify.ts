@@ -1,0 +1,52 @@
+/** Verifies the backups that a restore would choose, by restoring them where they do no harm. */
+import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import type { Snapshot } from "../../../shared/records/backups.js";
+import { describeSnapshot } from "../../backups/core/snapshots.js";
+import { backupLogOf, policyOf } from "../../volumes/core/read-volumes.js";
+import { firstKey } from "./choose-node.js";
+import { end } from "./ending.js";
+import { listedSnapshots, listRepository, withSnapshots } from "./listing.js";
+import { type Backup, chooseBackups } from "./moments.js";
+import { downloadParts, downloadsOf, planParts } from "./parts.js";
+import { changeOnce, perform, type Run, type Step } from "./step.js";
+
+export function planVerification(run: Run): Step {
+  const { nodeId, operation, view } = run;
+  const reading = listRepository(run, "list");
+  if (reading !== undefined) return reading;
+  const choose = (): readonly Backup[] =>
+    chooseBackups(view, operation, listedSnapshots(run, "list"));
+  if (firstKey(operation) !== CLUSTER_BACKUP)
+    return (
+      planParts(run, choose) ?? downloadParts(run, "verify") ?? conclude(run, downloadsOf(run))
+    );
+  const downloads = choose().map((backup) => ({ ...backup, into: "" }));
+  return perform(run, "verify", { kind: "verify", nodeId, downloads }) ?? conclude(run, downloads);
+}
+
+function conclude(run: Run, backups: readonly Backup[]): Step {
+  const { results, view } = run;
+  const { failedChecks = new Map<string, string>() } = results.get("verify") ?? {};
+  const marking = changeOnce(run, "mark", () => ({
+    logs: backups.map(({ key, snapshot }) => {
+      const marked: Snapshot = { ...snapshot, check: failedChecks.has(key) ? "failed" : "passed" };
+      const all = listedSnapshots(
+        run,
+        "list",
+      )(key).map((one) => (one.id === marked.id ? marked : one));
+      return [key, withSnapshots(backupLogOf(view, key), all)];
+    }),
+  }));
+  if (marking !== undefined) return marking;
+  const [failure] = failedChecks;
+  if (failure !== undefined)
+    return end(run, "failed", (key) => failedChecks.get(key) ?? `volume ${failure.join(": ")}`);
+  return end(run, "completed", (key) => {
+    const { snapshot } = backups.find((one) => one.key === key) ?? {};
+    if (snapshot === undefined)
+      return "its group was verified without it, because it has no backup of that time";
+    if (key === CLUSTER_BACKUP) return `${describeSnapshot(snapshot)} opens`;
+    const hasCheck = policyOf(view, key)?.policy.check !== undefined;
+    return `${describeSnapshot(snapshot)} was restored${hasCheck ? ", and has passed the check" : "; the policy has no check"}`;
+  });
+}

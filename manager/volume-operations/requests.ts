@@ -1,0 +1,58 @@
+/** What users ask for. A request only stores or removes a record, and the leader does the rest. */
+import { NO_REPOSITORY } from "../../shared/model/backup.js";
+import { newId } from "../../shared/model/ids.js";
+import type { Random } from "../../shared/ports/random.js";
+import type { VolumeOperation } from "../../shared/records/volume-operation.js";
+import { removeRepository } from "../backups/repository.js";
+import type { Transaction } from "../store/store-access.js";
+import {
+  allOperations,
+  allVolumes,
+  operationOf,
+  repositoryFacts,
+} from "../volumes/core/read-volumes.js";
+import { putRepository, putVolume } from "../volumes/write-volumes.js";
+import { firstKey, usesRepository } from "./core/choose-node.js";
+import { end } from "./core/ending.js";
+import { withListing } from "./core/listing.js";
+import { newOperation, type OperationRequest, previewOperation } from "./core/request.js";
+import { fail } from "./core/step.js";
+import { write } from "./write-step.js";
+
+export interface Begun {
+  readonly operation: VolumeOperation;
+  readonly warnings: string[];
+}
+
+/** @throws what `previewOperation` throws */
+export function beginOperation(tx: Transaction, request: OperationRequest, random: Random): Begun {
+  const { atMs, view } = tx;
+  const { joins, warnings, ...scope } = previewOperation(view, request);
+  const named = [...new Set([...(joins?.named ?? []), ...request.volumes])];
+  const operation = joins
+    ? { ...joins, named }
+    : newOperation(
+        { atMs, view, newId: () => newId(random) },
+        { ...request, ...scope, by: "user", named },
+      );
+  write(tx, { operation });
+  return { operation, warnings };
+}
+
+/** @throws FailedPreconditionError none is running */
+export function cancelOperation(tx: Transaction, key: string): void {
+  const { atMs, view } = tx;
+  const operation = operationOf(view, key) ?? fail(`no operation on ${key} is running`);
+  write(tx, end({ atMs, operation, view }, "failed", "it was cancelled"));
+}
+
+/** The repository itself stays as it is. @throws FailedPreconditionError */
+export function disconnectRepository(tx: Transaction): void {
+  if (repositoryFacts(tx.view).settings === undefined) fail(NO_REPOSITORY);
+  for (const operation of allOperations(tx.view).filter(usesRepository))
+    cancelOperation(tx, firstKey(operation));
+  removeRepository(tx, "repository");
+  putRepository(tx, { backups: withListing(repositoryFacts(tx.view).backups, []) });
+  for (const volume of allVolumes(tx.view))
+    putVolume(tx, { ...volume, backups: withListing(volume.backups, []) });
+}

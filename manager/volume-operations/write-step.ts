@@ -1,0 +1,44 @@
+/** Stores what the planner has decided. */
+import { CLUSTER_BACKUP } from "../../shared/model/backup.js";
+import type { VolumeOperation } from "../../shared/records/volume-operation.js";
+import { readRepository, removeRepository } from "../backups/repository.js";
+import { findRecord } from "../records/core/read-records.js";
+import { createRecord, removeRecord, updateRecord } from "../records/write-records.js";
+import type { Transaction } from "../store/store-access.js";
+import { repositoryFacts } from "../volumes/core/read-volumes.js";
+import { putRepository, putVolume } from "../volumes/write-volumes.js";
+import { volumeOf } from "./core/copies.js";
+import type { Writes } from "./core/step.js";
+
+export function write(
+  tx: Transaction,
+  { ended, logs = [], operation, repository, volumes = [] }: Writes,
+): void {
+  if (repository !== undefined) putRepository(tx, repository);
+  for (const volume of volumes) putVolume(tx, volume);
+  for (const [key, backups] of logs) {
+    if (key === CLUSTER_BACKUP) putRepository(tx, { ...repositoryFacts(tx.view), backups });
+    else putVolume(tx, { ...volumeOf(tx.view, key), backups });
+  }
+  if (operation !== undefined) putOperation(tx, operation);
+  if (ended !== undefined) removeRecord(tx, "volume-operation", ended.id);
+  if (ended?.operation === "set-up") removeRepository(tx, "next");
+  if (ended?.volumes.includes(CLUSTER_BACKUP)) showSettings(tx);
+}
+
+/** Copies the settings from the repository's secret to its record, which all users can read. */
+export function showSettings(tx: Transaction): void {
+  const { settings } = readRepository(tx.view, "repository") ?? {};
+  if (settings !== undefined) putRepository(tx, { ...repositoryFacts(tx.view), settings });
+}
+
+function putOperation(tx: Transaction, facts: VolumeOperation): void {
+  const before = findRecord(tx.view, "volume-operation", facts.id);
+  if (before === undefined) {
+    createRecord(tx, { kind: "volume-operation", key: facts.id, facts });
+    return;
+  }
+  const cleared = Object.fromEntries(Object.keys(before.facts).map((name) => [name, undefined]));
+  const progress = before.facts.step === facts.step ? facts.progress : undefined;
+  updateRecord(tx, before, { ...cleared, ...facts, progress });
+}
