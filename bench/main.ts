@@ -18,6 +18,7 @@ import { benchGrowth } from "./growth.js";
 import { benchIdle } from "./idle.js";
 import { benchLarge } from "./large.js";
 import { benchMillion } from "./million.js";
+import { benchMove } from "./move.js";
 import { benchNetwork } from "./network.js";
 import { benchRaft } from "./raft.js";
 import { benchRecover, benchRecoverShort } from "./recover.js";
@@ -28,7 +29,7 @@ import { benchShells } from "./shells.js";
 import { benchSteady } from "./steady.js";
 import { benchUpdate } from "./update.js";
 
-type Bench = (progress: Progress, storage: Storage, nodes?: number[]) => Promise<Report>;
+type Bench = (progress: Progress, storage: Storage, flags: Flags) => Promise<Report>;
 
 interface Flags {
   readonly json?: boolean;
@@ -37,6 +38,7 @@ interface Flags {
   readonly against?: string;
   readonly turns?: string;
   readonly nodes?: string;
+  readonly mib?: string;
 }
 
 const WITH_ENCRYPTION = ["api", "converge", "raft"];
@@ -54,7 +56,8 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   growth: benchGrowth,
   idle: benchIdle,
   large: benchLarge,
-  million: (progress, _storage, nodes) => benchMillion(progress, nodes),
+  million: (progress, _storage, { nodes }) => benchMillion(progress, nodes?.split(",").map(Number)),
+  move: (progress, _storage, { mib = "1024" }) => benchMove(progress, Number(mib)),
   network: benchNetwork,
   raft: benchRaft,
   recover: benchRecover,
@@ -69,6 +72,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
 const USAGE = `usage: npm run bench -- NAME [--json] [--busy] [--against COMMIT [--turns N]]
        npm run bench -- ${WITH_ENCRYPTION.join("|")} --encrypted
        npm run bench -- million --nodes N,…   (multiples of 10)
+       npm run bench -- move --mib N          (the size of the volume)
 NAME: ${Object.keys(BENCHES).join(", ")}`;
 
 try {
@@ -83,18 +87,25 @@ async function run(): Promise<void> {
   const { name, flags } = readArguments();
   const bench = BENCHES[name];
   if (bench === undefined) throw new InvalidArgumentError(`there is no benchmark "${name}"`);
-  const { against: commit, encrypted, nodes, turns = "2" } = flags;
+  const { against: commit, encrypted, mib, nodes, turns = "2" } = flags;
   if (encrypted === true && !WITH_ENCRYPTION.includes(name))
     throw new InvalidArgumentError(`${name} does not take --encrypted`);
   if (nodes !== undefined && (name !== "million" || !/^[1-9]\d*0(,[1-9]\d*0)*$/.test(nodes)))
     throw new InvalidArgumentError(`${name} does not take --nodes ${nodes}`);
+  if (mib !== undefined && (name !== "move" || !/^[1-9]\d*$/.test(mib)))
+    throw new InvalidArgumentError(`${name} does not take --mib ${mib}`);
   if (!/^[1-9]\d*$/.test(turns)) throw new InvalidArgumentError(`${turns} is no number of turns`);
   const progress: Progress = (line) => console.error(line);
   using _loops = flags.busy === true ? startBusyLoops() : undefined;
-  const args = [name, ...(encrypted ? ["--encrypted"] : []), ...(nodes ? ["--nodes", nodes] : [])];
+  const args = [
+    name,
+    ...(encrypted ? ["--encrypted"] : []),
+    ...(nodes ? ["--nodes", nodes] : []),
+    ...(mib ? ["--mib", mib] : []),
+  ];
   const report =
     commit === undefined
-      ? await bench(progress, encrypted ? "encrypted" : "plain", nodes?.split(",").map(Number))
+      ? await bench(progress, encrypted ? "encrypted" : "plain", flags)
       : await benchAgainst({ commit, args, turns: Number(turns) }, progress);
   console.log(flags.json === true ? jsonReport(report) : textReport(report));
 }
@@ -108,6 +119,7 @@ function readArguments(): { readonly name: string; readonly flags: Flags } {
     against: text,
     turns: text,
     nodes: text,
+    mib: text,
   };
   try {
     const { positionals, values } = parseArgs({ options, allowPositionals: true });

@@ -37,7 +37,7 @@ is writable test -w /usr/lib
 is state test -e /var/lib/skep/member.json
 is aws test -e /etc/skep/aws.yaml
 printf missing=
-for program in conntrack flock groupadd gzip ip iptables nft tar; do
+for program in conntrack flock groupadd gzip ip iptables nft rsync tar; do
   has $program || printf '%s ' $program
 done
 echo

@@ -4,6 +4,7 @@
  */
 import { fileURLToPath } from "node:url";
 
+import { formatHash, stableHash } from "../../shared/model/stable-hash.js";
 import { provideDebianPackages, unpackedRoot } from "../provision/debian-packages.mjs";
 import { commandInHost, type HostContext } from "./host-command.js";
 import type { EngineRelease, NftRelease } from "./host-settings.js";
@@ -28,7 +29,7 @@ const RELEASE_OF_NFT: Readonly<Record<Exclude<NftRelease, "default">, DebianRele
 
 /** What the two daemons, the laboratory and `lab exec` need; apt adds the dependencies. */
 const PACKAGES = [
-  ...["docker.io", "iptables", "nftables", "iproute2", "conntrack", "kmod"],
+  ...["docker.io", "iptables", "nftables", "iproute2", "conntrack", "kmod", "rsync"],
   ...["util-linux", "mount", "procps", "hostname", "libc-bin", "coreutils", "findutils", "bash"],
   ...["grep", "sed", "mawk", "tar", "xz-utils", "ncurses-base", "curl"],
   // This machine's Node needs these libraries.
@@ -160,8 +161,9 @@ async function requireNode(
   }
 }
 
+/** Another list of packages gets another folder in the cache. */
 function nameOf(suite: DebianRelease): string {
-  return `debian-${suite}`;
+  return `debian-${suite}-${formatHash(stableHash(PACKAGES))}`;
 }
 
 function rootOf(suite: DebianRelease): string {

@@ -21,7 +21,7 @@ const POLICY =
  */
 
 /**
- * Required for Docker and for cluster networks.
+ * Required for Docker, for cluster networks and for copies of volumes.
  * @type {readonly Package[]}
  */
 export const ENGINE_PACKAGES = [
@@ -30,6 +30,7 @@ export const ENGINE_PACKAGES = [
   { name: "nftables", files: ["/usr/sbin/nft"] },
   { name: "iproute2", files: ["/usr/sbin/ip", "/sbin/ip", "/usr/bin/ip"] },
   { name: "conntrack", files: ["/usr/sbin/conntrack"] },
+  { name: "rsync", files: ["/usr/bin/rsync"] },
 ];
 
 /**

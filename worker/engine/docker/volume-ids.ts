@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
+import { hostname } from "node:os";
 import { dirname } from "node:path";
 
 import { VOLUME_COPY_LABEL } from "../../../shared/model/local-volumes.js";
@@ -69,7 +70,7 @@ async function fingerprint(
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ENOENT" && existsSync(dirname(directory))) return undefined;
-    // A daemon that cannot see the engine's directories knows a volume only by its place.
-    return derivedCopyId(machine, Name, Mountpoint);
+    // A daemon that cannot see the engine's directories knows a volume only by its host and name.
+    return derivedCopyId(hostname(), Name);
   }
 }
