@@ -70,9 +70,12 @@ const ADDED = [
   "service explain",
   "task explain",
   "volume backup",
+  "volume cancel",
+  "volume inspect",
   "volume ls",
   "volume move",
   "volume restore",
+  "volume revert",
   "volume rm",
   ...["create", "ls", "rm", "test"].map((verb) => `webhook ${verb}`),
 ];

@@ -1,4 +1,7 @@
 /** `skep volume`: the volumes of all nodes. */
+import { revertCommand } from "./volume/revert.js";
+import { inspectCommand } from "./volume/inspect.js";
+import { cancelCommand } from "./volume/cancel.js";
 import type { Command } from "../command.js";
 import { backupCommand } from "./volume/backup.js";
 import { listCommand } from "./volume/ls.js";
@@ -8,8 +11,11 @@ import { removeCommand } from "./volume/rm.js";
 
 export const VOLUME_COMMANDS: readonly Command[] = [
   backupCommand,
+  cancelCommand,
+  inspectCommand,
   listCommand,
   moveCommand,
   restoreCommand,
+  revertCommand,
   removeCommand,
 ];

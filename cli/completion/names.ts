@@ -1,4 +1,5 @@
 /** Fetches names of cluster objects for completion, within a short timeout. */
+import { shortCopyId } from "../../shared/model/volume-words.js";
 import type { Node } from "../../shared/docker-api/node-spec.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { STACK_LABEL } from "../../shared/model/stack.js";
@@ -61,9 +62,17 @@ async function fetchNames(
       const logins = await client.request("GET /skep/v1/registries", { signal });
       return logins.map(({ Server: server }) => server);
     }
-    case "volume": {
-      const volumes = await client.request("GET /skep/v1/volumes", { signal });
-      return [...new Set(volumes.map(({ Name: name }) => name))];
+    case "volume":
+    case "copy": {
+      const copies = await client.request("GET /skep/v1/volumes", { signal, query: { all: true } });
+      const names = copies
+        .filter(({ Role }) => Role !== "scratch")
+        .flatMap((one) => (object === "copy" ? shortCopyId(one) : [one.Name, one.Key ?? ""]));
+      return [...new Set(names)].filter((name) => name !== "");
+    }
+    case "backup": {
+      const { Volumes } = await client.request("GET /skep/v1/backups", { signal });
+      return Volumes.map(({ Name: name }) => name);
     }
     case "webhook": {
       const webhooks = await client.request("GET /skep/v1/webhooks", { signal });

@@ -11,6 +11,8 @@ export const NAMED_OBJECTS = [
   "config",
   "registry",
   "volume",
+  "copy",
+  "backup",
   "webhook",
 ] as const;
 export type NamedObject = (typeof NAMED_OBJECTS)[number];

@@ -18,7 +18,7 @@ export interface Inspection<T> {
   /** Returns the response body as received. */
   readonly fetch: (reference: string) => Promise<JsonText<T>>;
   /** The object's type in `template/go-types.ts`, for templates. */
-  readonly type: "Config" | "Network" | "Node" | "Secret" | "Service" | "Swarm";
+  readonly type: "any" | "Config" | "Network" | "Node" | "Secret" | "Service" | "Swarm";
   /** Undefined if `--pretty` is not supported. */
   readonly renderPage?: (answer: JsonText<T>) => Promise<string>;
 }

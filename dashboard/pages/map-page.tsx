@@ -1,4 +1,5 @@
 /** The first page: every node with its tasks, and the services that need attention. */
+import { Volumes } from "../parts/volume-list.js";
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 
@@ -61,6 +62,7 @@ export function MapPage({ cluster }: ClusterProps): VNode {
         )}
       </div>
       <Routes />
+      <Volumes />
       <Backups />
       {troubled.length > 0 && (
         <>

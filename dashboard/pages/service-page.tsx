@@ -1,4 +1,5 @@
 /** One service. */
+import { Volumes } from "../parts/volume-list.js";
 import type { VNode } from "preact";
 
 import type { ServiceSummary } from "../../shared/docker-api/overview.js";
@@ -56,6 +57,7 @@ export function ServicePage({ cluster, service, tab }: ServicePageProps): VNode 
       </div>
       <Facts {...service} />
       <Routes serviceId={ID} />
+      <Volumes service={Name} />
       <Backups serviceId={ID} />
       {Schedule && <Runs cluster={cluster} runs={Schedule.Runs} />}
       <Tabs label="Views of the service" base={["services", Name]} tabs={TABS} current={tab} />

@@ -132,7 +132,7 @@ export interface ApiManager {
   readonly images: Pick<ImageStore, "nodes" | "registry">;
   readonly usage: Pick<UsageReader, "read">;
   /** Reads and writes volumes on all nodes. */
-  readonly volumes: Pick<VolumeAccess, "read" | "write" | "remove">;
+  readonly volumes: Pick<VolumeAccess, "carryOut" | "read" | "write" | "remove">;
   /**
    * Resolves once a read of `store.committed` is linearizable.
    * @throws NoLeaderError, UnavailableError

@@ -12,7 +12,13 @@
  * - `connection`: the request turns into a connection.
  */
 import type { ShownAuditEntry } from "./audit.js";
-import type { BackupList, BegunOperation, OperationStatus, RepositoryRequest } from "./backups.js";
+import type {
+  BackupList,
+  BegunOperation,
+  OperationPreview,
+  OperationStatus,
+  RepositoryRequest,
+} from "./backups.js";
 import type {
   ClientCertificateRequest,
   IssuedClientCertificate,
@@ -172,9 +178,11 @@ export interface ServedRoutes {
   "POST /skep/v1/networks/:id/update": { body: NetworkUpdateRequest; response: undefined };
 
   "GET /skep/v1/volumes": { response: readonly ClusterVolume[] };
+  "GET /skep/v1/volumes/:id": { response: VolumeStatus };
   "GET /skep/v1/volumes/:id/content": { download: true };
   "POST /skep/v1/volumes/:id/content": { upload: true; response: VolumeCreateResponse };
   "DELETE /skep/v1/volumes/:id": { response: undefined };
+  "DELETE /skep/v1/volumes/:id/copies/:copy": { response: undefined };
   "POST /skep/v1/volumes/:id/move": { response: BegunOperation };
   "POST /skep/v1/volumes/:id/revert": { response: BegunOperation };
   "POST /skep/v1/volumes/:id/cancel": { response: undefined };
@@ -182,6 +190,7 @@ export interface ServedRoutes {
   "GET /skep/v1/volume-operations/:id": { response: OperationStatus };
   "GET /skep/v1/backups": { response: BackupList };
   "POST /skep/v1/backups/:id/run": { response: BegunOperation };
+  "GET /skep/v1/backups/:id/restore/plan": { response: OperationPreview };
   "POST /skep/v1/backups/:id/restore": { response: BegunOperation };
   "POST /skep/v1/backups/:id/verify": { response: BegunOperation };
   "POST /skep/v1/backups/:id/cancel": { response: undefined };

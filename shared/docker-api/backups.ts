@@ -55,6 +55,10 @@ interface OperationStart {
   readonly StartedAt: string;
 }
 
+export function usesRepository(operation: OperationStart["Operation"]): boolean {
+  return operation !== "move" && operation !== "revert";
+}
+
 export interface RunningOperation extends OperationStart {
   readonly Step: string;
   /** The keys of its volumes. */
@@ -82,9 +86,12 @@ export interface ShownSnapshot {
   readonly Check?: "passed" | "failed";
 }
 
+/** What an operation would do if it began now. */
+export type OperationPreview = Required<Omit<BegunOperation, "ID">>;
+
 /** The answer to a request that begins an operation. */
 export interface BegunOperation {
-  /** Empty after `?dryRun=1`, and if the volumes of a move are on its node already. */
+  /** Empty if the volumes of a move are on its node already. */
   readonly ID: string;
   /** The keys of all volumes that it concerns. */
   readonly Volumes?: readonly string[];

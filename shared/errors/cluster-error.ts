@@ -61,6 +61,7 @@ export type ObjectKind =
   | "config"
   | "revision"
   | "volume"
+  | "operation"
   | "image"
   | "webhook"
   | "record"

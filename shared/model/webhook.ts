@@ -10,6 +10,7 @@ export const WEBHOOK_EVENTS = [
   "job.failed",
   "backup.failed",
   "certificate.expiring",
+  "volume.changed",
 ] as const;
 export type WebhookEvent = (typeof WEBHOOK_EVENTS)[number];
 

@@ -24,7 +24,7 @@ export const listCommand = defineCommand({
   summary: "List the volumes with backups, or the backups of one volume",
   synopsis: "[OPTIONS] [VOLUME]",
   arguments: AT_MOST_ONE_ARGUMENT,
-  completion: namesOf("volume"),
+  completion: namesOf("backup"),
   flags: {
     format: LIST_FORMAT_FLAG,
     history: toggle("List the past operations on the volume, with their results"),
@@ -97,8 +97,9 @@ function snapshotsAt(wallMs: number): ListView<ShownSnapshot> {
       Age: { header: "AGE", of: ({ Time }) => humanDuration(wallMs - Date.parse(Time)) },
       Content: { header: "CONTENT", of: ({ Content }) => Content },
       Size: { header: "SIZE", of: ({ Bytes }) => humanSize(Bytes) },
+      Check: { header: "CHECK", of: ({ Check = "" }) => Check },
     },
-    columns: ["ID", "Time", "Age", "Content", "Size"],
+    columns: ["ID", "Time", "Age", "Content", "Size", "Check"],
   };
 }
 

@@ -1,20 +1,25 @@
 /** `skep backup run`, `restore`, `verify` and `cancel`. The cluster carries them out, also if the command ends. */
+import { isUnknownRoute } from "../volume/require-copies.js";
+import { forEachGroup, type Group, inGroups } from "./groups.js";
+import type { Query } from "../../../shared/docker-api/route-request.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
-import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
-import { ANY_ARGUMENTS, defineCommand, ONE_ARGUMENT } from "../../command.js";
+import {
+  ANY_ARGUMENTS,
+  AT_LEAST_ONE_ARGUMENT,
+  defineCommand,
+  ONE_ARGUMENT,
+} from "../../command.js";
 import { confirm } from "../../confirm.js";
 import { type CommandContext, printLine } from "../../context.js";
-import { PartialFailureError, UsageError } from "../../errors.js";
+import { UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { unixTime } from "../../flags/unix-time.js";
-import { follow, listBackups } from "./follow.js";
+import { DETACH_FLAG, listBackups, printWarnings, report } from "./follow.js";
 
 const LAST_MS = Date.UTC(9999, 0);
-
-const DETACH = { detach: toggle("Do not wait for the result", { short: "d" }) } satisfies FlagSet;
 
 const CHOICE = {
   at: text("Use the newest backup up to this time, or up to this duration ago"),
@@ -22,7 +27,7 @@ const CHOICE = {
   node: text("Node for the volume (default: its own, or one with room if that is down)", {
     completion: namesOf("node"),
   }),
-  ...DETACH,
+  ...DETACH_FLAG,
 } satisfies FlagSet;
 
 export const runCommand = defineCommand({
@@ -31,39 +36,57 @@ export const runCommand = defineCommand({
     "Take backups now; without names, of all volumes with a policy and of the cluster's state",
   synopsis: "[OPTIONS] [VOLUME...]",
   arguments: ANY_ARGUMENTS,
-  completion: namesOf("volume"),
-  flags: DETACH,
+  completion: namesOf("backup"),
+  flags: DETACH_FLAG,
   async run(context, { args, flags }) {
     const { Volumes } = await listBackups(context.client);
     const all = [
       ...Volumes.flatMap(({ Name, ServiceID }) => (ServiceID ? Name : [])),
       CLUSTER_BACKUP,
     ];
-    const failures: string[] = [];
-    for (const volume of args.length > 0 ? args : all) {
-      await operate(context, volume, "run", flags).catch((error: unknown) => {
-        if (context.interrupted.aborted || !(error instanceof ClusterError)) throw error;
-        failures.push(error.message);
-      });
-    }
-    if (failures.length > 0) throw new PartialFailureError([...new Set(failures)]);
+    // The name of a volume also stands for those of the other replicas.
+    const named = args.flatMap((name) => {
+      const keys = all.filter((key) => key === name || key.startsWith(`${name}@`));
+      return keys.length > 0 ? keys : name;
+    });
+    await forEachGroup(
+      context,
+      inGroups(args.length > 0 ? named : all, Volumes),
+      async ([id, ...others]) => {
+        const begun = await context.client.request("POST /skep/v1/backups/:id/run", {
+          id,
+          query: { with: others },
+        });
+        await report(context, id, begun, flags);
+        return begun;
+      },
+    );
   },
 });
 
 export const restoreCommand = defineCommand({
   name: "restore",
-  summary: "Replace a volume by a backup; its services are stopped meanwhile",
-  synopsis: "[OPTIONS] VOLUME",
-  arguments: ONE_ARGUMENT,
-  completion: namesOf("volume"),
+  summary: "Replace volumes and their groups by backups, and keep the present copies",
+  synopsis: "[OPTIONS] VOLUME [VOLUME...]",
+  arguments: AT_LEAST_ONE_ARGUMENT,
+  completion: namesOf("backup"),
   flags: { ...CHOICE, yes: toggle("Do not ask for confirmation in a terminal", { short: "y" }) },
-  async run(context, { args: [volume = ""], flags }) {
-    await listBackups(context.client);
-    if (flags.yes !== true && context.input.isTerminal) {
-      const question = `What was written to ${volume} since the backup will be lost. Continue?`;
-      await confirm(context, question, "nothing was restored");
-    }
-    await operate(context, volume, "restore", flags);
+  async run(context, { args, flags }) {
+    const choice = queryOf(context, flags);
+    const groups = inGroups(args, (await listBackups(context.client)).Volumes);
+    if (flags.id !== undefined && groups.length > 1)
+      throw new UsageError("--id names one backup, and these volumes are not used together");
+    const asks = flags.yes !== true && context.input.isTerminal;
+    const shown = asks ? await confirmRestore(context, groups, choice) : [];
+    await forEachGroup(context, groups, async ([id, ...others]) => {
+      const begun = await context.client.request("POST /skep/v1/backups/:id/restore", {
+        id,
+        query: { ...choice, with: others },
+      });
+      const Warnings = (begun.Warnings ?? []).filter((warning) => !shown.includes(warning));
+      await report(context, id, { ...begun, Warnings }, flags);
+      return begun;
+    });
   },
 });
 
@@ -72,11 +95,15 @@ export const verifyCommand = defineCommand({
   summary: "Restore a backup to a scratch volume, and run the policy's check there",
   synopsis: "[OPTIONS] VOLUME",
   arguments: ONE_ARGUMENT,
-  completion: namesOf("volume"),
+  completion: namesOf("backup"),
   flags: CHOICE,
   async run(context, { args: [volume = ""], flags }) {
     await listBackups(context.client);
-    await operate(context, volume, "verify", flags);
+    const begun = await context.client.request("POST /skep/v1/backups/:id/verify", {
+      id: volume,
+      query: queryOf(context, flags),
+    });
+    await report(context, volume, begun, flags);
   },
 });
 
@@ -85,7 +112,7 @@ export const cancelCommand = defineCommand({
   summary: "End the running backup, restore or verification of a volume",
   synopsis: "VOLUME",
   arguments: ONE_ARGUMENT,
-  completion: namesOf("volume"),
+  completion: namesOf("backup"),
   flags: {},
   async run({ client, stdout }, { args: [volume = ""] }) {
     await listBackups(client);
@@ -94,12 +121,34 @@ export const cancelCommand = defineCommand({
   },
 });
 
-async function operate(
+/** @returns the warnings that it has printed */
+async function confirmRestore(
   context: CommandContext,
-  volume: string,
-  verb: "restore" | "run" | "verify",
-  { at, detach, id, node }: FlagValues<typeof CHOICE>,
-): Promise<void> {
+  groups: readonly Group[],
+  choice: Query,
+): Promise<string[]> {
+  const plans = await Promise.all(
+    groups.map(([id, ...others]) =>
+      context.client.request("GET /skep/v1/backups/:id/restore/plan", {
+        id,
+        query: { ...choice, with: others },
+      }),
+    ),
+  ).catch((error: unknown) => {
+    if (isUnknownRoute(error)) return undefined;
+    throw error;
+  });
+  const warnings = plans?.flatMap(({ Warnings }) => Warnings) ?? [];
+  const names = (plans?.map(({ Volumes }) => Volumes) ?? groups).flat().join(", ");
+  printWarnings(context, warnings);
+  const effect = plans
+    ? `This restores ${names}. What was written since the backup stays only in kept copies.`
+    : `What was written to ${names} since the backup will be lost.`;
+  await confirm(context, `${effect} Continue?`, "nothing was restored");
+  return warnings;
+}
+
+function queryOf(context: CommandContext, { at, id, node }: FlagValues<typeof CHOICE>): Query {
   if (at !== undefined && id !== undefined)
     throw new UsageError("--at and --id are mutually exclusive");
   const seconds = at === undefined ? undefined : Number(unixTime("at", at, context.clock.wallMs()));
@@ -107,11 +156,5 @@ async function operate(
     seconds === undefined
       ? undefined
       : new Date(Math.min(seconds * SECOND_MS, LAST_MS)).toISOString();
-  const query = { node, snapshot: id, until };
-  const begun = await context.client.request(`POST /skep/v1/backups/:id/${verb}`, {
-    id: volume,
-    query,
-  });
-  if (detach === true) printLine(context.stdout, volume);
-  else await follow(context, volume, begun);
+  return { node, snapshot: id, until };
 }

@@ -1,8 +1,9 @@
 /** `skep volume backup VOLUME FILE`: writes the content of a volume to a file. */
+import { requireCopies } from "./require-copies.js";
 import { checkedArchive } from "../../../shared/tar/volume-archive.js";
 import { defineCommand } from "../../command.js";
 import { outputFile } from "../../file-streams.js";
-import { NODE_FLAG, VOLUME_AND_FILE } from "./volume-arguments.js";
+import { COPY_FLAG, NODE_FLAG, VOLUME_AND_FILE } from "./volume-arguments.js";
 
 export const backupCommand = defineCommand({
   name: "backup",
@@ -13,12 +14,17 @@ export const backupCommand = defineCommand({
     kind: "positions",
     sources: [{ kind: "names", of: "volume" }, { kind: "files" }],
   },
-  flags: NODE_FLAG,
+  flags: { ...COPY_FLAG, ...NODE_FLAG },
   async run(context, { flags, args: [name = "", file = ""] }) {
+    if (flags.copy !== undefined)
+      await requireCopies(
+        "read a copy by its id",
+        context.client.request("GET /skep/v1/volumes/:id", { id: name }),
+      );
     const output = await outputFile(context, file);
     const { content } = await context.client.download("GET /skep/v1/volumes/:id/content", {
       id: name,
-      query: { node: flags.node },
+      query: { copy: flags.copy, node: flags.node },
     });
     await output.write(checkedArchive(content));
   },

@@ -1,33 +1,49 @@
-/** `skep volume ls`: lists the volumes of all nodes. */
+/** `skep volume ls`: lists the copies of all volumes. */
+import { copyOrigin, copyState, shortCopyId } from "../../../shared/model/volume-words.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
-import { compareNaturally } from "../../output/human.js";
+import { compareNaturally, humanDuration } from "../../output/human.js";
 import { LIST_FORMAT_FLAG, printList } from "../../output/list-format.js";
 import type { ListView } from "../../output/table.js";
-
-const VIEW: ListView<ClusterVolume> = {
-  fields: {
-    Name: { header: "VOLUME", of: ({ Name }) => Name },
-    Node: { header: "NODE", of: ({ Hostname }) => Hostname },
-    Slot: { header: "CREATED FOR", of: ({ Slot }) => Slot },
-    RestoredAt: { header: "RESTORED", of: ({ RestoredAt = "" }) => RestoredAt },
-    Tasks: { header: "USED BY", of: ({ Tasks }) => Tasks.join(", ") },
-  },
-  columns: ["Name", "Node", "Slot", "Tasks"],
-};
 
 export const listCommand = defineCommand({
   name: "ls",
   aliases: ["list"],
-  summary: "List the volumes of all nodes whose content is on one node only",
+  summary: "List the current and kept copies of the volumes of all nodes",
   synopsis: "[OPTIONS]",
   arguments: NO_ARGUMENTS,
   flags: { format: LIST_FORMAT_FLAG },
-  async run({ client, stdout }, { flags }) {
-    const volumes = await client.request("GET /skep/v1/volumes");
+  async run({ client, clock, stdout }, { flags }) {
+    const volumes = await client.request("GET /skep/v1/volumes", { query: { all: true } });
     const rows = volumes.toSorted(
       (a, b) => compareNaturally(a.Name, b.Name) || compareNaturally(a.Hostname, b.Hostname),
     );
-    await printList(stdout, VIEW, rows, { format: flags.format, ids: "with-columns" });
+    await printList(stdout, copiesAt(clock.wallMs()), rows, {
+      format: flags.format,
+      ids: "with-columns",
+    });
   },
 });
+
+function copiesAt(wallMs: number): ListView<ClusterVolume> {
+  const age = (time: string): string => humanDuration(wallMs - Date.parse(time)).toLowerCase();
+  return {
+    fields: {
+      Name: { header: "VOLUME", of: ({ Name }) => Name },
+      Key: { header: "KEY", of: ({ Name, Key = Name }) => Key },
+      Node: { header: "NODE", of: ({ Hostname }) => Hostname },
+      Slot: { header: "CREATED FOR", of: ({ Slot }) => Slot },
+      RestoredAt: { header: "RESTORED", of: ({ RestoredAt = "" }) => RestoredAt },
+      ReplacedAt: { header: "REPLACED", of: ({ ReplacedAt = "" }) => ReplacedAt },
+      Tasks: { header: "USED BY", of: ({ Tasks }) => Tasks.join(", ") },
+      Group: { header: "GROUP", of: ({ Group = [] }) => Group.join(", ") },
+      Copy: { header: "COPY", of: shortCopyId },
+      State: { header: "STATE", of: copyState },
+      Origin: {
+        header: "ORIGIN",
+        of: ({ Origin }) => (Origin ? `${copyOrigin(Origin)} ${age(Origin.At)} ago` : ""),
+      },
+    },
+    columns: ["Name", "Node", "Slot", "Tasks", "Copy", "State", "Origin"],
+  };
+}

@@ -1,19 +1,28 @@
-/** `skep volume rm VOLUME`: removes a volume with its content. */
+/** `skep volume rm VOLUME`: removes one copy of a volume with its content. */
+import { UsageError } from "../../errors.js";
+import { requireCopies } from "./require-copies.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
 import { namesOf } from "../../flags/completion-sources.js";
-import { NODE_FLAG } from "./volume-arguments.js";
+import { COPY_FLAG, NODE_FLAG } from "./volume-arguments.js";
 
 export const removeCommand = defineCommand({
   name: "rm",
   aliases: ["remove"],
-  summary: "Remove a volume that no container uses, with its content",
+  summary: "Remove an unused copy of a volume with its content, or forget one whose node is gone",
   synopsis: "[OPTIONS] VOLUME",
   arguments: ONE_ARGUMENT,
   completion: namesOf("volume"),
-  flags: NODE_FLAG,
-  async run({ client, stdout }, { flags, args: [name = ""] }) {
-    await client.request("DELETE /skep/v1/volumes/:id", { id: name, query: { node: flags.node } });
+  flags: { ...COPY_FLAG, ...NODE_FLAG },
+  async run({ client, stdout }, { flags: { copy, node }, args: [name = ""] }) {
+    if (copy === "") throw new UsageError("--copy needs the id of a copy");
+    const volume = { id: name, query: { node } };
+    if (copy === undefined) await client.request("DELETE /skep/v1/volumes/:id", volume);
+    else
+      await requireCopies(
+        "remove a copy by its id",
+        client.request("DELETE /skep/v1/volumes/:id/copies/:copy", { ...volume, copy }),
+      );
     printLine(stdout, name);
   },
 });

@@ -10,3 +10,7 @@ export const NODE_FLAG = {
     completion: namesOf("node"),
   }),
 } satisfies FlagSet;
+
+export const COPY_FLAG = {
+  copy: text("Id of the copy, as 'skep volume ls' shows it", { completion: namesOf("copy") }),
+} satisfies FlagSet;

@@ -1,10 +1,11 @@
 /** Refuses operators whatever acts on tasks that have access to their hosts, or that Skep runs for a backup. */
+import { usersOf } from "../../volumes/core/volume-users.js";
+import { findVolume, policyOf } from "../../volumes/core/read-volumes.js";
 import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
-import { type BackupOperation, isBackupHelper } from "../../../shared/model/backup.js";
+import { isBackupHelper } from "../../../shared/model/backup.js";
 import { wantedRevisions } from "../../../shared/model/canary.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
-import { policyOf, usersOf } from "../../backups/core/policies.js";
 import { hostAccessOf } from "../../node-access/host-access.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { ApiClient } from "./api-client.js";
@@ -45,16 +46,19 @@ export function checkNotHelper(service: Service | undefined, { role }: Client): 
  */
 export function checkBackupTasks(
   view: StoreView,
-  volume: string,
-  operation: BackupOperation,
+  keys: readonly string[],
+  operation: "backup" | "restore" | "verify",
   client: Client,
 ): void {
-  const { policy, service } = policyOf(view, volume) ?? {};
-  if (policy === undefined || service === undefined) return;
-  const command = operation === "backup" ? policy.dump : (policy.load ?? policy.check);
-  if (command !== undefined) checkService(view, service, client);
-  if (operation === "backup" && policy.stopMs !== undefined)
-    for (const user of usersOf(view, volume)) checkService(view, user, client);
+  const volumes = keys.flatMap((key) => findVolume(view, key) ?? []);
+  const policies = keys.flatMap((key) => policyOf(view, key) ?? []);
+  for (const { policy, service } of policies) {
+    const command = operation === "backup" ? policy.dump : (policy.load ?? policy.check);
+    if (command !== undefined && service !== undefined) checkService(view, service, client);
+  }
+  if (operation === "backup" && policies.some(({ policy }) => policy.stopMs !== undefined))
+    for (const { service } of volumes.flatMap((volume) => usersOf(view, volume)))
+      checkService(view, service, client);
 }
 
 function refuse({ frame }: Service, reason: string): never {

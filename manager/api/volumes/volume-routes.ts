@@ -1,37 +1,67 @@
 /** `/skep/v1/volumes…`: the volumes of all nodes and their content. Extensions to Docker's API. */
+import { removeCopy } from "./remove-copy.js";
+import { serveOperations } from "./operation-routes.js";
+import { addAttributes, originalOfMove } from "./earlier-moves.js";
+import { checkIdle, reachableNode, unreportedCopy } from "./core/volume-checks.js";
+import { showVolume, showVolumes } from "./core/show-volumes.js";
+import { type CopyChoice, copyToAccess } from "./core/choose-copy.js";
+import { volumesNamed } from "../../volumes/core/read-volumes.js";
 import { Readable } from "node:stream";
 
-import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { FastifyInstance } from "fastify";
 
-import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import type { Node } from "../../../shared/model/node.js";
 import { nodeHostname } from "../../../shared/model/node.js";
 import type { NewVolume } from "../../../shared/rpc/volumes-rpc.js";
 import { VOLUME_ARCHIVE_TYPE } from "../../../shared/tar/volume-archive.js";
-import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import type { ApiManager } from "../api-host.js";
 import { findNode } from "../core/find-object.js";
 import { formatTime } from "../core/format-time.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import { disconnection, pathId, queryFlag, queryText } from "../request-input.js";
 import { type RequestWithId, serve } from "../route-handler.js";
-import { listVolumes, nodeOfVolume } from "./core/list-volumes.js";
+import { listCopies, listVolumes } from "./core/list-volumes.js";
 import { planRestore } from "./core/plan-restore.js";
 
-interface Target {
-  readonly node: Node;
-  readonly volumes: ApiManager["volumes"];
+export function serveVolumes(app: FastifyInstance, context: ApiContext): void {
+  serve(
+    app,
+    "GET /skep/v1/volumes",
+    async (request) =>
+      await readCommitted(context, queryFlag(request, "all") ? listCopies : listVolumes),
+  );
+
+  serve(app, "GET /skep/v1/volume-status", async () => await readCommitted(context, showVolumes));
+
+  serve(
+    app,
+    "GET /skep/v1/volumes/:id",
+    async (request) => await readCommitted(context, (view) => showVolume(view, pathId(request))),
+  );
+
+  serve(app, "DELETE /skep/v1/volumes/:id", async (request, reply) => {
+    await removeCopy(request, context, choiceOf(request), disconnection(reply));
+    reply.code(204);
+  });
+
+  // A manager of an earlier release would ignore `?copy`, and remove the current copy.
+  serve(app, "DELETE /skep/v1/volumes/:id/copies/:copy", async (request, reply) => {
+    const choice = { ...choiceOf(request), copy: request.params.copy };
+    await removeCopy(request, context, choice, disconnection(reply));
+    reply.code(204);
+  });
+
+  serveContent(app, context);
+  serveOperations(app, context);
 }
 
-export function serveVolumes(app: FastifyInstance, context: ApiContext): void {
-  serve(app, "GET /skep/v1/volumes", async () => await readCommitted(context, listVolumes));
-
+function serveContent(app: FastifyInstance, context: ApiContext): void {
   serve(app, "GET /skep/v1/volumes/:id/content", async (request, reply) => {
-    const name = pathId(request);
-    const unused = queryFlag(request, "unused");
-    const { node, volumes } = await findTarget(request, (view) => nodeOfVolume(view, name));
-    const signal = disconnection(reply);
+    const { name, node, volumes } = await readCommitted(context, (view, { volumes }) => {
+      const copy = copyToAccess(view, choiceOf(request), "read");
+      return { name: copy.Name, node: reachableNode(view, copy), volumes };
+    });
+    const [unused, signal] = [queryFlag(request, "unused"), disconnection(reply)];
     const content = await volumes.read(node.id, { kind: "read", name, unused }, signal);
     reply.headers({ "content-type": VOLUME_ARCHIVE_TYPE });
     return Readable.from(content, { objectMode: false });
@@ -46,45 +76,30 @@ export function serveVolumes(app: FastifyInstance, context: ApiContext): void {
         `invalid Content-Type: the content of a volume must be sent as ${VOLUME_ARCHIVE_TYPE}`,
       );
     }
-    const own = context.host.swarm.status().nodeId;
-    const { node, volumes } = await findTarget(request, (view) => findNode(view, own));
     const name = pathId(request);
+    const reference = queryText(request, "node") ?? context.host.swarm.status().nodeId;
+    const { node, original, volumes } = await readCommitted(context, (view, { volumes }) => {
+      const node = reachableNode(view, unreportedCopy(findNode(view, reference), name));
+      for (const { key } of volumesNamed(view, name)) checkIdle(view, key);
+      return { node, original: originalOfMove(view, request, node, name), volumes };
+    });
     const { warnings, ...volume } = await newVolume(context, request, node);
-    const content = request.body as Readable;
-    await volumes.write(node.id, { kind: "write", name, ...volume }, content, disconnection(reply));
+    const [content, signal] = [request.body as Readable, disconnection(reply)];
+    await volumes.write(node.id, { kind: "write", name, ...volume }, content, signal);
+    if (original !== undefined) await addAttributes(context, original, node, signal);
     return { NodeID: node.id, Hostname: nodeHostname(node), Warnings: warnings };
   });
-
-  serve(app, "DELETE /skep/v1/volumes/:id", async (request, reply) => {
-    const name = pathId(request);
-    const { node, volumes } = await findTarget(request, (view) => nodeOfVolume(view, name));
-    await volumes.remove(node.id, name, disconnection(reply));
-    reply.code(204);
-  });
-
-  /** The node of the query, or the one that `choose` returns. */
-  async function findTarget(
-    request: FastifyRequest,
-    choose: (view: StoreView) => Node,
-  ): Promise<Target> {
-    const reference = queryText(request, "node");
-    const target = await readCommitted(context, (view, { volumes }) => ({
-      node: reference === undefined ? choose(view) : findNode(view, reference),
-      volumes,
-    }));
-    const { description, status } = target.node;
-    const name = nodeHostname(target.node);
-    if (status.state !== "ready") throw new UnavailableError(`node ${name} is ${status.state}`);
-    if (description?.Volumes === undefined) {
-      throw new FailedPreconditionError(
-        `node ${name} has no volumes: its tasks are processes, or its release of Skep is too old`,
-      );
-    }
-    return target;
-  }
 }
 
-/** A move names the labels of its original. Everything else is a restore. */
+function choiceOf(request: RequestWithId): CopyChoice {
+  return {
+    volume: pathId(request),
+    node: queryText(request, "node"),
+    copy: queryText(request, "copy"),
+  };
+}
+
+/** The move of an earlier release names the labels of its original. Everything else is a restore. */
 async function newVolume(
   context: ApiContext,
   request: RequestWithId,

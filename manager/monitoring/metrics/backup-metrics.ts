@@ -1,38 +1,50 @@
-/** Backups as metrics. Only the leader reports them. */
+/** Backups and kept copies as metrics. Only the leader reports them. */
+import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import { isOverdue } from "../../volume-operations/core/schedule.js";
+import { allVolumes, backupLogOf, policyOf } from "../../volumes/core/read-volumes.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { gauge, type Metric } from "../../../shared/metrics/core/metric.js";
-import { policyOf } from "../../backups/core/policies.js";
-import { isOverdue } from "../../backups/core/records.js";
 import type { StoreView } from "../../store/core/view.js";
 
 /** @param view undefined unless this manager leads: the metrics then have no samples */
 export function backupMetrics(view: StoreView | undefined, wallMs: number): readonly Metric[] {
-  const volumes = (view?.backups() ?? []).flatMap((record) => {
-    const owned = view && record.plan && policyOf(view, record.id);
-    return owned ? [{ labels: { volume: record.id }, policy: owned.policy, record }] : [];
+  const all = view ? allVolumes(view) : [];
+  const volumes = [CLUSTER_BACKUP, ...all.map(({ key }) => key)].flatMap((key) => {
+    const owned = view && policyOf(view, key);
+    return owned
+      ? [{ labels: { volume: key }, policy: owned.policy, log: backupLogOf(view, key) }]
+      : [];
   });
   return [
     gauge(
       "skep_backup_age_seconds",
       "The age of the last good backup of a volume, or of the cluster's state (`@cluster`).",
-      volumes.flatMap(({ labels, record: { lastGoodMs } }) =>
+      volumes.flatMap(({ labels, log: { lastGoodMs } }) =>
         lastGoodMs === undefined ? [] : { labels, value: (wallMs - lastGoodMs) / SECOND_MS },
       ),
     ),
     gauge(
       "skep_backup_overdue",
       "Whether a scheduled backup has not succeeded within an hour more than the last one took.",
-      volumes.map(({ labels, policy, record }) => ({
+      volumes.map(({ labels, policy, log }) => ({
         labels,
-        value: Number(isOverdue(record, policy, wallMs)),
+        value: Number(isOverdue(log, policy, wallMs)),
       })),
     ),
     gauge(
       "skep_backup_verify_failed",
       "Whether the last verification of a backup has failed.",
-      volumes.map(({ labels, record: { history } }) => ({
+      volumes.map(({ labels, log: { history } }) => ({
         labels,
         value: Number(history.find(({ operation }) => operation === "verify")?.result === "failed"),
+      })),
+    ),
+    gauge(
+      "skep_volume_kept_copies",
+      "The copies of a volume that are kept until a user removes them.",
+      all.map(({ copies, key }) => ({
+        labels: { volume: key },
+        value: copies.filter(({ role }) => role === "kept").length,
       })),
     ),
   ];

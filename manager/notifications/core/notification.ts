@@ -58,6 +58,16 @@ export function notificationOf(source: ClusterEvent, view: StoreView): Notificat
       const what = operation === "verify" ? "verification" : operation;
       return of("backup.failed", `The ${what} of ${name} failed${because}`);
     }
+    case "volume moved":
+    case "volume reverted":
+      return of("volume.changed", `Volume ${name} was ${action}${because}`);
+    case "volume kept":
+      return of(
+        "volume.changed",
+        `A copy of volume ${name} on ${attributes["node"] ?? ""} is not the current one, and is kept`,
+      );
+    case "volume policy-removed":
+      return of("volume.changed", `Volume ${name} has no backup policy any more`);
     case "certificate expiring": {
       const { expires = "" } = attributes;
       return of("certificate.expiring", `The certificate of ${name} expires at ${expires}`);

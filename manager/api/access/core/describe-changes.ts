@@ -1,4 +1,5 @@
 /** Describes the changes of a user's command for the audit log, by object and names of fields. */
+import { usesRepository } from "../../../../shared/docker-api/backups.js";
 import type { AuditEntry } from "../../../../shared/model/audit-entry.js";
 import type { ClientCertificate } from "../../../../shared/model/client-certificate.js";
 import type { Cluster } from "../../../../shared/model/cluster.js";
@@ -50,7 +51,7 @@ function describe({ before, after, ...object }: ObjectChange): DescribedChange {
 /** Tasks, revisions and allocations follow from the objects that users change. */
 function objectChanges(view: StoreView, event: StoreEvent): readonly ObjectChange[] {
   const ofRecord = recordChange(event);
-  if (ofRecord !== undefined) return [changeOfFacts(ofRecord)];
+  if (ofRecord !== undefined) return changesOfRecord(ofRecord);
   const { type, before, after } = event;
   if (type === "attachment" || type === "record" || type === "revision" || type === "task")
     return [];
@@ -95,22 +96,44 @@ function objectChanges(view: StoreView, event: StoreEvent): readonly ObjectChang
       const [before, after] = [event.before, event.after].map((one) => one && { Names: one.names });
       return [{ ...named(event.before?.names[0] ?? ""), before, after }];
     }
-    case "backup": {
-      // The field is the operation that was begun or cancelled.
-      const [before, after] = [event.before, event.after].map((one) => ({
-        Repository: one?.settings,
-        ...(one?.run && { [one.run.operation]: one.run.id }),
-      }));
-      return [{ ...named(id), before, after }];
-    }
+    case "backup":
+      return [];
     case "cluster":
       return clusterChanges(event.before, event.after);
   }
 }
 
-function changeOfFacts({ after, before, key, kind, uid }: RecordChange): ObjectChange {
+function changesOfRecord({ after, before, key, kind, uid }: RecordChange): readonly ObjectChange[] {
+  const record = after ?? before;
+  // It follows from an operation, or from the removal of a copy, which have entries of their own.
+  if (kind === "volume") return [];
+  if (kind === "repository") {
+    const [from, to] = [before, after].map((one) => ({
+      Repository: one?.kind === kind ? one.facts.settings : undefined,
+    }));
+    const change = {
+      objectType: "backup",
+      objectId: key,
+      objectName: key,
+      before: from,
+      after: to,
+    };
+    return changedFields(from, to).length === 0 ? [] : [change];
+  }
+  if (record?.kind === "volume-operation") {
+    const { operation, volumes } = record.facts;
+    const objectType = usesRepository(operation) ? "backup" : "volume";
+    const fields = { [operation]: key, ...(before && { cancel: key }) };
+    return volumes.map((name) => ({
+      objectType,
+      objectId: name,
+      objectName: name,
+      before: {},
+      after: fields,
+    }));
+  }
   const facts = { before: before?.facts, after: after?.facts };
-  return { objectType: kind, objectId: uid, objectName: key, ...facts };
+  return [{ objectType: kind, objectId: uid, objectName: key, ...facts }];
 }
 
 function specOf(view: StoreView, { id, revision, frame, schedule, update }: Service): object {

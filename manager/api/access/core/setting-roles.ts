@@ -1,4 +1,5 @@
 /** Which changes of a service's settings need an administrator, by the roles in the table of settings. */
+import { volumesNamed } from "../../../volumes/core/read-volumes.js";
 import { isBackupHelper } from "../../../../shared/model/backup.js";
 import {
   backupLabel,
@@ -43,7 +44,9 @@ export function changeForAdmins(
     );
     if (setting !== undefined)
       return `${backupLabel(volume, setting.name)} is a setting for administrators, and only they can add, change or remove a policy that has it`;
-    if ((view.backup(volume)?.snapshots.length ?? 0) === 0) continue;
+    if (volume.includes("{{"))
+      return `the policy for ${volume} has placeholders, which could name any volume with backups`;
+    if (volumesNamed(view, volume).every(({ backups }) => backups.snapshots.length === 0)) continue;
     const [has, had] = [policies[0] !== undefined, backupPolicyOf(before, volume) !== undefined];
     if (has && !had)
       return `the volume ${volume} has backups, which a new policy could read and delete`;

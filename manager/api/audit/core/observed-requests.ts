@@ -13,7 +13,7 @@ const FOLLOWING_ACTIONS: ReadonlySet<string> = new Set([
 
 /** Changes of hosts and volumes by the API's own routes, which do not write to the state. */
 const HOST_ROUTE =
-  /^\/swarm\/(init|join|unlock)$|^\/skep\/v1\/(swarm\/restore|volumes\/|nodes\/[^/]+\/(build|isolate$))/;
+  /^\/swarm\/(init|join|unlock)$|^\/skep\/v1\/(swarm\/restore|volumes\/[^/]+($|\/content|\/copies)|nodes\/[^/]+\/(build|isolate$))/;
 
 const FAILED_MIN = 400;
 

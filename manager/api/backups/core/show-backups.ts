@@ -1,73 +1,87 @@
-/** The records of backups as the API shows them. */
-import type {
-  BackupList,
-  BackupStatus,
-  EndedOperationStatus,
+/** The backups of volumes and of the cluster's state, as the API shows them. */
+import {
+  type BackupList,
+  type BackupStatus,
+  usesRepository,
 } from "../../../../shared/docker-api/backups.js";
-import type { BackupRecord, EndedRun } from "../../../../shared/model/backup.js";
+import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
 import { serviceName } from "../../../../shared/model/service.js";
-import { NO_REPOSITORY, policyOf, repositorySettings } from "../../../backups/core/policies.js";
-import { isOverdue, nextBackupMs } from "../../../backups/core/records.js";
+import type { BackupLog } from "../../../../shared/records/backups.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { recoveryOf } from "../../../volume-operations/core/recovery.js";
+import { NO_REPOSITORY } from "../../../volume-operations/core/request.js";
+import { isOverdue, nextBackupMs } from "../../../volume-operations/core/schedule.js";
+import {
+  allVolumes,
+  backupLogOf,
+  operationOf,
+  policyOf,
+  repositoryFacts,
+} from "../../../volumes/core/read-volumes.js";
+import { groupOf } from "../../../volumes/core/volume-users.js";
 import { formatTime } from "../../core/format-time.js";
+import { showEnded, showRunning, showSnapshot } from "../../volumes/core/show-operations.js";
 
 export function showBackups(view: StoreView, atMs: number): BackupList {
-  const settings = repositorySettings(view);
+  const { settings } = repositoryFacts(view);
+  const keys = [CLUSTER_BACKUP, ...allVolumes(view).map(({ key }) => key)];
   return {
     ...(settings && { Repository: settings.repository, Image: settings.image }),
-    Volumes: view.backups().map((record) => showRecord(view, record, atMs)),
+    Volumes: keys.filter((key) => isListed(view, key)).map((key) => showStatus(view, key, atMs)),
   };
 }
 
-function showRecord(view: StoreView, record: BackupRecord, atMs: number): BackupStatus {
-  const { history, id, lastGoodMs, plan, run, snapshots } = record;
-  const { policy, service } = (plan && policyOf(view, id)) ?? {};
-  const hasRepository = repositorySettings(view) !== undefined;
-  const nextMs = policy && hasRepository ? nextBackupMs(record, policy) : undefined;
-  const Overdue = policy !== undefined && isOverdue(record, policy, atMs);
-  const failures = (["backup", "verify", "restore"] as const).flatMap((operation) => {
-    const last = history.find((one) => one.operation === operation);
-    // A failed restore has left everything as it was, and matters only until something else has worked.
-    const matters = last?.result === "failed" && (operation !== "restore" || last === history[0]);
-    return matters ? `the last ${operation} failed: ${last.message}` : [];
-  });
+function isListed(view: StoreView, key: string): boolean {
+  const { history, snapshots } = backupLogOf(view, key);
+  const operations = [runningOn(view, key) ?? [], history].flat();
+  return (
+    snapshots.length > 0 ||
+    operations.some(({ operation }) => usesRepository(operation)) ||
+    policyOf(view, key) !== undefined
+  );
+}
+
+/** A leader of an earlier release keeps its operations in a table. */
+function runningOn(view: StoreView, key: string): Parameters<typeof showRunning>[0] | undefined {
+  const { run } = view.backup(key) ?? {};
+  return operationOf(view, key) ?? (run && { ...run, volumes: [key] });
+}
+
+function showStatus(view: StoreView, key: string, atMs: number): BackupStatus {
+  const log = backupLogOf(view, key);
+  const { policy, service } = policyOf(view, key) ?? {};
+  const hasRepository = repositoryFacts(view).settings !== undefined;
+  const nextMs = policy && hasRepository ? nextBackupMs(log, policy) : undefined;
+  const Overdue = policy !== undefined && isOverdue(log, policy, atMs);
+  const recovery =
+    hasRepository && policy?.recoverAfterMs !== undefined ? recoveryOf(view, key) : undefined;
+  const running = runningOn(view, key);
   return {
-    Name: id,
+    Name: key,
+    ...(key !== CLUSTER_BACKUP && { Group: groupOf(view, key).map((member) => member.key) }),
     HasPolicy: policy !== undefined,
     ...(service && { ServiceID: service.id, ServiceName: serviceName(service.frame) }),
     ...(policy?.schedule && { Schedule: policy.schedule.expression }),
     ...(nextMs !== undefined && { NextAt: formatTime(nextMs) }),
-    ...(lastGoodMs !== undefined && { LastGoodAt: formatTime(lastGoodMs) }),
+    ...(log.lastGoodMs !== undefined && { LastGoodAt: formatTime(log.lastGoodMs) }),
     Overdue,
     Problems: [
       ...(policy && !hasRepository ? [NO_REPOSITORY] : []),
       ...(Overdue ? ["the backup is overdue"] : []),
-      ...failures,
+      ...failuresOf(log),
+      ...(recovery?.kind === "waits" ? [`a recovery cannot begin: ${recovery.reason}`] : []),
     ],
-    ...(run && { Running: { ...showStart(run), Step: run.step } }),
-    History: history.map((one) => ({
-      ...showStart(one),
-      EndedAt: formatTime(one.endedAtMs),
-      Result: one.result,
-      Message: one.message,
-    })),
-    Snapshots: snapshots.map(({ atMs, bytes, content, id }) => ({
-      ID: id,
-      Time: formatTime(atMs),
-      Content: content,
-      Bytes: bytes,
-    })),
+    ...(running && { Running: showRunning(running) }),
+    History: log.history.map(showEnded),
+    Snapshots: log.snapshots.map(showSnapshot),
   };
 }
 
-function showStart({
-  by,
-  id,
-  operation,
-  startedAtMs,
-}: Pick<EndedRun, "by" | "id" | "operation" | "startedAtMs">): Omit<
-  EndedOperationStatus,
-  "EndedAt" | "Message" | "Result"
-> {
-  return { ID: id, Operation: operation, By: by, StartedAt: formatTime(startedAtMs) };
+function failuresOf({ history }: BackupLog): string[] {
+  return (["backup", "verify", "restore"] as const).flatMap((operation) => {
+    const last = history.find((one) => one.operation === operation);
+    // A failed restore has lost nothing, and matters only until something else has worked.
+    const matters = last?.result === "failed" && (operation !== "restore" || last === history[0]);
+    return matters ? `the last ${operation} failed: ${last.message}` : [];
+  });
 }

@@ -1,6 +1,11 @@
-/** The volumes that the nodes have reported, with the tasks that use them. */
+/** The copies of volumes: what their nodes report, what their records say, and the tasks that use them. */
+import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
+import { SECOND_MS } from "../../../../shared/core/time.js";
+import { formatTime } from "../../core/format-time.js";
+import { recoveryOf } from "../../../volume-operations/core/recovery.js";
+import { groupOf } from "../../../volumes/core/volume-users.js";
+import { allVolumes, nodeOfCopy } from "../../../volumes/core/read-volumes.js";
 import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
-import { FailedPreconditionError, NotFoundError } from "../../../../shared/errors/cluster-error.js";
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
@@ -11,31 +16,113 @@ import { volumePlace } from "../../../orchestration/orchestrator/core/volume-nod
 import { volumeNamesOn } from "../../../orchestration/scheduler/core/slot-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
 
-/** Ordered by name, then by host. */
+/** The copies that nodes of the cluster have, ordered by name and then by host. */
 export function listVolumes(view: StoreView): ClusterVolume[] {
-  const users = volumeUsers(view);
-  return view
-    .nodes()
-    .flatMap((node) => {
-      const { Volumes: reported = {}, RestoredVolumes: restored = {} } = node.description ?? {};
-      return Object.entries(reported).map(([Name, Slot]) => {
-        const all = users.get(`${node.id}/${Name}`) ?? [];
-        const tasks = all.filter(({ isPlaced }) => isPlaced);
-        const bound = new Set(all.filter(({ isBound }) => isBound).map(({ name }) => name));
-        const isStopping = tasks.length > 0 && !tasks.some(({ desired }) => shouldRun(desired));
-        return {
-          Name,
-          NodeID: node.id,
-          Hostname: nodeHostname(node),
-          Slot,
-          Tasks: tasks.map(({ name }) => name).sort(),
-          ...(isStopping && { Stopping: true }),
-          ...(bound.size > 0 && { Bound: [...bound].sort() }),
-          ...(Object.hasOwn(restored, Name) && { RestoredAt: restored[Name] ?? "" }),
-        };
+  return listCopies(view).filter((copy) => !isOnNoNode(copy));
+}
+
+/** As `listVolumes`, with the copies that only their records still name. */
+export function listCopies(view: StoreView): ClusterVolume[] {
+  const reported = new Map(reportedCopies(view).map((one) => [`${one.NodeID}/${one.Name}`, one]));
+  const copies: ClusterVolume[] = [];
+  for (const volume of allVolumes(view)) {
+    const common = showCommon(view, volume);
+    for (const copy of volume.copies) {
+      const node = nodeOfCopy(view, copy) ?? view.node(copy.nodeId);
+      const place = node ? `${node.id}/${reportedName(node, copy) ?? ""}` : "";
+      const report = reported.get(place);
+      reported.delete(place);
+      if (report === undefined && copy.role === "scratch") continue;
+      const Unreachable = whyUnreachable(node, report);
+      copies.push({
+        ...showCopy(volume, copy),
+        ...report,
+        ...common,
+        ...(Unreachable && { Unreachable }),
       });
-    })
-    .sort((a, b) => compare(a.Name, b.Name) || compare(a.Hostname, b.Hostname));
+    }
+  }
+  return [...copies, ...reported.values()].sort(
+    (a, b) => compare(a.Name, b.Name) || compare(a.Hostname, b.Hostname),
+  );
+}
+
+export function isOnNoNode({ Unreachable }: ClusterVolume): boolean {
+  return Unreachable === "gone" || Unreachable === "missing";
+}
+
+/** The record learns of a rename a moment after the node has reported it. */
+function reportedName({ description }: Node, { id, name }: VolumeCopy): string | undefined {
+  const details = description?.VolumeDetails;
+  if (details === undefined || details[name]?.ID === id) return name;
+  return Object.keys(details).find((other) => details[other]?.ID === id);
+}
+
+function whyUnreachable(
+  node: Node | undefined,
+  report: ClusterVolume | undefined,
+): ClusterVolume["Unreachable"] {
+  if (node === undefined) return "gone";
+  // A node whose engine has not answered yet reports no volumes.
+  if (report === undefined && node.description?.Volumes !== undefined) return "missing";
+  return node.status.state === "down" ? "down" : undefined;
+}
+
+function showCopy({ slots }: Volume, copy: VolumeCopy): ClusterVolume {
+  const { atMs, from, kind } = copy.origin;
+  return {
+    Name: copy.name,
+    NodeID: copy.nodeId,
+    Hostname: copy.hostname,
+    Slot: slots[0] ?? "",
+    Tasks: [],
+    CopyID: copy.id,
+    Role: copy.role,
+    Origin: { Kind: kind, At: formatTime(atMs), ...(from !== undefined && { From: from }) },
+    ...(copy.replacedAtMs !== undefined && { ReplacedAt: formatTime(copy.replacedAtMs) }),
+  };
+}
+
+/** What is the same for all copies of the volume. */
+function showCommon(
+  view: StoreView,
+  { backups, key }: Volume,
+): Pick<ClusterVolume, "Group" | "Key" | "LastBackupAt" | "Recovery"> {
+  const group = groupOf(view, key);
+  const recovery = group.some(({ policy }) => policy) ? recoveryOf(view, key) : undefined;
+  return {
+    Key: key,
+    Group: group.map((member) => member.key),
+    ...(backups.lastGoodMs !== undefined && { LastBackupAt: formatTime(backups.lastGoodMs) }),
+    ...(recovery?.kind === "recovers" && {
+      Recovery: { AfterSeconds: recovery.afterMs / SECOND_MS },
+    }),
+    ...(recovery?.kind === "waits" &&
+      recovery.isWanted && { Recovery: { Obstacle: recovery.reason } }),
+  };
+}
+
+function reportedCopies(view: StoreView): ClusterVolume[] {
+  const users = volumeUsers(view);
+  return view.nodes().flatMap((node) => {
+    const { Volumes: reported = {}, RestoredVolumes: restored = {} } = node.description ?? {};
+    return Object.entries(reported).map(([Name, Slot]) => {
+      const all = users.get(`${node.id}/${Name}`) ?? [];
+      const tasks = all.filter(({ isPlaced }) => isPlaced);
+      const bound = new Set(all.filter(({ isBound }) => isBound).map(({ name }) => name));
+      const isStopping = tasks.length > 0 && !tasks.some(({ desired }) => shouldRun(desired));
+      return {
+        Name,
+        NodeID: node.id,
+        Hostname: nodeHostname(node),
+        Slot,
+        Tasks: tasks.map(({ name }) => name).sort(),
+        ...(isStopping && { Stopping: true }),
+        ...(bound.size > 0 && { Bound: [...bound].sort() }),
+        ...(Object.hasOwn(restored, Name) && { RestoredAt: restored[Name] ?? "" }),
+      };
+    });
+  });
 }
 
 interface VolumeUser {
@@ -72,23 +159,6 @@ function volumeUsers(view: StoreView): ReadonlyMap<string, VolumeUser[]> {
     }
   }
   return users;
-}
-
-/**
- * The node with the volume.
- * @throws NotFoundError; FailedPreconditionError several nodes have it
- */
-export function nodeOfVolume(view: StoreView, name: string): Node {
-  const found = view
-    .nodes()
-    .filter(({ description }) => Object.hasOwn(description?.Volumes ?? {}, name));
-  const [node, ...others] = found;
-  if (node === undefined) throw new NotFoundError("volume", name);
-  if (others.length === 0) return node;
-  const hosts = found.map(nodeHostname).sort().join(", ");
-  throw new FailedPreconditionError(
-    `${found.length} nodes have a volume ${name}: ${hosts}. Name one of them (--node)`,
-  );
 }
 
 function compare(a: string, b: string): number {

@@ -30,11 +30,11 @@ export function planRestore(view: StoreView, target: Node, name: string): Restor
   const rivals = slots.length === 0 ? others : others.filter(({ Slot }) => Slot === slot);
   const used = rivals.find((copy) => isUp(copy) && copy.Tasks.length > 0 && copy.Stopping !== true);
   if (used !== undefined) {
-    const warning = `${used.Tasks.join(", ")} goes on using the copy on ${used.Hostname}. Remove one of the two with \`skep volume rm --node\`.`;
+    const warning = `${used.Tasks.join(", ")} goes on using the copy on ${used.Hostname}. To use the new one: \`skep volume revert --node ${nodeHostname(target)} ${name}\`.`;
     return { slot, replacesCopies: false, warnings: [warning] };
   }
   const hosts = rivals.map(({ Hostname }) => Hostname).join(", ");
-  const warning = `It replaces the copy on ${hosts}: tasks start on ${nodeHostname(target)} from now on.`;
+  const warning = `It replaces the copy on ${hosts}, which is kept: tasks start on ${nodeHostname(target)} from now on.`;
   return { slot, replacesCopies: true, warnings: rivals.length === 0 ? [] : [warning] };
 }
 

@@ -14,6 +14,7 @@ export type EventType =
   | "job"
   | "certificate"
   | "backup"
+  | "volume"
   | "audit";
 
 export interface ClusterEvent {

@@ -2,7 +2,7 @@
 import { isRemoved, type Network } from "../../../../shared/model/network.js";
 import { recordChange } from "../../../records/core/read-records.js";
 import type { ObjectType, StoreEvent } from "../../../store/core/change.js";
-import { backupEvents } from "./backup-events.js";
+import { earlierBackupEvents, volumeEvents } from "./volume-events.js";
 import { certificateEvents } from "./certificate-events.js";
 import type { ClusterEvent, EventContext } from "./cluster-event.js";
 import { jobEvents } from "./job-events.js";
@@ -29,13 +29,14 @@ const DESCRIBE: { readonly [Type in ObjectType]: Describe<Type> } = {
   config: (change, context) => specEvents("config", change, context),
   registryCredential: NONE,
   image: NONE,
-  backup: backupEvents,
+  backup: earlierBackupEvents,
   record: NONE,
 };
 
 export function describeChange(change: StoreEvent, context: EventContext): readonly ClusterEvent[] {
   const ofRecord = recordChange(change);
-  if (ofRecord !== undefined) return certificateEvents(ofRecord);
+  if (ofRecord !== undefined)
+    return [...certificateEvents(ofRecord), ...volumeEvents(ofRecord, context)];
   // TypeScript does not relate the type of the change to that of the function.
   const describe = DESCRIBE[change.type] as Describe<ObjectType>;
   return describe(change, context);

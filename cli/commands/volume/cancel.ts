@@ -1,0 +1,21 @@
+/** `skep volume cancel VOLUME`: ends the operation on a volume and its group. */
+import { defineCommand, ONE_ARGUMENT } from "../../command.js";
+import { printLine } from "../../context.js";
+import { namesOf } from "../../flags/completion-sources.js";
+import { requireCopies } from "./require-copies.js";
+
+export const cancelCommand = defineCommand({
+  name: "cancel",
+  summary: "End the running move, or any other operation, of a volume",
+  synopsis: "VOLUME",
+  arguments: ONE_ARGUMENT,
+  completion: namesOf("volume"),
+  flags: {},
+  async run({ client, stdout }, { args: [name = ""] }) {
+    await requireCopies(
+      "cancel a move",
+      client.request("POST /skep/v1/volumes/:id/cancel", { id: name }),
+    );
+    printLine(stdout, name);
+  },
+});

@@ -1,0 +1,22 @@
+/** `skep volume inspect`: the record of a volume. */
+import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
+import { namesOf } from "../../flags/completion-sources.js";
+import { INSPECT_FLAGS, printInspected } from "../../output/inspect.js";
+import { requireCopies } from "./require-copies.js";
+
+export const inspectCommand = defineCommand({
+  name: "inspect",
+  summary: "Display the copies, the group, the policy and the operations of volumes",
+  synopsis: "[OPTIONS] VOLUME [VOLUME...]",
+  arguments: AT_LEAST_ONE_ARGUMENT,
+  completion: namesOf("volume"),
+  flags: { format: INSPECT_FLAGS.format },
+  async run({ client, stdout }, { flags, args }) {
+    await printInspected(stdout, flags, {
+      references: args,
+      fetch: (id) =>
+        requireCopies("inspect a volume", client.requestText("GET /skep/v1/volumes/:id", { id })),
+      type: "any",
+    });
+  },
+});

@@ -1,0 +1,69 @@
+/** The volumes of the cluster, or of one service, with their copies. Without any it shows nothing. */
+import type { VNode } from "preact";
+
+import type { ClusterVolume, VolumeStatus } from "../../shared/docker-api/volume.js";
+import { copyOrigin, copyState, shortCopyId } from "../../shared/model/volume-words.js";
+import { jsonOf } from "../api/requests.js";
+import { usePolled } from "../api/use-api.js";
+import { formatAge, formatBytes } from "./format.js";
+import { Problem, Status } from "./status.js";
+import { Table } from "./table.js";
+
+const PERIOD_MS = 5_000;
+/** Their values are too long for a table. */
+const COMMANDS = ["check", "dump", "load"];
+
+export function Volumes({ service }: { readonly service?: string }): VNode | null {
+  const { error, value } = usePolled(jsonOf("GET /skep/v1/volume-status"), PERIOD_MS);
+  const rows = value?.filter(
+    ({ Slots }) => service === undefined || Slots.some((slot) => slot.startsWith(`${service}.`)),
+  );
+  if (!rows?.length) return null;
+  return (
+    <>
+      <h2>Volumes</h2>
+      <Problem text={error} />
+      <Table
+        label="volumes"
+        rows={rows}
+        columns={{
+          Volume: ({ Key }) => Key,
+          "Used by": ({ Copies }) => Copies.flatMap(({ Tasks }) => Tasks).join(", "),
+          Copies: ({ Copies }) => (Copies.length === 0 ? "none" : Copies.map(copy)),
+          Policy: policy,
+          Operation: operation,
+        }}
+      />
+    </>
+  );
+}
+
+function copy(one: ClusterVolume): VNode {
+  const { Hostname, Origin, Role, Unreachable } = one;
+  const tone = Unreachable ? "bad" : "good";
+  return (
+    <div>
+      <Status text={`${Hostname}: ${copyState(one)}`} tone={Role === "current" ? tone : "off"} />{" "}
+      <span class="muted">
+        {shortCopyId(one)}
+        {Origin && `, ${copyOrigin(Origin)} ${formatAge(Date.parse(Origin.At))}`}
+      </span>
+    </div>
+  );
+}
+
+function policy({ Policy }: VolumeStatus): string {
+  if (Policy === undefined) return "none";
+  return Object.entries(Policy)
+    .map(([name, value]) => (COMMANDS.includes(name) ? name : `${name}: ${value}`))
+    .join("; ");
+}
+
+function operation({ Running }: VolumeStatus): VNode | string {
+  if (Running === undefined) return "";
+  const { Operation, Progress, Step } = Running;
+  const done = Progress
+    ? `, ${formatBytes(Progress.Bytes)} of ${formatBytes(Progress.TotalBytes)}`
+    : "";
+  return <Status text={`${Operation}: ${Step}${done}`} tone="busy" />;
+}

@@ -1,0 +1,88 @@
+/** Finds the copy that a request means. Where two could be meant, the request is refused. */
+import { unreportedCopy } from "./volume-checks.js";
+import { shortCopyId } from "../../../../shared/model/volume-words.js";
+import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
+import {
+  FailedPreconditionError,
+  InvalidArgumentError,
+  NotFoundError,
+} from "../../../../shared/errors/cluster-error.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { volumesNamed } from "../../../volumes/core/read-volumes.js";
+import { findNode } from "../../core/find-object.js";
+import { listCopies } from "./list-volumes.js";
+
+export interface CopyChoice {
+  /** The name or key of a volume, or the name of a copy that was set aside. */
+  readonly volume: string;
+  /** It may have been removed from the cluster. */
+  readonly node?: string | undefined;
+  /** The beginning of its id. */
+  readonly copy?: string | undefined;
+}
+
+/** @throws NotFoundError there is no such node; InvalidArgumentError */
+export function matchingCopies(
+  view: StoreView,
+  { copy, node, volume }: CopyChoice,
+): ClusterVolume[] {
+  if (copy === "") throw new InvalidArgumentError("the id of the copy is empty");
+  const keys = new Set<string | undefined>([
+    volume,
+    ...volumesNamed(view, volume).map(({ key }) => key),
+  ]);
+  const found = listCopies(view)
+    .filter(({ Key, Name, Role }) => Name === volume || (keys.has(Key) && Role !== "scratch"))
+    .filter(({ CopyID = "" }) => CopyID.startsWith(copy ?? ""));
+  if (node === undefined) return found;
+  const named = found.filter(({ Hostname, NodeID }) => Hostname === node || NodeID === node);
+  if (named.length > 0) return named;
+  const { id } = findNode(view, node);
+  return found.filter(({ NodeID }) => NodeID === id);
+}
+
+/** The current ones among the copies, or all if none is current. */
+export function preferCurrent(copies: readonly ClusterVolume[]): readonly ClusterVolume[] {
+  const current = copies.filter(({ Role }) => Role === "current");
+  return current.length > 0 ? current : copies;
+}
+
+/** @throws NotFoundError, FailedPreconditionError unless there is exactly one */
+export function onlyCopy(
+  copies: readonly ClusterVolume[],
+  { copy, node, volume }: CopyChoice,
+): ClusterVolume {
+  const [first, ...others] = copies;
+  if (first === undefined)
+    throw new NotFoundError(
+      "volume",
+      [volume, copy && `with the copy ${copy}`, node && `on ${node}`].filter(Boolean).join(" "),
+    );
+  if (others.length === 0) return first;
+  const hosts = [...new Set(copies.map(({ Hostname }) => Hostname))].sort();
+  if (hosts.length === copies.length && copies.every(({ Role }) => Role === first.Role))
+    throw new FailedPreconditionError(
+      `${hosts.length} nodes have a volume ${volume}: ${hosts.join(", ")}. Name one of them (--node)`,
+    );
+  const described = copies.map(
+    (one) => `${shortCopyId(one)} (${one.Role ?? "new"}, on ${one.Hostname})`,
+  );
+  throw new FailedPreconditionError(
+    `volume ${volume} has ${copies.length} copies: ${described.join(", ")}. Name one of them (--copy)`,
+  );
+}
+
+/**
+ * A node that the request names is also asked for a volume that it has not reported yet.
+ * @throws as `onlyCopy`
+ */
+export function copyToAccess(
+  view: StoreView,
+  choice: CopyChoice,
+  purpose: "read" | "remove",
+): ClusterVolume {
+  const all = matchingCopies(view, choice);
+  if (all.length === 0 && choice.node !== undefined && choice.copy === undefined)
+    return unreportedCopy(findNode(view, choice.node), choice.volume);
+  return onlyCopy(purpose === "read" ? preferCurrent(all) : all, choice);
+}

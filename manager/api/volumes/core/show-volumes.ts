@@ -1,0 +1,41 @@
+/** The records of volumes as the API shows them, each with all its copies. */
+import type { VolumeStatus } from "../../../../shared/docker-api/volume.js";
+import { NotFoundError } from "../../../../shared/errors/cluster-error.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { allVolumes, operationOf } from "../../../volumes/core/read-volumes.js";
+import { groupOf } from "../../../volumes/core/volume-users.js";
+import { listCopies } from "./list-volumes.js";
+import { showEnded, showRunning, showSnapshot } from "./show-operations.js";
+
+export function showVolumes(view: StoreView): VolumeStatus[] {
+  const copies = listCopies(view);
+  return allVolumes(view).map(({ backups, key, name, options, policy, slots }) => {
+    const [running, [last]] = [operationOf(view, key), backups.snapshots];
+    return {
+      Key: key,
+      Name: name,
+      Slots: slots,
+      Group: groupOf(view, key).map((member) => member.key),
+      Copies: copies.filter(({ Key }) => Key === key),
+      Options: options.driver,
+      Labels: options.labels,
+      ...(policy && { Policy: policy.settings }),
+      ...(last && { LastBackup: showSnapshot(last) }),
+      ...(running && { Running: showRunning(running) }),
+      History: backups.history.map(showEnded),
+    };
+  });
+}
+
+/**
+ * @param reference the key of the volume, or the name of one of its copies
+ * @throws NotFoundError
+ */
+export function showVolume(view: StoreView, reference: string): VolumeStatus {
+  const all = showVolumes(view);
+  const found =
+    all.find(({ Key }) => Key === reference) ??
+    all.find(({ Copies }) => Copies.some(({ Name }) => Name === reference));
+  if (found === undefined) throw new NotFoundError("volume", reference);
+  return found;
+}

@@ -1,0 +1,40 @@
+/** What must hold before a request reads or changes a copy directly on its node. */
+import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
+import {
+  FailedPreconditionError,
+  UnavailableError,
+} from "../../../../shared/errors/cluster-error.js";
+import type { NodeId } from "../../../../shared/model/ids.js";
+import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { operationOf } from "../../../volumes/core/read-volumes.js";
+
+/** @throws UnavailableError, FailedPreconditionError the node cannot act on its volumes */
+export function reachableNode(
+  view: StoreView,
+  { Hostname, NodeID }: Pick<ClusterVolume, "Hostname" | "NodeID">,
+): Node {
+  const node = view.node(NodeID as NodeId);
+  if (node === undefined)
+    throw new FailedPreconditionError(`node ${Hostname} is no longer in the cluster`);
+  const { description, status } = node;
+  if (status.state !== "ready") throw new UnavailableError(`node ${Hostname} is ${status.state}`);
+  if (description?.Volumes !== undefined) return node;
+  throw new FailedPreconditionError(
+    `node ${Hostname} has no volumes: its tasks are processes, or its release of Skep is too old`,
+  );
+}
+
+/** A copy that the node has not reported, which is no proof that it lacks it. */
+export function unreportedCopy(node: Node, Name: string): ClusterVolume {
+  return { Name, NodeID: node.id, Hostname: nodeHostname(node), Slot: "", Tasks: [] };
+}
+
+/** @throws FailedPreconditionError the volume is in an operation */
+export function checkIdle(view: StoreView, key: string): void {
+  const running = operationOf(view, key);
+  if (running === undefined) return;
+  throw new FailedPreconditionError(
+    `a ${running.operation} of ${key} is running (${running.step}): wait for it, or end it with \`skep volume cancel ${key}\``,
+  );
+}

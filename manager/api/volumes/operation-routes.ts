@@ -1,0 +1,127 @@
+/** Begins, shows and cancels operations on volumes. A request only stores its operation, which the leader carries out. */
+import type { FastifyInstance, FastifyRequest } from "fastify";
+
+import type { BegunOperation } from "../../../shared/docker-api/backups.js";
+import type { Random } from "../../../shared/ports/random.js";
+import { currentCopy } from "../../../shared/records/volume.js";
+import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
+import { BACKUP_SECRETS } from "../../backups/repository.js";
+import type { RequestOutcome } from "../../store/core/request-history.js";
+import type { StoreView } from "../../store/core/view.js";
+import type { Transaction } from "../../store/store-access.js";
+import type { OperationRequest } from "../../volume-operations/core/request.js";
+import { beginOperation, cancelOperation } from "../../volume-operations/requests.js";
+import { backupLogOf, operationOf, volumesNamed } from "../../volumes/core/read-volumes.js";
+import { groupOf } from "../../volumes/core/volume-users.js";
+import { writerFor } from "../access/client-writer.js";
+import { type ApiContext, readCommitted } from "../api-context.js";
+import { findNode } from "../core/find-object.js";
+import { MalformedRequestError } from "../core/malformed-request.js";
+import { idempotent, pathId, queryFlag, queryText } from "../request-input.js";
+import { type RequestWithId, serve } from "../route-handler.js";
+import { copyToRevertTo, volumeToMove } from "./core/choose-volume.js";
+import { showOperation } from "./core/show-operations.js";
+
+export function serveOperations(app: FastifyInstance, context: ApiContext): void {
+  serve(
+    app,
+    "GET /skep/v1/volume-operations/:id",
+    async (request) => await readCommitted(context, (view) => showOperation(view, pathId(request))),
+  );
+
+  serve(app, "POST /skep/v1/volumes/:id/move", async (request) => {
+    const subject = { operation: "move", volume: pathId(request) } as const;
+    return await writeOnce(request, context, subject, (tx) => move(tx, request, context.random));
+  });
+
+  serve(app, "POST /skep/v1/volumes/:id/revert", async (request) => {
+    const [operation, volume] = ["revert" as const, pathId(request)];
+    const choice = { volume, node: queryText(request, "node"), copy: queryText(request, "copy") };
+    return await writeOnce(request, context, { operation, volume }, (tx) =>
+      begin(tx, { operation, ...copyToRevertTo(tx.view, choice) }, context.random),
+    );
+  });
+
+  for (const subject of ["backups", "volumes"] as const) {
+    serve(app, `POST /skep/v1/${subject}/:id/cancel`, async (request) => {
+      const cancel = (tx: Transaction): void => {
+        const busy = keysOf(tx.view, pathId(request)).filter((key) => operationOf(tx.view, key));
+        cancelOperation(tx, (busy.length === 1 ? busy[0] : undefined) ?? pathId(request));
+      };
+      await writerFor(request, context, BACKUP_SECRETS).update(
+        cancel,
+        idempotent(request, "cancel-backup", () => undefined),
+      );
+    });
+  }
+}
+
+export function begin(
+  tx: Transaction,
+  request: OperationRequest,
+  random: Random,
+): Required<BegunOperation> {
+  const { operation, warnings } = beginOperation(tx, request, random);
+  return { ID: operation.id, Volumes: operation.volumes, Warnings: warnings };
+}
+
+interface Subject extends Pick<VolumeOperation, "operation"> {
+  readonly volume: string;
+}
+
+/** A request that is sent again, as after a change of leader, gets the operation that it has begun. */
+export async function writeOnce(
+  request: FastifyRequest,
+  context: ApiContext,
+  subject: Subject,
+  write: (tx: Transaction) => BegunOperation,
+): Promise<BegunOperation> {
+  const replay = (outcome: RequestOutcome): BegunOperation =>
+    begunBy(context.host.manager().store.committed, outcome, subject);
+  const writer = writerFor(request, context, BACKUP_SECRETS);
+  return await writer.update(write, idempotent(request, `begin-${subject.operation}`, replay));
+}
+
+/** The outcome names only the first object that was created. If that is another one, the newest such operation is meant. */
+function begunBy(
+  view: StoreView,
+  { objectId = "" }: RequestOutcome,
+  { operation, volume }: Subject,
+): BegunOperation {
+  const [kind, created] = objectId.split("/");
+  const keys = keysOf(view, volume);
+  const running = keys.flatMap((key) => operationOf(view, key) ?? []);
+  const ended = keys.flatMap((key) => backupLogOf(view, key).history);
+  const newest = [...running, ...ended].find((one) => one.operation === operation);
+  const ID = (kind === "volume-operation" ? created : newest?.id) ?? "";
+  const Volumes = running.find(({ id }) => id === ID)?.volumes;
+  return { ID, ...(Volumes && { Volumes }) };
+}
+
+function keysOf(view: StoreView, reference: string): string[] {
+  return [...new Set([reference, ...volumesNamed(view, reference).map(({ key }) => key)])];
+}
+
+/** `?to=NODE&node=NODE&stop=1` */
+function move(tx: Transaction, request: RequestWithId, random: Random): BegunOperation {
+  const { view } = tx;
+  const to = queryText(request, "to") ?? "";
+  if (to === "") throw new MalformedRequestError("a move needs its node: ?to=NODE");
+  const target = findNode(view, to);
+  const key = volumeToMove(
+    view,
+    { volume: pathId(request), node: queryText(request, "node") },
+    target,
+  );
+  const running = operationOf(view, key);
+  if (running?.operation === "move" && running.nodeId === target.id)
+    return { ID: running.id, Volumes: running.volumes };
+  const group = groupOf(view, key);
+  if (running === undefined && group.every((one) => currentCopy(one)?.nodeId === target.id))
+    return { ID: "", Volumes: group.map((one) => one.key) };
+  return begin(
+    tx,
+    { operation: "move", volumes: [key], nodeId: target.id, mayStop: queryFlag(request, "stop") },
+    random,
+  );
+}

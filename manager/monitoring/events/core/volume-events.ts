@@ -1,0 +1,97 @@
+/** Events of volumes and their operations. Each follows from one change of a record, and a new record of a volume is none. */
+import { usesRepository } from "../../../../shared/docker-api/backups.js";
+import type { BackupRecord } from "../../../../shared/model/backup.js";
+import type { StoredRecord } from "../../../../shared/records/record.js";
+import type { VolumeCopy, VolumeFacts } from "../../../../shared/records/volume.js";
+import type { EndedOperation } from "../../../../shared/records/volume-operation.js";
+import type { RecordChange } from "../../../records/core/read-records.js";
+import { operationOf } from "../../../volumes/core/read-volumes.js";
+import type { Attributes, Change, ClusterEvent, EventContext } from "./cluster-event.js";
+
+type Operation = Partial<EndedOperation> & Pick<EndedOperation, "by" | "operation">;
+
+export function volumeEvents(
+  { after, before }: RecordChange,
+  context: EventContext,
+): readonly ClusterEvent[] {
+  if (after?.kind === "volume-operation" && before === undefined) {
+    const { by, operation, volumes } = after.facts;
+    return volumes.map((key) => operationEvent(key, { by, operation }, after.updatedAtMs));
+  }
+  if (after === undefined || before === undefined) return [];
+  const ended = newlyEnded(historyOf(before), historyOf(after));
+  const ofOperations = ended.map((one) => operationEvent(after.key, one, after.updatedAtMs));
+  if (after.kind !== "volume" || before.kind !== "volume") return ofOperations;
+  const event = (action: string, attributes: Attributes): ClusterEvent => ({
+    type: "volume",
+    action,
+    id: after.key,
+    attributes: { name: after.key, ...attributes },
+    atMs: after.updatedAtMs,
+  });
+  // A move keeps its original for a moment, which matters only if that outlasts the move.
+  const isMoving = operationOf(context.view, after.key)?.operation === "move";
+  const kept = isMoving ? [] : newlyKept(before.facts, after.facts, ended);
+  return [
+    ...ofOperations,
+    ...kept.map(({ hostname, id }) => event("kept", { copy: id, node: hostname })),
+    ...(before.facts.policy && !after.facts.policy ? [event("policy-removed", {})] : []),
+  ];
+}
+
+/** A leader of an earlier release keeps its operations in a table. */
+export function earlierBackupEvents({
+  after,
+  before,
+}: Change<BackupRecord>): readonly ClusterEvent[] {
+  if (after === undefined) return [];
+  const { history, id, run, updatedAtMs } = after;
+  const started = run && run.id !== before?.run?.id ? [run] : [];
+  return [...newlyEnded(before?.history ?? [], history), ...started].map((one) =>
+    operationEvent(id, one, updatedAtMs),
+  );
+}
+
+function historyOf({ facts, kind }: StoredRecord): readonly EndedOperation[] {
+  return kind === "volume" || kind === "repository" ? facts.backups.history : [];
+}
+
+function newlyEnded(
+  [known]: readonly EndedOperation[],
+  [last]: readonly EndedOperation[],
+): EndedOperation[] {
+  return last && last.id !== known?.id ? [last] : [];
+}
+
+function newlyKept(
+  before: VolumeFacts,
+  after: VolumeFacts,
+  [ended]: readonly EndedOperation[],
+): VolumeCopy[] {
+  const movedSinceMs = ended?.operation === "move" ? ended.startedAtMs : Infinity;
+  // The id of a copy changes when its agent is upgraded.
+  const wasKept = ({ id, name, nodeId }: VolumeCopy): boolean =>
+    before.copies.some(
+      (one) =>
+        one.role === "kept" && (one.id === id || (one.nodeId === nodeId && one.name === name)),
+    );
+  return after.copies.filter(
+    (copy) => copy.role === "kept" && (!wasKept(copy) || (copy.replacedAtMs ?? 0) >= movedSinceMs),
+  );
+}
+
+function operationEvent(
+  key: string,
+  { by, message = "", operation, result }: Operation,
+  atMs: number,
+): ClusterEvent {
+  const type = usesRepository(operation) ? "backup" : "volume";
+  const completed = operation === "move" ? "moved" : "reverted";
+  return {
+    type,
+    action: type === "volume" && result === "completed" ? completed : (result ?? "started"),
+    id: key,
+    attributes: { name: key, operation, trigger: by, ...(message !== "" && { message }) },
+    atMs,
+  };
+}
