@@ -2,6 +2,7 @@
  * What gives a task access to its host. Whoever may start such a task owns the host, and on a manager
  * the keys of the cluster, so only administrators may.
  */
+import { isReservedVolumeName } from "../../shared/model/local-volumes.js";
 import { KindGuard, type TSchema } from "@sinclair/typebox";
 
 import type { ContainerSpec, Privileges } from "../../shared/docker-api/container-spec.js";
@@ -73,6 +74,9 @@ function accessByMount({
   VolumeOptions: options,
 }: Mount): string | undefined {
   if (!CONTAINED_MOUNTS.includes(type)) return `mount ${source} of the host`;
+  // A scratch copy has the content of a backup, or becomes the current copy.
+  if (type === "volume" && isReservedVolumeName(source))
+    return `mount ${source}, a copy that Skep has set aside`;
   const { Name: driver = "", Options: driverOptions = {} } = options?.DriverConfig ?? {};
   // With options, the driver `local` mounts any folder or device.
   const isPlain = ["", "local"].includes(driver) && Object.keys(driverOptions).length === 0;

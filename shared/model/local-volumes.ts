@@ -42,3 +42,8 @@ export function isLocalVolume({ Name = "", Options }: Driver): boolean {
   const device = Options?.["device"] ?? "";
   return (Name === "" || Name === "local") && (device === "" || device.startsWith("/dev/"));
 }
+
+/** Whether the name has the form of a kept or a scratch copy, which only administrators may mount. */
+export function isReservedVolumeName(name: string): boolean {
+  return /\.(?:kept|scratch)-[a-z\d]{8}$/.test(name);
+}

@@ -11,7 +11,12 @@ import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
 import type { OperationRequest } from "../../volume-operations/core/request.js";
 import { beginOperation, cancelOperation } from "../../volume-operations/requests.js";
-import { backupLogOf, operationOf, volumesNamed } from "../../volumes/core/read-volumes.js";
+import {
+  allVolumes,
+  backupLogOf,
+  operationOf,
+  volumesNamed,
+} from "../../volumes/core/read-volumes.js";
 import { groupOf } from "../../volumes/core/volume-users.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
@@ -94,8 +99,12 @@ function begunBy(
   const ended = keys.flatMap((key) => backupLogOf(view, key).history);
   const newest = [...running, ...ended].find((one) => one.operation === operation);
   const ID = (kind === "volume-operation" ? created : newest?.id) ?? "";
-  const Volumes = running.find(({ id }) => id === ID)?.volumes;
-  return { ID, ...(Volumes && { Volumes }) };
+  const Volumes =
+    running.find(({ id }) => id === ID)?.volumes ??
+    allVolumes(view)
+      .filter(({ backups }) => backups.history.some(({ id }) => id === ID))
+      .map(({ key }) => key);
+  return { ID, ...(Volumes.length > 0 && { Volumes }) };
 }
 
 function keysOf(view: StoreView, reference: string): string[] {

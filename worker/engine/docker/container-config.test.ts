@@ -268,3 +268,10 @@ test("system labels override the user's", () => {
   const config = containerConfig({ spec, hostPorts: [], values: VALUES, labels: { a: "system" } });
   expect(config).toMatchObject({ Labels: { a: "system", b: "user" } });
 });
+
+test("a kept copy is mounted only by its plain name", () => {
+  const mounting = (Source: string) => () =>
+    fromContainer({ Mounts: [{ Type: "volume", Source, Target: "/data" }] });
+  expect(mounting("data.kept-abcdefg3")).not.toThrow();
+  expect(mounting("data.kept-abcdefg{{.Task.Slot}}")).toThrow("placeholders cannot name");
+});

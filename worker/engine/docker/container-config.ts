@@ -3,6 +3,7 @@
  * contains every difference between the two formats; fields with the same name are passed
  * unchanged, including unknown ones.
  */
+import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { SECOND_NS } from "../../../shared/core/time.js";
 import type { ContainerSpec, Privileges } from "../../../shared/docker-api/container-spec.js";
 import type { EndpointPortConfig } from "../../../shared/docker-api/endpoint.js";
@@ -12,6 +13,7 @@ import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { containerOptions, targetAndOptions } from "../../../shared/model/container-options.js";
 import { containerImageName } from "../../../shared/model/image-name.js";
 import {
+  isReservedVolumeName,
   localVolumes,
   VOLUME_COPY_LABEL,
   VOLUME_SLOT_LABEL,
@@ -209,7 +211,7 @@ function filledMount(mount: Mount, values: PlaceholderValues): ContainerConfig {
   const driver = volume?.DriverConfig;
   return compact({
     ...mount,
-    Source: mount.Source === undefined ? undefined : fillPlaceholders(mount.Source, values),
+    Source: filledSource(mount, values),
     Target: mount.Target === undefined ? undefined : fillPlaceholders(mount.Target, values),
     VolumeOptions:
       volume === undefined
@@ -223,6 +225,17 @@ function filledMount(mount: Mount, values: PlaceholderValues): ContainerConfig {
                 : compact({ ...driver, Options: filledMap(driver.Options, values) }),
           }),
   });
+}
+
+/** Managers check a client's role against the name as it is written. @throws InvalidArgumentError */
+function filledSource({ Source, Type }: Mount, values: PlaceholderValues): string | undefined {
+  if (Source === undefined) return undefined;
+  const name = fillPlaceholders(Source, values);
+  if (Type === "volume" && isReservedVolumeName(name) && !isReservedVolumeName(Source))
+    throw new InvalidArgumentError(
+      `placeholders cannot name ${name}, a copy that Skep has set aside`,
+    );
+  return name;
 }
 
 /** The engine labels the volume if it creates it, and ignores the labels otherwise. */

@@ -4,12 +4,11 @@ import {
   type BackupStatus,
   usesRepository,
 } from "../../../../shared/docker-api/backups.js";
-import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
+import { CLUSTER_BACKUP, NO_REPOSITORY } from "../../../../shared/model/backup.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import type { BackupLog } from "../../../../shared/records/backups.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { recoveryOf } from "../../../volume-operations/core/recovery.js";
-import { NO_REPOSITORY } from "../../../volume-operations/core/request.js";
 import { isOverdue, nextBackupMs } from "../../../volume-operations/core/schedule.js";
 import {
   allVolumes,
