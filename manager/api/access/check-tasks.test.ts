@@ -1,12 +1,12 @@
 /** What acts on a task is checked against that task, and not only against the newest spec. */
+import { putRepository } from "../../volumes/write-volumes.js";
+import { operationOf, repositoryFacts } from "../../volumes/core/read-volumes.js";
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { BACKUP_HELPER_LABEL, CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import { sampleService } from "../../../test/samples/objects.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
-import { recordOf } from "../../backups/core/records.js";
-import { putRecord } from "../../backups/operation.js";
 
 const VOLUME = { Type: "volume", Source: "data", Target: "/data" };
 const HOST = { Type: "bind", Source: "/", Target: "/host" };
@@ -20,7 +20,7 @@ let api: ApiFixture;
 beforeEach(async () => {
   api = await ApiFixture.start();
   const settings = { repository: "/backups", image: "restic", schedule: "@hourly", keep: "1" };
-  await api.store.update((tx) => putRecord(tx, { ...recordOf(tx.view, CLUSTER_BACKUP), settings }));
+  await api.store.update((tx) => putRepository(tx, { ...repositoryFacts(tx.view), settings }));
 });
 afterEach(() => api[Symbol.asyncDispose]());
 
@@ -80,7 +80,7 @@ test.each([
   ["admin", undefined],
 ] as const)("a backup that an %s begins has isByOperator: %s", async (role, expected) => {
   await api.callAs(role, { path: `/skep/v1/backups/${CLUSTER_BACKUP}/run`, body: {} });
-  expect(recordOf(api.store.committed, CLUSTER_BACKUP).run!.isByOperator).toBe(expected);
+  expect(operationOf(api.store.committed, CLUSTER_BACKUP)!.isByOperator).toBe(expected);
 });
 
 test("an operator cannot change, enter or remove the helper of a restore", async () => {

@@ -1,9 +1,10 @@
 /** An operator can do through a setting only what an operator can do directly. */
+import { putVolume } from "../../volumes/write-volumes.js";
+import { newVolume } from "../../volumes/core/read-volumes.js";
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
-import { recordOf } from "../../backups/core/records.js";
 
 type Texts = Record<string, string>;
 
@@ -72,7 +73,8 @@ test("an operator cannot apply the default retention to the backups of a removed
   await put("admin", db({ "data.keep": "all" }));
   await api.store.update((tx) => {
     const snapshots = [{ id: "a", atMs: 0, content: "files", bytes: 1 } as const];
-    tx.apply({ kind: "put-backup", backupRecord: { ...recordOf(tx.view, "data"), snapshots } });
+    const volume = newVolume(tx.view, "data");
+    putVolume(tx, { ...volume, backups: { ...volume.backups, snapshots } });
   });
   await api.callAs("operator", { method: "DELETE", path: "/services/db" });
   expect(await put("operator", db(DAILY))).toContain("the volume data has backups");
@@ -96,4 +98,18 @@ test("an operator cannot mark a volume as restored, or a container as Skep's own
   const withLabel = (label: string): object => db({}, { Labels: { [label]: "a" } });
   expect(await put("operator", withLabel("skep.attachment.id"))).toContain("needs the role admin");
   expect(await put("operator", withLabel("skep.commit"))).toBe("done");
+});
+
+test.each(["kept", "scratch"])("only an administrator mounts a %s copy", async (role) => {
+  const mounting = (Source: string): object => db({}, { Mounts: [{ ...MOUNTS[0], Source }] });
+  expect(await put("operator", mounting(`data.${role}-files`))).toBe("done");
+  expect(await put("operator", mounting(`data.${role}-0123abcd`))).toContain("has set aside");
+  expect(await put("admin", mounting(`data.${role}-0123abcd`))).toBe("done");
+});
+
+test("only an administrator gives a policy to a name with placeholders", async () => {
+  const Source = "data-{{.Task.Slot}}";
+  const spec = db({ [`${Source}.schedule`]: "@daily" }, { Mounts: [{ ...MOUNTS[0], Source }] });
+  expect(await put("operator", spec)).toContain("could name any volume with backups");
+  expect(await put("admin", spec)).toBe("done");
 });

@@ -1,4 +1,7 @@
 /** What the API accepts of policies, repositories and operations. */
+import { cancelOperation } from "../../volume-operations/requests.js";
+import { putRepository as putFacts } from "../../volumes/write-volumes.js";
+import { repositoryFacts } from "../../volumes/core/read-volumes.js";
 import { createHash } from "node:crypto";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -8,7 +11,6 @@ import { seededRandom } from "../../../shared/ports/random.js";
 import type { ApiAnswer } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
 import { revealed } from "../../../test/setup/revealed.js";
-import { recordOf } from "../../backups/core/records.js";
 import { putRepository, readRepository } from "../../backups/repository.js";
 
 const S3 = { Repository: "s3:https://s3.test/bucket", Password: "hunter2", Env: ["KEY=hunter3"] };
@@ -40,9 +42,9 @@ const next = () => readRepository(api.store.committed, "next")!;
 /** Does what the leader does when the repository works. */
 function finishSetUp(): Promise<void> {
   return api.store.update((tx) => {
-    const { run: _, ...record } = recordOf(tx.view, CLUSTER_BACKUP);
     putRepository(tx, seededRandom("secret"), "repository", next());
-    tx.apply({ kind: "put-backup", backupRecord: { ...record, settings: next().settings } });
+    putFacts(tx, { ...repositoryFacts(tx.view), settings: next().settings });
+    cancelOperation(tx, CLUSTER_BACKUP);
   });
 }
 
@@ -88,7 +90,11 @@ test.each([
 test("credentials are shown nowhere, and stay only for the same repository", async () => {
   expect(await setUp(S3)).toContain("accepted");
   await finishSetUp();
-  const credentials = ["hunter2", "hunter3", next().nodeKey];
+  const credentials = [
+    "hunter2",
+    "hunter3",
+    readRepository(api.store.committed, "repository")!.nodeKey,
+  ];
   expect(revealed(api.store.committed.secrets(), ...credentials)).toEqual(credentials);
   expect(revealed([await api.readEverything(), api.events.past()], ...credentials)).toEqual([]);
   expect(await setUp({ Repository: "s3:https://other.test/bucket" })).toContain("needs a password");

@@ -1,9 +1,9 @@
 /** Begins, shows and cancels operations on volumes. A request only stores its operation, which the leader carries out. */
+import { homeOf } from "../../volume-operations/core/copies.js";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import type { BegunOperation } from "../../../shared/docker-api/backups.js";
 import type { Random } from "../../../shared/ports/random.js";
-import { currentCopy } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import { BACKUP_SECRETS } from "../../backups/repository.js";
 import type { RequestOutcome } from "../../store/core/request-history.js";
@@ -126,7 +126,7 @@ function move(tx: Transaction, request: RequestWithId, random: Random): BegunOpe
   if (running?.operation === "move" && running.nodeId === target.id)
     return { ID: running.id, Volumes: running.volumes };
   const group = groupOf(view, key);
-  if (running === undefined && group.every((one) => currentCopy(one)?.nodeId === target.id))
+  if (running === undefined && group.every((one) => homeOf(view, one)?.id === target.id))
     return { ID: "", Volumes: group.map((one) => one.key) };
   return begin(
     tx,

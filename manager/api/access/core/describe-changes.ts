@@ -123,7 +123,7 @@ function changesOfRecord({ after, before, key, kind, uid }: RecordChange): reado
   if (record?.kind === "volume-operation") {
     const { operation, volumes } = record.facts;
     const objectType = usesRepository(operation) ? "backup" : "volume";
-    const fields = { [operation]: key, ...(before && { cancel: key }) };
+    const fields = { [operation]: key, ...(!after && { cancel: key }) };
     return volumes.map((name) => ({
       objectType,
       objectId: name,
