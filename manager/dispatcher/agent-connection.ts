@@ -110,6 +110,11 @@ export class AgentConnection {
     this.#schedule(0);
   }
 
+  setHolds(holds: readonly string[]): void {
+    this.#session.setHolds(holds);
+    this.#schedule(0);
+  }
+
   resend(): void {
     this.#session.needsFullSync();
     this.#schedule(0);

@@ -19,9 +19,11 @@ import type { Random } from "../../shared/ports/random.js";
 import type { ConnectAgentRequest, StreamPurpose } from "../../shared/rpc/stream-target.js";
 import { NetworkStatePublisher } from "../networks/state/network-state.js";
 import type { Leadership } from "../raft/replicated-log.js";
+import { recordChange } from "../records/core/read-records.js";
 import { RoutePublisher, type RoutePublisherOptions } from "../routes/route-publisher.js";
 import type { StoreView } from "../store/core/view.js";
 import type { CommittedBatch, StoreAccess } from "../store/store-access.js";
+import { holdsByNode } from "../volumes/core/stops.js";
 import { AgentConnection, type SessionStream } from "./agent-connection.js";
 import { affectedNode } from "./core/assignments.js";
 import { SendPace } from "./core/send-pace.js";
@@ -75,6 +77,7 @@ export class DispatcherTerm {
   /** All open streams, including those before their hello and those that were replaced. */
   readonly #openStreams = new Set<AbortController>();
   readonly #pace = new SendPace();
+  #holds: ReadonlyMap<NodeId, readonly string[]> = new Map();
   #hasEnded = false;
 
   constructor(options: DispatcherOptions, term: number) {
@@ -106,6 +109,7 @@ export class DispatcherTerm {
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     const { store } = this.#options;
     for (const node of store.committed.nodes()) this.#monitor.expect(node.id);
+    this.#sendHolds();
     const watch = store.watch((batch) => {
       this.#onCommitted(batch);
     });
@@ -258,6 +262,7 @@ export class DispatcherTerm {
     this.#sendRole(connection);
     const roots = trustedRoots(store.committed);
     if (roots !== undefined) connection.sendRoots(roots);
+    connection.setHolds(this.#holds.get(nodeId) ?? []);
     connection.start();
     this.routes.sessionStarted(nodeId);
   }
@@ -283,6 +288,7 @@ export class DispatcherTerm {
         continue;
       }
       if (event.type === "cluster" && hasOtherRoots(event)) this.#sendRoots();
+      if (recordChange(event)?.kind === "volume-operation") this.#sendHolds();
       const affected = affectedNode(event);
       if (affected === undefined || this.#networkState.isDraining(affected.taskId)) continue;
       this.#connections.get(affected.nodeId)?.taskChanged(affected.taskId);
@@ -293,6 +299,13 @@ export class DispatcherTerm {
     if (before === undefined || effectiveRole(before) === effectiveRole(after)) return;
     const connection = this.#connections.get(after.id);
     if (connection !== undefined) this.#sendRole(connection);
+  }
+
+  #sendHolds(): void {
+    const before = this.#holds;
+    this.#holds = holdsByNode(this.#options.store.committed);
+    for (const nodeId of [...before.keys(), ...this.#holds.keys()])
+      this.#connections.get(nodeId)?.setHolds(this.#holds.get(nodeId) ?? []);
   }
 
   #sendRoots(): void {

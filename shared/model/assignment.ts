@@ -54,4 +54,6 @@ export interface AssignmentSet {
   readonly configs?: readonly Config[];
   /** What the tasks of this set need to pull their images; absent if there is nothing. */
   readonly registryCredentials?: readonly RegistryCredential[];
+  /** The ids of all holds on volumes that the node may keep, also in an increment; absent if none. */
+  readonly holds?: readonly string[];
 }

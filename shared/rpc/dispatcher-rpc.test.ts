@@ -173,6 +173,7 @@ const DOWN: {
         templates: [],
         removed: ["task1" as TaskId],
         stopWithinMs: 7_000,
+        holds: ["hold"],
         networks,
       },
     },

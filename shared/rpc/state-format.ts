@@ -127,6 +127,7 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
     RemoveRecord: 1,
     SnapshotItem: 15,
     StoredRecord: 10,
+    Task: 17,
     TaskStatus: 7,
     UpdateProgress: 6,
   },

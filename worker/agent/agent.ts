@@ -28,6 +28,7 @@ import { canonicalText } from "../../shared/model/stable-hash.js";
 import { shouldRun } from "../../shared/model/task-state.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Engine } from "../engine/engine.js";
+import type { VolumeHolds } from "../volumes/volume-holds.js";
 import type { AgentStorage } from "./agent-storage.js";
 import { AssignmentHandler, type NetworkReconciler } from "./assignment-handler.js";
 import { overrideDescription } from "./core/override-description.js";
@@ -61,6 +62,8 @@ export interface AgentOptions extends ManagerSessionsOptions {
    * networks.
    */
   readonly networks?: NetworkReconciler;
+  /** Absent where the host has no volumes. They end with `run`. */
+  readonly holds?: VolumeHolds;
   /** Owned by this agent; no other process may use it. */
   readonly storage: AgentStorage;
 }
@@ -85,12 +88,13 @@ export class Agent {
   #activity: "idle" | "running" | "leaving" = "idle";
 
   constructor(options: AgentOptions) {
-    const { networks, storage } = options;
+    const { holds, networks, storage } = options;
     const logger = options.logger.child({ part: "agent" });
     this.#options = options;
     this.#logger = logger;
     this.#assignments = new AssignmentHandler({
       storage,
+      holds,
       ...(networks && { networks }),
       onNetworksApplied: (fence) => this.#sessions.sendApplied(fence),
       logger,
@@ -136,12 +140,15 @@ export class Agent {
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     assert(this.#activity === "idle", "the agent is already running or leaving");
     this.#activity = "running";
-    const { engine, clock, random, storage } = this.#options;
+    const { engine, clock, holds, random, storage } = this.#options;
     const reporter = new StatusReporter(() => {
       storage.saveStatuses(() => reporter.toStored());
       this.#sessions.sendStatuses(reporter);
     });
-    const runners = new RunnerSet({ engine, clock, random, logger: this.#logger }, reporter);
+    const runners = new RunnerSet(
+      { engine, clock, random, holds, host: () => this.#description, logger: this.#logger },
+      reporter,
+    );
     const monitor = this.#monitorEngine(runners);
     this.#monitor = monitor;
     try {
@@ -171,6 +178,7 @@ export class Agent {
       if (!signal.aborted || cause !== signal.reason) throw cause;
     } finally {
       this.#monitor = undefined;
+      holds?.close();
       await this.#assignments.idle();
       await storage.flush();
       this.#activity = "idle";

@@ -11,6 +11,7 @@ import type { AssignmentSet, TaskDependencies } from "../../shared/model/assignm
 import type { Fence } from "../../shared/model/fence.js";
 import type { NodeNetworks } from "../../shared/model/node-networks.js";
 import type { Logger } from "../../shared/ports/logger.js";
+import type { VolumeHolds } from "../volumes/volume-holds.js";
 import { NodeRemovedError, OutdatedManagerError } from "./agent-errors.js";
 import type { AgentStorage } from "./agent-storage.js";
 import {
@@ -37,6 +38,7 @@ export interface AssignmentHandlerOptions {
   readonly storage: AgentStorage;
   /** Absent where the host has no cluster networks. */
   readonly networks?: NetworkReconciler;
+  readonly holds?: VolumeHolds | undefined;
   /** Called once this host's network matches the message with this fence. */
   readonly onNetworksApplied: (fence: Fence) => void;
   readonly logger: Logger;
@@ -161,6 +163,7 @@ export class AssignmentHandler {
       reporter.merge(taskId, assignment.task.status);
       runners.assign(withRegistryAuths(assignment, set), set.stopWithinMs);
     }
+    this.#options.holds?.confirm(set.holds ?? []);
     if (set.kind === "complete") runners.allowLaunches();
     return "applied";
   }

@@ -1,26 +1,41 @@
 /**
  * The task runners of this node: one per assigned or leftover task, removed when nothing is left of
- * the task. Holds back new launches until a complete assignment has arrived.
+ * the task. Holds back new launches until a complete assignment has arrived, and while
+ * their volumes have a hold.
  */
 import { setMaxListeners } from "node:events";
 
 import { whenAborted } from "../../shared/async/signals.js";
+import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import type { TaskId } from "../../shared/model/ids.js";
-import type { TaskStatus } from "../../shared/model/task.js";
+import type { Task, TaskStatus } from "../../shared/model/task.js";
+import { isTerminal } from "../../shared/model/task-state.js";
 import { ABSENT } from "../engine/core/observation.js";
+import type { VolumeHolds } from "../volumes/volume-holds.js";
 import type { Assignment } from "./core/apply-assignments.js";
+import { mountsHeldVolume, precedes } from "./core/held-tasks.js";
+import type { TaskSituation } from "./core/task-machine.js";
 import type { StatusReporter } from "./status-reporter.js";
 import { type RunnerPorts, TaskRunner } from "./task-runner.js";
 
-export type SharedRunnerPorts = Pick<RunnerPorts, "engine" | "clock" | "random" | "logger">;
+export interface SharedRunnerPorts extends Pick<
+  RunnerPorts,
+  "engine" | "clock" | "random" | "logger"
+> {
+  readonly holds?: VolumeHolds | undefined;
+  /** It fills the placeholders in the names of volumes. */
+  readonly host?: () => NodeDescription | undefined;
+}
 
 /** Status of a container without a known task. */
 const NOTHING_REPORTED: TaskStatus = { state: "new", atMs: 0, message: "" };
 
 export class RunnerSet {
-  readonly #ports: RunnerPorts;
+  readonly #ports: RunnerPorts & SharedRunnerPorts;
   readonly #reporter: StatusReporter;
   readonly #runners = new Map<TaskId, TaskRunner>();
+  /** The tasks that wait for a hold, or after it for the end of their predecessors. */
+  readonly #held = new Set<TaskId>();
   readonly #active = new Set<Promise<void>>();
   /**
    * The tasks that the engine has, undefined before its first answer. A task that is not among them
@@ -37,11 +52,15 @@ export class RunnerSet {
     this.#ports = {
       ...ports,
       status: (taskId) => reporter.current(taskId) ?? NOTHING_REPORTED,
-      report: (taskId, status) => reporter.report(taskId, status),
-      launches: () => this.#launches,
+      report: (taskId, status) => {
+        reporter.report(taskId, status);
+        if (isTerminal(status.state)) this.#triggerHeld();
+      },
+      launches: (assignment) => this.#launchesOf(assignment),
       onTriggered: (runner) => this.#start(runner),
     };
     this.#reporter = reporter;
+    ports.holds?.onChange(() => this.#triggerHeld());
     // One listener per active runner; Node.js warns of a leak above ten.
     setMaxListeners(0, this.#stop.signal);
     this.#failed = new Promise((_resolve, reject) => {
@@ -95,6 +114,36 @@ export class RunnerSet {
     this.#runners.get(taskId)?.observationChanged();
   }
 
+  #launchesOf(assignment: Assignment | undefined): TaskSituation["launches"] {
+    if (this.#launches === "hold" || assignment === undefined) return this.#launches;
+    const { holds, host } = this.#ports;
+    const { task } = assignment;
+    if (!mountsHeldVolume(assignment, holds?.heldNames() ?? [], host?.())) {
+      if (task.holdId === undefined || task.desired !== "ready") return "allow";
+      if (holds?.hasLapsed(task.holdId) === true && this.#endPredecessors(task) === "ended")
+        return "resume";
+    }
+    this.#held.add(task.id);
+    return "hold";
+  }
+
+  /** Their order to stop waits until no host routes to them, so it may be lost with the manager. */
+  #endPredecessors(successor: Task): "ended" | "stopping" {
+    const remaining = [...this.#runners.values()].filter(
+      ({ task }) =>
+        task !== undefined &&
+        precedes(task, successor) &&
+        !isTerminal(this.#ports.status(task.id).state),
+    );
+    for (const runner of remaining) runner.shutDown();
+    return remaining.length === 0 ? "ended" : "stopping";
+  }
+
+  #triggerHeld(): void {
+    for (const taskId of this.#held) this.#runners.get(taskId)?.trigger();
+    this.#held.clear();
+  }
+
   #removeLeftovers(): void {
     if (this.#launches === "hold") return;
     for (const taskId of this.#onEngine ?? []) {
@@ -121,6 +170,7 @@ export class RunnerSet {
       if ((await runner.run(signal)) === "idle" || signal.aborted) return;
       this.#runners.delete(runner.taskId);
       this.#reporter.remove(runner.taskId);
+      this.#triggerHeld();
     } catch (cause) {
       if (!signal.aborted) this.#fail(cause);
     }

@@ -12,7 +12,7 @@ import { isBug } from "../../shared/errors/bugs.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError, TaskRefusedError } from "../../shared/errors/engine-errors.js";
 import type { TaskId } from "../../shared/model/ids.js";
-import type { TaskStatus } from "../../shared/model/task.js";
+import type { Task, TaskStatus } from "../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
@@ -26,6 +26,7 @@ import {
   refusedStatus,
   type StatusChange,
   type Step,
+  type TaskSituation,
 } from "./core/task-machine.js";
 
 /** Delay after the engine did not answer; a trigger ends it early. */
@@ -42,8 +43,7 @@ export interface RunnerPorts {
   /** The last reported status. */
   readonly status: (taskId: TaskId) => TaskStatus;
   readonly report: (taskId: TaskId, status: TaskStatus) => void;
-  /** `hold` until the first complete assignment since the agent started. */
-  readonly launches: () => "allow" | "hold";
+  readonly launches: (assignment: Assignment | undefined) => TaskSituation["launches"];
   /** A trigger found the runner idle: `run` must be called. */
   readonly onTriggered: (runner: TaskRunner) => void;
 }
@@ -81,6 +81,11 @@ export class TaskRunner {
     this.#observed = known.observed;
   }
 
+  /** Undefined for a leftover container. */
+  get task(): Task | undefined {
+    return this.#assignment?.task;
+  }
+
   /** @param withinMs upper limit for stopping the task, set if it already runs on another node */
   assign(assignment: Assignment, withinMs?: number): void {
     this.#assignment = assignment;
@@ -92,6 +97,11 @@ export class TaskRunner {
   unassign(withinMs?: number): void {
     this.#stopWithinMs = withinMs;
     this.#setDesired("gone");
+  }
+
+  /** Anticipates an order that a manager has stored. */
+  shutDown(): void {
+    if (this.#desired !== "gone" && shouldRun(this.#desired)) this.#setDesired("shutdown");
   }
 
   /** The engine's state of the task may have changed: it is inspected again. */
@@ -164,7 +174,7 @@ export class TaskRunner {
       isReportedUnhealthy: container?.isUnhealthy === true,
       reportedError: error,
       observed,
-      launches: this.#ports.launches(),
+      launches: this.#ports.launches(this.#desired === "gone" ? undefined : this.#assignment),
     });
   }
 

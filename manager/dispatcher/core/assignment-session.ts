@@ -25,6 +25,8 @@ export class AssignmentSession {
   /** The network state that was last sent. */
   #networks: NodeNetworks | undefined;
   #areNetworksPending = false;
+  #holds: readonly string[] = [];
+  #areHoldsPending = false;
 
   constructor(nodeId: NodeId) {
     this.#nodeId = nodeId;
@@ -41,6 +43,11 @@ export class AssignmentSession {
     this.#areNetworksPending = true;
   }
 
+  setHolds(holds: readonly string[]): void {
+    this.#areHoldsPending ||= holds.join() !== this.#holds.join();
+    this.#holds = holds;
+  }
+
   /** The agent missed a message, or there are too many changes. */
   needsFullSync(): void {
     this.#pending = "complete";
@@ -51,7 +58,12 @@ export class AssignmentSession {
 
   /** Whether there is anything to send. */
   get hasPending(): boolean {
-    return this.#pending === "complete" || this.#changed.size > 0 || this.#areNetworksPending;
+    return (
+      this.#pending === "complete" ||
+      this.#changed.size > 0 ||
+      this.#areNetworksPending ||
+      this.#areHoldsPending
+    );
   }
 
   /**
@@ -69,6 +81,7 @@ export class AssignmentSession {
       kind === "complete" || networks !== this.#networks ? networks : undefined;
     this.#networks = networks;
     this.#areNetworksPending = false;
+    this.#areHoldsPending = false;
     this.#pending = "incremental";
     this.#changed.clear();
     this.#sequence += 1;
@@ -83,6 +96,7 @@ export class AssignmentSession {
       removed,
       templates,
       ...(changedNetworks && { networks: changedNetworks }),
+      ...(this.#holds.length > 0 && { holds: this.#holds }),
       ...this.#dependencies.missing(view, tasks),
     };
   }

@@ -17,6 +17,7 @@ import {
   storeNameOf,
 } from "../../../shared/model/stored-image.js";
 import type { StoreView } from "../../store/core/view.js";
+import { ownImages } from "./own-images.js";
 
 /** What nothing refers to stays for this long, because a push or a deployment may be about to. */
 export const GRACE_MS = HOUR_MS;
@@ -71,7 +72,7 @@ export function withStoredImage(view: StoreView, template: TaskSpec): TaskSpec {
   };
 }
 
-/** The names of the services whose stored revisions have an image, by its digest. */
+/** The names of the services whose stored revisions have an image, by its digest. Skep's own always count. */
 export function usersOfImages(view: StoreView): ReadonlyMap<string, readonly string[]> {
   const users = new Map<string, string[]>();
   for (const id of view.servicesWithTasks()) {
@@ -79,6 +80,11 @@ export function usersOfImages(view: StoreView): ReadonlyMap<string, readonly str
     const name = service === undefined ? id : serviceName(service.frame);
     for (const digest of digestsOf(view, id))
       users.set(digest, [...(users.get(digest) ?? []), name]);
+  }
+  for (const [name, image] of ownImages(view)) {
+    const reference = parseStoreReference(image);
+    const digest = reference && (reference.digest ?? imageNamed(view, storeNameOf(image))?.id);
+    if (digest !== undefined) users.set(digest, [...new Set(users.get(digest)).add(name)]);
   }
   return users;
 }

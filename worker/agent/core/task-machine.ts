@@ -7,7 +7,7 @@
  * Invariants:
  * - Reported states only move forward and end in one terminal state.
  * - A task is stopped only on a manager's order or because its health check fails.
- * - Nothing starts before the desired state is `running`.
+ * - Nothing starts before the desired state is `running`, except a task whose hold has lapsed.
  */
 import { assertNever } from "../../../shared/errors/assert.js";
 import {
@@ -41,9 +41,10 @@ export interface TaskSituation {
   readonly reportedError?: string | undefined;
   readonly observed: TaskObservation;
   /**
-   * `hold`: no complete assignment has arrived since the agent started, so no new task may start.
+   * `hold`: no complete assignment has arrived since the agent started, or the task waits for a hold
+   * on its volumes. `resume`: that hold has lapsed, so the task starts without a manager's order.
    */
-  readonly launches: "allow" | "hold";
+  readonly launches: "allow" | "hold" | "resume";
 }
 
 /** A new status to report; the runner adds the timestamp. */
@@ -132,7 +133,7 @@ function whileCreated({ reported, desired: desired, launches, observed }: TaskSi
   if (observedRank(reported) < observedRank("ready")) {
     return report({ state: "ready", message: "prepared", ...containerOf(observed) });
   }
-  if (desired === "ready" || launches === "hold") return WAIT;
+  if (launches === "hold" || (desired === "ready" && launches !== "resume")) return WAIT;
   if (reported === "ready") {
     return report({ state: "starting", message: "starting", ...containerOf(observed) });
   }

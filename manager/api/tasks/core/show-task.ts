@@ -11,6 +11,7 @@ import type { ContainerStatus, Task, TaskStatus } from "../../../../shared/model
 import { isOnDownNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
 import { backOffSettings } from "../../../orchestration/orchestrator/core/orchestration-settings.js";
 import { describeBackOff } from "../../../orchestration/orchestrator/core/restart.js";
+import { describeStop } from "../../../orchestration/orchestrator/core/stop-slot.js";
 import { describeAbsence } from "../../../orchestration/orchestrator/core/volume-node.js";
 import { shownSlot, taskName } from "../../../store/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -58,13 +59,14 @@ function jobIterationOf(view: StoreView, task: Task): Pick<ShownTask, "JobIterat
   return { JobIteration: { Index: task.revision } };
 }
 
-/** Reports as the task's error what it waits for: its restart back-off, or its node. */
+/** Reports as the task's error what it waits for: its restart back-off, its node, or its volumes. */
 function withWait(view: StoreView, task: Task, template: TaskSpec = {}): TaskStatus {
   const { status } = task;
   const policy = template.RestartPolicy ?? {};
   const error =
     describeBackOff(task, policy, backOffSettings(view)) ??
     describeAbsence(view, task) ??
+    describeStop(view, task) ??
     status.error ??
     (isOnDownNode(view, task) ? "its node is down" : undefined);
   return error === undefined ? status : { ...status, error };

@@ -2,6 +2,9 @@
  * The endpoints of one service: on each network its tasks' addresses, its VIPs and the DNS names of
  * both, and its published ports. Only running, healthy tasks that are not about to stop are found
  * by a service's names and receive its connections.
+ *
+ * A service without such tasks uses those that wait for a hold on their volumes. They may start while
+ * there is no manager to announce them.
  */
 import type { EndpointPortConfig } from "../../../../shared/docker-api/endpoint.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
@@ -30,7 +33,7 @@ import type {
 } from "../../../../shared/model/node-networks.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
-import { isPlaced, type Task } from "../../../../shared/model/task.js";
+import { isPlaced, type Task, waitsForHold } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import {
   fillPlaceholders,
@@ -59,7 +62,8 @@ export const NO_ENDPOINTS: ServiceEndpoints = { networks: new Map(), ports: [] }
 
 /** Tasks are sorted by id; ports are in the service's order. */
 export function endpointsOfService(view: StoreView, serviceId: ServiceId): ServiceEndpoints {
-  const placed = view.tasksOfService(serviceId).filter(hasActiveEndpoint).map(toPlacedTask(view));
+  const tasks = view.tasksOfService(serviceId).filter(hasActiveEndpoint);
+  const placed = tasks.map(toPlacedTask(view, tasks.some(isServing) ? isServing : waitsForHold));
   const networkIds = new Set([
     ...placed.flatMap(({ task }) => (task.addresses ?? []).map(({ networkId }) => networkId)),
     ...specNetworks(view, serviceId),
@@ -125,14 +129,17 @@ function hasActiveEndpoint(task: Task): task is PlacedTask["task"] {
   return hasEndpoints(task) && isPlaced(task) && !isTerminal(task.status.state);
 }
 
-function toPlacedTask(view: StoreView): (task: PlacedTask["task"]) => PlacedTask {
+function toPlacedTask(
+  view: StoreView,
+  serves: (task: Task) => boolean,
+): (task: PlacedTask["task"]) => PlacedTask {
   return (task) => {
     if (view.node(task.nodeId)?.status.state === "down")
       return { task, names: [], state: "silent", node: "down" };
-    if (!isServing(task)) {
+    if (!serves(task)) {
       // Members of a cluster such as etcd become healthy only once they have found each other.
       const isStarting = shouldRun(task.desired) && task.desired !== "ready";
-      const hostname = isStarting ? hostnameOf(view, task) : undefined;
+      const hostname = isStarting || waitsForHold(task) ? hostnameOf(view, task) : undefined;
       return { task, names: hostname === undefined ? [] : [hostname], state: "silent" };
     }
     const containerId = task.status.container?.containerId.slice(0, SHORT_ID_LENGTH);

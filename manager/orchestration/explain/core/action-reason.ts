@@ -3,7 +3,7 @@ import { isCanary } from "../../../../shared/model/canary.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { type Node, nodeAvailability, nodeHostname } from "../../../../shared/model/node.js";
 import { isJob } from "../../../../shared/model/service.js";
-import type { Task } from "../../../../shared/model/task.js";
+import { type Task, waitsForHold } from "../../../../shared/model/task.js";
 import { isTerminal, type ObservedState } from "../../../../shared/model/task-state.js";
 import type { Action } from "../../orchestrator/core/action.js";
 import { startDelayMs } from "../../orchestrator/core/restart.js";
@@ -15,7 +15,7 @@ import {
   slotOf,
   tasksOfSlot,
 } from "../../orchestrator/core/slot.js";
-import { stopReason as backupReason } from "../../orchestrator/core/volume-backups.js";
+import { stopReason as backupReason } from "../../orchestrator/core/volume-stops.js";
 
 export function actionReason(action: Action, context: ServiceContext): string {
   const { view } = context;
@@ -47,6 +47,7 @@ export function actionReason(action: Action, context: ServiceContext): string {
       return action.update.message;
     case "observe-rebalance":
       return action.rebalance.message;
+    case "hand-over":
     case "observe-schedule":
       return "";
   }
@@ -68,8 +69,9 @@ function updateReason(revision: number): string {
 
 function replaceReason(old: Task, revision: number, context: ServiceContext): string {
   if (old.revision !== revision) return updateReason(revision);
-  const stopped = backupReason(context.view, context.service, revision);
+  const stopped = backupReason(context.view, context.service, slotKey(old), revision);
   if (stopped !== undefined) return stopped;
+  if (waitsForHold(old)) return "its volumes are no longer on its node";
   if (isTerminal(old.status.state)) return describeTaskEnd(old);
   return evictionReason(old, context) ?? "its node no longer has the capacity";
 }

@@ -86,6 +86,7 @@ export class PlanRecorder {
         this.#add({ kind: "rebalance", reason });
         return;
       case "observe-schedule":
+      case "hand-over":
       case "forget-task":
         return;
     }

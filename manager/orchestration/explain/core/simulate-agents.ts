@@ -3,7 +3,7 @@
  * and nodes that are not ready report nothing.
  */
 import type { ServiceId } from "../../../../shared/model/ids.js";
-import { isPlaced, type Task } from "../../../../shared/model/task.js";
+import { isPlaced, type Task, waitsForHold } from "../../../../shared/model/task.js";
 import {
   isTerminal,
   mayFollow,
@@ -27,7 +27,7 @@ export function simulateShutdowns(view: StoreView, exceptId: ServiceId, atMs: nu
 
 function simulateReport(view: StoreView, task: Task, atMs: number): Change[] {
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
-  if (node?.status.state !== "ready" || !isPlaced(task)) return [];
+  if (node?.status.state !== "ready" || !isPlaced(task) || waitsForHold(task)) return [];
   const state = nextReportedState(task);
   if (state === undefined || !mayFollow(state, task.status.state)) return [];
   const { error: _, ...status } = task.status;

@@ -8,6 +8,7 @@ import { isOccupied } from "../../orchestrator/core/repair-slot.js";
 import { describeBackOff, startDelayMs } from "../../orchestrator/core/restart.js";
 import type { ServiceContext } from "../../orchestrator/core/service-context.js";
 import { slotKey, slotOf, tasksOfSlot } from "../../orchestrator/core/slot.js";
+import { describeStop } from "../../orchestrator/core/stop-slot.js";
 import { describeAbsence } from "../../orchestrator/core/volume-node.js";
 import { formatDuration } from "./format-duration.js";
 
@@ -27,7 +28,7 @@ export function summarizeTask(
   }
   const move = describeMove(task, context);
   if (move !== undefined && node.status.state === "ready") return `${state}; ${move}`;
-  const absence = describeAbsence(context.view, task);
+  const absence = describeAbsence(context.view, task) ?? describeStop(context.view, task);
   if (absence !== undefined) return `last reported ${state}; ${absence}`;
   if (node.status.state !== "ready")
     return `last reported ${state}; ${nodeHostname(node)} is ${node.status.state}${statusMessage(node)}`;

@@ -49,6 +49,8 @@ export function actionChanges(view: StoreView, action: Action, context: CommandC
         ? [created]
         : [];
     }
+    case "hand-over":
+      return handOver(view.task(action.taskId), view.task(action.successorId));
     case "start-task":
       return advance(view.task(action.taskId), action.goal, setDesired);
     case "stop-task":
@@ -77,6 +79,17 @@ export function actionChanges(view: StoreView, action: Action, context: CommandC
         : [];
     }
   }
+}
+
+function handOver(old: Task | undefined, successor: Task | undefined): Change[] {
+  if (old?.nodeId === undefined || !shouldRun(old.desired) || hasStopped(old)) return [];
+  if (successor?.status.state !== "pending") return [];
+  const { generics, nodeId } = old;
+  const message = "keeps the place of the stopped task";
+  return [
+    { kind: "assign-task", taskId: successor.id, nodeId, message, ...(generics && { generics }) },
+    setDesired(old, "shutdown"),
+  ];
 }
 
 function updateServiceChanges(
@@ -185,8 +198,9 @@ function initialStatus(
 function placementOf(
   view: StoreView,
   { atMs, serviceId }: Omit<CommandContext, "newTaskId">,
-  { slot, move, revision }: NewTask,
-): Pick<Task, "slot" | "nodeId" | "relieves"> & Partial<Pick<Task, "status">> {
+  { slot, hold, move, revision }: NewTask,
+): Pick<Task, "slot" | "nodeId" | "relieves" | "holdId"> & Partial<Pick<Task, "status">> {
+  if (hold !== undefined) return { slot: typeof slot === "number" ? slot : NO_SLOT, ...hold };
   if (typeof slot !== "number") return { slot: NO_SLOT, nodeId: slot };
   if (move !== undefined) return { slot, nodeId: move.to, relieves: move.from };
   const service = view.service(serviceId);

@@ -23,6 +23,8 @@ export interface NewTask {
   readonly restarts: RestartHistory;
   /** Set by the rebalancer: the new task is bound to the node `to`. */
   readonly move?: { readonly from: NodeId; readonly to: NodeId };
+  /** Set for the successor of a task that an operation stops. It waits on that task's node. */
+  readonly hold?: { readonly holdId: string; readonly nodeId: NodeId };
   /** The run of a scheduled job. A successor belongs to the run of the task that it replaces. */
   readonly run?: number | undefined;
 }
@@ -49,6 +51,8 @@ export type Action =
       readonly order: "stop-first" | "start-first";
       readonly successor: NewTask;
     }
+  /** Shuts the task down, and gives its node and resources to its successor, without the scheduler. */
+  | { readonly kind: "hand-over"; readonly taskId: TaskId; readonly successorId: TaskId }
   /** Starts a prepared task. */
   | { readonly kind: "start-task"; readonly taskId: TaskId; readonly goal: Goal }
   /** Stops the task and keeps it as history: it still holds the slot. */

@@ -12,6 +12,7 @@ import type { StoreView } from "../../../store/core/view.js";
 import { affectsEligibility } from "./node-eligibility.js";
 import { slotKey, tasksOfSlot } from "./slot.js";
 import { servicesOfVolume, stopsServices } from "./volume-backups.js";
+import { holdsOfTasks } from "./volume-stops.js";
 
 /** Objects to reconcile. */
 export interface AffectedObjects {
@@ -81,6 +82,7 @@ function affectedByTask(
           before.status.state !== state &&
           (isUpdating(after.serviceId) || hasPredecessor(after, view))) ||
         wasRefused(before, after) ||
+        advancesStop(before, after, view) ||
         placedOnUnavailable(before, after, view);
   return isRelevant ? { services: [after.serviceId], nodes: [] } : NONE;
 }
@@ -109,6 +111,15 @@ function affectedByBackup(
 function hasPredecessor(task: Task, view: StoreView): boolean {
   const others = tasksOfSlot(view, task.serviceId, slotKey(task));
   return others.filter(({ desired }) => shouldRun(desired)).length > 1;
+}
+
+/** The successor of a task has got its addresses, or a task was placed on a stopped volume. */
+function advancesStop(before: Task, after: Task, view: StoreView): boolean {
+  if (after.holdId !== undefined) return after.status.state === "pending";
+  if (before.status.state !== "pending" || !isPlaced(after)) return false;
+  const { id, revision, serviceId } = after;
+  const { Mounts = [] } = view.revision(serviceId, revision)?.template.ContainerSpec ?? {};
+  return Mounts.length > 0 && holdsOfTasks(view, serviceId).has(id);
 }
 
 /** The scheduler rejected the task of a rebalance. */

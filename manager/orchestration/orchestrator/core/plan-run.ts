@@ -3,7 +3,7 @@ import type { ReplicatedJob } from "../../../../shared/docker-api/service-spec.j
 import { nodeHostname } from "../../../../shared/model/node.js";
 import { CRONJOB_LABELS, type Run } from "../../../../shared/model/schedule.js";
 import { isGlobal, type Service } from "../../../../shared/model/service.js";
-import type { Task } from "../../../../shared/model/task.js";
+import { isHeldBack, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import type { Action } from "./action.js";
 import { failed, isRunning } from "./due-runs.js";
@@ -11,12 +11,38 @@ import { planGlobalJobSlots, planReplicatedJobSlots } from "./job.js";
 import { isOnDownNode } from "./node-eligibility.js";
 import { fillSlots, type Repair, repairSlot } from "./repair-slot.js";
 import type { ServiceContext } from "./service-context.js";
-import { groupBySlot, hasStopped, latestTask } from "./slot.js";
+import { groupBySlot, hasStopped, latestTask, slotKey } from "./slot.js";
+import { volumePlace } from "./volume-node.js";
 
 export interface RunPlan {
   readonly repairs: readonly Repair[];
   /** The run with its result, if nothing of it runs or will run. */
   readonly ended?: Run;
+}
+
+/** Whether a task of the run waits for the end of an operation on its volumes. */
+export function isRunStopped(run: Run, { service, view }: ServiceContext): boolean {
+  const waits = (task: Task): boolean =>
+    task.run === run.number &&
+    waitsForVolumes(task) &&
+    volumePlace(view, service, slotKey(task), task.revision).wait?.for === "backup";
+  return isRunning(run) && view.tasksOfService(service.id).some(waits);
+}
+
+/** Whether the plan starts a task that has waited for its volumes. */
+export function endsWait({ repairs }: RunPlan, { service, view }: ServiceContext): boolean {
+  return repairs
+    .flatMap(({ actions }) => actions)
+    .some((action) => {
+      if (action.kind !== "start-task" && action.kind !== "replace-task") return false;
+      const task = view.task(action.taskId);
+      if (task === undefined || !waitsForVolumes(task)) return false;
+      return volumePlace(view, service, slotKey(task), task.revision).wait === undefined;
+    });
+}
+
+function waitsForVolumes(task: Task): boolean {
+  return isHeldBack(task) || (task.holdId !== undefined && task.desired === "ready");
 }
 
 /** @param runs all runs of the service */

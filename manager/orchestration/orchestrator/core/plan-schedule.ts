@@ -16,7 +16,7 @@ import { shouldRun } from "../../../../shared/model/task-state.js";
 import { isReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { Action } from "./action.js";
 import { currentState, failed, isRunning, withDueRun } from "./due-runs.js";
-import { planRun } from "./plan-run.js";
+import { endsWait, isRunStopped, planRun } from "./plan-run.js";
 import { historyLimit, reapSlot } from "./reap.js";
 import type { ServiceContext } from "./service-context.js";
 import { groupBySlot } from "./slot.js";
@@ -43,7 +43,9 @@ export function planSchedule(context: ServiceContext): SchedulePlan | undefined 
   const before = currentState(service, schedule);
   const runs = before.runs.map((run) => withResult(run, before.runs, schedule, context));
   const state = runs.every((run, i) => run === before.runs[i]) ? before : { ...before, runs };
-  return planRuns(withDueRun(state, schedule, time.atMs), schedule, context);
+  // One run waits for a stop. Later ones neither replace it nor pile up.
+  const overlap = runs.some((run) => isRunStopped(run, context)) ? "skip" : schedule.overlap;
+  return planRuns(withDueRun(state, { ...schedule, overlap }, time.atMs), schedule, context);
 }
 
 /** The first action stores `state`, and the next ones create the tasks of its new run. */
@@ -55,7 +57,9 @@ export function planRuns(
   const running = state.runs.filter(isRunning);
   const repairs = running.toReversed().flatMap((run) => planRun(run, state.runs, context).repairs);
   const wakeInMs = repairs.reduce((ms, one) => Math.min(ms, one.wakeInMs ?? Infinity), Infinity);
-  const deadlinesMs = running.map(({ startedAtMs }) => startedAtMs + timeoutMs);
+  const deadlinesMs = running
+    .filter((run) => !isRunStopped(run, context))
+    .map(({ startedAtMs }) => startedAtMs + timeoutMs);
   const dueAtMs = Math.min(state.nextAtMs ?? Infinity, ...deadlinesMs);
   return {
     actions: [
@@ -76,8 +80,11 @@ function withResult(
 ): Run {
   if (!isRunning(run)) return run;
   const { atMs } = context.time;
-  const { ended } = planRun(run, runs, context);
-  if (ended !== undefined || atMs < run.startedAtMs + timeoutMs) return ended ?? run;
+  const plan = planRun(run, runs, context);
+  if (plan.ended !== undefined) return plan.ended;
+  // The task begins anew, and so does its timeout.
+  if (endsWait(plan, context)) return { ...run, startedAtMs: atMs };
+  if (atMs < run.startedAtMs + timeoutMs || isRunStopped(run, context)) return run;
   return failed(run, `timed out after ${goDuration(timeoutMs * NS_PER_MS)}`, atMs);
 }
 

@@ -21,7 +21,6 @@ import { groupBySlot, type Slot } from "./slot.js";
 import { removeSlot, type SlotGroup, type SlotPlan } from "./slot-plan.js";
 import { NO_SETTLED_TIMES, planUpdate, type SettledTimes } from "./updater/plan-update.js";
 import { isNeededByUpdate } from "./updater/slot-progress.js";
-import { planStop } from "./volume-backups.js";
 
 /** Times that the leader remembers per service between plans. A new leader starts with none. */
 export interface ServiceTimers {
@@ -53,8 +52,6 @@ export function reconcileService(
   const slots = groupBySlot(tasks);
   const limit = historyLimit(view);
   if (service === undefined) return removeService(slots, limit);
-  const stopping = planStop(view, service, slots);
-  if (stopping !== undefined) return { actions: stopping, timers };
   const readySince = trackReady(tasks, timers, time);
   const context = new ServiceContext(view, service, time, readySince);
   const scheduled = planSchedule(context);

@@ -12,6 +12,7 @@ import { neverRestarts, restartDelayMs, startDelayMs } from "./restart.js";
 import type { ServiceContext } from "./service-context.js";
 import { hasStopped, type Slot, slotKey } from "./slot.js";
 import type { SlotGroup } from "./slot-plan.js";
+import { planStop } from "./stop-slot.js";
 import { staysOnNode, type VolumePlace, volumePlace } from "./volume-node.js";
 
 export interface Repair {
@@ -29,6 +30,8 @@ const PEER_WAIT_MS = 100;
 export function repairSlot(slot: Slot, context: ServiceContext): Repair {
   const newest = slot.active.at(-1);
   if (newest === undefined) return NO_REPAIR;
+  const stopping = planStop(slot, context);
+  if (stopping !== undefined) return stopping.length === 0 ? NO_REPAIR : { actions: stopping };
   if (slot.active.length === 1) return repairTask(newest, slot, context);
   return finishReplacement(newest, slot.active.slice(0, -1), slot, context);
 }

@@ -6,6 +6,7 @@ import { NS_PER_MS } from "../../../../shared/core/time.js";
 import type { Platform } from "../../../../shared/docker-api/platform.js";
 import type { UpdateConfig } from "../../../../shared/docker-api/service-spec.js";
 import type { RestartPolicy, TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { isBackupHelper } from "../../../../shared/model/backup.js";
 import { isCanary, stableRevision } from "../../../../shared/model/canary.js";
 import {
   type Constraint,
@@ -26,6 +27,7 @@ import { backOffSettings } from "./orchestration-settings.js";
 import { decideRestart, type RestartBackOff, type RestartDecision } from "./restart.js";
 import type { Slot } from "./slot.js";
 import { staysOnNode } from "./volume-node.js";
+import { holdsOfTasks } from "./volume-stops.js";
 
 /** Time of the plan on both clocks. */
 export interface PlanTime {
@@ -52,6 +54,7 @@ export class ServiceContext {
   readonly #differences = new Map<number, RevisionDifference>();
   readonly #isJob: boolean;
   #backOff: RestartBackOff | undefined;
+  #holds: ReadonlyMap<TaskId, string> | undefined;
 
   /** @param readySince when this leader first saw a task waiting with desired state `ready` */
   constructor(
@@ -149,8 +152,14 @@ export class ServiceContext {
   eligibilityOf(task: Task): NodeEligibility {
     const node = task.nodeId === undefined ? undefined : this.view.node(task.nodeId);
     const eligibility = nodeEligibility(task, node, this.#factsOf(task.revision).constraints);
+    if (eligibility === "leaving" && isBackupHelper(this.service.frame)) return "eligible";
     // No other node has its volumes, and its container may well be alive.
     return eligibility === "lost" && staysOnNode(this.view, task) ? "eligible" : eligibility;
+  }
+
+  /** The id of the hold, if an operation has stopped the task's volumes. */
+  holdOf({ id }: Task): string | undefined {
+    return (this.#holds ??= holdsOfTasks(this.view, this.service.id)).get(id);
   }
 
   /** Leaves out slots that wait for their volumes, because the node that has them is down. */

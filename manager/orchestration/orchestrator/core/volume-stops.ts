@@ -1,10 +1,13 @@
 /** Which tasks the operations on volumes have stopped. */
 import { isBackupHelper } from "../../../../shared/model/backup.js";
+import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
+import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import type { Service } from "../../../../shared/model/service.js";
-import { waitsForHold } from "../../../../shared/model/task.js";
+import { type Task, waitsForHold } from "../../../../shared/model/task.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { allOperations, findVolume } from "../../../volumes/core/read-volumes.js";
+import { findVolume } from "../../../volumes/core/read-volumes.js";
+import { operationsWithStop } from "../../../volumes/core/stops.js";
 import { tasksOfVolume, volumesOfSlot } from "../../../volumes/core/volume-users.js";
 import { isOnDownNode } from "./node-eligibility.js";
 import type { SlotKey } from "./slot.js";
@@ -16,9 +19,9 @@ export function stopReason(
   slot: SlotKey,
   revision: number,
 ): string | undefined {
-  if (isBackupHelper(service.frame)) return undefined;
-  for (const { operation, stop } of allOperations(view)) {
-    if (stop === undefined) continue;
+  const template = view.revision(service.id, revision)?.template ?? {};
+  if (localVolumes(template).length === 0 || isBackupHelper(service.frame)) return undefined;
+  for (const { operation, stop } of operationsWithStop(view)) {
     const volumes = volumesOfSlot(view, service, slot, revision);
     const volume = volumes.find(({ key }) => stop.volumes.includes(key));
     if (volume !== undefined) return `stopped for the ${operation} of volume "${volume.name}"`;
@@ -29,10 +32,24 @@ export function stopReason(
 /** Whether the only tasks on the volumes are those that wait for the hold, or whose node is down. */
 export function haveStopped(view: StoreView, { stop }: VolumeOperation): boolean {
   if (stop === undefined) return false;
-  return stop.volumes
+  return tasksOn(view, stop.volumes).every(
+    (task) => (task.holdId === stop.holdId && waitsForHold(task)) || isOnDownNode(view, task),
+  );
+}
+
+/** The id of the hold for each task of the service that is placed on a stopped volume. */
+export function holdsOfTasks(view: StoreView, serviceId: ServiceId): ReadonlyMap<TaskId, string> {
+  const holds = new Map<TaskId, string>();
+  if (view.revisions(serviceId).every(({ template }) => localVolumes(template).length === 0))
+    return holds;
+  for (const { stop } of operationsWithStop(view))
+    for (const task of tasksOn(view, stop.volumes))
+      if (task.serviceId === serviceId) holds.set(task.id, stop.holdId);
+  return holds;
+}
+
+function tasksOn(view: StoreView, keys: readonly string[]): readonly Task[] {
+  return keys
     .flatMap((key) => findVolume(view, key) ?? [])
-    .flatMap((volume) => tasksOfVolume(view, volume))
-    .every(
-      (task) => (task.holdId === stop.holdId && waitsForHold(task)) || isOnDownNode(view, task),
-    );
+    .flatMap((volume) => tasksOfVolume(view, volume));
 }

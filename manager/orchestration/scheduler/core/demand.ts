@@ -52,6 +52,8 @@ export interface Demand {
   readonly spreadOver: readonly string[];
   /** 0: no limit. */
   readonly maxPerNode: number;
+  /** The helpers of backups go to the volume, also on a node that is drained, paused or full. */
+  readonly purpose?: "backup";
   /** Equal for demands that accept the same node classes. */
   readonly requirement: string;
 }
@@ -93,6 +95,10 @@ export function demandOf(revision: Revision, encrypted: readonly Network[]): Dem
     maxPerNode: placement.MaxReplicas ?? 0,
     requirement: requirementOf({ classConstraints, platforms, networkPlugins, features, options }),
   };
+}
+
+export function asBackupHelper(demand: Demand): Demand {
+  return { ...demand, purpose: "backup", requirement: `backup ${demand.requirement}` };
 }
 
 function fileFeatures({

@@ -39,7 +39,8 @@ const COMPLETE = 1;
 
 const ready: Filter = {
   name: "ready",
-  accepts: ({ node }) => node.status.state === "ready" && nodeAvailability(node) === "active",
+  accepts: ({ node }, { purpose }) =>
+    node.status.state === "ready" && (nodeAvailability(node) === "active" || purpose === "backup"),
   explain: (refused) => `${nodes(refused)} not available for new tasks`,
   failure: ({ node }) => ({
     filter: "ready",
@@ -50,7 +51,7 @@ const ready: Filter = {
 
 const disk: Filter = {
   name: "disk",
-  accepts: ({ node }) => !node.description?.Disk?.Full,
+  accepts: ({ node }, { purpose }) => !node.description?.Disk?.Full || purpose === "backup",
   explain: (refused) => `disk full on ${nodes(refused)}`,
   failure: ({ node }) => ({
     filter: "disk",

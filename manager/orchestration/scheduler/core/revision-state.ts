@@ -2,11 +2,13 @@
  * The scheduler's state of one revision: its requirements and its waiting tasks. Fields are created
  * lazily, because most stored revisions have no tasks.
  */
+import { isBackupHelper } from "../../../../shared/model/backup.js";
 import type { NetworkId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import type { Network } from "../../../../shared/model/network.js";
 import type { Revision } from "../../../../shared/model/revision.js";
+import type { Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
-import { type Demand, demandOf } from "./demand.js";
+import { asBackupHelper, type Demand, demandOf } from "./demand.js";
 import { FailureLog } from "./failure-log.js";
 import type { RefusalCause } from "./filters.js";
 import type { TaskKind } from "./task-kind.js";
@@ -18,15 +20,21 @@ export class RevisionState {
   /** Why no node accepted its tasks the last time. */
   refusalCause: RefusalCause | undefined;
   readonly #encrypted: ReadonlyMap<NetworkId, Network>;
+  readonly #services: ReadonlyMap<ServiceId, Service>;
   #demand: Demand | undefined;
   #waiting: Map<TaskId, Task> | undefined;
   #bound: Map<TaskId, Task> | undefined;
   #failures: FailureLog | undefined;
 
-  /** @param encrypted all encrypted networks, kept up to date by the caller */
-  constructor(revision: Revision, encrypted: ReadonlyMap<NetworkId, Network>) {
+  /** The caller keeps the maps of all encrypted networks and of all services up to date. */
+  constructor(
+    revision: Revision,
+    encrypted: ReadonlyMap<NetworkId, Network>,
+    services: ReadonlyMap<ServiceId, Service>,
+  ) {
     this.revision = revision;
     this.#encrypted = encrypted;
+    this.#services = services;
   }
 
   get serviceId(): ServiceId {
@@ -38,7 +46,10 @@ export class RevisionState {
   }
 
   get demand(): Demand {
-    return (this.#demand ??= demandOf(this.revision, [...this.#encrypted.values()]));
+    if (this.#demand !== undefined) return this.#demand;
+    const demand = demandOf(this.revision, [...this.#encrypted.values()]);
+    const isHelper = isBackupHelper(this.#services.get(this.serviceId)?.frame);
+    return (this.#demand = isHelper ? asBackupHelper(demand) : demand);
   }
 
   /** Tasks that may go to any eligible node. */

@@ -16,6 +16,7 @@ import { avoidanceSettings, FailureLog } from "../../../scheduler/core/failure-l
 import { type Action, NO_RESTART_HISTORY } from "../action.js";
 import type { ServiceContext } from "../service-context.js";
 import { hasStopped, type Slot, type SlotKey } from "../slot.js";
+import { isStopped } from "../stop-slot.js";
 import { isOutdated } from "../updater/slot-progress.js";
 import { isUpdateInProgress, isUpdatePaused } from "../updater/update-settings.js";
 import { staysOnNode } from "../volume-node.js";
@@ -53,7 +54,7 @@ export function planRebalance(
   const isRunning = service.rebalance?.state === "rebalancing";
   const isRelevant =
     isRunning || rules.when === "on-return" || slots.some(({ active }) => active.length > 1);
-  if (!isRelevant) return NOTHING;
+  if (!isRelevant || slots.some((slot) => isStopped(slot, context))) return NOTHING;
   const rebalance = new Rebalance(slots, context, { rules, readyTimes });
   if (isBeingUpdated(slots, context)) return rebalance.plan([]);
   if (isRunning) return rebalance.continue(service.rebalance);

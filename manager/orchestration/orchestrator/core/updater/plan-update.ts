@@ -12,6 +12,7 @@ import { type Action, type NewTask, NO_RESTART_HISTORY } from "../action.js";
 import { isOccupied } from "../repair-slot.js";
 import type { ServiceContext } from "../service-context.js";
 import { compareSlots, type Slot, type SlotKey } from "../slot.js";
+import { isStopped } from "../stop-slot.js";
 import { evaluateUpdate, progressAfter, type UpdateDecision } from "./evaluate-update.js";
 import { firstSeenMs, isOutdated, type SlotProgress, slotProgress } from "./slot-progress.js";
 import {
@@ -137,12 +138,17 @@ function earliestWakeUp(
 
 function replaceNext({ states, context, rules, settledTimes }: UpdateInput): UpdatePlan {
   const { inProgress, wakeInMs } = slotsInProgress(states, rules);
+  const outdated = states
+    .filter(({ progress }) => progress.kind === "outdated")
+    .map(({ slot }) => slot);
+  const free = outdated.filter((slot) => !isStopped(slot, context));
+  // A slot that is stopped for its volumes is as unavailable as one that is being updated.
+  const unavailable = inProgress + outdated.length - free.length;
   // A slot with two active tasks first stops the newer one (see `repairSlot`).
-  const chosen = states
-    .filter(({ slot, progress }) => progress.kind === "outdated" && slot.active.length < 2)
-    .map(({ slot }) => slot)
+  const chosen = free
+    .filter(({ active }) => active.length < 2)
     .sort(stoppedFirst)
-    .slice(0, Math.max(0, rules.parallelism - inProgress));
+    .slice(0, Math.max(0, rules.parallelism - unavailable));
   return {
     actions: chosen.map((slot) => replaceTask(slot, context, rules)),
     affectedSlots: new Set(chosen.map((slot) => slot.key)),

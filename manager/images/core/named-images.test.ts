@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 
-import { ManualClock } from "../../shared/ports/manual-clock.js";
-import { createService, sampleRevision, sampleService } from "../../test/store/samples.js";
-import { createMemoryStore } from "../store/memory-store.js";
+import { ManualClock } from "../../../shared/ports/manual-clock.js";
+import { createService, sampleRevision, sampleService } from "../../../test/store/samples.js";
+import { createMemoryStore } from "../../store/memory-store.js";
 import { findNamedImages } from "./named-images.js";
 
 test("finds the images of the current and the previous spec, by tag and by digest", async () => {

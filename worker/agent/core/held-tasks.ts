@@ -1,0 +1,37 @@
+/** What the holds on volumes mean for a task of this node. */
+import type { NodeDescription } from "../../../shared/docker-api/node-spec.js";
+import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import { isBackupHelper } from "../../../shared/model/backup.js";
+import { localVolumes } from "../../../shared/model/local-volumes.js";
+import type { Task } from "../../../shared/model/task.js";
+import { shouldRun } from "../../../shared/model/task-state.js";
+import { fillPlaceholders, placeholderValues } from "../../../shared/template/core/placeholders.js";
+import type { Assignment } from "./apply-assignments.js";
+
+/** The helpers of backups are never held. */
+export function mountsHeldVolume(
+  { task, template }: Assignment,
+  held: readonly string[],
+  { Hostname: hostname = "", Platform = {} }: NodeDescription = {},
+): boolean {
+  const { id: taskId, nodeId, serviceId, slot } = task;
+  if (held.length === 0 || template === undefined || nodeId === undefined) return false;
+  if (isBackupHelper({ Labels: template.serviceLabels })) return false;
+  const host = { nodeId, hostname };
+  const values = placeholderValues({ taskId, serviceId, slot, template }, host, Platform);
+  try {
+    return localVolumes(template.template).some((name) =>
+      held.includes(fillPlaceholders(name, values)),
+    );
+  } catch (cause) {
+    if (cause instanceof InvalidArgumentError) return false; // the engine will refuse the task
+    throw cause;
+  }
+}
+
+/** The command that placed the successor has shut such a task down, even if that order is still to come. */
+export function precedes(task: Task, successor: Task): boolean {
+  const { run, serviceId, slot, version } = successor;
+  if (task.serviceId !== serviceId || task.slot !== slot || task.run !== run) return false;
+  return task.version < version || !shouldRun(task.desired);
+}
