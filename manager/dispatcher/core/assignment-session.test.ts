@@ -167,3 +167,16 @@ test("a template is sent once, and again when its service's labels change", asyn
   expect(await sent(3)).toBe(1);
   expect(await sent(4)).toBe(0);
 });
+
+test("every set lists the holds, and only a change of them causes a set", async () => {
+  const { committed } = await newStore();
+  const session = new AssignmentSession(MINE);
+  const next = (holds: string[]) => {
+    session.setHolds(holds);
+    const set = session.next(committed, LOWEST_FENCE);
+    return set && (set.holds ?? []);
+  };
+  expect([next([]), next(["h"]), next(["h"])]).toEqual([[], ["h"], undefined]);
+  session.networksChanged();
+  expect([next(["h"]), next([])]).toEqual([["h"], []]);
+});

@@ -4,7 +4,9 @@ import { expect, test } from "vitest";
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { StoredImage } from "../../../shared/model/stored-image.js";
+import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import type { StoreView } from "../../store/core/view.js";
+import { createMemoryStore } from "../../store/memory-store.js";
 import { planPush, type Push } from "./image-changes.js";
 import { checkCopiesRemain, expiredImages, GRACE_MS, mayRead } from "./image-use.js";
 
@@ -22,7 +24,8 @@ function viewOf(images: readonly StoredImage[], nodes: readonly Node[] = []): St
   const revisions = ["old", "new"].map((id) => ({
     template: { ContainerSpec: { Image: `skep.internal/web:1@${id}` } },
   }));
-  return {
+  const empty = createMemoryStore({ clock: new ManualClock() }).store.committed;
+  const own = {
     images: () => images,
     image: (digest: string) => images.find(({ id }) => id === digest),
     node: (nodeId: string) => nodes.find(({ id }) => id === nodeId),
@@ -30,7 +33,8 @@ function viewOf(images: readonly StoredImage[], nodes: readonly Node[] = []): St
     service: () => undefined,
     revisions: () => revisions,
     tasksOfNode: (nodeId: string) => (nodeId === "w" ? [{ serviceId: "web" }] : []),
-  } as unknown as StoreView;
+  };
+  return Object.assign(empty, own);
 }
 
 test("an image expires an hour after its last change, unless it has a name or a revision", () => {

@@ -1,11 +1,16 @@
 import { expect, test } from "vitest";
 
+import { DEFAULT_ROUTER_IMAGE } from "../../../shared/model/router.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
+import { sampleTask } from "../../../test/samples/objects.js";
 import { createService, sampleRevision, sampleService } from "../../../test/store/samples.js";
 import { createMemoryStore } from "../../store/memory-store.js";
+import { repositoryFacts } from "../../volumes/core/read-volumes.js";
+import { putRepository } from "../../volumes/write-volumes.js";
+import { usersOfImages } from "./image-use.js";
 import { findNamedImages } from "./named-images.js";
 
-test("finds the images of the current and the previous spec, by tag and by digest", async () => {
+test("finds the images of the current and the previous spec, and of a task that waits", async () => {
   const { store } = createMemoryStore({ clock: new ManualClock() });
   const { frame, id: serviceId } = sampleService("web");
   const revisionWith = (number: number, image: string) => ({
@@ -24,4 +29,18 @@ test("finds the images of the current and the previous spec, by tag and by diges
   expect(findNamedImages(store.committed, { images })).toEqual({
     named: ["app:latest", "hub:5000/app@sha256:ab"],
   });
+
+  const task = sampleTask({ service: serviceId, state: "pending", desired: "ready" });
+  await store.update((tx) => tx.apply({ kind: "create-task", task }));
+  expect(findNamedImages(store.committed, { images }).named).toContain("image:1");
+});
+
+test("the images of restic and of the router are in use without their services", async () => {
+  const { store } = createMemoryStore({ clock: new ManualClock() });
+  const image = "skep.internal/restic:1@sha256:ab";
+  const settings = { repository: "/backups", image, schedule: "@daily", keep: "1" };
+  await store.update((tx) => putRepository(tx, { ...repositoryFacts(tx.view), settings }));
+  const images = ["skep.internal/restic@sha256:ab", DEFAULT_ROUTER_IMAGE];
+  expect(findNamedImages(store.committed, { images }).named).toEqual(images);
+  expect([...usersOfImages(store.committed)]).toEqual([["sha256:ab", ["skep-backup"]]]);
 });

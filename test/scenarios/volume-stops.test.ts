@@ -1,0 +1,240 @@
+/** What the loops of a leader do with the tasks of a volume that an operation stops. */
+import { expect, onTestFinished, test } from "vitest";
+
+import { endpointsOfService } from "../../manager/networks/state/core/service-endpoints.js";
+import { describeStop } from "../../manager/orchestration/orchestrator/core/stop-slot.js";
+import { haveStopped } from "../../manager/orchestration/orchestrator/core/volume-stops.js";
+import { createRecord, removeRecord } from "../../manager/records/write-records.js";
+import type { Transaction } from "../../manager/store/store-access.js";
+import { allVolumes, findVolume } from "../../manager/volumes/core/read-volumes.js";
+import { holdsByNode } from "../../manager/volumes/core/stops.js";
+import { putVolume } from "../../manager/volumes/write-volumes.js";
+import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
+import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
+import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import { BACKUP_HELPER_LABEL } from "../../shared/model/backup.js";
+import { isTerminal } from "../../shared/model/task-state.js";
+import { currentCopy } from "../../shared/records/volume.js";
+import type { VolumeOperation } from "../../shared/records/volume-operation.js";
+import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
+import { sampleNode } from "../samples/objects.js";
+import { sampleNetwork } from "../store/samples.js";
+import { editSpec } from "./service-options.js";
+import { World } from "./world.js";
+
+const NETWORK = sampleNetwork("app");
+const ON_NETWORK = { TaskTemplate: { Networks: [{ Target: NETWORK.id }] } };
+const STOPPED = 'n1 stopped for the backup of volume "data"';
+const FULL = { Disk: { Full: "the disk is full" } };
+
+/** The service `db` has the volume `data`. Each of two nodes has one CPU. */
+async function startWith(options: Record<string, string>, more: ServiceSpec = {}): Promise<World> {
+  const world = await World.start("stops");
+  onTestFinished(() => world.stop());
+  const release = { Version: "1", StateFormat: STATE_FORMAT };
+  for (const id of ["n1", "n2"]) {
+    const node = sampleNode({ id, release, nanoCpus: 1e9, networkPlugins: ["overlay"] });
+    await world.change({ kind: "create-node", node });
+    await report(world, id, { Volumes: {}, VolumeDetails: {} });
+  }
+  await world.change({ kind: "create-network", network: NETWORK });
+  await world.createService(
+    editSpec({ Name: "db", ...more }, { image: "v1", volume: "data", ...options }),
+  );
+  await world.wait(SECOND_MS);
+  return world;
+}
+
+function report(world: World, id: string, more: NodeDescription): Promise<void> {
+  const { description, id: nodeId, status } = world.node(id);
+  return world.change({
+    kind: "observe-node",
+    nodeId,
+    status,
+    description: { ...description, ...more },
+  });
+}
+
+async function write(world: World, update: (tx: Transaction) => unknown): Promise<void> {
+  await Promise.all([world.store.update((tx) => void update(tx)), world.wait(2)]);
+}
+
+/** Stops the volume that is on n1. */
+async function stop(world: World, holdId = "h"): Promise<VolumeOperation> {
+  const volumes = allVolumes(world.view)
+    .filter((one) => currentCopy(one)?.nodeId === "n1")
+    .map(({ key }) => key);
+  const { epoch } = world.view.cluster()!;
+  const request = { id: "o", operation: "backup", by: "user", startedAtMs: 0, step: "" } as const;
+  const operation = { ...request, epoch, volumes, stop: { holdId, volumes } };
+  await write(world, (tx) =>
+    createRecord(tx, { kind: "volume-operation", key: "o", facts: operation }),
+  );
+  return operation;
+}
+
+function end(world: World): Promise<void> {
+  return write(world, (tx) => removeRecord(tx, "volume-operation", "o"));
+}
+
+/** The tasks that have not ended after that time. */
+async function after(world: World, ms: number, name = "db"): Promise<string[]> {
+  await world.wait(ms);
+  const { view } = world;
+  return view
+    .tasksOfService(world.service(name).id)
+    .filter(({ status }) => !isTerminal(status.state))
+    .map((task) => `${task.nodeId ?? "-"} ${describeStop(view, task) ?? task.status.state}`)
+    .sort();
+}
+
+test.each([
+  { replicas: "2" },
+  { mode: "global" },
+  { mode: "global-job" },
+  { mode: "replicated-job", total: "2", concurrent: "2" },
+])("with %j one slot stops, keeps its room, and starts on a full disk", async (mode) => {
+  const world = await startWith({ ...mode, cpus: "1", restart: "none" }, ON_NETWORK);
+  await world.createService(editSpec({ Name: "rival" }, { image: "v1", cpus: "1" }));
+  const operation = await stop(world);
+  expect([...holdsByNode(world.view)]).toEqual([["n1", ["h"]]]);
+  await world.wait(100);
+  expect(haveStopped(world.view, operation)).toBe(false);
+  expect(await after(world, MINUTE_MS)).toEqual([STOPPED, "n2 running"]);
+  expect(haveStopped(world.view, operation)).toBe(true);
+  await report(world, "n1", FULL);
+  await world.changeLeader();
+  await end(world);
+  expect(await after(world, SECOND_MS)).toEqual(["n1 running", "n2 running"]);
+  expect(await after(world, 0, "rival")).toEqual(["- pending"]);
+  expect(world.view.tasks().flatMap(({ restartsAtMs = [] }) => restartsAtMs)).toEqual([]);
+});
+
+test.each([0, 2, 4, 6, 8, 100])(
+  "a stop that ends after %i ms leaves one running task",
+  async (ms) => {
+    const world = await startWith({}, ON_NETWORK);
+    await stop(world);
+    await world.wait(ms);
+    await end(world);
+    expect(await after(world, SECOND_MS)).toEqual(["n1 running"]);
+  },
+);
+
+test("a task that waits for an earlier hold, which may lapse, does not count as stopped", async () => {
+  const world = await startWith({});
+  await stop(world);
+  await world.wait(SECOND_MS);
+  const second = await stop(world, "second");
+  expect(haveStopped(world.view, second)).toBe(false);
+  expect(await after(world, SECOND_MS)).toEqual([STOPPED]);
+  expect(haveStopped(world.view, second)).toBe(true);
+});
+
+test("other slots are repaired, and an update waits and then completes", async () => {
+  const world = await startWith({ replicas: "2" });
+  await stop(world);
+  const crashed = world.hosts.end(world.view.tasksOfNode(world.node("n2").id)[0]!.id, 1);
+  expect(await after(world, MINUTE_MS)).toEqual([STOPPED, "n2 running"]);
+  await crashed;
+  await world.updateService("db", (spec) => editSpec(spec, { image: "v2" }));
+  await world.wait(MINUTE_MS);
+  expect(world.view.tasks().filter(({ revision }) => revision === 2)).toEqual([]);
+  await end(world);
+  expect(await after(world, MINUTE_MS)).toEqual(["n1 running", "n2 running"]);
+  expect(world.service("db").update?.state).toBe("completed");
+});
+
+test("a start-first update that a stop interrupts is made again", async () => {
+  const world = await startWith({
+    order: "start-first",
+    "health-cmd": "true",
+    "health-interval": "100ms",
+    "health-start-period": "60s",
+  });
+  await world.updateService("db", (spec) => editSpec(spec, { image: "warms-up-5s" }));
+  expect(await after(world, SECOND_MS)).toEqual(["n1 running", "n1 starting"]);
+  await stop(world);
+  expect(await after(world, SECOND_MS)).toEqual([STOPPED]);
+  await end(world);
+  expect(await after(world, MINUTE_MS)).toEqual(["n1 running"]);
+  expect(world.service("db").update?.state).toBe("completed");
+});
+
+test("after a move the task starts on the target as soon as that reports the copy", async () => {
+  const world = await startWith({});
+  const operation = await stop(world);
+  await world.wait(SECOND_MS);
+  const waiting = world.taskAt("db.1");
+  await write(world, (tx) => {
+    const volume = findVolume(tx.view, "data")!;
+    const old = currentCopy(volume)!;
+    const moved = { ...old, id: "new", nodeId: world.node("n2").id, hostname: "n2" };
+    putVolume(tx, { ...volume, copies: [{ ...old, role: "kept" }, moved] });
+    createRecord(tx, {
+      kind: "volume-operation",
+      key: "o",
+      facts: { ...operation, stop: { holdId: "h", volumes: [] } },
+    });
+  });
+  await world.wait(MINUTE_MS);
+  await report(world, "n2", {
+    Volumes: { data: "db.1" },
+    VolumeDetails: { data: { ID: "new", Labels: {}, Options: {} } },
+  });
+  expect(await after(world, 150)).toContain("n2 running");
+  expect(world.view.task(waiting.id)).toMatchObject({ desired: "shutdown", ranAtMs: undefined });
+});
+
+test.each([
+  ["its only task, which may start without a manager", "1", "n1"],
+  ["only the task that runs", "2", "n2"],
+])("the clients of a service are sent to %s", async (_name, replicas, nodeId) => {
+  const world = await startWith({ replicas }, ON_NETWORK);
+  await stop(world);
+  await world.wait(SECOND_MS);
+  const task = world.view
+    .tasksOfNode(world.node(nodeId).id)
+    .find(({ status }) => !isTerminal(status.state));
+  const { networks } = endpointsOfService(world.view, world.service("db").id);
+  expect(networks.get(NETWORK.id)?.service?.backends).toEqual(task!.addresses![0]!.addresses);
+});
+
+test.each([
+  ["is running", 59.5, ["completed"]],
+  ["falls due", 70, ["completed", "completed"]],
+])("a run that %s waits for the stop, beyond its timeout", async (_name, seconds, expected) => {
+  const Labels = {
+    "skep.schedule": "* * * * *",
+    "skep.schedule.timeout": "10s",
+    "skep.schedule.overlap": "replace",
+  };
+  const world = await startWith(
+    { mode: "replicated-job", image: "once", restart: "none" },
+    { Labels },
+  );
+  await world.wait(seconds * SECOND_MS);
+  await stop(world);
+  await world.wait(3.5 * MINUTE_MS);
+  const states = () =>
+    world
+      .service("db")
+      .schedule!.runs.map(({ state }) => state)
+      .filter((state) => state !== "skipped");
+  expect(states().at(-1)).toBe("running");
+  await end(world);
+  await world.wait(2 * SECOND_MS);
+  expect(states()).toEqual(expected);
+});
+
+test("the helper of a backup runs on a node that is drained and full", async () => {
+  const world = await startWith({});
+  const { id: nodeId, spec } = world.node("n1");
+  await world.change({ kind: "update-node", nodeId, spec: { ...spec, Availability: "drain" } });
+  await report(world, "n1", FULL);
+  await stop(world);
+  const TaskTemplate = { Placement: { Constraints: ["node.id==n1"] } };
+  const helper = { Name: "helper", Labels: { [BACKUP_HELPER_LABEL]: "data" }, TaskTemplate };
+  await world.createService(editSpec(helper, { image: "restic", volume: "data", restart: "none" }));
+  expect(await after(world, MINUTE_MS, "helper")).toEqual(["n1 running"]);
+});
