@@ -10,7 +10,7 @@ import type { ContainerSpec, HealthConfig } from "../../shared/docker-api/contai
 import { ProposalDroppedError } from "../../shared/errors/cluster-error.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import { serviceName } from "../../shared/model/service.js";
-import { nonZeroExit, type Task, type TaskStatus } from "../../shared/model/task.js";
+import { nonZeroExit, type Task, type TaskStatus, waitsForHold } from "../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import { nextStep as stepOfAgent } from "../../worker/agent/core/task-machine.js";
@@ -84,7 +84,7 @@ export class SimulatedHosts {
 
   #consider(task: Task): void {
     this.#cancelStep(task.id);
-    if (task.nodeId === undefined || this.#cut.has(task.nodeId)) return;
+    if (task.nodeId === undefined || this.#cut.has(task.nodeId) || waitsForHold(task)) return;
     if (isTerminal(task.status.state)) this.#checked.delete(task.id);
     else if (task.status.state === "starting") this.#startChecks(task);
     const next = nextStep(task, this.#specOf(task), this.#checked.get(task.id));

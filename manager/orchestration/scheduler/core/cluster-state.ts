@@ -290,7 +290,7 @@ export class ClusterState {
   #observeRevision(before: Revision | undefined, after: Revision | undefined): void {
     if (after !== undefined) {
       const { serviceId } = after;
-      const state = new RevisionState(after, this.#encryptedNetworks);
+      const state = new RevisionState(after, this.#encryptedNetworks, this.#services);
       const others = this.#revisions.get(serviceId);
       if (others === undefined) this.#revisions.set(serviceId, [state]);
       else others.push(state);
@@ -361,9 +361,9 @@ export class ClusterState {
   }
 }
 
-/** The task waits for a node, or for confirmation of the node it is bound to. */
+/** The task waits for a node, or for confirmation of its own. That of a hold inherits its place. */
 export function isWaiting(task: Task): boolean {
-  return task.status.state === "pending" && shouldRun(task.desired);
+  return task.status.state === "pending" && shouldRun(task.desired) && task.holdId === undefined;
 }
 
 /** Leaves out tasks that already have this reason. */
