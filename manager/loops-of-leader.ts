@@ -6,6 +6,7 @@ import type { Consensus, ConsensusOptions } from "./consensus/consensus.js";
 import { createBackup } from "./consensus/force-new-cluster.js";
 import { MembershipReconciler } from "./consensus/membership/membership-reconciler.js";
 import { NodeReplacer } from "./consensus/node-replacement/node-replacer.js";
+import type { ImageStore } from "./images/image-store.js";
 import type { LeaderLoop } from "./loops/leader-loops.js";
 import { TaskStartMeter } from "./monitoring/metrics/task-start-meter.js";
 import { KeyRotator } from "./networks/keys/key-rotator.js";
@@ -30,7 +31,11 @@ export function loopsOfLeader(
     random,
   }: Pick<ConsensusOptions, "clock" | "logger" | "measurements" | "random">,
   { log, managers, store }: Consensus,
-  { tunnels, volumes }: Pick<NodeAccess, "tunnels" | "volumes">,
+  {
+    images,
+    tunnels,
+    volumes,
+  }: Pick<NodeAccess, "tunnels" | "volumes"> & { readonly images: ImageStore },
   shared: readonly LeaderLoop[],
 ): LeaderLoop[] {
   return [
@@ -60,6 +65,7 @@ export function loopsOfLeader(
       storage: new ResticStorage({
         store,
         tunnels,
+        images,
         state: () => createBackup(store, log).content,
         clock,
         random: random.fork("backups"),

@@ -48,7 +48,7 @@ export interface ClusterNodeOptions
     ServedAddresses,
     Pick<
       ManagerOptions,
-      "answerRequest" | "founding" | "imageLimitBytes" | "newNode" | "newRoot" | "onFatal"
+      "amend" | "answerRequest" | "founding" | "imageLimitBytes" | "newNode" | "newRoot" | "onFatal"
     > {
   /** `host:port` of managers from the command line, in addition to the known ones. */
   readonly managers: readonly string[];

@@ -76,7 +76,8 @@ const listCommand = defineCommand({
       return names.map((name) => ({ ...image, name, ageMs }));
     });
     await printList(stdout, VIEW, rows, { format: flags.format, ids: "with-columns" });
-    const advice = missingImagesAdvice(images);
+    const missing = images.filter(({ Holders }) => Holders.length === 0);
+    const advice = missingImagesAdvice(missing.map(({ ID, Names }) => Names[0] ?? ID));
     if (advice !== undefined) printLine(stderr, advice);
   },
 });

@@ -1,12 +1,8 @@
 /** Says how the cluster gets back the images that it lists, but that no manager has. */
-import type { ClusterImage } from "../../shared/docker-api/stored-images.js";
 
 const NAMED_MAX = 5;
 
-export function missingImagesAdvice(images: readonly ClusterImage[]): string | undefined {
-  const names = images
-    .filter(({ Holders }) => Holders.length === 0)
-    .map(({ ID, Names }) => Names[0] ?? ID);
+export function missingImagesAdvice(names: readonly string[]): string | undefined {
   if (names.length === 0) return undefined;
   const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
   return (

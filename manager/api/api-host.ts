@@ -23,7 +23,14 @@ import type { UsageReader } from "../node-access/tunnels/usage-reader.js";
 import type { VolumeAccess } from "../node-access/volumes/volume-access.js";
 import type { LeaderObservations } from "../orchestration/orchestrator/core/leader-observations.js";
 import type { RouterObservations } from "../routes/route-publisher.js";
-import type { AuditReader, StoreReader, StoreWatcher, StoreWriter } from "../store/store-access.js";
+import type { StoreView } from "../store/core/view.js";
+import type {
+  AuditReader,
+  StoreReader,
+  StoreWatcher,
+  StoreWriter,
+  Transaction,
+} from "../store/store-access.js";
 import type { Issuer } from "../trust/ca/issuer.js";
 
 export interface ApiHost {
@@ -103,9 +110,21 @@ export interface SwarmLifecycle {
    * Restores a backup on this host, which must not be in a swarm; it becomes a manager.
    * @throws DamagedBackupError
    */
-  restore(backup: AsyncIterable<Uint8Array>, request: SwarmInitRequest): Promise<NodeId>;
+  restore(
+    backup: AsyncIterable<Uint8Array>,
+    request: SwarmInitRequest,
+    steps?: RestoreSteps,
+  ): Promise<NodeId>;
   /** `forced` allows the last manager to leave, which loses the cluster's state. */
   leave(options: { readonly forced: boolean }): Promise<void>;
+}
+
+/** What a backup has beside the state. */
+export interface RestoreSteps {
+  /** Runs after the state was read, and before the manager starts. */
+  complete(view: StoreView, imageFolder: string): Promise<void>;
+  /** Adds changes to the first command of the restored cluster. */
+  amend(tx: Transaction): void;
 }
 
 export interface LocalNodeStatus {
@@ -129,7 +148,7 @@ export interface ApiManager {
   readonly logs: Pick<LogReader, "read">;
   /** Connections to the containers of all nodes. */
   readonly tunnels: Pick<Tunnels, "open">;
-  readonly images: Pick<ImageStore, "nodes" | "registry">;
+  readonly images: Pick<ImageStore, "holds" | "nodes" | "registry">;
   readonly usage: Pick<UsageReader, "read">;
   /** Reads and writes volumes on all nodes. */
   readonly volumes: Pick<VolumeAccess, "carryOut" | "read" | "write" | "remove">;

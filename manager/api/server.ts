@@ -35,6 +35,7 @@ import { AuditRecorder } from "./audit/audit-recorder.js";
 import { serveAudit } from "./audit/audit-routes.js";
 import { RequestAudit } from "./audit/request-audit.js";
 import { serveBackups } from "./backups/backup-routes.js";
+import { serveRestore } from "./backups/restore-routes.js";
 import { AttachmentHandler } from "./containers/attachment-handler.js";
 import { serveDashboard } from "./dashboard/dashboard-routes.js";
 import { serveDrill } from "./drill/drill-routes.js";
@@ -255,6 +256,7 @@ function createRoutes(
   serveDrill(app, context);
   serveStackPlan(app, context);
   serveRaft(app, context);
+  serveRestore(app, context);
   serveTasks(app, context);
   serveUsage(app, context);
   serveOverview(app, context);

@@ -7,6 +7,7 @@ import type { BackupStorage, Download, StorageJob, Upload, Uploaded } from "./ba
 import { planStandIns } from "./core/policy-commands.js";
 import { CONTENT_PATHS, describeSnapshot, type Snapshots } from "./core/snapshots.js";
 import { writeDump } from "./dump.js";
+import { imagesOnlyOf } from "./image-snapshots.js";
 import { putRepository, readRepository } from "./repository.js";
 import type { Restic } from "./restic.js";
 import { ResticHelpers, type ResticNeeds } from "./restic-helpers.js";
@@ -84,9 +85,9 @@ export class ResticStorage implements BackupStorage {
 
   async forget(job: StorageJob, ids: readonly string[]): Promise<void> {
     if (ids.length === 0) return;
-    await this.#withRestic(job, {}, (restic) => {
+    await this.#withRestic(job, {}, async (restic) => {
       job.onStep("removing old backups");
-      return restic.forget(ids);
+      await restic.forget([...ids, ...(await imagesOnlyOf(restic, ids))]);
     });
   }
 

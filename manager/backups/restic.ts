@@ -5,6 +5,7 @@ import type { Snapshot } from "../../shared/records/backups.js";
 import type { TaskContainer } from "../node-access/tunnels/task-exec.js";
 import type { Upload, Uploaded } from "./backup-storage.js";
 import { repositoryInHelper } from "./core/helper-templates.js";
+import { IMAGES_HOST, type ImageSnapshots, parseImageSnapshots } from "./core/image-archives.js";
 import {
   CONTENT_PATHS,
   describeSnapshot,
@@ -39,6 +40,13 @@ export interface ResticHelper {
   mayHaveLock: boolean;
   /** The repository has answered. */
   isOpen: boolean;
+}
+
+export interface ImageFile {
+  readonly path: string;
+  readonly tags: readonly string[];
+  readonly atMs: number;
+  readonly content: NonNullable<HelperCommand["input"]>;
 }
 
 export class Restic {
@@ -109,12 +117,8 @@ export class Restic {
   }
 
   async backUp(upload: Upload): Promise<Uploaded> {
-    const time = new Date(upload.atMs)
-      .toISOString()
-      .replace("T", " ")
-      .replace(/\.\d+Z/, "");
     const tags = snapshotTags(upload).map((tag) => `--tag=${tag}`);
-    const flags = ["--retry-lock=10s", `--host=${upload.key}`, `--time=${time}`, ...tags];
+    const flags = ["--retry-lock=10s", `--host=${upload.key}`, timeFlag(upload.atMs), ...tags];
     this.#work.onStep("uploading");
     for (;;) {
       try {
@@ -129,6 +133,23 @@ export class Restic {
         await this.unlock();
       }
     }
+  }
+
+  async imageSnapshots(): Promise<ImageSnapshots> {
+    return parseImageSnapshots(await this.#read(["snapshots", "--json", `--host=${IMAGES_HOST}`]));
+  }
+
+  /** The content needs no room on the node. It can be read only once, so restic itself waits for a lock. */
+  async backUpImageFile({ atMs, content, path, tags }: ImageFile): Promise<void> {
+    const names = [`--host=${IMAGES_HOST}`, timeFlag(atMs), ...tags.map((tag) => `--tag=${tag}`)];
+    const source = ["--stdin", `--stdin-filename=${path}`];
+    await this.#run(["backup", "--quiet", "--retry-lock=5m", ...names, ...source], content);
+  }
+
+  /** One file of a snapshot. It takes no lock, so the repository may be read-only. */
+  dump(id: string, path: string): AsyncIterable<Uint8Array> {
+    const dump = this.#command(["dump", "--no-lock", id, path]);
+    return stream(this.#work, this.#helper.container, dump);
   }
 
   /** @param keep the flags that say which backups are kept */
@@ -193,9 +214,10 @@ export class Restic {
     );
   }
 
-  async #run(args: readonly string[]): Promise<string> {
+  async #run(args: readonly string[], input?: HelperCommand["input"]): Promise<string> {
+    const command = { ...this.#command(args), ...(input && { input }) };
     this.#helper.mayHaveLock = true;
-    const output = await run(this.#work, this.#helper.container, this.#command(args)).catch(
+    const output = await run(this.#work, this.#helper.container, command).catch(
       (error: unknown) => {
         if (error instanceof CommandFailedError)
           this.#helper.mayHaveLock = error.exitCode >= KILLED;
@@ -238,6 +260,11 @@ function credentialsIn(variable: string): readonly string[] {
 function statusOf(error: unknown, expected: number): number {
   if (error instanceof CommandFailedError && error.exitCode === expected) return error.exitCode;
   throw error;
+}
+
+function timeFlag(atMs: number): string {
+  const [date = "", time = ""] = new Date(atMs).toISOString().split(/[T.]/);
+  return `--time=${date} ${time}`;
 }
 
 function savedId(output: string): string {

@@ -4,6 +4,7 @@ import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
+import type { ImageStore } from "../images/image-store.js";
 import type { Tunnels } from "../node-access/tunnels/tunnels.js";
 import { formatDuration } from "../orchestration/explain/core/format-duration.js";
 import type { StoreAccess } from "../store/store-access.js";
@@ -14,6 +15,7 @@ export interface StorageOptions {
   readonly tunnels: Pick<Tunnels, "open">;
   /** The state of the cluster as a backup, unencrypted. */
   readonly state: () => AsyncIterable<Uint8Array>;
+  readonly images: Pick<ImageStore, "read">;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;

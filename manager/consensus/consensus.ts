@@ -32,7 +32,7 @@ import { formatMemberId } from "./membership/core/member-ids.js";
 import { ManagerList } from "./membership/manager-list.js";
 import { type MemberFile, readMemberFile, writeMemberFile } from "./membership/member-file.js";
 import type { JoinRaftResponse, KnownMember } from "./membership/membership-rpc.js";
-import { type NewRoot, startEpoch } from "./membership/start-epoch.js";
+import { type NewEpoch, type NewRoot, startEpoch } from "./membership/start-epoch.js";
 
 /** A new cluster and its first node. */
 export interface NewCluster {
@@ -52,6 +52,8 @@ export interface ConsensusOptions {
   readonly newNode?: Node;
   /** The root that has issued this host's certificate, in case the restored state lacks its key. */
   readonly newRoot?: NewRoot;
+  /** Changes a restored state before any loop of the leader reads it. */
+  readonly amend?: NewEpoch["amend"];
   /** Joins the Raft group through a known manager; called if this host is not a member yet. */
   readonly join: () => Promise<JoinRaftResponse>;
   /** `host:port` at which the other managers reach this one; empty while it is not known. */
@@ -160,13 +162,13 @@ export class Consensus {
     }
   }
 
-  async #beginEpochIfDue({ identity, newNode, newRoot }: ConsensusOptions): Promise<void> {
+  async #beginEpochIfDue({ amend, identity, newNode, newRoot }: ConsensusOptions): Promise<void> {
     const { memberId: member, store } = this;
     // Only a single member may declare all others removed, and it is the leader by now.
     if (!this.isLeader()) return;
     const { nodeId } = identity.node;
     const added = { ...(newNode && { node: newNode }), ...(newRoot && { root: newRoot }) };
-    await startEpoch(store, { member, nodeId, ...added });
+    await startEpoch(store, { member, nodeId, amend, ...added });
   }
 
   get electionTimeoutMs(): number {

@@ -35,6 +35,7 @@ export class ImageStore {
   readonly #records: ImageRecords;
   readonly #replicator: Replicator;
   readonly #uploads: Uploads;
+  readonly #content: ImageContent;
   readonly #kept: KeptImages;
   readonly #keeper: ImageKeeper;
   readonly #closing = new AbortController();
@@ -58,6 +59,7 @@ export class ImageStore {
     this.#uploads = uploads;
     const onDamage = (): void => this.#keeper.wake();
     const content = new ImageContent({ folder, replicator, onDamage, logger });
+    this.#content = content;
     this.#kept = new KeptImages({ ...parts, content });
     this.#keeper = new ImageKeeper({ ...parts, kept: this.#kept });
     this.registry = new Registry({ ...parts, content });
@@ -83,6 +85,12 @@ export class ImageStore {
   holds(digest: string): boolean {
     const image = this.#options.store.committed.image(digest);
     return image?.blobs.every((blob) => this.#folder.has(blob)) === true;
+  }
+
+  /** Fetches the blob first if this manager lacks it. @throws UnavailableError */
+  async *read(digest: string): AsyncIterable<Buffer> {
+    if (this.#folder.sizeOf(digest) === undefined) await this.#replicator.fetch(digest);
+    yield* this.#content.read(digest);
   }
 
   async close(): Promise<void> {

@@ -4,7 +4,7 @@
  *
  * The code of a node is loaded when the host enters a cluster or resumes: it is half of `skepd`.
  */
-import type { LocalNodeStatus, SwarmLifecycle } from "../../manager/api/api-host.js";
+import type { LocalNodeStatus, RestoreSteps, SwarmLifecycle } from "../../manager/api/api-host.js";
 import { swarmLocked } from "../../manager/api/core/not-a-manager.js";
 import { checkSameDataPath } from "../../manager/api/swarm/core/check-swarm.js";
 import type { SwarmInitRequest, SwarmJoinRequest } from "../../shared/docker-api/swarm-spec.js";
@@ -70,7 +70,7 @@ const NOT_A_MANAGER =
 /** Options that differ between init, join, restore and restart. */
 type EntryOptions = Pick<
   ClusterNodeOptions,
-  "identity" | "settings" | "founding" | "newNode" | "newRoot" | "entry"
+  "identity" | "settings" | "founding" | "newNode" | "newRoot" | "amend" | "entry"
 >;
 
 export class NodeLifecycle implements SwarmLifecycle {
@@ -179,13 +179,17 @@ export class NodeLifecycle implements SwarmLifecycle {
   }
 
   /** Waits for its turn, because `--join-from` keeps trying the managers that were lost. */
-  async restore(backup: AsyncIterable<Uint8Array>, request: SwarmInitRequest): Promise<NodeId> {
+  async restore(
+    backup: AsyncIterable<Uint8Array>,
+    request: SwarmInitRequest,
+    steps?: RestoreSteps,
+  ): Promise<NodeId> {
     await this.#pending?.catch(() => undefined);
     return await this.#enter(async () => {
       const settings = await this.#settings(request);
       const { restoreFromBackup } = await import("./restore-from-backup.js");
-      const entry = await restoreFromBackup(backup, this.#options);
-      await this.#begin({ ...entry, settings, entry: "first" });
+      const entry = await restoreFromBackup(backup, this.#options, steps);
+      await this.#begin({ ...entry, settings, amend: steps?.amend.bind(steps), entry: "first" });
       return entry.identity.node.nodeId;
     });
   }

@@ -1,6 +1,8 @@
 /** Restores a cluster from a backup: this host becomes its only manager, under a new node id. */
+import type { RestoreSteps } from "../../manager/api/api-host.js";
 import { readBackup, resetToState } from "../../manager/consensus/force-new-cluster.js";
 import type { NewRoot } from "../../manager/consensus/membership/start-epoch.js";
+import { imageFolder } from "../../manager/images/blob-files.js";
 import { createAuthority } from "../../manager/trust/ca/authority.js";
 import { newJoinTokens } from "../../manager/trust/ca/join-tokens.js";
 import { assert } from "../../shared/errors/assert.js";
@@ -8,6 +10,7 @@ import type { Node } from "../../shared/model/node.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
+import { removeClusterState } from "../data-folder/delete-cluster-state.js";
 import { managerFolder } from "../data-folder/manager-folder.js";
 import { issueFirstCertificate, type NodeIdentity } from "../identity/identity.js";
 
@@ -20,6 +23,7 @@ export async function restoreFromBackup(
     readonly random: Random;
     readonly logger: Logger;
   },
+  steps?: RestoreSteps,
 ): Promise<{
   readonly identity: NodeIdentity;
   readonly newNode: Node;
@@ -35,7 +39,13 @@ export async function restoreFromBackup(
     ? await createAuthority(clusterId, clock.wallMs())
     : cluster.authority;
   const identity = await issueFirstCertificate({ ...options, authority, clusterId, unlockKey });
-  await resetToState(store, { ...options, unlockKey, dataDir: managerFolder(dataDir) });
+  try {
+    await resetToState(store, { ...options, unlockKey, dataDir: managerFolder(dataDir) });
+    await steps?.complete(store.committed, imageFolder(managerFolder(dataDir)));
+  } catch (error) {
+    await removeClusterState(dataDir);
+    throw error;
+  }
   const nowMs = clock.wallMs();
   const newNode: Node = {
     id: identity.node.nodeId,

@@ -18,6 +18,7 @@ import type {
   OperationPreview,
   OperationStatus,
   RepositoryRequest,
+  ShownSnapshot,
 } from "./backups.js";
 import type {
   ClientCertificateRequest,
@@ -66,6 +67,7 @@ import type {
 } from "./service-spec.js";
 import type { StackPlan, StackPlanRequest } from "./stack-plan.js";
 import type { ClusterImage, ImageHosts } from "./stored-images.js";
+import type { RepositoryRestoreRequest, RestoredSwarm } from "./swarm-restore.js";
 import type {
   Swarm,
   SwarmInitRequest,
@@ -101,7 +103,15 @@ export interface ServedRoutes {
   "GET /skep/v1/state": { response: { sequence: number; stateHash: string } };
   "GET /skep/v1/swarm/raft": { response: RaftReport };
   "GET /skep/v1/swarm/backup": { download: true };
-  "POST /skep/v1/swarm/restore": { upload: true; response: { NodeID: string } };
+  "POST /skep/v1/swarm/restore": { upload: true; response: RestoredSwarm };
+  "POST /skep/v1/swarm/restore/repository": {
+    body: RepositoryRestoreRequest;
+    response: RestoredSwarm;
+  };
+  "POST /skep/v1/swarm/restore/list": {
+    body: RepositoryRestoreRequest;
+    response: readonly ShownSnapshot[];
+  };
 
   "GET /skep/v1/client-certs": { response: readonly ShownClientCertificate[] };
   "POST /skep/v1/client-certs": {

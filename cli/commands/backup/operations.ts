@@ -1,8 +1,5 @@
 /** `skep backup run`, `restore`, `verify` and `cancel`. The cluster carries them out, also if the command ends. */
-import { isUnknownRoute } from "../volume/require-copies.js";
-import { forEachGroup, type Group, inGroups } from "./groups.js";
 import type { Query } from "../../../shared/docker-api/route-request.js";
-import { SECOND_MS } from "../../../shared/core/time.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import {
   ANY_ARGUMENTS,
@@ -16,10 +13,10 @@ import { UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
-import { unixTime } from "../../flags/unix-time.js";
+import { isoTime } from "../../flags/unix-time.js";
+import { isUnknownRoute } from "../volume/require-copies.js";
 import { DETACH_FLAG, listBackups, printWarnings, report } from "./follow.js";
-
-const LAST_MS = Date.UTC(9999, 0);
+import { forEachGroup, type Group, inGroups } from "./groups.js";
 
 const CHOICE = {
   at: text("Use the newest backup up to this time, or up to this duration ago"),
@@ -151,10 +148,6 @@ async function confirmRestore(
 function queryOf(context: CommandContext, { at, id, node }: FlagValues<typeof CHOICE>): Query {
   if (at !== undefined && id !== undefined)
     throw new UsageError("--at and --id are mutually exclusive");
-  const seconds = at === undefined ? undefined : Number(unixTime("at", at, context.clock.wallMs()));
-  const until =
-    seconds === undefined
-      ? undefined
-      : new Date(Math.min(seconds * SECOND_MS, LAST_MS)).toISOString();
+  const until = at === undefined ? undefined : isoTime("at", at, context.clock.wallMs());
   return { node, snapshot: id, until };
 }

@@ -1,9 +1,9 @@
-/**
- * `skep swarm restore FILE`: restores a swarm from a backup, with this host as its only manager.
- */
+/** `skep swarm restore`: restores a swarm from a repository or a file, with this host as its only manager. */
 import { Readable } from "node:stream";
 
 import { BACKUP_TYPE } from "../../../shared/docker-api/raft-report.js";
+import type { Query } from "../../../shared/docker-api/route-request.js";
+import type { RestoredSwarm } from "../../../shared/docker-api/swarm-restore.js";
 import {
   decryptStream,
   keyOfStream,
@@ -17,12 +17,21 @@ import { UsageError } from "../../errors.js";
 import { inputFile, STANDARD_STREAM } from "../../file-streams.js";
 import { listenAddress } from "../../flags/addresses.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
+import { missingImagesAdvice } from "../../images/missing-images.js";
 import { unless } from "../../optional-answer.js";
 import { ID_WIDTH } from "../client-cert/ls.js";
 import { defaultKeyFile, keyOfBackup, readPassphrase } from "./backup-key.js";
+import {
+  FROM_REPOSITORY_FLAGS,
+  isRepository,
+  listStates,
+  NEXT_STEPS,
+  restoreRepository,
+} from "./restore-repository.js";
 import { printUnlockKey, unlockInstructions } from "./unlock-instructions.js";
 
 const FLAGS = {
+  ...FROM_REPOSITORY_FLAGS,
   "advertise-addr": text('Advertised address (format: "<ip|interface>[:port]")'),
   "key-file": text("Key of an encrypted backup (default FILE.key)"),
   "passphrase-file": text(
@@ -36,21 +45,15 @@ const FLAGS = {
 export const restoreCommand = defineCommand({
   name: "restore",
   summary: "Restore a swarm from a backup, with this host as its only manager",
-  synopsis: "[OPTIONS] FILE|-",
+  synopsis: "[OPTIONS] REPOSITORY|FILE|-",
   arguments: ONE_ARGUMENT,
   flags: FLAGS,
-  async run(context, { flags, args: [file = ""] }) {
-    const { client, stdout } = context;
-    if (file === STANDARD_STREAM && [flags["key-file"], flags["passphrase-file"]].includes(file))
-      throw new UsageError("the backup and its key cannot both come from the standard input");
-    const input = await inputFile(context, file);
-    // Node 26 ends a process in which a file is left open.
-    using _closing = { [Symbol.dispose]: (): void => void input.destroy() };
-    const content = await openBackup(input, file, flags, context);
-    const { NodeID: nodeId } = await client.request("POST /skep/v1/swarm/restore", {
-      upload: { type: BACKUP_TYPE, content },
-      query: { listenAddr: flags["listen-addr"], advertiseAddr: flags["advertise-addr"] },
-    });
+  async run(context, { flags, args: [source = ""] }) {
+    if (flags.list === true) return await listStates(context, source, flags);
+    const { stdout } = context;
+    const restore = isRepository(source, flags) ? restoreRepository : restoreFile;
+    const query = { listenAddr: flags["listen-addr"], advertiseAddr: flags["advertise-addr"] };
+    const { Backup, MissingImages, NodeID: nodeId } = await restore(context, source, flags, query);
     printLine(stdout, `Swarm restored: current node (${nodeId}) is now its only manager.`);
     printLine(
       stdout,
@@ -58,8 +61,26 @@ export const restoreCommand = defineCommand({
     );
     await printUnlockKey(context, (key) => `\n${unlockInstructions(key)}`);
     await printClients(context);
+    const advice = missingImagesAdvice(MissingImages ?? []);
+    if (advice !== undefined) printLine(stdout, `\n${advice}`);
+    if (Backup !== undefined) printLine(stdout, NEXT_STEPS);
   },
 });
+
+async function restoreFile(
+  context: CommandContext,
+  file: string,
+  flags: FlagValues<typeof FLAGS>,
+  query: Query,
+): Promise<RestoredSwarm> {
+  if (file === STANDARD_STREAM && [flags["key-file"], flags["passphrase-file"]].includes(file))
+    throw new UsageError("the backup and its key cannot both come from the standard input");
+  const input = await inputFile(context, file);
+  // Node 26 ends a process in which a file is left open.
+  using _closing = { [Symbol.dispose]: (): void => void input.destroy() };
+  const upload = { type: BACKUP_TYPE, content: await openBackup(input, file, flags, context) };
+  return await context.client.request("POST /skep/v1/swarm/restore", { upload, query });
+}
 
 /** The backup does not know which certificates were revoked after it was taken. */
 async function printClients({ client, clock, stdout }: CommandContext): Promise<void> {

@@ -72,6 +72,8 @@ describe("every route of the API", () => {
       "POST /skep/v1/nodes/:id/isolate",
       "POST /skep/v1/nodes/:id/isolate/plan",
       "POST /skep/v1/swarm/restore",
+      "POST /skep/v1/swarm/restore/list",
+      "POST /skep/v1/swarm/restore/repository",
       "POST /skep/v1/volumes/:id/cancel",
       "POST /skep/v1/volumes/:id/content",
       "POST /skep/v1/volumes/:id/move",

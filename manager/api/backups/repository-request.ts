@@ -5,6 +5,7 @@ import { DEFAULT_RESTIC_IMAGE } from "../../../shared/model/backup.js";
 import { newId } from "../../../shared/model/ids.js";
 import { parseImageReference } from "../../../shared/model/image-reference.js";
 import { DEFAULT_KEEP } from "../../../shared/model/settings/table/backup.js";
+import { parseStoreReference } from "../../../shared/model/stored-image.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { clusterPolicy } from "../../backups/core/policies.js";
 import { readRepository, type Repository } from "../../backups/repository.js";
@@ -18,13 +19,13 @@ const BACKENDS = /^(?:\/.|(?:s3|sftp|rest|b2|azure|gs|swift):.)/;
 /** Skep sets these itself. */
 const OWN_VARIABLES = /^(?:RESTIC_(?:REPOSITORY|PASSWORD|CACHE_DIR)|PATH=)/;
 
-/** @throws InvalidArgumentError */
+/** @param view absent on a host that is in no cluster @throws InvalidArgumentError */
 export function acceptRepository(
-  view: StoreView,
+  view: StoreView | undefined,
   sent: RepositoryRequest,
   random: Random,
 ): Repository {
-  const present = readRepository(view, "repository");
+  const present = view && readRepository(view, "repository");
   const repository = sent.Repository ?? present?.settings.repository ?? "";
   // The credentials of one server are never sent to another.
   const same = present?.settings.repository === repository ? present : undefined;
@@ -51,10 +52,15 @@ export function acceptRepository(
 }
 
 /** An image of the cluster gets its digest, because operators can push under its name. */
-function acceptImage(view: StoreView, sent: string | undefined): string | undefined {
+function acceptImage(view: StoreView | undefined, sent: string | undefined): string | undefined {
   if (!sent) return sent === undefined ? undefined : DEFAULT_RESTIC_IMAGE;
   if ("reason" in parseImageReference(sent))
     throw new InvalidArgumentError(`${sent} is not the name of an image`);
+  if (view === undefined && parseStoreReference(sent) !== undefined)
+    throw new InvalidArgumentError(
+      `${sent} is in the backup itself: name another image with restic`,
+    );
+  if (view === undefined) return sent;
   return withStoredImage(view, { ContainerSpec: { Image: sent } }).ContainerSpec?.Image;
 }
 

@@ -1,6 +1,4 @@
-/** `/skep/v1/swarm/…`: the status of Raft and of the state, backup and restore. They extend Docker's API. */
-import type { Readable } from "node:stream";
-
+/** `/skep/v1/swarm/…`: the status of Raft and of the state, and its backup. They extend Docker's API. */
 import type { FastifyInstance } from "fastify";
 
 import {
@@ -8,14 +6,8 @@ import {
   BACKUP_TYPE,
   type RaftReport,
 } from "../../../shared/docker-api/raft-report.js";
-import {
-  FailedPreconditionError,
-  InvalidArgumentError,
-} from "../../../shared/errors/cluster-error.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { MalformedRequestError } from "../core/malformed-request.js";
 import { forward, isForwarded } from "../forwarding.js";
-import { queryText } from "../request-input.js";
 import { RawResponse, serve } from "../route-handler.js";
 
 export function serveRaft(app: FastifyInstance, context: ApiContext): void {
@@ -41,32 +33,6 @@ export function serveRaft(app: FastifyInstance, context: ApiContext): void {
     const { content, hasSecrets } = backup;
     reply.headers({ [BACKUP_SECRETS_HEADER]: String(hasSecrets), "content-type": BACKUP_TYPE });
     return content;
-  });
-
-  app.addContentTypeParser(BACKUP_TYPE, (_request, payload, done) => {
-    done(null, payload);
-  });
-  serve(app, "POST /skep/v1/swarm/restore", async (request) => {
-    if (request.headers["content-type"] !== BACKUP_TYPE) {
-      throw new MalformedRequestError(
-        `invalid Content-Type: a backup must be sent as ${BACKUP_TYPE}`,
-      );
-    }
-    const [ListenAddr, AdvertiseAddr] = [
-      queryText(request, "listenAddr"),
-      queryText(request, "advertiseAddr"),
-    ];
-    const nodeId = await host.swarm
-      .restore(request.body as Readable, {
-        ...(ListenAddr !== undefined && { ListenAddr }),
-        ...(AdvertiseAddr !== undefined && { AdvertiseAddr }),
-      })
-      .catch((error: unknown) => {
-        const isDaemonError =
-          error instanceof FailedPreconditionError || error instanceof InvalidArgumentError;
-        throw isDaemonError ? new MalformedRequestError(error.message, { cause: error }) : error;
-      });
-    return { NodeID: nodeId };
   });
 }
 

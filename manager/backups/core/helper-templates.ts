@@ -29,6 +29,10 @@ export function repositoryInHelper({ repository }: RepositorySettings): string {
   return repository.startsWith("/") ? REPOSITORY_FOLDER : repository;
 }
 
+export function repositoryMounts({ repository: Source }: RepositorySettings): Mount[] {
+  return Source.startsWith("/") ? [{ Type: "bind", Source, Target: REPOSITORY_FOLDER }] : [];
+}
+
 export interface HelperVolume {
   readonly name: string;
   readonly path: string;
@@ -41,20 +45,18 @@ export interface HelperVolume {
  * the same time share a name: those of one key on one node.
  */
 export function resticTemplate(
-  { image, repository }: RepositorySettings,
+  settings: RepositorySettings,
   { nodeId, key }: { readonly nodeId: NodeId; readonly key: string },
   volumes: readonly HelperVolume[],
 ): TaskSpec {
-  const Mounts: Mount[] = [];
-  if (repository.startsWith("/"))
-    Mounts.push({ Type: "bind", Source: repository, Target: REPOSITORY_FOLDER });
+  const Mounts = repositoryMounts(settings);
   for (const { access, name: Source, path: Target } of volumes) {
     const VolumeOptions = { NoCopy: true, DriverConfig: MUST_EXIST };
     Mounts.push({ Type: "volume", Source, Target, ReadOnly: access === "read", VolumeOptions });
   }
   return {
     ContainerSpec: {
-      Image: image,
+      Image: settings.image,
       Command: ["sh", "-c", IDLE],
       Hostname: `skep-${nodeId}-${formatHash(stableHash(key))}`,
       User: "0",

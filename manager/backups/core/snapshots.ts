@@ -21,7 +21,7 @@ const CONTENTS = ["files", "dump", "state"] as const;
 /** By volume, newest first. */
 export type Snapshots = ReadonlyMap<string, readonly Snapshot[]>;
 
-interface ListedSnapshot {
+export interface ListedSnapshot {
   readonly id?: unknown;
   readonly time?: unknown;
   readonly hostname?: unknown;
@@ -83,11 +83,11 @@ export function parseExpired(json: string): readonly string[] {
     .filter(isSnapshotId);
 }
 
-function isSnapshotId(id: unknown): id is string {
+export function isSnapshotId(id: unknown): id is string {
   return typeof id === "string" && /^[\da-f]{64}$/.test(id);
 }
 
-function parseList<T>(json: string): readonly (T | null)[] {
+export function parseList<T>(json: string): readonly (T | null)[] {
   try {
     const list: unknown = JSON.parse(json);
     if (Array.isArray(list)) return list as (T | null)[];

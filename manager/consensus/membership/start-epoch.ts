@@ -9,7 +9,7 @@ import { type Node, nodeRole } from "../../../shared/model/node.js";
 import type { MemberId } from "../../raft/core/member-id.js";
 import type { Change, ChangeOf } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
-import type { StoreAccess } from "../../store/store-access.js";
+import type { StoreAccess, Transaction } from "../../store/store-access.js";
 import { epochOfMember, formatMemberId } from "./core/member-ids.js";
 
 /** Id of the member that starts the next epoch of this state. */
@@ -26,6 +26,7 @@ export interface NewEpoch {
   readonly node?: Node;
   /** Replaces a root whose key is not in the state. */
   readonly root?: NewRoot;
+  readonly amend?: ((tx: Transaction) => void) | undefined;
 }
 
 export type NewRoot = Required<Pick<ChangeOf<"update-cluster">, "authority" | "joinTokens">>;
@@ -35,6 +36,7 @@ export async function startEpoch(store: StoreAccess, self: NewEpoch): Promise<vo
   if ((store.committed.cluster()?.epoch ?? 0) >= epochOfMember(self.member)) return;
   await store.update((tx) => {
     for (const change of epochChanges(tx.view, self)) tx.apply(change);
+    self.amend?.(tx);
   });
 }
 

@@ -1,0 +1,111 @@
+/** restic in a container of this host's engine. It needs no cluster. */
+import { once } from "node:events";
+import { connect, type Socket } from "node:net";
+
+import type { EngineProgress } from "../../shared/docker-api/engine-bodies.js";
+import { type EngineClient, EngineResponseError } from "../../shared/engine/engine-client.js";
+import { jsonLines } from "../../shared/engine/engine-messages.js";
+import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import { throwFailure } from "../../shared/images/engine-transfer.js";
+import type { NodeId } from "../../shared/model/ids.js";
+import { engineImageName } from "../../shared/model/image-name.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import type { Logger } from "../../shared/ports/logger.js";
+import { repositoryMounts } from "./core/helper-templates.js";
+import type { Repository } from "./repository.js";
+import { Restic } from "./restic.js";
+
+/** If `skepd` is killed, the container goes by itself after the default limit of a restore. */
+const LIFE_SECONDS = 12 * 3_600;
+const NEVER = new AbortController().signal;
+
+export interface LocalResticOptions {
+  readonly engine: EngineClient;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export class LocalRestic implements AsyncDisposable {
+  readonly #options: LocalResticOptions;
+  readonly #repository: Repository;
+  #containerId: string | undefined;
+
+  constructor(options: LocalResticOptions, repository: Repository) {
+    this.#options = options;
+    this.#repository = repository;
+  }
+
+  /**
+   * The first call starts the container.
+   * @param nodeKey the password with which restic opens the repository; default: the user's
+   */
+  async open(nodeKey = this.#repository.password): Promise<Restic> {
+    const { clock, engine } = this.#options;
+    const { socketPath: path } = engine;
+    if (path === undefined)
+      throw new FailedPreconditionError("restic runs in Docker, which skepd does not use here");
+    const open = async (): Promise<Socket> => {
+      const socket = connect({ path, allowHalfOpen: true });
+      await once(socket, "connect");
+      return socket;
+    };
+    const isNew = this.#containerId === undefined;
+    const containerId = this.#containerId ?? (await this.#start());
+    const restic = new Restic(
+      { tunnels: { open }, clock, signal: NEVER, onStep: () => undefined },
+      {
+        container: { nodeId: "" as NodeId, containerId },
+        repository: { ...this.#repository, nodeKey },
+        mayHaveLock: false,
+        isOpen: false,
+      },
+    );
+    if (isNew) await restic.writeCredentials();
+    return restic;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#containerId === undefined) return;
+    const { engine, logger } = this.#options;
+    const path = `/containers/${this.#containerId}`;
+    await engine
+      .send({ method: "DELETE", path, query: { force: true, v: true } }, NEVER)
+      .catch((error: unknown) => logger.warn({ error }, "cannot remove the container of restic"));
+  }
+
+  async #start(): Promise<string> {
+    const { engine } = this.#options;
+    const { settings } = this.#repository;
+    const Image = engineImageName(settings.image);
+    await this.#provide(Image);
+    const body = {
+      Image,
+      Entrypoint: ["sleep", String(LIFE_SECONDS)],
+      User: "0",
+      Healthcheck: { Test: ["NONE"] },
+      HostConfig: { AutoRemove: true, NetworkMode: "host", Mounts: repositoryMounts(settings) },
+    };
+    const create = { method: "POST", path: "/containers/create", body };
+    const { Id } = await engine.request<{ Id: string }>(create, NEVER);
+    this.#containerId = Id;
+    await engine.request({ method: "POST", path: `/containers/${Id}/start` }, NEVER);
+    return Id;
+  }
+
+  async #provide(image: string): Promise<void> {
+    const { engine } = this.#options;
+    const { status } = await engine.send({ method: "GET", path: `/images/${image}/json` }, NEVER);
+    if (status === 200) return;
+    try {
+      const pull = { method: "POST", path: "/images/create", query: { fromImage: image } };
+      for await (const line of jsonLines(await engine.bytes(pull, NEVER)))
+        throwFailure(line as EngineProgress);
+    } catch (cause) {
+      if (!(cause instanceof EngineResponseError)) throw cause;
+      throw new FailedPreconditionError(
+        `cannot pull ${image}: ${cause.message}; give this host's Docker an image with restic, and name it with --image`,
+        { cause },
+      );
+    }
+  }
+}

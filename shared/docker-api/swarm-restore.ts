@@ -1,0 +1,25 @@
+/** The bodies of `/skep/v1/swarm/restore…`, an extension to Docker's API. */
+import { type Static, Type } from "@sinclair/typebox";
+
+import { RepositoryRequest, type ShownSnapshot } from "./backups.js";
+import { Text } from "./schema.js";
+
+export const RepositoryRestoreRequest = Type.Object({
+  ...Type.Omit(RepositoryRequest, ["Keep", "Schedule", "TimeZone"]).properties,
+  /** The password at the time of the backup, if it has changed since. */
+  Passphrase: Type.Optional(Text),
+  /** The beginning of the backup's id. The default is the newest backup. */
+  Snapshot: Type.Optional(Text),
+  /** Backups after this time are left out. */
+  Until: Type.Optional(Text),
+  SkipImages: Type.Optional(Type.Boolean()),
+});
+export type RepositoryRestoreRequest = Static<typeof RepositoryRestoreRequest>;
+
+export interface RestoredSwarm {
+  readonly NodeID: string;
+  /** The images that the state lists, and whose content this manager lacks. Earlier releases leave it out. */
+  readonly MissingImages?: readonly string[];
+  /** Only after a restore from a repository. */
+  readonly Backup?: ShownSnapshot;
+}
