@@ -18,7 +18,7 @@ export interface Host extends Partial<ClusterNode> {
 }
 
 export function volume(name: string, fields: Partial<NodeVolume> = {}): NodeVolume {
-  return { name, isUsed: false, isDisposable: false, ...fields };
+  return { name, isUsed: false, isKept: false, isDisposable: false, ...fields };
 }
 
 /** The name of the host at this index, which looks like the id of an instance. */
@@ -36,7 +36,15 @@ export function situationOf(hosts: readonly Host[]): Situation {
     const names = { id: `node-${at}`, hostname: idOf(at), successor: undefined };
     const state = { role: "worker", isDrained: false, isDown: false, tasks: 0 } as const;
     const takesTasks = host.isDown !== true && host.isDrained !== true;
-    const node = { ...names, ...state, takesTasks, labels: {}, volumes: [], ...host };
+    const node = {
+      ...names,
+      ...state,
+      takesTasks,
+      isOutdated: false,
+      labels: {},
+      volumes: [],
+      ...host,
+    };
     return host.node === "absent" ? [] : [node];
   });
   const waitedMs = new Map(hosts.map((host, at) => [idOf(at), host.waitedMs ?? 0]));

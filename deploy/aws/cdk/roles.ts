@@ -1,12 +1,12 @@
 /** The instance roles: what hosts may do with AWS. */
-import { Aws, Fn } from "aws-cdk-lib";
+import { Aws, type CfnCondition, Fn } from "aws-cdk-lib";
 import { PolicyDocument, PolicyStatement, Role, ServicePrincipal } from "aws-cdk-lib/aws-iam";
 import type { IBucket } from "aws-cdk-lib/aws-s3";
 import type { Construct } from "constructs";
 
-import { BACKUP_NAME } from "../core/shared-settings.js";
+import { BACKUP_NAME, REPOSITORY_FOLDER } from "../core/shared-settings.js";
 import { groupName } from "./host-group.js";
-import { isGiven, type Parameters } from "./parameters.js";
+import type { Parameters } from "./parameters.js";
 
 /** Paths in Parameter Store. */
 export interface ParameterPaths {
@@ -27,27 +27,24 @@ export interface RoleOptions {
   readonly paths: ParameterPaths;
   readonly backups: IBucket;
   readonly parameters: Parameters;
+  /** Whether the stack starts from the bucket of an earlier one. */
+  readonly isRestored: CfnCondition;
 }
 
-export function createWorkerRole(scope: Construct, { parameters, paths }: RoleOptions): Role {
+export function createWorkerRole(scope: Construct, options: RoleOptions): Role {
+  const { parameters, paths } = options;
   return createRole(scope, "WorkerRole", [
     allow(["s3:GetObject"], packageArns(parameters)),
     allow(["autoscaling:CompleteLifecycleAction"], [groupArn(groupName("worker"))]),
     // Workers cannot read the token for managers, which gives control of the cluster.
     allow(["ssm:GetParameter"], [parameterArn(`${paths.join}/worker`)]),
+    ...repositoryAccess(options),
   ]);
 }
 
-export function createManagerRole(
-  scope: Construct,
-  { backups, parameters, paths }: RoleOptions,
-): Role {
-  const { RestoreBucket } = parameters;
-  const earlierBackup = Fn.conditionIf(
-    isGiven(scope, RestoreBucket).logicalId,
-    objectArn(RestoreBucket.valueAsString, BACKUP_NAME),
-    Aws.NO_VALUE,
-  ).toString();
+export function createManagerRole(scope: Construct, options: RoleOptions): Role {
+  const { backups, parameters, paths } = options;
+  const earlierBackup = inEarlierBucket(options, `/${BACKUP_NAME}`);
   const care = ["CompleteLifecycleAction", "RecordLifecycleActionHeartbeat", "SetInstanceHealth"];
   const pull = ["BatchCheckLayerAvailability", "BatchGetImage", "GetDownloadUrlForLayer"];
   return createRole(scope, "ManagerRole", [
@@ -69,9 +66,25 @@ export function createManagerRole(
       ["s3:GetObject", "s3:GetObjectVersion", "s3:PutObject"],
       [backups.arnForObjects(BACKUP_NAME)],
     ),
-    // Without it, S3 does not say that there is no backup yet.
-    allow(["s3:ListBucket"], [backups.bucketArn]),
+    ...repositoryAccess(options),
   ]);
+}
+
+/** restic runs on the host of a volume. No host can delete the former versions that the bucket keeps. */
+function repositoryAccess(options: RoleOptions): PolicyStatement[] {
+  const inBoth = (path: string): string[] => [
+    options.backups.bucketArn + path,
+    inEarlierBucket(options, path),
+  ];
+  return [
+    allow(["s3:DeleteObject", "s3:GetObject", "s3:PutObject"], inBoth(`/${REPOSITORY_FOLDER}/*`)),
+    allow(["s3:ListBucket"], inBoth("")),
+  ];
+}
+
+function inEarlierBucket({ isRestored, parameters }: RoleOptions, path: string): string {
+  const arn = `arn:${Aws.PARTITION}:s3:::${parameters.RestoreBucket.valueAsString}${path}`;
+  return Fn.conditionIf(isRestored.logicalId, arn, Aws.NO_VALUE).toString();
 }
 
 function createRole(scope: Construct, id: string, statements: readonly PolicyStatement[]): Role {

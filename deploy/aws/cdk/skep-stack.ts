@@ -14,15 +14,18 @@ import {
 import { BlockPublicAccess, Bucket, BucketEncryption } from "aws-cdk-lib/aws-s3";
 import type { Construct } from "constructs";
 
+import { BACKUP_NAME, REPOSITORY_FOLDER } from "../core/shared-settings.js";
 import { groupName, HostGroup } from "./host-group.js";
 import { createLoadBalancer } from "./load-balancer.js";
 import { createNetwork, type Network, type SubnetChoice, threeZones } from "./network.js";
-import { defineParameters, type Parameters } from "./parameters.js";
+import { defineParameters, isGiven, type Parameters } from "./parameters.js";
 import { createManagerRole, createWorkerRole, parameterPaths } from "./roles.js";
 
 /** One per zone: the cluster survives the loss of any of them. */
 const MANAGERS = 3;
 const BACKUPS_KEPT = 30;
+/** Every host can delete files of the repository, and that can be undone for this long. */
+const DELETED_KEPT_DAYS = 30;
 
 export class SkepStack extends Stack {
   constructor(scope: Construct, id: string, { subnets }: { readonly subnets: SubnetChoice }) {
@@ -41,7 +44,8 @@ export class SkepStack extends Stack {
     const network = createNetwork(this, parameters, subnets);
     const paths = parameterPaths();
     const backups = createBackupBucket(this);
-    const roles = { paths, backups, parameters };
+    const isRestored = isGiven(this, parameters.RestoreBucket);
+    const roles = { paths, backups, parameters, isRestored };
     const common = {
       parameters,
       subnets: network.hostSubnets,
@@ -113,8 +117,14 @@ function createBackupBucket(scope: Construct): Bucket {
     lifecycleRules: [
       // Versions expire by number, not by age: the newest ones stay, even if no more are made.
       {
+        prefix: BACKUP_NAME,
         noncurrentVersionExpiration: Duration.days(1),
         noncurrentVersionsToRetain: BACKUPS_KEPT,
+      },
+      {
+        prefix: `${REPOSITORY_FOLDER}/`,
+        noncurrentVersionExpiration: Duration.days(DELETED_KEPT_DAYS),
+        expiredObjectDeleteMarker: true,
       },
     ],
     removalPolicy: RemovalPolicy.RETAIN,

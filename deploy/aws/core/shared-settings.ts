@@ -15,5 +15,8 @@ export const HOOK_TIMEOUT_MINUTES = 15;
 /** The longest time from the launch of an instance until its host is in the cluster. */
 export const START_LIMIT_MINUTES = 20;
 
-/** All backups have this name; their bucket keeps former versions. */
+/** The folder of the bucket that has the restic repository. */
+export const REPOSITORY_FOLDER = "restic";
+
+/** All backups outside the repository have this name; their bucket keeps former versions. */
 export const BACKUP_NAME = "skep.backup";

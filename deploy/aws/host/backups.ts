@@ -1,113 +1,165 @@
 /**
- * Backups of the cluster in S3. All have the same name in a bucket with versions: a lifecycle rule of
- * the bucket limits their number, and never deletes the newest one. They are encrypted with a key that
- * is only in Parameter Store.
+ * Gives the cluster a repository in the stack's bucket, and restores it from there. While that repository gets no
+ * backups, as with the roles of an earlier template, the bucket gets the state as a file.
  */
-import { Readable } from "node:stream";
-import { buffer } from "node:stream/consumers";
+import { HeadObjectCommand, S3Client, S3ServiceException } from "@aws-sdk/client-s3";
 
-import {
-  GetObjectCommand,
-  HeadObjectCommand,
-  NotFound,
-  PutObjectCommand,
-  S3Client,
-} from "@aws-sdk/client-s3";
-
-import { BACKUP_TYPE } from "../../../shared/docker-api/raft-report.js";
-import {
-  decryptStream,
-  encryptStream,
-  keyOfStream,
-} from "../../../shared/encryption/encrypted-stream.js";
-import {
-  createKey,
-  decodeKeyFile,
-  encodeKeyFile,
-  type EncryptionKey,
-} from "../../../shared/encryption/encryption-key.js";
-import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
-import type { Random } from "../../../shared/ports/random.js";
-import { BACKUP_NAME } from "../core/shared-settings.js";
+import { HOUR_MS } from "../../../shared/core/time.js";
+import type { RepositoryRequest, ShownSnapshot } from "../../../shared/docker-api/backups.js";
+import type { RestoredSwarm } from "../../../shared/docker-api/swarm-restore.js";
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
+import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import type { Clock } from "../../../shared/ports/clock.js";
+import { BACKUP_NAME, REPOSITORY_FOLDER } from "../core/shared-settings.js";
 import type { AwsAccess } from "./aws-access.js";
-import type { Cluster } from "./cluster.js";
-import type { ParameterStore } from "./parameter-store.js";
+import { resticHasCredentials, type Settings } from "./settings.js";
+import { restoreStateFile, type StateFileOptions, writeStateFile } from "./state-file.js";
 
-export interface BackupsOptions {
+const FILE_AGE_MS = 24 * HOUR_MS;
+/** Each failure is a notification. */
+const SET_UP_PAUSE_MS = HOUR_MS;
+
+export interface BackupsOptions extends Omit<StateFileOptions, "s3"> {
   readonly access: AwsAccess;
-  readonly parameters: ParameterStore;
-  /** Name of the parameter with the keys. */
-  readonly keyParameter: string;
-  readonly cluster: Cluster;
-  readonly random: Random;
+  readonly settings: Settings;
+  readonly clock: Clock;
+}
+
+export interface RestoreChoice {
+  /** Default: those of the settings. */
+  readonly bucket?: string;
+  /** A backup in the repository. */
+  readonly id?: string;
+  /** A version of the file. */
+  readonly versionId?: string;
+  readonly skipImages?: boolean;
+}
+
+interface RepositoryBackup extends ShownSnapshot {
+  readonly bucket: string;
 }
 
 export class Backups {
-  readonly #options: BackupsOptions;
-  readonly #s3: S3Client;
+  readonly #options: BackupsOptions & StateFileOptions;
 
   constructor(options: BackupsOptions) {
-    this.#options = options;
     const { access } = options;
     // Other servers than AWS' own have no host name for each bucket.
-    this.#s3 = new S3Client({ ...access, forcePathStyle: access.endpoint !== undefined });
+    const s3 = new S3Client({ ...access, forcePathStyle: access.endpoint !== undefined });
+    this.#options = { ...options, s3 };
   }
 
-  /** Milliseconds since 1970; undefined if there is none. */
-  async newestMs(bucket: string): Promise<number | undefined> {
-    try {
-      const request = new HeadObjectCommand({ Bucket: bucket, Key: BACKUP_NAME });
-      return (await this.#s3.send(request)).LastModified?.getTime();
-    } catch (error) {
-      if (error instanceof NotFound) return undefined;
-      throw error;
+  /** A repository that the cluster has stays. @returns whether it has set one up */
+  async setUpIfDue(bucket: string): Promise<boolean> {
+    const { clock, cluster, keys, random, settings } = this.#options;
+    const { repository, state } = await cluster.stateBackups();
+    if (repository !== undefined || state?.Running || !resticHasCredentials(settings)) return false;
+    const [last] = state?.History ?? [];
+    const hasFailed = last?.Operation === "set-up" && last.Result === "failed";
+    if (hasFailed && clock.wallMs() - Date.parse(last.EndedAt) < SET_UP_PAUSE_MS) return false;
+    await keys.createUnlessExists(random);
+    const body = await this.#requestFor(bucket);
+    await cluster.follow(await cluster.client.request("POST /skep/v1/backup-repository", { body }));
+    await this.create(bucket);
+    return true;
+  }
+
+  /** @returns whether it has written one */
+  async writeFileIfDue(bucket: string): Promise<boolean> {
+    const { clock, cluster } = this.#options;
+    const isRecent = (atMs = 0): boolean => clock.wallMs() - atMs < FILE_AGE_MS;
+    const { repository, state } = await cluster.stateBackups();
+    const isOwn = this.#bucketOf(repository) !== undefined;
+    if (isOwn && isRecent(Date.parse(state?.LastGoodAt ?? ""))) return false;
+    if (isRecent(await this.#changedMs(bucket, BACKUP_NAME))) return false;
+    await writeStateFile(this.#options, bucket);
+    return true;
+  }
+
+  /** Backs the state up now. @returns the bucket that has the backup */
+  async create(bucket: string): Promise<string> {
+    const { cluster } = this.#options;
+    const { repository } = await cluster.stateBackups();
+    const used = this.#bucketOf(repository);
+    if (used === undefined) await writeStateFile(this.#options, bucket);
+    else {
+      const run = cluster.client.request("POST /skep/v1/backups/:id/run", { id: CLUSTER_BACKUP });
+      await cluster.follow(await run);
     }
+    return used ?? bucket;
   }
 
-  async create(bucket: string): Promise<void> {
-    const { cluster, random } = this.#options;
-    // The key is stored first: without it, the backup would be worthless.
-    const key = await this.#newestKey();
-    const { content } = await cluster.client.download("GET /skep/v1/swarm/backup");
-    const bytes = await buffer(Readable.from(encryptStream(content, key, random)));
-    const object = { Bucket: bucket, Key: BACKUP_NAME, Body: bytes };
-    await this.#s3.send(new PutObjectCommand(object));
+  /** The backups of the state in the repositories, newest first. */
+  async list(only?: string): Promise<readonly RepositoryBackup[]> {
+    const all: RepositoryBackup[] = [];
+    for (const bucket of only === undefined ? this.#buckets : [only]) {
+      if ((await this.#changedMs(bucket, `${REPOSITORY_FOLDER}/config`)) === undefined) continue;
+      const [{ client }, body] = [this.#options.cluster, await this.#requestFor(bucket)];
+      const found = await client.request("POST /skep/v1/swarm/restore/list", { body });
+      all.push(...found.map((backup) => ({ ...backup, bucket })));
+    }
+    return all.sort((a, b) => Date.parse(b.Time) - Date.parse(a.Time));
   }
 
   /**
-   * Makes this host the only manager of the cluster in the backup.
-   * @param version of the object; default: the newest one
+   * Makes this host the only manager of the cluster in the chosen backup, or else in the newest one.
+   * @param bucket the one with the file
    */
-  async restore(bucket: string, version?: string): Promise<void> {
-    const { cluster, keyParameter, random } = this.#options;
-    const object = { Bucket: bucket, Key: BACKUP_NAME, VersionId: version };
-    const { Body: body } = await this.#s3.send(new GetObjectCommand(object));
-    if (body === undefined) throw new UnavailableError(`${bucket}/${BACKUP_NAME} has no content`);
-    const bytes = await body.transformToByteArray();
-    const id = keyOfStream(bytes)?.id;
-    const key = (await this.#keys()).find((known) => known.id === id);
-    if (key === undefined)
-      throw new FailedPreconditionError(
-        `the key of ${bucket}/${BACKUP_NAME} is not in the parameter ${keyParameter}`,
-      );
-    const content = Readable.from(decryptStream(Readable.from([bytes]), key, random));
-    await cluster.client.request("POST /skep/v1/swarm/restore", {
-      upload: { type: BACKUP_TYPE, content },
+  async restore(bucket: string, choice: RestoreChoice): Promise<RestoredSwarm> {
+    const { id, skipImages: SkipImages = false, versionId } = choice;
+    if (versionId !== undefined) return await restoreStateFile(this.#options, bucket, versionId);
+    const backup = (await this.list(choice.bucket)).find(({ ID }) => ID.startsWith(id ?? ""));
+    if (id !== undefined && backup === undefined)
+      throw new FailedPreconditionError(`there is no backup with the id ${id}: --list shows all`);
+    const fileMs = id === undefined ? await this.#changedMs(bucket, BACKUP_NAME) : undefined;
+    if (backup === undefined || (fileMs ?? 0) > Date.parse(backup.Time))
+      return await restoreStateFile(this.#options, bucket);
+    const request = await this.#requestFor(backup.bucket);
+    return await this.#options.cluster.client.request("POST /skep/v1/swarm/restore/repository", {
+      body: { ...request, Snapshot: id ?? backup.ID, SkipImages },
     });
   }
 
-  async #newestKey(): Promise<EncryptionKey> {
-    const { keyParameter, parameters, random } = this.#options;
-    if ((await parameters.read(keyParameter)) === undefined)
-      await parameters.createUnlessExists(keyParameter, encodeKeyFile([createKey(random)]));
-    const newest = (await this.#keys()).at(-1);
-    if (newest !== undefined) return newest;
-    throw new UnavailableError(`the parameter ${keyParameter} was deleted`);
+  /** A cluster that has started from another stack's bucket goes on with it, because its volumes' backups are there. */
+  get #buckets(): readonly string[] {
+    const { backupBucket, restoreBucket } = this.#options.settings;
+    return [...new Set([backupBucket, restoreBucket])].filter((bucket) => bucket !== undefined);
   }
 
-  async #keys(): Promise<readonly EncryptionKey[]> {
-    const { keyParameter, parameters } = this.#options;
-    const stored = await parameters.read(keyParameter);
-    return stored === undefined ? [] : decodeKeyFile(keyParameter, stored.value);
+  #bucketOf(repository: string | undefined): string | undefined {
+    return this.#buckets.find((bucket) => this.#addressOf(bucket) === repository);
+  }
+
+  #addressOf(bucket: string): string {
+    const { region } = this.#options.access;
+    const domain = region.startsWith("cn-") ? "amazonaws.com.cn" : "amazonaws.com";
+    const { endpoint = `https://s3.${region}.${domain}` } = this.#options.access;
+    return `s3:${endpoint.replace(/\/$/, "")}/${bucket}/${REPOSITORY_FOLDER}`;
+  }
+
+  /** restic runs on the host's network, so it gets the credentials of that host's own role. */
+  async #requestFor(bucket: string): Promise<RepositoryRequest> {
+    const { access, keys, settings } = this.#options;
+    if (!resticHasCredentials(settings))
+      throw new FailedPreconditionError(
+        "restic cannot use metadata-endpoint: give it credentials in backup-variables",
+      );
+    return {
+      Repository: this.#addressOf(bucket),
+      Password: await keys.password(),
+      Env: [`AWS_DEFAULT_REGION=${access.region}`, ...(settings.backupVariables ?? [])],
+    };
+  }
+
+  /** @returns undefined if there is no such object; S3 says that with 403 to a role that may not list the bucket */
+  async #changedMs(Bucket: string, Key: string): Promise<number | undefined> {
+    try {
+      const { LastModified } = await this.#options.s3.send(new HeadObjectCommand({ Bucket, Key }));
+      return LastModified?.getTime();
+    } catch (error) {
+      const status = error instanceof S3ServiceException && error.$metadata.httpStatusCode;
+      if (status === 403 || status === 404) return undefined;
+      throw error;
+    }
   }
 }

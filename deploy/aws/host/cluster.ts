@@ -4,25 +4,34 @@ import { chooseAddress, parseAddress } from "../../../cli/daemon/endpoint.js";
 import { DaemonResponseError } from "../../../cli/errors.js";
 import { updateNode } from "../../../cli/operations/update-node.js";
 import { MINUTE_NS } from "../../../shared/core/time.js";
+import type { BackupStatus, BegunOperation } from "../../../shared/docker-api/backups.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { RegistryLogin } from "../../../shared/docker-api/registry.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
+import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import { ROUTER_LABELS } from "../../../shared/model/settings/table/router.js";
 import { isTerminal, observedRank, type ObservedState } from "../../../shared/model/task-state.js";
+import { systemClock } from "../../../shared/ports/system-clock.js";
 import { DRAIN_DEADLINE_MINUTES } from "../core/shared-settings.js";
 import { isDisposable } from "./core/handover.js";
 import type { ClusterNode } from "./core/situation.js";
 
 /** The label of a leaving node with the name of the host that gets its other labels and its volumes. */
 const SUCCESSOR_LABEL = "skep.aws.successor";
+/** The first format of the state whose release moves volumes from node to node. */
+const MOVES_FORMAT = 9;
+const OPERATION_POLL_MS = 500;
 
 /** Methods throw DaemonUnreachableError and DaemonResponseError. */
 export class Cluster {
   readonly client: Client;
+  readonly #signal: AbortSignal;
 
   constructor(env: NodeJS.ProcessEnv, signal: AbortSignal) {
     const endpoint = parseAddress(chooseAddress(undefined, env));
     this.client = new Client({ endpoint, apiVersion: API_VERSION, signal });
+    this.#signal = signal;
   }
 
   /** This host: `manager` once it has a vote. */
@@ -59,6 +68,7 @@ export class Cluster {
         isDrained: node.Spec.Availability === "drain",
         isDown: node.Status.State === "down",
         takesTasks: node.Spec.Availability === "active" && node.Status.State === "ready",
+        isOutdated: (node.Description.Release?.StateFormat ?? 1) < MOVES_FORMAT,
         labels,
         successor,
         volumes: [],
@@ -87,6 +97,7 @@ export class Cluster {
         .map((volume) => ({
           name: volume.Name,
           isUsed: volume.Tasks.length > 0,
+          isKept: volume.Role === "kept",
           isDisposable: isDisposable(volume, specs),
         })),
     }));
@@ -94,6 +105,31 @@ export class Cluster {
 
   async volumes(): Promise<readonly ClusterVolume[]> {
     return await this.client.request("GET /skep/v1/volumes");
+  }
+
+  /** Moves the volume with its group. A move that is running already is followed. */
+  async move({ Key, Name, NodeID }: ClusterVolume, successor: ClusterNode): Promise<void> {
+    const request = { id: Key ?? Name, query: { node: NodeID, to: successor.id, stop: true } };
+    await this.follow(await this.client.request("POST /skep/v1/volumes/:id/move", request));
+  }
+
+  /** Waits for the end of an operation. @throws FailedPreconditionError it has failed */
+  async follow({ ID: id }: BegunOperation): Promise<void> {
+    if (id === "") return;
+    for (;;) {
+      const status = await this.client.request("GET /skep/v1/volume-operations/:id", { id });
+      if (!("Result" in status)) await systemClock.sleep(OPERATION_POLL_MS, this.#signal);
+      else if (status.Result === "completed") return;
+      else throw new FailedPreconditionError(`the ${status.Operation} failed: ${status.Message}`);
+    }
+  }
+
+  async stateBackups(): Promise<{
+    readonly repository: string | undefined;
+    readonly state: BackupStatus | undefined;
+  }> {
+    const { Repository, Volumes } = await this.client.request("GET /skep/v1/backups");
+    return { repository: Repository, state: Volumes.find(({ Name }) => Name === CLUSTER_BACKUP) };
   }
 
   async appoint({ id }: ClusterNode, { hostname }: ClusterNode): Promise<void> {

@@ -4,6 +4,7 @@
  */
 import { copyVolume, removeOriginal } from "../../../cli/commands/volume/copy-volume.js";
 import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
+import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { Cluster } from "./cluster.js";
@@ -60,7 +61,7 @@ export class FleetDuty {
     for (const action of actions) {
       const attempt = this.#attempt(action);
       // A move may outlast the timeout of the hook, which only further rounds extend.
-      if (action.kind !== "move") await attempt;
+      if (!isCopying(action)) await attempt;
     }
     const isLeaving = fleet.instances.some(({ state }) => state === "leaving");
     return isLeaving || actions.length > 0 ? "busy" : "idle";
@@ -92,7 +93,7 @@ export class FleetDuty {
       else logger.info(fields, "an instance is terminated");
     } catch (error) {
       logger.warn({ ...fields, error }, "a step has failed; retrying");
-      pauseMs = action.kind === "move" ? RETRY_MOVE_MS : RETRY_MS;
+      pauseMs = isCopying(action) ? RETRY_MOVE_MS : RETRY_MS;
     }
     this.#notBeforeMs.set(key, clock.nowMs() + pauseMs);
   }
@@ -102,25 +103,53 @@ export class FleetDuty {
     if ("instance" in action) return groups[action.kind](action.instance);
     if (!("successor" in action)) return cluster[action.kind](action.node);
     const { kind, node, successor } = action;
-    return kind === "move" ? this.#moveVolumes(node, successor) : cluster[kind](node, successor);
+    if (kind === "move") return this.#moveVolumes(node, successor);
+    if (kind === "transfer") return this.#transferVolumes(node, successor);
+    return cluster[kind](node, successor);
+  }
+
+  /** A group that cannot move does not keep the others on the host. */
+  async #moveVolumes(node: ClusterNode, successor: ClusterNode): Promise<void> {
+    const { cluster, logger } = this.#options;
+    const tried = new Set<string | undefined>();
+    const errors: unknown[] = [];
+    for (const volume of movable(node, await cluster.volumes())) {
+      if (tried.has(volume.Key)) continue;
+      for (const key of volume.Group ?? []) tried.add(key);
+      const route = { instance: node.hostname, successor: successor.hostname };
+      await cluster.move(volume, successor).then(
+        () => logger.info({ ...route, volumes: volume.Group }, "moved volumes"),
+        (error: unknown) => errors.push(error),
+      );
+    }
+    if (errors.length > 0) throw errors[0];
   }
 
   /**
-   * Continues an interrupted move. Unlike `skep volume move` it never removes a copy, because a former
-   * leader may be removing the original at the same time.
+   * Continues an interrupted transfer. It never removes a copy, because a former leader may be removing the
+   * original at the same time.
    */
-  async #moveVolumes(node: ClusterNode, successor: ClusterNode): Promise<void> {
+  async #transferVolumes(node: ClusterNode, successor: ClusterNode): Promise<void> {
     const { cluster, logger } = this.#options;
     const all = await cluster.volumes();
-    for (const { name } of node.volumes.filter(({ isDisposable }) => !isDisposable)) {
-      const [original, copy] = [node, successor].map(({ id }) =>
-        all.find(({ Name, NodeID }) => Name === name && NodeID === id),
-      );
-      if (original === undefined) continue;
-      if (copy === undefined) await copyVolume(cluster.client, original, successor.id);
+    for (const original of movable(node, all)) {
+      const hasCopy = all.some((one) => one.Name === original.Name && one.NodeID === successor.id);
+      if (!hasCopy) await copyVolume(cluster.client, original, successor.id);
       const bytes = await removeOriginal(cluster.client, original, successor.id);
       const route = { instance: node.hostname, successor: successor.hostname };
-      logger.info({ ...route, volume: name, bytes }, "moved a volume");
+      logger.info(
+        { ...route, volume: original.Name, bytes },
+        "transferred a volume as an archive, which has no ACLs and no extended attributes",
+      );
     }
   }
+}
+
+function isCopying({ kind }: Action): boolean {
+  return kind === "move" || kind === "transfer";
+}
+
+function movable(node: ClusterNode, all: readonly ClusterVolume[]): readonly ClusterVolume[] {
+  const names = node.volumes.flatMap((one) => (one.isDisposable || one.isKept ? [] : one.name));
+  return all.filter(({ Name, NodeID }) => NodeID === node.id && names.includes(Name));
 }

@@ -1,6 +1,6 @@
 /**
  * What the leader does with AWS (`skep-aws run`, on every manager): drains hosts before their instance
- * is terminated, replaces failed ones, renews logins to ECR, and makes backups. Each duty compares the
+ * is terminated, replaces failed ones, renews logins to ECR, and sets up backups. Each duty compares the
  * present state with the wanted one, so that nothing is lost when the leader changes.
  */
 import { ECRClient, GetAuthorizationTokenCommand } from "@aws-sdk/client-ecr";
@@ -25,7 +25,6 @@ const REGISTRY_PERIOD_MS = 60_000;
 /** Half of the validity of a token, so that there is time for retries. */
 const LOGIN_AGE_MS = 6 * 3600_000;
 const BACKUP_PERIOD_MS = 10 * 60_000;
-const BACKUP_AGE_MS = 24 * 3600_000;
 
 export interface LeaderDutiesOptions {
   readonly settings: Settings;
@@ -122,13 +121,12 @@ export class LeaderDuties {
   }
 
   async #backUp(): Promise<number> {
-    const { backups, clock, logger, settings } = this.#options;
+    const { backups, logger, settings } = this.#options;
     const { backupBucket: bucket } = settings;
     if (backups === undefined || bucket === undefined) return BACKUP_PERIOD_MS;
-    const newestMs = (await backups.newestMs(bucket)) ?? 0;
-    if (clock.wallMs() - newestMs < BACKUP_AGE_MS) return BACKUP_PERIOD_MS;
-    await backups.create(bucket);
-    logger.info({ bucket }, "made a backup");
+    // The file is first: a set-up may fail, or wait for as long as an earlier release is among the managers.
+    if (await backups.writeFileIfDue(bucket)) logger.info({ bucket }, "wrote the state to a file");
+    if (await backups.setUpIfDue(bucket)) logger.info({ bucket }, "set up the repository");
     return BACKUP_PERIOD_MS;
   }
 }

@@ -4,6 +4,7 @@ import { text } from "node:stream/consumers";
 
 import { Argument, Command, Option } from "commander";
 
+import { missingImagesAdvice } from "../../../cli/images/missing-images.js";
 import { ClusterError, FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { NODE_ROLES } from "../../../shared/model/node.js";
 import { pinoLogger } from "../../../shared/ports/pino-logger.js";
@@ -11,7 +12,8 @@ import { systemClock } from "../../../shared/ports/system-clock.js";
 import { systemRandom } from "../../../shared/ports/system-random.js";
 import { SKEP_VERSION } from "../../../shared/skep-version.js";
 import { type AwsAccess, awsAccess } from "./aws-access.js";
-import type { Backups } from "./backups.js";
+import { BackupKeys } from "./backup-keys.js";
+import type { Backups, RestoreChoice } from "./backups.js";
 import { Cluster } from "./cluster.js";
 import { InstanceMetadata } from "./instance-metadata.js";
 import { JoinParameters } from "./join-parameters.js";
@@ -56,7 +58,10 @@ program
   .command("restore")
   .description("restore the cluster from S3, with this host as its only manager")
   .option("--bucket <name>", "default: that of the settings")
-  .option("--version-id <id>", "an earlier backup")
+  .option("--list", "only list the backups in the repository")
+  .addOption(new Option("--id <id>", "an earlier backup in the repository").conflicts("versionId"))
+  .option("--version-id <id>", "an earlier version of the file skep.backup")
+  .option("--skip-images", "do not restore the cluster's images")
   .action(restore);
 program
   .command("join")
@@ -107,18 +112,27 @@ async function backUp(): Promise<void> {
   const backups = await backupsOf(host);
   if (backups === undefined || backupBucket === undefined)
     throw new FailedPreconditionError("the settings name no backup-bucket");
-  await backups.create(backupBucket);
-  console.log(`Backed up to ${backupBucket}.`);
+  console.log(`Backed up to ${await backups.create(backupBucket)}.`);
 }
 
-async function restore(flags: { readonly bucket?: string; versionId?: string }): Promise<void> {
+async function restore(flags: RestoreChoice & { readonly list?: boolean }): Promise<void> {
   const host = await openHost();
   const bucket = flags.bucket ?? host.settings.backupBucket;
   const backups = await backupsOf(host);
   if (backups === undefined || bucket === undefined)
     throw new FailedPreconditionError("the settings name no backup-bucket and backup-key");
-  await backups.restore(bucket, flags.versionId);
+  if (flags.list === true) {
+    for (const { ID, Time } of await backups.list(flags.bucket)) console.log(ID.slice(0, 8), Time);
+    return;
+  }
+  const { Backup, MissingImages = [] } = await backups.restore(bucket, flags);
   console.log("Restored: this host is the only manager. The others join it by themselves.");
+  const advice = missingImagesAdvice(MissingImages);
+  if (advice !== undefined) console.log(advice);
+  if (Backup !== undefined)
+    console.log(
+      `The state is that of ${Backup.Time}. 'skep backup ls' shows the volumes' backups.`,
+    );
 }
 
 async function join(request: "read" | "write" | "claim", argument: string): Promise<void> {
@@ -142,7 +156,7 @@ async function join(request: "read" | "write" | "claim", argument: string): Prom
   // and claims once more before it publishes that.
   const restores = founder === argument && restoreBucket !== undefined;
   if (restores && (await cluster.state()) === "outside")
-    await (await backupsOf(host))?.restore(restoreBucket);
+    await (await backupsOf(host))?.restore(restoreBucket, { bucket: restoreBucket });
   else console.log(founder);
 }
 
@@ -164,11 +178,11 @@ async function openHost(): Promise<Host> {
 }
 
 async function backupsOf(host: Host): Promise<Backups | undefined> {
-  const { access, cluster, parameters, settings } = host;
-  const { backupKey: keyParameter } = settings;
-  if (keyParameter === undefined) return undefined;
+  const { backupKey } = host.settings;
+  if (backupKey === undefined) return undefined;
   const { Backups } = await import("./backups.js");
-  return new Backups({ access, cluster, keyParameter, parameters, random: systemRandom() });
+  const keys = new BackupKeys(host.parameters, backupKey);
+  return new Backups({ ...host, keys, clock: systemClock, random: systemRandom() });
 }
 
 function isFromAws(error: unknown): error is Error {

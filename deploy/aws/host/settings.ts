@@ -18,6 +18,8 @@ export interface Settings {
   readonly backupBucket?: string;
   /** Bucket with a backup from which a new cluster starts. */
   readonly restoreBucket?: string;
+  /** `NAME=VALUE`, for restic. */
+  readonly backupVariables?: readonly string[];
   /** Auto Scaling groups with the hosts of the cluster. */
   readonly autoScalingGroups: readonly string[];
   /** Hosts of ECR, to which the cluster stays logged in. */
@@ -45,6 +47,7 @@ const TEXTS = {
 } as const;
 const LISTS = {
   "auto-scaling-groups": "autoScalingGroups",
+  "backup-variables": "backupVariables",
   "ecr-registries": "ecrRegistries",
 } as const;
 const ENDPOINTS = ["metadata-endpoint", "aws-endpoint"];
@@ -81,15 +84,27 @@ export function parseSettings(bytes: Uint8Array, path: string): Settings {
   return {
     metadataEndpoint: DEFAULT_METADATA_ENDPOINT,
     ...named(TEXTS, texts),
+    ...named(LISTS, lists),
     joinParameters: joinParameters.replace(/\/+$/, ""),
     autoScalingGroups: lists.get("auto-scaling-groups") ?? [],
     ecrRegistries: lists.get("ecr-registries") ?? [],
   };
 }
 
+/** Without keys in its variables, restic asks the metadata service, and only at the default address. */
+export function resticHasCredentials({
+  backupVariables = [],
+  metadataEndpoint,
+}: Settings): boolean {
+  const isGiven = (name: string): boolean =>
+    backupVariables.some((one) => new RegExp(`^${name}=.`).test(one));
+  const hasKeys = isGiven("AWS_ACCESS_KEY_ID") && isGiven("AWS_SECRET_ACCESS_KEY");
+  return hasKeys || metadataEndpoint === DEFAULT_METADATA_ENDPOINT;
+}
+
 function named(
   names: Readonly<Record<string, keyof Settings>>,
-  values: ReadonlyMap<string, string>,
+  values: ReadonlyMap<string, string | readonly string[]>,
 ): Partial<Settings> {
   const entries = [...values].map(([key, value]) => [names[key], value] as const);
   return Object.fromEntries(entries) as Partial<Settings>;

@@ -2,8 +2,11 @@
  * How a host that leaves passes its labels and volumes on:
  *
  * ```
- *   appoint a successor → label it → drain → (the volumes' tasks have ended) → move the volumes
+ *   appoint a successor → label it → move the volumes, while their services run
  * ```
+ *
+ * An upgrade replaces hosts of a release without such moves. They are drained first, and their volumes are then
+ * transferred as archives.
  *
  * One host gets everything, because a task may need several volumes and labels at once. Its name is
  * stored with the leaving node, so that a new leader continues with the same host.
@@ -18,7 +21,7 @@ import {
   lacksInstances,
   leavingNodes,
   type Situation,
-  volumesToKeep,
+  volumesToMove,
 } from "./situation.js";
 
 /** After this time without a replacement, a host that has volumes or labels of its own will do. */
@@ -27,7 +30,7 @@ const REPLACEMENT_WAIT_MS = 10 * MINUTE_MS;
 export type HandoverStep =
   | { readonly kind: "drain"; readonly node: ClusterNode }
   | {
-      readonly kind: "appoint" | "label" | "move";
+      readonly kind: "appoint" | "label" | "move" | "transfer";
       readonly node: ClusterNode;
       readonly successor: ClusterNode;
     };
@@ -37,12 +40,12 @@ export type Handover = HandoverStep | { readonly kind: "wait"; readonly reason: 
 /** @returns undefined if the node has nothing left to pass on */
 export function nextHandover(node: ClusterNode, situation: Situation): Handover | undefined {
   const sender = predecessorsOf(node, situation).find(
-    (one) => !one.isDown && volumesToKeep(one, situation).length > 0,
+    (one) => !one.isDown && volumesToMove(one, situation).length > 0,
   );
   // Otherwise the volumes of one task could end up on two hosts.
   if (sender !== undefined && !node.isDown)
     return wait(`it receives volumes of ${sender.hostname}`);
-  const volumes = volumesToKeep(node, situation);
+  const volumes = volumesToMove(node, situation);
   if (volumes.length === 0 && Object.keys(node.labels).length === 0) return undefined;
   const successor = situation.nodes.find((one) => isSuccessor(one, node));
   if (successor === undefined) return appointSuccessor(node, situation);
@@ -51,16 +54,21 @@ export function nextHandover(node: ClusterNode, situation: Situation): Handover 
   if (volumes.length === 0) return undefined;
   if (node.isDown) return wait("its node is down, and has volumes");
   if (successor.isDown) return wait(`its successor ${successor.hostname} is down`);
+  const involved = [node, successor, ...situation.nodes.filter(({ role }) => role !== "worker")];
+  if (!involved.some(({ isOutdated }) => isOutdated)) return { kind: "move", node, successor };
   if (!node.isDrained) return { kind: "drain", node };
   const used = volumes.find(({ isUsed }) => isUsed);
-  return used ? wait(`a task still uses volume ${used.name}`) : { kind: "move", node, successor };
+  return used
+    ? wait(`a task still uses volume ${used.name}`)
+    : { kind: "transfer", node, successor };
 }
 
-/** Whether all services that mount the volume start their tasks without it on another node. */
+/** Whether it is a scratch copy, or all services that mount the volume start their tasks without it on another node. */
 export function isDisposable(
-  { Name, Slot }: Pick<ClusterVolume, "Name" | "Slot">,
+  { Name, Role = "current", Slot }: Pick<ClusterVolume, "Name" | "Role" | "Slot">,
   services: readonly ServiceSpec[],
 ): boolean {
+  if (Role !== "current") return Role === "scratch";
   const users = services.filter(
     ({ Name: service, TaskTemplate = {} }) =>
       localVolumes(TaskTemplate).includes(Name) || Slot.replace(/\.\d+$/, "") === service,
@@ -82,7 +90,7 @@ function appointSuccessor(node: ClusterNode, situation: Situation): Handover | u
     return wait("its replacement is not ready yet");
   if (best !== undefined) return { kind: "appoint", node, successor: best.successor };
   // Labels alone are no reason to keep an instance.
-  if (volumesToKeep(node, situation).length === 0) return undefined;
+  if (volumesToMove(node, situation).length === 0) return undefined;
   return wait("each other host of its group has one of its volumes, or contradicts its labels");
 }
 
@@ -98,7 +106,7 @@ function candidatesFor(node: ClusterNode, situation: Situation): readonly Candid
   const group = instanceOf(node, situation)?.group;
   // Constraints may name the role, so other groups count only if the node's own is emptied or unknown.
   const isAnyGroup = group === undefined || group.size === 0;
-  const names = new Set(volumesToKeep(node, situation).map(({ name }) => name));
+  const names = new Set(volumesToMove(node, situation).map(({ name }) => name));
   const candidates = situation.nodes.flatMap((successor) => {
     const instance = instanceOf(successor, situation);
     if (instance?.state !== "in-service" || !successor.takesTasks) return [];

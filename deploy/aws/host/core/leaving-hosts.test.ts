@@ -44,11 +44,19 @@ describe("a host whose instance is terminated", () => {
 describe("a host that hands over", () => {
   const used = { volumes: [volume("data", { isUsed: true })] };
   const down = { isDown: true };
+  const old = { isOutdated: true };
   test.each<[state: string, fields: Host, successor: Host, steps: string]>([
     ["labels its successor before the drain", LABELLED, {}, "hold 0, label 0 1"],
-    ["is drained then", LABELLED, LABELLED, "hold 0, drain 0"],
-    ["waits for the tasks of its volumes", { isDrained: true, ...used }, {}, "hold 0"],
-    ["does not wait for other tasks", { isDrained: true, tasks: 2 }, {}, "hold 0, move 0 1"],
+    [
+      "moves its volumes while they are used",
+      { ...LABELLED, ...used },
+      LABELLED,
+      "hold 0, move 0 1",
+    ],
+    ["of an earlier release is drained first", old, {}, "hold 0, drain 0"],
+    ["to an earlier release is drained first", {}, old, "hold 0, drain 0"],
+    ["then waits for the tasks of its volumes", { ...old, isDrained: true, ...used }, {}, "hold 0"],
+    ["but not for other tasks", { ...old, isDrained: true, tasks: 2 }, {}, "hold 0, transfer 0 1"],
     ["continues an interrupted move", { isDrained: true }, DATA, "hold 0, move 0 1"],
     ["keeps its tasks while the successor is down", {}, down, "hold 0"],
     ["keeps its node while it is down", down, {}, "hold 0"],
@@ -68,12 +76,28 @@ describe("a host that hands over", () => {
     expect(stepsFor({ ...HANDING_OVER, ...fields }, successor)).toBe(steps);
   });
 
+  test("transfers archives while a manager has an earlier release", () => {
+    const beside = (other: Host) => stepsFor({ ...HANDING_OVER, isDrained: true }, {}, other);
+    expect(beside({ ...old, role: "manager" })).toBe("hold 0, transfer 0 1");
+    expect(beside(old)).toBe("hold 0, move 0 1");
+  });
+
   test("finishes before its successor passes anything on", () => {
     const second = { ...LEAVING, volumes: [volume("other")] };
     expect(stepsFor({ ...HANDING_OVER, isDrained: true }, second, {})).toBe(
       "hold 0, hold 1, move 0 1",
     );
   });
+});
+
+test.each<[fields: Host, steps: string]>([
+  [{}, "hold 0, drain 0"],
+  [{ isDrained: true, role: "manager" }, "hold 0, demote 0"],
+  [{ isDrained: true }, "hold 0"],
+  [{ isDown: true, waitedMs: HOUR_MS }, "retain 0"],
+])("a host with a kept copy keeps its node and its instance: %j", (fields, steps) => {
+  const volumes = [volume("data.kept-1", { isKept: true })];
+  expect(stepsFor({ ...LEAVING, volumes, ...fields }, {})).toBe(steps);
 });
 
 describe("the successor", () => {
@@ -119,6 +143,8 @@ test("a volume is disposable if none of its services follows it", () => {
   const services = [[], [db], [db, global], [global], [roaming]];
   expect(services.map((all) => isDisposable(data, all))).toEqual([false, false, false, true, true]);
   expect(isDisposable({ Name: "cache-2", Slot: "db.2" }, [roaming])).toBe(true);
+  expect(isDisposable({ ...data, Role: "kept" }, [global])).toBe(false);
+  expect(isDisposable({ ...data, Role: "scratch" }, [db])).toBe(true);
 });
 
 test("hosts without an instance are removed once they are down, if all groups are known", () => {

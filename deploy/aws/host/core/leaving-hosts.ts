@@ -7,7 +7,7 @@
  * ```
  */
 import { HOUR_MS } from "../../../../shared/core/time.js";
-import { type HandoverStep, nextHandover } from "./handover.js";
+import { type Handover, type HandoverStep, nextHandover } from "./handover.js";
 import {
   type ClusterNode,
   type Instance,
@@ -58,12 +58,17 @@ function isClusterEnding(situation: Situation): boolean {
 function hookStep(instance: Instance, situation: Situation): Step | undefined {
   const node = situation.nodes.find(({ hostname }) => hostname === instance.id);
   if (node === undefined) return { kind: "terminate", instance };
-  const handover = nextHandover(node, situation);
+  const handover = nextHandover(node, situation) ?? waitForKeptCopies(node, situation);
   if (handover === undefined) return undefined;
   const reason =
     handover.kind === "wait" ? handover.reason : "it hands over its labels and volumes";
   const isOverdue = (situation.waitedMs.get(instance.id) ?? 0) >= RETAIN_AFTER_MS;
   return { kind: isOverdue && instance.group.retains ? "retain" : "hold", instance, reason };
+}
+
+function waitForKeptCopies(node: ClusterNode, situation: Situation): Handover | undefined {
+  const kept = volumesToKeep(node, situation).find(({ isKept }) => isKept);
+  return kept && { kind: "wait", reason: `it has the kept copy ${kept.name}` };
 }
 
 function nextStep(node: ClusterNode, situation: Situation): Step | undefined {
@@ -80,6 +85,6 @@ function nextStep(node: ClusterNode, situation: Situation): Step | undefined {
     case "demoting":
       return undefined;
     case "worker":
-      return { kind: "remove", node };
+      return waitForKeptCopies(node, situation) ? undefined : { kind: "remove", node };
   }
 }

@@ -30,6 +30,8 @@ export interface Fleet {
 export interface NodeVolume {
   readonly name: string;
   readonly isUsed: boolean;
+  /** It was replaced, and stays where it is until a user removes it. */
+  readonly isKept: boolean;
   /** Its tasks do not follow it to another node, so it ends with the instance. */
   readonly isDisposable: boolean;
 }
@@ -43,6 +45,8 @@ export interface ClusterNode {
   readonly isDown: boolean;
   /** It is ready and active. */
   readonly takesTasks: boolean;
+  /** Its release cannot take part in the cluster's moves. */
+  readonly isOutdated: boolean;
   readonly labels: Readonly<Record<string, string>>;
   /** The name of the host that gets its labels and volumes. */
   readonly successor: string | undefined;
@@ -107,6 +111,11 @@ export function lacksInstances({ name, size }: Group, { instances }: Fleet): boo
 export function volumesToKeep(node: ClusterNode, fleet: Fleet): readonly NodeVolume[] {
   if (instanceOf(node, fleet) === undefined) return [];
   return node.volumes.filter(({ isDisposable }) => !isDisposable);
+}
+
+/** Those of `volumesToKeep` that a successor can take. */
+export function volumesToMove(node: ClusterNode, fleet: Fleet): readonly NodeVolume[] {
+  return volumesToKeep(node, fleet).filter(({ isKept }) => !isKept);
 }
 
 /** Measures how long hosts have been in trouble. A new leader counts from zero, which only delays it. */
