@@ -2,11 +2,11 @@
  * The leader prepares hosts for their termination, and has failed ones replaced. `core/` decides;
  * this file reads the state and executes the steps.
  */
-import { copyVolume, removeOriginal } from "../../../cli/commands/volume/copy-volume.js";
 import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
+import { copyVolume, removeOriginal } from "./archive-transfer.js";
 import type { Cluster } from "./cluster.js";
 import { instanceToReplace } from "./core/failed-hosts.js";
 import { planSteps, type Step } from "./core/leaving-hosts.js";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
-import { digestOf } from "../../../cli/commands/volume/copy-volume.js";
+import { digestOf } from "../../../deploy/aws/host/archive-transfer.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { useCalmLab } from "../cluster/labs.js";
 import { eventually, eventuallyPasses } from "../eventually.js";

@@ -1,13 +1,13 @@
-/** The two halves of moving a volume, for `skep volume move` and for `skep-aws`. */
+/** The two halves of moving a volume as an archive, which hosts of earlier releases can do too. */
 import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 
+import type { Client } from "../../../cli/daemon/client.js";
 import type { Query } from "../../../shared/docker-api/route-request.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { TarReader } from "../../../shared/tar/tar-reader.js";
 import { VOLUME_ARCHIVE_TYPE } from "../../../shared/tar/volume-archive.js";
-import type { Client } from "../../daemon/client.js";
 
 /** Creates the volume on another node, or nothing if it fails. No container may use the original. */
 export async function copyVolume(
