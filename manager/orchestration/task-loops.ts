@@ -1,10 +1,12 @@
 /**
  * The loops that turn services into placed tasks, for one term: orchestrator, allocator and scheduler.
+ * The volume keeper stores the records by which they are placed.
  *
  * Usually each waits for the commit of the one before it. For the tasks of lost nodes they run back
  * to back on the speculative head, so that their commands share one round through the log. The loops
  * repeat whatever fails or is left out here.
  */
+import { VolumeKeeper } from "../volumes/volume-keeper.js";
 import type { NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";
 import { shouldRun } from "../../shared/model/task-state.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
@@ -27,6 +29,7 @@ export class TaskLoops {
   readonly scheduler: Scheduler;
   readonly traffic: TrafficTable;
   readonly #allocator: Allocator;
+  readonly #volumes: VolumeKeeper;
   readonly #options: TaskLoopsOptions;
 
   constructor(options: TaskLoopsOptions) {
@@ -34,11 +37,12 @@ export class TaskLoops {
     this.orchestrator = new Orchestrator(options);
     this.#allocator = new Allocator(options);
     this.scheduler = new Scheduler(options);
+    this.#volumes = new VolumeKeeper(options);
     this.traffic = this.orchestrator.traffic;
   }
 
   get all(): readonly LeaderLoop[] {
-    return [this.orchestrator, this.#allocator, this.scheduler];
+    return [this.orchestrator, this.#allocator, this.scheduler, this.#volumes];
   }
 
   /** Proposes all commands before it returns. @param nodeIds down on the head, not committed yet */

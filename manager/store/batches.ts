@@ -49,6 +49,6 @@ export async function updateInBatches<Item>(
   if (progress.next < items.length) signal.throwIfAborted();
 }
 
-function hasRoom({ size }: Transaction): boolean {
+export function hasRoom({ size }: Transaction): boolean {
   return size.changes < BATCH_CHANGES && size.bytes < BATCH_BYTES;
 }

@@ -50,8 +50,9 @@ export class HeadTransaction implements Transaction {
     assert(this.#open, "a transaction was used after its write function had returned");
     this.throwIfFailed();
     try {
+      const checked = Math.max(1, this.#writer.format);
       const added = this.#writer.add(fitToFormat(change, this.view));
-      if (this.#writer.format > 1) checkReadableByManagers(this.view, this.#writer.format);
+      if (this.#writer.format > checked) checkReadableByManagers(this.view, this.#writer.format);
       // Only the proposer validates, because the schemas of releases differ.
       const problem = added.kind === "put-record" ? recordProblem(added.storedRecord) : undefined;
       if (problem !== undefined) throw new InvalidArgumentError(problem);

@@ -3,7 +3,7 @@ import { CLUSTER_BACKUP } from "../../shared/model/backup.js";
 import type { RepositoryFacts } from "../../shared/records/backups.js";
 import type { Volume } from "../../shared/records/volume.js";
 import { findRecord } from "../records/core/read-records.js";
-import { createRecord, updateRecord } from "../records/write-records.js";
+import { createRecord, removeRecord, updateRecord } from "../records/write-records.js";
 import type { Transaction } from "../store/store-access.js";
 
 /** @throws FailedPreconditionError a manager is too old for records */
@@ -11,6 +11,12 @@ export function putVolume(tx: Transaction, { key, ...facts }: Volume): void {
   const before = findRecord(tx.view, "volume", key);
   if (before === undefined) createRecord(tx, { kind: "volume", key, facts });
   else updateRecord(tx, before, { policy: undefined, ...facts });
+  removeTakenOver(tx, key);
+}
+
+export function removeVolume(tx: Transaction, key: string): void {
+  removeRecord(tx, "volume", key);
+  removeTakenOver(tx, key);
 }
 
 /** @throws FailedPreconditionError a manager is too old for records */
@@ -18,4 +24,9 @@ export function putRepository(tx: Transaction, facts: RepositoryFacts): void {
   const before = findRecord(tx.view, "repository", CLUSTER_BACKUP);
   if (before === undefined) createRecord(tx, { kind: "repository", key: CLUSTER_BACKUP, facts });
   else updateRecord(tx, before, { settings: undefined, ...facts });
+  removeTakenOver(tx, CLUSTER_BACKUP);
+}
+
+function removeTakenOver(tx: Transaction, key: string): void {
+  if (tx.view.backup(key) !== undefined) tx.apply({ kind: "remove-backup", backupId: key });
 }

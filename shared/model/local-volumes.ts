@@ -2,6 +2,7 @@
  * Volumes whose content exists on one node only: named volumes of the engine's own driver. The
  * tasks of a slot return to the node that has them, unless a label of the service disables it.
  */
+import type { Service } from "./service.js";
 import type { Driver } from "../docker-api/driver.js";
 import type { TaskSpec } from "../docker-api/task-spec.js";
 import { type Labels, readSetting } from "./settings/setting.js";
@@ -24,6 +25,13 @@ const PER_TASK = /\{\{[^{}]*\.Task\.(?:ID|Name)\b/;
 /** @param labels of the service */
 export function volumesStay(labels: Labels | undefined): boolean {
   return readSetting(VOLUMES.rows.stay, labels) === true;
+}
+
+/** Whether the service's only task stays with its volumes. Otherwise each host has its own volume. */
+export function hasOneCopy({ frame }: Service): boolean {
+  const { Replicated: replicated, ReplicatedJob: job } = frame.Mode ?? {};
+  const slots = replicated?.Replicas ?? job?.TotalCompletions ?? Infinity;
+  return slots <= 1 && volumesStay(frame.Labels);
 }
 
 /** The names of the template's local volumes, which may contain placeholders. */

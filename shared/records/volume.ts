@@ -40,6 +40,11 @@ export const VolumeCopy = Type.Object({
   replacedAtMs: Type.Optional(Type.Number()),
   /** The name that the leader gives it as soon as its node answers. */
   renameTo: Type.Optional(Text),
+  /**
+   * `earlier-epoch`: the state was restored since the copy became current, so its absence would not prove
+   * that a user has removed it. `missing`: it is absent, and may have moved to a host that has not reported.
+   */
+  doubt: Type.Optional(choice("earlier-epoch", "missing")),
 });
 export type VolumeCopy = Static<typeof VolumeCopy>;
 

@@ -2,6 +2,7 @@
  * The orchestrator, allocator and scheduler of a leader in simulated time, with a store in memory
  * and simulated hosts.
  */
+import { VolumeKeeper } from "../../manager/volumes/volume-keeper.js";
 import { withCanaries } from "../../manager/api/services/core/canary-changes.js";
 import {
   planRollbackToRevision,
@@ -267,6 +268,7 @@ export function lead(store: StoreAccess, clock: ManualClock, random: Random): Te
     orchestrator,
     new Allocator({ ...options, recentlyReleased: new RecentlyReleased() }),
     new Scheduler(options),
+    new VolumeKeeper(options),
   ];
   const ended = Promise.all(loops.map((loop) => loop.run({ signal: stop.signal })));
   return { orchestrator, stop, ended };

@@ -1,4 +1,5 @@
 /** Turns a request to set up the repository into its settings and credentials. No message quotes a credential. */
+import { clusterPolicy } from "../../volumes/core/read-volumes.js";
 import type { RepositoryRequest } from "../../../shared/docker-api/backups.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { DEFAULT_RESTIC_IMAGE } from "../../../shared/model/backup.js";
@@ -7,7 +8,6 @@ import { parseImageReference } from "../../../shared/model/image-reference.js";
 import { DEFAULT_KEEP } from "../../../shared/model/settings/table/backup.js";
 import { parseStoreReference } from "../../../shared/model/stored-image.js";
 import type { Random } from "../../../shared/ports/random.js";
-import { clusterPolicy } from "../../backups/core/policies.js";
 import { readRepository, type Repository } from "../../backups/repository.js";
 import { withStoredImage } from "../../images/core/image-use.js";
 import type { StoreView } from "../../store/core/view.js";

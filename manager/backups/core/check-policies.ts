@@ -16,13 +16,12 @@ import {
   backupSettingsOf,
   parseBackupPolicy,
 } from "../../../shared/model/backup-policy.js";
-import { localVolumes } from "../../../shared/model/local-volumes.js";
+import { hasOneCopy, localVolumes } from "../../../shared/model/local-volumes.js";
 import { isScheduled } from "../../../shared/model/schedule.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
 import { WARNINGS_MAX } from "../../../shared/model/settings/check-labels.js";
 import { givenText } from "../../../shared/model/settings/setting.js";
 import { BACKUP } from "../../../shared/model/settings/table/backup.js";
-import { hasOneCopy } from "../../orchestration/orchestrator/core/shared-volumes.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import { operationOf, repositoryFacts } from "../../volumes/core/read-volumes.js";

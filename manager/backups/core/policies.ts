@@ -1,4 +1,6 @@
 /** Finds the policy of a volume, and the node that has its content. */
+import { currentNode } from "../../volumes/core/volume-state.js";
+import { volumesNamed } from "../../volumes/core/read-volumes.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import {
   BACKUPS_FORMAT,
@@ -18,13 +20,11 @@ import {
   readableFormat,
 } from "../../../shared/model/node.js";
 import type { Service } from "../../../shared/model/service.js";
-import { hasOneCopy } from "../../orchestration/orchestrator/core/shared-volumes.js";
 import {
   backupsOf,
   isSuperseded,
   servicesOfVolume,
 } from "../../orchestration/orchestrator/core/volume-backups.js";
-import { placeOfVolumes } from "../../orchestration/orchestrator/core/volume-node.js";
 import type { StoreView } from "../../store/core/view.js";
 
 export interface OwnedPolicy {
@@ -79,17 +79,7 @@ export function hasVolume({ description }: Node, volume: string): boolean {
 
 /** The node with the current content; several if each has its own, or if that is not known. */
 export function nodesOfVolume(view: StoreView, volume: string): readonly Node[] {
-  const all = view
-    .nodes()
-    .filter((node) => hasVolume(node, volume) && !isSuperseded(view.backup(volume), node));
-  const service = all.length > 1 ? mainUser(view, volume) : undefined;
-  if (service === undefined || !hasOneCopy(service)) return all;
-  // The service's other volumes may not have been restored yet.
-  const { Placement = {} } = view.revision(service.id, service.revision)?.template ?? {};
-  const Mounts = [{ Type: "volume", Source: volume } as const];
-  const template = { Placement, ContainerSpec: { Mounts } };
-  const { nodeId } = placeOfVolumes(view, { service, slot: 1, template });
-  return nodeId === undefined ? all : all.filter(({ id }) => id === nodeId);
+  return volumesNamed(view, volume).flatMap((one) => currentNode(view, one) ?? []);
 }
 
 /** Whether the content is on no node, or only on nodes that are down. */

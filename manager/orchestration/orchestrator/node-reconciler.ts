@@ -3,15 +3,13 @@
  * tasks beyond a reduced capacity, and marks tasks as orphaned after a day of downtime. Part of the
  * orchestrator: runs on the leader, with new timers each term.
  */
+import { VolumeIndex } from "../../volumes/core/volume-index.js";
 import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
-import { localVolumes } from "../../../shared/model/local-volumes.js";
 import { isGlobal } from "../../../shared/model/service.js";
-import type { Task } from "../../../shared/model/task.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { ControlLoop } from "../../loops/control-loop.js";
-import { isOnDownNode } from "../../store/core/task-counts.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { StoreAccess, Transaction } from "../../store/store-access.js";
 import { planEvictions } from "./core/evictions.js";
@@ -112,7 +110,7 @@ export interface NodeReconcilerOptions {
 }
 
 /**
- * Services with tasks on the node, global services, those that wait for volumes, and with automatic
+ * Services with tasks on the node, global services, those that its volumes concern, and with automatic
  * rebalancing all services, which could move tasks there.
  */
 function affectedServices(view: StoreView, nodeId: NodeId): ReadonlySet<ServiceId> {
@@ -120,21 +118,17 @@ function affectedServices(view: StoreView, nodeId: NodeId): ReadonlySet<ServiceI
   const candidates = view.services().filter((service) => spreads || isGlobal(service));
   return new Set([
     ...view.tasksOfNode(nodeId).map(({ serviceId }) => serviceId),
-    ...waitingForVolumes(view, nodeId),
+    ...usersOfVolumes(view, nodeId),
     ...candidates.map(({ id }) => id),
   ]);
 }
 
-/** Services with tasks without a place, or on lost nodes if this node may have a restored copy for them. */
-function waitingForVolumes(view: StoreView, nodeId: NodeId): readonly ServiceId[] {
-  const hasRestored = view.node(nodeId)?.description?.RestoredVolumes !== undefined;
+/** Services that may use the node's volumes. One that has a task without a place may wait for any volume. */
+function usersOfVolumes(view: StoreView, nodeId: NodeId): readonly ServiceId[] {
+  const index = view.index(VolumeIndex);
+  const node = view.node(nodeId);
   const unplaced = view.countTasksInState("new") + view.countTasksInState("pending");
-  if (!hasRestored && unplaced === 0) return [];
-  const waits = (task: Task): boolean =>
-    ["new", "pending"].includes(task.status.state) || (hasRestored && isOnDownNode(view, task));
-  return view
-    .services()
-    .map(({ id }) => id)
-    .filter((id) => view.revisions(id).some(({ template }) => localVolumes(template).length > 0))
-    .filter((id) => view.tasksOfService(id).some(waits));
+  return node === undefined || unplaced > 0
+    ? index.possibleUsers()
+    : index.possibleUsers(index.namesOn(node));
 }

@@ -3,6 +3,7 @@
  * a thin layer over the committed tables that stores the values in flight and drops them when their
  * command is committed.
  */
+import type { StoreEvent } from "./change.js";
 import { LayerKeyValues } from "./layer.js";
 import { LayerTable, LayerTaskTable } from "./layer-table.js";
 import { State } from "./state.js";
@@ -67,8 +68,10 @@ export class Head extends State {
     this.#inFlight--;
   }
 
-  override rollback(): void {
+  override rollback(events: readonly StoreEvent[]): void {
     for (const layer of this.#layers) layer.rollback(this.#writer);
+    for (const { after, before, type } of events.toReversed())
+      this.updateIndexes(type, after, before);
   }
 }
 

@@ -2,6 +2,7 @@
  * Read and write operations on the state, shared by the committed state (`Tables`) and the
  * speculative one (`Head`), which differ only in how they store values.
  */
+import type { StateIndex } from "./state-index.js";
 import type { Attachment } from "../../../shared/model/attachment.js";
 import type { BackupRecord } from "../../../shared/model/backup.js";
 import type { Cluster } from "../../../shared/model/cluster.js";
@@ -56,6 +57,7 @@ export interface StateParts {
 
 export abstract class State implements StoreView {
   readonly #parts: StateParts;
+  readonly #indexes = new Map<object, StateIndex>();
 
   constructor(parts: StateParts) {
     this.#parts = parts;
@@ -65,6 +67,16 @@ export abstract class State implements StoreView {
 
   /** Reverts the changes of the current command, which are listed in `events`. */
   abstract rollback(events: readonly StoreEvent[]): void;
+
+  index<Index extends StateIndex>(type: new (view: StoreView) => Index): Index {
+    if (!this.#indexes.has(type)) this.#indexes.set(type, new type(this));
+    return this.#indexes.get(type) as Index;
+  }
+
+  protected updateIndexes(type: StoreEvent["type"], before?: object, after?: object): void {
+    for (const index of this.#indexes.values())
+      index.changed({ type, before, after } as StoreEvent);
+  }
 
   cluster(): Cluster | undefined {
     return this.#parts.cluster.get(THE_CLUSTER);
@@ -240,12 +252,14 @@ export abstract class State implements StoreView {
     return this.#parts.tasks.anyOfService(id);
   }
 
-  setCluster(_before: Cluster | undefined, after: Cluster | undefined): void {
+  setCluster(before: Cluster | undefined, after: Cluster | undefined): void {
     this.#parts.cluster.set(THE_CLUSTER, after);
+    this.updateIndexes("cluster", before, after);
   }
 
   setNode(id: NodeId, before: Node | undefined, after: Node | undefined): void {
     this.#parts.nodes.put(id, before, after);
+    this.updateIndexes("node", before, after);
   }
 
   setNetwork(id: NetworkId, before: Network | undefined, after: Network | undefined): void {
@@ -256,6 +270,7 @@ export abstract class State implements StoreView {
 
   setService(id: ServiceId, before: Service | undefined, after: Service | undefined): void {
     this.#parts.services.put(id, before, after);
+    this.updateIndexes("service", before, after);
     const { serviceNames } = this.#parts;
     moveName(
       serviceNames,
@@ -266,14 +281,17 @@ export abstract class State implements StoreView {
   }
 
   setRevision(serviceId: ServiceId, number: number, after: Revision | undefined): void {
+    const before = this.revision(serviceId, number);
     const others = this.revisions(serviceId).filter((one) => one.number !== number);
     const revisions = after === undefined ? others : [...others, after];
     revisions.sort((a, b) => a.number - b.number);
     this.#parts.revisions.set(serviceId, revisions.length === 0 ? undefined : revisions);
+    this.updateIndexes("revision", before, after);
   }
 
   setTask(id: TaskId, before: Task | undefined, after: Task | undefined): void {
     this.#parts.tasks.put(id, before, after);
+    this.updateIndexes("task", before, after);
   }
 
   setAttachment(id: TaskId, before: Attachment | undefined, after: Attachment | undefined): void {
@@ -304,10 +322,12 @@ export abstract class State implements StoreView {
 
   setBackup(id: string, before: BackupRecord | undefined, after: BackupRecord | undefined): void {
     this.#parts.backups.put(id, before, after);
+    this.updateIndexes("backup", before, after);
   }
 
   setRecord(id: string, before: StoredRecord | undefined, after: StoredRecord | undefined): void {
     this.#parts.records.put(id, before, after);
+    this.updateIndexes("record", before, after);
   }
 }
 

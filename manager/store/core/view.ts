@@ -2,6 +2,7 @@
  * Read access to the state, committed or speculative. Lists are ordered by id unless documented
  * otherwise, so that no decision depends on insertion order.
  */
+import type { StateIndex } from "./state-index.js";
 import type { Attachment } from "../../../shared/model/attachment.js";
 import type { BackupRecord } from "../../../shared/model/backup.js";
 import type { Cluster } from "../../../shared/model/cluster.js";
@@ -32,6 +33,9 @@ export interface StoreView {
    */
   readonly sequence: number;
   cluster(): Cluster | undefined;
+
+  /** This state's instance of the index. */
+  index<Index extends StateIndex>(type: new (view: StoreView) => Index): Index;
 
   node(id: NodeId): Node | undefined;
   nodes(): readonly Node[];

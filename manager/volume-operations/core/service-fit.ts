@@ -1,4 +1,5 @@
 /** Why the services of some volumes could not run together on a node. The scheduler's filters decide. */
+import type { VolumeUser } from "../../volumes/core/mounts.js";
 import { isBackupHelper } from "../../../shared/model/backup.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
@@ -17,7 +18,7 @@ import { filterFailures } from "../../orchestration/scheduler/core/filters.js";
 import { NodeLoad } from "../../orchestration/scheduler/core/node-load.js";
 import type { StoreView } from "../../store/core/view.js";
 import { allOperations } from "../../volumes/core/read-volumes.js";
-import { usersOf, type VolumeUser } from "../../volumes/core/volume-users.js";
+import { usersOf } from "../../volumes/core/volume-users.js";
 import { slotsOf, tasksOfUser, volumeOf } from "./copies.js";
 
 export function constraintObstacle(

@@ -1,4 +1,8 @@
-/** Reads the records of volumes, of their operations and of the repository. */
+/** Reads the records of volumes, of their operations and of the repository. Volumes include the latest reports of nodes. */
+import { emptyVolume, nameOfKey, NO_BACKUPS } from "./volume-state.js";
+import { takeOverRepository } from "./take-over.js";
+import type { Namesakes } from "./namesakes.js";
+import { VolumeIndex } from "./volume-index.js";
 import { CLUSTER_BACKUP, type RepositorySettings } from "../../../shared/model/backup.js";
 import { type BackupPolicy, parseBackupPolicy } from "../../../shared/model/backup-policy.js";
 import type { Node } from "../../../shared/model/node.js";
@@ -6,28 +10,34 @@ import type { Service } from "../../../shared/model/service.js";
 import type { BackupLog, RepositoryFacts } from "../../../shared/records/backups.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
-import { findRecord, listRecords } from "../../records/core/read-records.js";
+import { findRecord } from "../../records/core/read-records.js";
 import type { StoreView } from "../../store/core/view.js";
 
-const NO_BACKUPS: BackupLog = { snapshots: [], incomplete: [], history: [] };
-
 export function findVolume(view: StoreView, key: string): Volume | undefined {
-  const record = findRecord(view, "volume", key);
-  return record && { key, ...record.facts };
+  return namesakesOf(view, nameOfKey(key)).byKey.get(key);
 }
 
-/** Ordered by key. */
+/** Ordered by name and key. */
 export function allVolumes(view: StoreView): readonly Volume[] {
-  return listRecords(view, "volume").map(({ facts, key }) => ({ key, ...facts }));
+  return view
+    .index(VolumeIndex)
+    .names()
+    .flatMap((name) => volumesNamed(view, name));
 }
 
 /** Ordered by key. There are several where replicas have their own. */
 export function volumesNamed(view: StoreView, name: string): readonly Volume[] {
-  return allVolumes(view).filter((volume) => volume.name === name);
+  return namesakesOf(view, name).all;
+}
+
+export function namesakesOf(view: StoreView, name: string): Namesakes {
+  return view.index(VolumeIndex).named(name);
 }
 
 export function repositoryFacts(view: StoreView): RepositoryFacts {
-  return findRecord(view, "repository", CLUSTER_BACKUP)?.facts ?? { backups: NO_BACKUPS };
+  const earlier = view.backup(CLUSTER_BACKUP);
+  const stored = findRecord(view, "repository", CLUSTER_BACKUP)?.facts;
+  return stored ?? (earlier === undefined ? { backups: NO_BACKUPS } : takeOverRepository(earlier));
 }
 
 /** @param key of a volume, or `CLUSTER_BACKUP`; the log of an unknown one is empty */
@@ -59,13 +69,13 @@ export function clusterPolicy({ keep, schedule, timezone = "" }: RepositorySetti
   return parseBackupPolicy({ keep, schedule, timezone });
 }
 
-/** The node that has the copy, which may be down. Undefined if it has been removed. */
+/** The node that has the copy, which may be down. Undefined if no node of the cluster has it. */
 export function nodeOfCopy(view: StoreView, copy: VolumeCopy): Node | undefined {
-  return view.node(copy.nodeId);
+  return copy.doubt === "missing" ? undefined : view.node(copy.nodeId);
 }
 
 export function allOperations(view: StoreView): readonly VolumeOperation[] {
-  return listRecords(view, "volume-operation").map(({ facts }) => facts);
+  return view.index(VolumeIndex).operations();
 }
 
 /** @param key of a volume, or `CLUSTER_BACKUP` */
@@ -75,14 +85,9 @@ export function operationOf(view: StoreView, key: string): VolumeOperation | und
 
 /** A volume without copies and backups, which is not stored yet. */
 export function newVolume(view: StoreView, key: string): Volume {
-  const [name = key, slot] = key.split("@");
-  return {
-    key,
-    name,
-    epoch: view.cluster()?.epoch ?? 0,
-    slots: slot === undefined ? [] : [slot],
-    copies: [],
-    options: { driver: {}, labels: {} },
-    backups: NO_BACKUPS,
-  };
+  const slots = key
+    .split("@")
+    .slice(1)
+    .filter((slot) => /\.\w+$/.test(slot));
+  return { ...emptyVolume(view, key), slots };
 }

@@ -1,15 +1,55 @@
 /** Which slots and tasks use which volumes. */
+import { hasOneCopy } from "../../../shared/model/local-volumes.js";
+import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import type { NodeId } from "../../../shared/model/ids.js";
-import { type Service, serviceName } from "../../../shared/model/service.js";
-import type { Task } from "../../../shared/model/task.js";
-import type { Volume } from "../../../shared/records/volume.js";
+import type { Node } from "../../../shared/model/node.js";
+import { isGlobal, type Service } from "../../../shared/model/service.js";
+import { isPlaced, type Task } from "../../../shared/model/task.js";
+import { isTerminal } from "../../../shared/model/task-state.js";
+import { currentCopy, type Volume } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
-import { allVolumes, findVolume } from "./read-volumes.js";
+import {
+  mountedName,
+  namesOfTask,
+  slotName,
+  sourcesOf,
+  userOfSlot,
+  type VolumeUser,
+} from "./mounts.js";
+import { findVolume, namesakesOf } from "./read-volumes.js";
+import { VolumeIndex } from "./volume-index.js";
+import { currentNode } from "./volume-state.js";
 
-export interface VolumeUser {
-  readonly service: Service;
-  /** In a global service it is a node. */
-  readonly slot: number | NodeId;
+/** The names that the slot mounts. One that depends on the node is left out until the slot has such a volume. */
+export function namesOfSlot(
+  view: StoreView,
+  user: VolumeUser,
+  revision: number,
+): readonly string[] {
+  const node = typeof user.slot === "number" ? undefined : view.node(user.slot);
+  const names = sourcesOf(view, user.service, revision).flatMap(
+    (source) => mountedName(source, user, node) ?? nameOnOwnNode(view, user, source) ?? [],
+  );
+  return [...new Set(names)];
+}
+
+function nameOnOwnNode(view: StoreView, user: VolumeUser, source: string): string | undefined {
+  const { service, slot } = user;
+  if (typeof slot !== "number") return undefined;
+  const nameOn = (nodes: readonly Node[]): string | undefined =>
+    nodes.flatMap((node) => {
+      const name = mountedName(source, user, node);
+      return name !== undefined && namesakesOf(view, name).byNode.has(node.id) ? [name] : [];
+    })[0];
+  const tasks = view.tasksOfSlot(service.id, slot).toSorted((a, b) => b.version - a.version);
+  const ids = [
+    ...tasks.flatMap(({ nodeId }) => nodeId ?? []),
+    ...view.index(VolumeIndex).nodesOfLabel(slotName(user)),
+  ];
+  return (
+    nameOn(ids.flatMap((id) => view.node(id) ?? [])) ??
+    nameOn(hasOneCopy(service) ? view.nodes() : [])
+  );
 }
 
 /** The volumes that the slot's tasks of this revision mount. One that is yet to be created is left out. */
@@ -17,25 +57,52 @@ export function volumesOfSlot(
   view: StoreView,
   service: Service,
   slot: number | NodeId,
-  _revision: number,
+  revision: number,
 ): readonly Volume[] {
-  return allVolumes(view).filter(({ slots }) =>
-    slots.includes(`${serviceName(service.frame)}.${slot}`),
-  );
+  const user = { service, slot };
+  return namesOfSlot(view, user, revision).flatMap((name) => {
+    const namesakes = namesakesOf(view, name);
+    const own = namesakes.bySlot.get(slotName(user));
+    if (typeof slot !== "number") {
+      const present = namesakes.byNode.get(slot);
+      return (present?.copy.role === "current" ? present.volume : own) ?? [];
+    }
+    if (own !== undefined || slot !== 1 || namesakes.all.length > 1) return own ?? [];
+    // A service that has not run yet will use the only volume of that name.
+    const constraints = parseConstraints(
+      view.revision(service.id, revision)?.template.Placement?.Constraints ?? [],
+    );
+    return namesakes.foreignTo(service).filter((volume) => {
+      const node = currentNode(view, volume);
+      return node === undefined || matchesNode(constraints, node);
+    });
+  });
 }
 
 /** The slots whose services mount the volume now, including those that are scaled away. */
 export function usersOf(view: StoreView, volume: Volume): readonly VolumeUser[] {
-  return volume.slots.flatMap((name) => {
-    const [owner = "", slot = ""] = name.split(".");
-    const service = view.serviceByName(owner);
-    return service ? [{ service, slot: Number(slot) || (slot as NodeId) }] : [];
-  });
+  const services = view.index(VolumeIndex).servicesOf(volume.name);
+  const slots = new Set([
+    ...volume.slots,
+    ...services.map((service) => slotName({ service, slot: 1 })),
+  ]);
+  return [...slots]
+    .flatMap((slot) => userOfSlot(view, slot) ?? [])
+    .filter(({ service, slot }) => isGlobal(service) !== (typeof slot === "number"))
+    .filter(({ service, slot }) =>
+      volumesOfSlot(view, service, slot, service.revision).some(({ key }) => key === volume.key),
+    );
 }
 
 /** The placed tasks that have not ended, and mount the current copy. Helpers of backups are left out. */
 export function tasksOfVolume(view: StoreView, volume: Volume): readonly Task[] {
-  return usersOf(view, volume).flatMap(({ service }) => view.tasksOfService(service.id));
+  const copy = currentCopy(volume);
+  return (copy === undefined ? [] : view.tasksOfNode(copy.nodeId)).filter(
+    (task) =>
+      isPlaced(task) &&
+      !isTerminal(task.status.state) &&
+      namesOfTask(view, task).includes(volume.name),
+  );
 }
 
 /** The volume and all that slots use together with it, ordered by key. Empty for an unknown key. */

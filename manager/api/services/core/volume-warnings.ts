@@ -1,15 +1,12 @@
 /** Settings of a service that are accepted, but can lose or split the content of its volumes. */
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
-import { localVolumes } from "../../../../shared/model/local-volumes.js";
+import { hasOneCopy, localVolumes } from "../../../../shared/model/local-volumes.js";
 import type { Node } from "../../../../shared/model/node.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { isPlaced } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
-import {
-  hasOneCopy,
-  volumePeers,
-} from "../../../orchestration/orchestrator/core/shared-volumes.js";
+import { volumePeers } from "../../../orchestration/orchestrator/core/shared-volumes.js";
 import { volumePlace } from "../../../orchestration/orchestrator/core/volume-node.js";
 import type { StoreView } from "../../../store/core/view.js";
 

@@ -201,11 +201,11 @@ function placementOf(
   { slot, hold, move, revision }: NewTask,
 ): Pick<Task, "slot" | "nodeId" | "relieves" | "holdId"> & Partial<Pick<Task, "status">> {
   if (hold !== undefined) return { slot: typeof slot === "number" ? slot : NO_SLOT, ...hold };
-  if (typeof slot !== "number") return { slot: NO_SLOT, nodeId: slot };
-  if (move !== undefined) return { slot, nodeId: move.to, relieves: move.from };
+  const own = typeof slot === "number" ? { slot } : { slot: NO_SLOT, nodeId: slot };
+  if (move !== undefined) return { ...own, nodeId: move.to, relieves: move.from };
   const service = view.service(serviceId);
   const { nodeId, wait } = service === undefined ? {} : volumePlace(view, service, slot, revision);
-  if (wait === undefined) return nodeId === undefined ? { slot } : { slot, nodeId };
+  if (wait === undefined) return nodeId === undefined ? own : { ...own, nodeId };
   const message = "waiting for its volumes";
-  return { slot, status: { state: "new", heldBack: true, atMs, message, error: wait.reason } };
+  return { ...own, status: { state: "new", heldBack: true, atMs, message, error: wait.reason } };
 }

@@ -2,7 +2,7 @@
  * Selects the services and nodes that a store event affects. Most status changes of a task on its
  * way to `running` cannot change a plan, and reconciling a large service reads all of its tasks.
  */
-import type { BackupRecord } from "../../../../shared/model/backup.js";
+import { VolumeIndex } from "../../../volumes/core/volume-index.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { type Node, nodeAvailability } from "../../../../shared/model/node.js";
 import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.js";
@@ -11,7 +11,6 @@ import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { affectsEligibility } from "./node-eligibility.js";
 import { slotKey, tasksOfSlot } from "./slot.js";
-import { servicesOfVolume, stopsServices } from "./volume-backups.js";
 import { holdsOfTasks } from "./volume-stops.js";
 
 /** Objects to reconcile. */
@@ -41,7 +40,8 @@ export function affectedBy(
     case "cluster":
       return event.before?.spec === event.after?.spec ? NONE : allObjects(view);
     case "backup":
-      return affectedByBackup(event.before, event.after, view);
+    case "record":
+      return affectedByRecord(event, view);
     case "revision":
     case "network":
     case "attachment":
@@ -49,7 +49,6 @@ export function affectedBy(
     case "config":
     case "registryCredential":
     case "image":
-    case "record":
       return NONE;
   }
 }
@@ -95,16 +94,10 @@ function affectedByNode(before: Node | undefined, after: Node | undefined): Affe
   return isRelevant ? { services: [], nodes: [node.id] } : NONE;
 }
 
-function affectedByBackup(
-  before: BackupRecord | undefined,
-  after: BackupRecord | undefined,
-  view: StoreView,
-): AffectedObjects {
-  const effect = (record: BackupRecord | undefined): string =>
-    `${stopsServices(record)} ${record?.lastGoodMs === undefined} ${record?.superseded.length ?? 0}`;
-  if (effect(before) === effect(after)) return NONE;
-  const services = servicesOfVolume(view, (after ?? before)?.id ?? "");
-  return { services: services.map(({ id }) => id), nodes: [] };
+/** Records of other kinds name no volumes. */
+function affectedByRecord(event: StoreEvent, view: StoreView): AffectedObjects {
+  const index = view.index(VolumeIndex);
+  return { services: index.possibleUsers(index.namesAffectedBy(event)), nodes: [] };
 }
 
 /** The task replaces another start-first, which can now be stopped. */

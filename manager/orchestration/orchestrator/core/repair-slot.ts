@@ -3,6 +3,7 @@
  * node is lost or no longer eligible, starts a prepared task when its delay is over, and finishes
  * start-first replacements.
  */
+import type { VolumePlace } from "./slot-placement.js";
 import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY, type RestartHistory } from "./action.js";
@@ -13,7 +14,7 @@ import type { ServiceContext } from "./service-context.js";
 import { hasStopped, type Slot, slotKey } from "./slot.js";
 import type { SlotGroup } from "./slot-plan.js";
 import { planStop } from "./stop-slot.js";
-import { staysOnNode, type VolumePlace, volumePlace } from "./volume-node.js";
+import { staysOnNode, usesKeptCopy, volumePlace } from "./volume-node.js";
 
 export interface Repair {
   readonly actions: readonly Action[];
@@ -122,9 +123,8 @@ function repairTask(task: Task, slot: Slot, context: ServiceContext): Repair {
 }
 
 function placeIfWaiting(task: Task, context: ServiceContext): VolumePlace | undefined {
-  if (isPlaced(task) || task.relieves !== undefined || typeof slotKey(task) !== "number")
-    return undefined;
-  return volumePlace(context.view, context.service, task.slot, context.revisionAfter(task));
+  if (isPlaced(task) || task.relieves !== undefined) return undefined;
+  return volumePlace(context.view, context.service, slotKey(task), context.revisionAfter(task));
 }
 
 /**
@@ -133,7 +133,8 @@ function placeIfWaiting(task: Task, context: ServiceContext): VolumePlace | unde
  */
 function isBoundWrongly(task: Task, { nodeId, wait }: VolumePlace): boolean {
   if (isHeldBack(task)) return wait?.reason !== task.status.error;
-  return (wait !== undefined && wait.for !== "peer") || task.nodeId !== nodeId;
+  if (wait !== undefined && wait.for !== "peer") return true;
+  return typeof slotKey(task) === "number" && task.nodeId !== nodeId;
 }
 
 /** The task ended by itself. */
@@ -172,6 +173,7 @@ export function moveAway(task: Task, slot: Slot, context: ServiceContext): Repai
     context.updateConfig().Order === "start-first" &&
     typeof slot.key === "number" &&
     !staysOnNode(context.view, task) &&
+    !usesKeptCopy(context.view, task) &&
     task.status.state === "running" &&
     slot.active.length === 1 &&
     !isOverdue(task, context);

@@ -26,7 +26,7 @@ import { type NodeEligibility, nodeEligibility } from "./node-eligibility.js";
 import { backOffSettings } from "./orchestration-settings.js";
 import { decideRestart, type RestartBackOff, type RestartDecision } from "./restart.js";
 import type { Slot } from "./slot.js";
-import { staysOnNode } from "./volume-node.js";
+import { staysOnNode, usesKeptCopy } from "./volume-node.js";
 import { holdsOfTasks } from "./volume-stops.js";
 
 /** Time of the plan on both clocks. */
@@ -42,6 +42,7 @@ interface RevisionFacts {
   readonly constraints: readonly Constraint[];
   readonly platforms: readonly Platform[];
   readonly stopGraceMs: number;
+  readonly hasVolumes: boolean;
 }
 
 export class ServiceContext {
@@ -151,7 +152,9 @@ export class ServiceContext {
 
   eligibilityOf(task: Task): NodeEligibility {
     const node = task.nodeId === undefined ? undefined : this.view.node(task.nodeId);
-    const eligibility = nodeEligibility(task, node, this.#factsOf(task.revision).constraints);
+    const { constraints, hasVolumes } = this.#factsOf(task.revision);
+    const eligibility = nodeEligibility(task, node, constraints);
+    if (eligibility === "eligible" && hasVolumes && usesKeptCopy(this.view, task)) return "leaving";
     if (eligibility === "leaving" && isBackupHelper(this.service.frame)) return "eligible";
     // No other node has its volumes, and its container may well be alive.
     return eligibility === "lost" && staysOnNode(this.view, task) ? "eligible" : eligibility;
@@ -229,6 +232,7 @@ function factsOf(template: TaskSpec): RevisionFacts {
     policy: template.RestartPolicy ?? {},
     constraints: parseConstraints(template.Placement?.Constraints ?? []),
     platforms: platformsOf(template),
+    hasVolumes: localVolumes(template).length > 0,
     stopGraceMs: (template.ContainerSpec?.StopGracePeriod ?? 0) / NS_PER_MS,
   };
 }

@@ -1,38 +1,22 @@
 /**
  * The node that has the local volumes of a slot. A new task of the slot is bound to it, so that it
- * does not start elsewhere with empty volumes. Computed from the stored tasks and the volumes that
- * the nodes report; nothing else is remembered.
+ * does not start elsewhere with empty volumes.
  */
+import { currentCopy } from "../../../../shared/records/volume.js";
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
-import type { NodeId } from "../../../../shared/model/ids.js";
-import { localVolumes, volumesStay } from "../../../../shared/model/local-volumes.js";
-import type { Node } from "../../../../shared/model/node.js";
+import { hasOneCopy, localVolumes, volumesStay } from "../../../../shared/model/local-volumes.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { describeNodeState } from "../../scheduler/core/filter-failure.js";
-import {
-  describeVolumes,
-  type SlotVolumes,
-  volumeNamesOn,
-} from "../../scheduler/core/slot-volumes.js";
-import { hasOneCopy, volumePeers } from "./shared-volumes.js";
+import { namesOfTask, slotName, sourcesOf } from "../../../volumes/core/mounts.js";
+import { namesakesOf, operationOf } from "../../../volumes/core/read-volumes.js";
+import { describeVolumes, type SlotVolumes } from "../../scheduler/core/slot-volumes.js";
+import { volumePeers } from "./shared-volumes.js";
 import { type SlotKey, slotKey } from "./slot.js";
-import { isDiscarded, missingVolumeReason, stopReason } from "./volume-backups.js";
-import { copiesOf, copyOn, currentCopies, describeCopies, lastRestored } from "./volume-copies.js";
-
-export interface VolumePlace {
-  /** Absent if the slot's tasks may start on any node, or must wait. */
-  readonly nodeId?: NodeId;
-  /**
-   * `user`: to choose among copies, or to restore one. `peer`: a service with the same volume is about
-   * to be placed. `backup`: for the end of a backup or a restore.
-   */
-  readonly wait?: { readonly for: "user" | "peer" | "backup"; readonly reason: string };
-}
-
-const ANYWHERE: VolumePlace = {};
+import { ANYWHERE, SlotPlacement, type VolumePlace } from "./slot-placement.js";
+import { stopReason } from "./volume-stops.js";
 
 export function volumePlace(
   view: StoreView,
@@ -40,26 +24,26 @@ export function volumePlace(
   slot: SlotKey,
   revision: number,
 ): VolumePlace {
-  const stopped = stopReason(view, service, revision);
+  if (sourcesOf(view, service, revision).length === 0) return ANYWHERE;
+  const stopped = stopReason(view, service, slot, revision);
   if (stopped !== undefined) return { wait: { for: "backup", reason: stopped } };
-  const volumes = slotVolumes(view, service, slot, revision);
-  if (volumes === undefined) return ANYWHERE;
-  const place = placeOfVolumes(view, volumes);
-  if (place.wait?.for === "user" || !hasOneCopy(service)) return place;
-  const node = place.nodeId === undefined ? undefined : view.node(place.nodeId);
-  const missing = missingVolumeReason(view, volumes.template, node);
-  return missing === undefined ? place : { wait: { for: "user", reason: missing } };
+  const place = new SlotPlacement(view, { service, slot }, revision).decide();
+  // In a global service the node is the slot.
+  if (typeof slot !== "number") return place.wait === undefined ? ANYWHERE : place;
+  if (!volumesStay(service.frame.Labels)) return place;
+  const volumes = { service, slot, template: view.revision(service.id, revision)?.template ?? {} };
+  return (
+    placeWithoutReport(view, volumes) ?? (place === ANYWHERE ? placeOfPeers(view, volumes) : place)
+  );
 }
 
-/** The node with the current content of a slot's volumes, whether or not its tasks may start. */
-export function placeOfVolumes(view: StoreView, volumes: SlotVolumes): VolumePlace {
-  const last = nodeOfTasks(view, volumes);
-  if (last !== undefined) return { nodeId: last };
-  const copies = currentCopies(view, copiesOf(view, volumes), volumes);
-  const [only] = copies;
-  if (only === undefined) return placeOfPeers(view, volumes);
-  if (copies.length === 1) return { nodeId: only.node.id };
-  return { wait: { for: "user", reason: describeCopies(copies) } };
+/** Whether the task has mounted a copy that another has replaced since. An operation stops its tasks itself. */
+export function usesKeptCopy(view: StoreView, task: Task): boolean {
+  if (!isPlaced(task) || isTerminal(task.status.state)) return false;
+  return namesOfTask(view, task).some((name) => {
+    const present = task.nodeId && namesakesOf(view, name).byNode.get(task.nodeId);
+    return present?.copy.role === "kept" && operationOf(view, present.volume.key) === undefined;
+  });
 }
 
 /** Whether the task must stay on its node, because the volumes of its slot are there. */
@@ -75,58 +59,33 @@ export function describeAbsence(view: StoreView, task: Task): string | undefined
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
   if (node?.status.state !== "down" || !shouldRun(task.desired)) return undefined;
   const service = view.service(task.serviceId);
-  const volumes = service && slotVolumes(view, service, slotKey(task), task.revision);
-  if (volumes === undefined || !staysOnNode(view, task)) return undefined;
-  return `${describeVolumes(node, volumes) ?? ""}, which ${describeNodeState(node)}`;
+  if (service === undefined || !staysOnNode(view, task)) return undefined;
+  const template = view.revision(service.id, task.revision)?.template ?? {};
+  return `${describeVolumes(node, { service, slot: task.slot, template }) ?? ""}, which ${describeNodeState(node)}`;
 }
 
-function slotVolumes(
+/** Release 0.1.0 reports no volumes, so they have no records: its node has those of the slot's last task. */
+function placeWithoutReport(
   view: StoreView,
-  service: Service,
-  slot: SlotKey,
-  revision: number,
-): SlotVolumes | undefined {
-  // In a global service the node is the slot.
-  if (typeof slot !== "number") return undefined;
-  const template = view.revision(service.id, revision)?.template;
-  if (template === undefined || localVolumes(template).length === 0) return undefined;
-  return volumesStay(service.frame.Labels) ? { service, slot, template } : undefined;
-}
-
-/** The last node of the slot's tasks that still has a volume of theirs, unless it was replaced. */
-function nodeOfTasks(view: StoreView, volumes: SlotVolumes): NodeId | undefined {
-  const tasks = view.tasksOfSlot(volumes.service.id, volumes.slot);
-  const newestFirst = [...tasks].sort(
-    (a, b) => b.version - a.version || b.createdAtMs - a.createdAtMs || (a.id < b.id ? -1 : 1),
-  );
-  for (const task of newestFirst) {
-    const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
-    if (node === undefined || !hasVolumeOf(task, node, volumes)) continue;
-    if (volumeNamesOn(node, volumes).some((name) => isDiscarded(view, node, name))) continue;
-    return (replacingNode(view, { task, node }, volumes) ?? node).id;
-  }
-  return undefined;
-}
-
-/** The node with a copy that was restored after this task's last known use of its own. */
-function replacingNode(
-  view: StoreView,
-  { node, task }: { readonly node: Node; readonly task: Task },
-  volumes: SlotVolumes,
-): Node | undefined {
-  const hasEnded = isTerminal(task.status.state);
-  if (isPlaced(task) && !hasEnded && node.status.state !== "down") return undefined;
-  const usedMs = Math.max(copyOn(node, volumes).restoredMs ?? 0, hasEnded ? task.updatedAtMs : 0);
-  const [restored] = lastRestored(copiesOf(view, volumes), volumes);
-  return (restored?.restoredMs ?? 0) > usedMs ? restored?.node : undefined;
-}
-
-function hasVolumeOf(task: Task, node: Node, volumes: SlotVolumes): boolean {
-  const { Volumes: reported } = node.description ?? {};
-  if (reported !== undefined)
-    return volumeNamesOn(node, volumes).some((name) => Object.hasOwn(reported, name));
-  // Release 0.1.0 reports no volumes. A waiting task was bound because of an earlier one.
-  return task.ranAtMs !== undefined || (!isPlaced(task) && task.relieves === undefined);
+  { service, slot, template }: SlotVolumes,
+): VolumePlace | undefined {
+  // A waiting task was bound because of an earlier one.
+  const [last] = view
+    .tasksOfSlot(service.id, slot)
+    .filter(
+      (task) => task.ranAtMs !== undefined || (!isPlaced(task) && task.relieves === undefined),
+    )
+    .sort((a, b) => b.version - a.version || b.createdAtMs - a.createdAtMs)
+    .flatMap(({ nodeId }) => (nodeId && view.node(nodeId)) ?? []);
+  if (last === undefined || last.description?.Volumes !== undefined) return undefined;
+  const isKnown = (name: string): boolean => {
+    const { all, bySlot } = namesakesOf(view, name);
+    return (
+      bySlot.has(slotName({ service, slot })) ||
+      all.some((one) => currentCopy(one)?.origin.kind === "archive")
+    );
+  };
+  return localVolumes(template).some(isKnown) ? undefined : { nodeId: last.id };
 }
 
 /** No node has reported the volumes yet. A service that shares one may be on its way to create it. */

@@ -1,14 +1,9 @@
 /** The local volumes that the tasks of a slot have on a node. */
+import { mountedName } from "../../../volumes/core/mounts.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
-import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
-import type { TaskId } from "../../../../shared/model/ids.js";
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
-import { type Service, serviceName } from "../../../../shared/model/service.js";
-import {
-  fillPlaceholders,
-  placeholderValues,
-} from "../../../../shared/template/core/placeholders.js";
+import type { Service } from "../../../../shared/model/service.js";
 
 export interface SlotVolumes {
   readonly service: Service;
@@ -19,24 +14,7 @@ export interface SlotVolumes {
 
 /** The names of the volumes, which may depend on the node: `data-{{.Node.Hostname}}`. */
 export function volumeNamesOn(node: Node, { service, slot, template }: SlotVolumes): string[] {
-  return localVolumes(template).flatMap((name) => {
-    if (!name.includes("{{")) return [name];
-    const { Name: _, Labels: serviceLabels = {} } = service.frame;
-    const task = {
-      taskId: "" as TaskId,
-      serviceId: service.id,
-      slot,
-      template: { serviceName: serviceName(service.frame), serviceLabels },
-    };
-    const host = { nodeId: node.id, hostname: nodeHostname(node) };
-    const values = placeholderValues(task, host, node.description?.Platform ?? {});
-    try {
-      return [fillPlaceholders(name, values)];
-    } catch (error) {
-      if (error instanceof InvalidArgumentError) return []; // the node will reject the task
-      throw error;
-    }
-  });
+  return localVolumes(template).flatMap((name) => mountedName(name, { service, slot }, node) ?? []);
 }
 
 /** `volume "data" is on node host2`; undefined if the template has no local volumes. */

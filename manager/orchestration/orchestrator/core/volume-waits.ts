@@ -1,0 +1,65 @@
+/** Why a task cannot start on its volumes, with the commands by which a user chooses. */
+import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { currentCopy, type Volume, type VolumeCopy } from "../../../../shared/records/volume.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { isNumbered } from "../../../volumes/core/mounts.js";
+import { volumesNamed } from "../../../volumes/core/read-volumes.js";
+import { reportOf } from "../../../volumes/core/reports.js";
+import { currentNode, hasBackups } from "../../../volumes/core/volume-state.js";
+
+/** The reason is stored with the task. */
+const COPIES_SHOWN = 5;
+
+/** @param target the only node on which the task can start */
+export function describeAbsent(view: StoreView, volume: Volume, target?: Node): string {
+  const { copies, key, name, slots } = volume;
+  const node = currentNode(view, volume);
+  const host = target && nodeHostname(target);
+  const slot =
+    node === undefined && volumesNamed(view, name).length > 1 ? slots.find(isNumbered) : undefined;
+  const label = slot === undefined ? "" : `--label skep.slot=${slot} `;
+  const empty = `start empty with \`docker volume create ${label}${name}\` on ${host ?? "a node"}`;
+  const restore = `restore it with \`skep backup restore ${host === undefined ? "" : `--node ${host} `}${key}\``;
+  if (node?.status.state === "ready" || (node !== undefined && !hasBackups(volume)))
+    return `volume "${name}" is only on ${nodeHostname(node)}: take it along with \`skep volume move --to ${host ?? "NODE"} ${key}\`, or ${empty}`;
+  if (node !== undefined)
+    return `volume "${name}" is on ${nodeHostname(node)}, which is not ready, and has backups: ${restore}, or ${empty}`;
+  const kept = copies.some(
+    ({ nodeId, role }) => role === "kept" && view.node(nodeId) !== undefined,
+  );
+  const choices = [
+    ...(currentCopy(volume)?.doubt === "missing"
+      ? ["wait for the host that it may have moved to"]
+      : []),
+    ...(hasBackups(volume) ? [restore] : []),
+    ...(kept ? [`return to a kept copy with \`skep volume revert ${key}\``] : []),
+  ];
+  return `volume "${name}" is missing${hasBackups(volume) ? ", and has backups" : ""}: ${choices.join(", ")}, or ${empty}`;
+}
+
+export function describeApart(volumes: readonly Volume[]): string {
+  const places = volumes.map(
+    (one) => `volume "${one.name}" is on ${currentCopy(one)?.hostname ?? "another node"}`,
+  );
+  return `${places.join(", and ")}: bring them together with \`skep volume move\``;
+}
+
+export function describeOutdated({ hostname, name }: VolumeCopy): string {
+  return `${hostname} has an outdated copy of volume "${name}", which is not set aside yet: see \`skep volume ls\``;
+}
+
+export function describeCopies(
+  view: StoreView,
+  name: string,
+  copies: readonly VolumeCopy[],
+): string {
+  const places = copies.map(({ hostname, nodeId }) => {
+    const { slot = "" } = reportOf(view.node(nodeId), name) ?? {};
+    return `${hostname} (${slot === "" ? "restored, or made by hand" : `created for ${slot}`})`;
+  });
+  const more = places.length > COPIES_SHOWN ? ["others"] : [];
+  return (
+    `volume "${name}" has copies on ${[...places.sort().slice(0, COPIES_SHOWN), ...more].join(" and ")}: ` +
+    "keep one with `skep volume rm --node`, or choose its node with a constraint"
+  );
+}

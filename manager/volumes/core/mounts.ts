@@ -1,0 +1,110 @@
+/** Which local volumes a slot mounts, and how records name that slot. */
+import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import { isBackupHelper } from "../../../shared/model/backup.js";
+import type { NodeId, TaskId } from "../../../shared/model/ids.js";
+import { localVolumes } from "../../../shared/model/local-volumes.js";
+import { type Node, nodeHostname } from "../../../shared/model/node.js";
+import { type Service, serviceName } from "../../../shared/model/service.js";
+import type { Task } from "../../../shared/model/task.js";
+import { fillPlaceholders, placeholderValues } from "../../../shared/template/core/placeholders.js";
+import { NO_SLOT } from "../../store/core/slot-index.js";
+import type { StoreView } from "../../store/core/view.js";
+
+export interface VolumeUser {
+  readonly service: Service;
+  /** In a global service it is a node. */
+  readonly slot: number | NodeId;
+}
+
+/** `db.1`, or `agent.NODE_ID`. It outlasts the service. */
+export function slotName({ service, slot }: VolumeUser): string {
+  return `${serviceName(service.frame)}.${slot}`;
+}
+
+export function parseSlot(name: string): {
+  readonly owner: string;
+  readonly slot: number | NodeId;
+} {
+  const dot = name.lastIndexOf(".");
+  const slot = name.slice(dot + 1);
+  return {
+    owner: name.slice(0, dot),
+    slot: /^\d{1,10}$/.test(slot) ? Number(slot) : (slot as NodeId),
+  };
+}
+
+export function isNumbered(name: string): boolean {
+  return typeof parseSlot(name).slot === "number";
+}
+
+/** Undefined if no service has that name now. */
+export function userOfSlot(view: StoreView, name: string): VolumeUser | undefined {
+  const { owner, slot } = parseSlot(name);
+  const service = view.serviceByName(owner);
+  return service && { service, slot };
+}
+
+export function userOfTask(
+  view: StoreView,
+  { nodeId, serviceId, slot }: Task,
+): VolumeUser | undefined {
+  const service = view.service(serviceId);
+  return service && { service, slot: slot === NO_SLOT ? (nodeId ?? slot) : slot };
+}
+
+/** The names as the service declares them. A helper of backups only borrows its volumes, and has none. */
+export function sourcesOf(
+  view: StoreView,
+  service: Service,
+  revision = service.revision,
+): readonly string[] {
+  return isBackupHelper(service.frame)
+    ? []
+    : localVolumes(view.revision(service.id, revision)?.template ?? {});
+}
+
+export function hasPlaceholders(source: string): boolean {
+  return source.includes("{{");
+}
+
+/** Undefined if the name depends on a node and none is given, or if nodes will reject it. */
+export function mountedName(
+  source: string,
+  { service, slot }: VolumeUser,
+  node: Node | undefined,
+): string | undefined {
+  if (!hasPlaceholders(source)) return source;
+  if (node === undefined && source.includes(".Node")) return undefined;
+  const task = {
+    taskId: "" as TaskId,
+    serviceId: service.id,
+    slot: typeof slot === "number" ? slot : NO_SLOT,
+    template: {
+      serviceName: serviceName(service.frame),
+      serviceLabels: service.frame.Labels ?? {},
+    },
+  };
+  const host = {
+    nodeId: node?.id ?? (String(slot) as NodeId),
+    hostname: node ? nodeHostname(node) : "",
+  };
+  try {
+    return fillPlaceholders(
+      source,
+      placeholderValues(task, host, node?.description?.Platform ?? {}),
+    );
+  } catch (error) {
+    if (error instanceof InvalidArgumentError) return undefined;
+    throw error;
+  }
+}
+
+/** The task of a removed service has only its names without placeholders. */
+export function namesOfTask(view: StoreView, task: Task): readonly string[] {
+  const sources = localVolumes(view.revision(task.serviceId, task.revision)?.template ?? {});
+  const user = sources.length === 0 ? undefined : userOfTask(view, task);
+  if (user === undefined) return sources;
+  if (isBackupHelper(user.service.frame)) return [];
+  const node = task.nodeId && view.node(task.nodeId);
+  return sources.flatMap((source) => mountedName(source, user, node) ?? []);
+}

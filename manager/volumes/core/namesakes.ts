@@ -1,0 +1,69 @@
+/** The volumes of one name. A global service has one on each node, so they are indexed. */
+import type { NodeId } from "../../../shared/model/ids.js";
+import { type Service, serviceName } from "../../../shared/model/service.js";
+import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
+import type { StoreView } from "../../store/core/view.js";
+import { parseSlot } from "./mounts.js";
+import { currentNode, hasBackups, isSpare } from "./volume-state.js";
+
+export interface NamedCopy {
+  readonly volume: Volume;
+  readonly copy: VolumeCopy;
+}
+
+export class Namesakes {
+  /** Ordered by key. */
+  readonly all: readonly Volume[];
+  readonly byKey = new Map<string, Volume>();
+  readonly bySlot = new Map<string, Volume>();
+  /** The copy that a task would mount on each node. */
+  readonly byNode = new Map<NodeId, NamedCopy>();
+  /** The volume whose current copy is about to get the name on each node. */
+  readonly arriving = new Map<NodeId, Volume>();
+  /** Those with backups whose current copy is on no node that is ready. */
+  readonly lost: readonly Volume[];
+  /** The outdated copies that still have the name, on nodes that are ready. */
+  readonly outdated: readonly NamedCopy[];
+  readonly spares: readonly NamedCopy[];
+  readonly #foreign = new Map<string, readonly Volume[]>();
+
+  constructor(view: StoreView, all: readonly Volume[]) {
+    this.all = all;
+    for (const volume of all) {
+      this.byKey.set(volume.key, volume);
+      for (const slot of volume.slots) this.bySlot.set(slot, volume);
+      for (const copy of volume.copies)
+        if (
+          copy.name === volume.name &&
+          copy.doubt !== "missing" &&
+          view.node(copy.nodeId) !== undefined
+        )
+          this.byNode.set(copy.nodeId, { volume, copy });
+        else if (copy.renameTo === volume.name) this.arriving.set(copy.nodeId, volume);
+    }
+    this.lost = all.filter(
+      (one) => hasBackups(one) && currentNode(view, one)?.status.state !== "ready",
+    );
+    const others = [...this.byNode.values()].filter(({ copy }) => copy.role !== "current");
+    this.spares = others.filter(({ copy, volume }) => isSpare(volume, copy));
+    this.outdated = others.filter(
+      ({ copy, volume }) =>
+        !isSpare(volume, copy) && view.node(copy.nodeId)?.status.state === "ready",
+    );
+  }
+
+  /** The volumes that no numbered slot of the service has. */
+  foreignTo({ frame }: Service): readonly Volume[] {
+    const name = serviceName(frame);
+    const foreign =
+      this.#foreign.get(name) ??
+      this.all.filter(
+        ({ slots }) =>
+          !slots
+            .map(parseSlot)
+            .some(({ owner, slot }) => owner === name && typeof slot === "number"),
+      );
+    this.#foreign.set(name, foreign);
+    return foreign;
+  }
+}

@@ -1,0 +1,54 @@
+/** Which records of a name the leader stores, and which it removes. */
+import { HOUR_MS } from "../../../shared/core/time.js";
+import { canonicalText } from "../../../shared/model/stable-hash.js";
+import type { Volume } from "../../../shared/records/volume.js";
+import type { StoreView } from "../../store/core/view.js";
+import { isNumbered, userOfSlot } from "./mounts.js";
+import { operationOf } from "./read-volumes.js";
+import { VolumeIndex } from "./volume-index.js";
+import { hasBackups } from "./volume-state.js";
+
+/** Long enough for users to read why an operation failed that has left nothing else. */
+const HISTORY_MS = HOUR_MS;
+
+export interface RecordsPlan {
+  readonly changed: readonly Volume[];
+  readonly removedKeys: readonly string[];
+  readonly wakeInMs?: number;
+}
+
+export function planRecords(view: StoreView, name: string, atMs: number): RecordsPlan {
+  const index = view.index(VolumeIndex);
+  const { all } = index.named(name);
+  const stored = new Map(index.stored(name).map((volume) => [volume.key, volume]));
+  // Hosts also have volumes that the cluster has never used.
+  const isUsed = all.some(({ policy, slots }) => slots.length > 0 || policy !== undefined);
+  if (!isUsed && stored.size === 0 && view.backup(name) === undefined)
+    return { changed: [], removedKeys: [] };
+  const leftMs = ({ backups }: Volume): number =>
+    (backups.history[0]?.endedAtMs ?? -Infinity) + HISTORY_MS - atMs;
+  const empty = all.filter(
+    (volume) => !holdsSomething(view, volume) && (volume.policy === undefined || all.length > 1),
+  );
+  const removed = new Set(empty.filter((volume) => leftMs(volume) <= 0));
+  return {
+    changed: all.filter(
+      (one) => !removed.has(one) && canonicalText(one) !== canonicalText(stored.get(one.key)),
+    ),
+    removedKeys: [...removed].map(({ key }) => key),
+    ...(empty.length > removed.size && { wakeInMs: HISTORY_MS }),
+  };
+}
+
+/** The copy of a removed node is remembered while a slot could replace it, in case its disk returns. */
+function holdsSomething(view: StoreView, volume: Volume): boolean {
+  const { backups, copies, key, slots } = volume;
+  return (
+    copies.some(({ nodeId }) => view.node(nodeId) !== undefined) ||
+    hasBackups(volume) ||
+    backups.incomplete.length > 0 ||
+    operationOf(view, key) !== undefined ||
+    (copies.length > 0 &&
+      slots.some((slot) => isNumbered(slot) && userOfSlot(view, slot) !== undefined))
+  );
+}

@@ -1,0 +1,41 @@
+/** What a record says about the content of its volume. */
+import type { Node } from "../../../shared/model/node.js";
+import type { BackupLog } from "../../../shared/records/backups.js";
+import { currentCopy, type Volume, type VolumeCopy } from "../../../shared/records/volume.js";
+import type { StoreView } from "../../store/core/view.js";
+
+export const NO_BACKUPS: BackupLog = { snapshots: [], incomplete: [], history: [] };
+
+export function nameOfKey(key: string): string {
+  return key.split("@", 1)[0] ?? key;
+}
+
+export function emptyVolume(view: StoreView, key: string): Volume {
+  const facts = { slots: [], copies: [], options: { driver: {}, labels: {} }, backups: NO_BACKUPS };
+  return { key, name: nameOfKey(key), epoch: view.cluster()?.epoch ?? 0, ...facts };
+}
+
+export function hasBackups({ backups }: Volume): boolean {
+  return backups.lastGoodMs !== undefined || backups.snapshots.length > 0;
+}
+
+/** The node with the current copy, which may be down. */
+export function currentNode(view: StoreView, volume: Volume): Node | undefined {
+  const copy = currentCopy(volume);
+  return copy === undefined || copy.doubt === "missing" ? undefined : view.node(copy.nodeId);
+}
+
+/** Whether an empty start would pass over content that a node or the repository has. */
+export function hasContent(view: StoreView, volume: Volume): boolean {
+  return (
+    hasBackups(volume) ||
+    volume.copies.some(({ nodeId, role }) => role !== "scratch" && view.node(nodeId) !== undefined)
+  );
+}
+
+/** A spare copy has the volume's name and has never been current, so it is not known to be outdated. */
+export function isSpare({ name }: Volume, copy: VolumeCopy): boolean {
+  return (
+    copy.role === "kept" && copy.name === name && (copy.replacedAtMs ?? copy.renameTo) === undefined
+  );
+}

@@ -1,0 +1,98 @@
+/**
+ * The leader's loop that stores the records of volumes as readers see them, so that the cluster remembers
+ * which copy is current when the tasks and nodes that showed it are gone. It gives no orders to nodes.
+ */
+import { CLUSTER_BACKUP } from "../../shared/model/backup.js";
+import { type Node, readableFormat } from "../../shared/model/node.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import type { Logger } from "../../shared/ports/logger.js";
+import { ControlLoop } from "../loops/control-loop.js";
+import type { LeaderLoop } from "../loops/leader-loops.js";
+import { RECORDS_FORMAT } from "../records/core/records-in-secrets.js";
+import { hasRoom } from "../store/batches.js";
+import { isReadableByManagers } from "../store/core/manager-formats.js";
+import type { StoreAccess, Transaction } from "../store/store-access.js";
+import { planRecords } from "./core/plan-records.js";
+import { repositoryFacts } from "./core/read-volumes.js";
+import { VolumeIndex } from "./core/volume-index.js";
+import { putRepository, putVolume, removeVolume } from "./write-volumes.js";
+
+/** Their commands share disk syncs. */
+const NAMES_AT_ONCE = 64;
+/** A plan reads all volumes of its name, so the reports of thousands of nodes are collected first. */
+const VOLUMES_PER_MS_OF_DELAY = 4;
+const DELAY_MIN_MS = 25;
+
+export interface VolumeKeeperOptions {
+  readonly store: StoreAccess;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export class VolumeKeeper implements LeaderLoop {
+  readonly name = "volume keeper";
+  readonly #store: StoreAccess;
+  readonly #loop: ControlLoop<string>;
+  readonly #delaysMs = new Map<string, number>();
+
+  constructor({ clock, logger, store }: VolumeKeeperOptions) {
+    this.#store = store;
+    const reconcile = (name: string): Promise<void> =>
+      store.update((tx) => this.#reconcile(tx, name));
+    this.#loop = new ControlLoop({
+      name: this.name,
+      clock,
+      logger,
+      concurrency: NAMES_AT_ONCE,
+      reconcile,
+    });
+  }
+
+  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
+    const watch = this.#store.watch(({ events }) => {
+      const index = this.#store.committed.index(VolumeIndex);
+      for (const event of events) {
+        if (event.type === "node" && isOldManager(event.before) && !isOldManager(event.after))
+          this.#enqueueAll();
+        for (const name of index.namesAffectedBy(event)) {
+          const delayMs = this.#delaysMs.get(name);
+          if (delayMs === undefined) this.#loop.enqueue(name);
+          else this.#loop.enqueueAfter(name, delayMs);
+        }
+      }
+    });
+    try {
+      this.#enqueueAll();
+      await this.#loop.run({ signal });
+    } finally {
+      watch.close();
+    }
+  }
+
+  #enqueueAll(): void {
+    const view = this.#store.committed;
+    for (const name of [...view.index(VolumeIndex).names(), ...view.backups().map(({ id }) => id)])
+      this.#loop.enqueue(name);
+  }
+
+  /** The events of this command lead to the next, for the records that did not fit. */
+  #reconcile(tx: Transaction, name: string): void {
+    const { view } = tx;
+    if (!isReadableByManagers(view, RECORDS_FORMAT)) return;
+    if (name === CLUSTER_BACKUP) {
+      if (view.backup(name) !== undefined) putRepository(tx, repositoryFacts(view));
+      return;
+    }
+    const { changed, removedKeys, wakeInMs } = planRecords(view, name, tx.atMs);
+    const delayMs = view.index(VolumeIndex).named(name).all.length / VOLUMES_PER_MS_OF_DELAY;
+    if (delayMs < DELAY_MIN_MS) this.#delaysMs.delete(name);
+    else this.#delaysMs.set(name, delayMs);
+    if (wakeInMs !== undefined) this.#loop.enqueueAfter(name, wakeInMs);
+    for (const volume of changed) if (hasRoom(tx)) putVolume(tx, volume);
+    for (const key of removedKeys) if (hasRoom(tx)) removeVolume(tx, key);
+  }
+}
+
+function isOldManager(node: Node | undefined): boolean {
+  return node?.manager !== undefined && readableFormat(node) < RECORDS_FORMAT;
+}
