@@ -1,4 +1,4 @@
-/** Which commands a backup runs in which task, and what its failure says, on a node with a stub of an engine. */
+/** Which commands run in which task, and what their failures say, on a node with a stub of an engine. */
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import { type AddressInfo, connect } from "node:net";
@@ -8,35 +8,57 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import type { Mount } from "../../shared/docker-api/mount.js";
 import { acceptUpgrade, sendJson } from "../../shared/http-proxy.js";
-import type { BackupRequest } from "../../shared/model/backup.js";
 import type { ServiceId, TaskId } from "../../shared/model/ids.js";
-import { BackupWorld, DB, N1 } from "../../test/backups/backup-world.js";
-import { sampleTask } from "../../test/samples/objects.js";
+import { seededRandom } from "../../shared/ports/random.js";
+import { NODE, PolicyStore, volumeMount } from "../../test/backups/policy-store.js";
+import { sampleService, sampleTask } from "../../test/samples/objects.js";
 import { patientClock } from "../../test/setup/patient-clock.js";
 import { revealed } from "../../test/setup/revealed.js";
-import { Backups } from "./back-up.js";
-import { policyOf, repositorySettings } from "./core/policies.js";
-import { withRun } from "./core/records.js";
-import { type BackupOptions, Operation } from "./operation.js";
+import type { StorageJob, Upload } from "./backup-storage.js";
 import { putRepository } from "./repository.js";
+import { ResticStorage } from "./restic-storage.js";
+import type { StorageOptions } from "./work.js";
 
-const DATA: Mount = { Type: "volume", Source: "data", Target: "/data" };
+const DB = "db" as ServiceId;
+const JOB: StorageJob = {
+  operationId: "1",
+  nodeId: NODE,
+  signal: new AbortController().signal,
+  onStep: () => undefined,
+};
+const FILES: Upload = {
+  key: "data",
+  source: { content: "files", name: "data" },
+  atMs: 0,
+  lineage: "",
+  isByOperator: false,
+};
+const DATA = volumeMount("data");
 const HOST: Mount = { Type: "bind", Source: "/", Target: "/host" };
 const ENV = ["AZURE_ACCOUNT_SAS=sv=1&sig=hunter3%2B", "AWS_DEFAULT_REGION=north"];
 
-let world: BackupWorld;
+const random = seededRandom("storage");
+let world: PolicyStore;
+let storage: ResticStorage;
+/** The host names of the helpers that were created. */
+let helpers: (string | undefined)[];
 let engine: Server;
 /** A command with this word fails, and prints its arguments and variables. The others succeed. */
 let failing: string;
+let exitCode: number;
 let execs: { Cmd: string[]; Env: string[] }[];
 
 beforeEach(async () => {
   failing = "plain";
+  exitCode = 1;
   execs = [];
+  helpers = [];
   const execOf = (url = "") => execs[Number(url.split("/")[2])]!;
   engine = createServer((request, response) => {
     if (request.method === "GET")
-      sendJson(response, 200, { ExitCode: Number(execOf(request.url).Cmd.includes(failing)) });
+      sendJson(response, 200, {
+        ExitCode: execOf(request.url).Cmd.includes(failing) ? exitCode : 0,
+      });
     else
       void json(request).then((exec) =>
         sendJson(response, 201, { Id: execs.push(exec as never) - 1 }),
@@ -44,17 +66,19 @@ beforeEach(async () => {
   }).on("upgrade", (request, socket) => {
     const { Cmd, Env } = execOf(request.url);
     const [stream, text] = Cmd.includes(failing)
-      ? [2, [...Cmd.slice(3), ...Env].join()]
+      ? [2, [...Cmd.slice(-2), ...Env].join()]
       : [1, Cmd.includes("backup") ? "snapshot 0123abcd saved" : "[]"];
     acceptUpgrade(socket.resume().on("error", () => undefined));
     if (Cmd.includes("/dump")) return;
     socket.end(Buffer.from([stream, 0, 0, 0, 0, 0, 0, text.length, ...Buffer.from(text)]));
   });
   await once(engine.listen(0, "127.0.0.1"), "listening");
-  world = await BackupWorld.start({ dump: "first-dump", load: "load" });
+  world = await PolicyStore.start();
+  storage = newStorage();
+  await world.serve(DB, [DATA], { data: { dump: "first-dump", load: "load", check: "the-check" } });
   await world.store.update((tx) =>
-    putRepository(tx, world.random, "repository", {
-      settings: repositorySettings(tx.view)!,
+    putRepository(tx, random, "repository", {
+      settings: { repository: "/backups", image: "restic", schedule: "@hourly", keep: "1" },
       ...{ password: "hunter1", nodeKey: "hunter2", env: ENV },
       ...{ sshKey: "", knownHosts: "", caCerts: "" },
     }),
@@ -71,8 +95,11 @@ afterEach(() => void engine.close());
 
 function runTask(serviceId: ServiceId): Promise<void> {
   const { revision } = world.store.committed.service(serviceId)!;
+  helpers.push(
+    world.store.committed.revision(serviceId, revision)!.template.ContainerSpec?.Hostname,
+  );
   const task = {
-    ...sampleTask({ node: N1 }),
+    ...sampleTask({ node: NODE }),
     id: `of-${serviceId}` as TaskId,
     serviceId,
     revision,
@@ -99,24 +126,14 @@ function update(Mounts: Mount[], labels = {}): Promise<void> {
   });
 }
 
-async function backUp(
-  owned = policyOf(world.store.committed, "data")!,
-  request: Partial<BackupRequest> = {},
-): Promise<string> {
-  await world.put(
-    withRun(world.record, { id: "1", operation: "backup", by: "user", startedAtMs: 0, ...request }),
-  );
+function newStorage(): ResticStorage {
   const open = () => Promise.resolve(connect((engine.address() as AddressInfo).port, "127.0.0.1"));
-  const { random, record, store } = world;
-  const options = {
-    clock: patientClock,
-    random,
-    store,
-    tunnels: { open },
-  } as unknown as BackupOptions;
-  const operation = new Operation(options, "data", record.run!, new AbortController().signal);
-  return await new Backups().take(operation, owned).catch(String);
+  const options = { clock: patientClock, random, store: world.store, tunnels: { open } };
+  return new ResticStorage(options as unknown as StorageOptions);
 }
+
+const dump = () => storage.upload(JOB, { ...FILES, source: { content: "dump" } }).catch(String);
+const argumentsOf = (verb: string) => execs.find(({ Cmd }) => Cmd.includes(verb))?.Cmd;
 
 test.each([
   ["first-dump", [DATA], [DATA]],
@@ -127,29 +144,78 @@ test.each([
   await update(ofTask);
   await runTask(DB);
   await update(ofSpec);
-  expect(await backUp()).toContain(message);
+  expect(await dump()).toContain(message);
 });
 
-test("a backup that has waited does not run a former command in a newer task", async () => {
-  const former = policyOf(world.store.committed, "data");
+test("a former command in the volume's record does not run in a newer task", async () => {
   await update([DATA, HOST], { "skep.backup.data.dump": "second-dump" });
   await runTask(DB);
-  expect(await backUp(former)).toContain("second-dump");
+  expect(await dump()).toContain("second-dump");
 });
 
 test("a failure of restic, which viewers read, quotes no credential", async () => {
-  failing = "snapshots";
-  const message = await backUp();
+  failing = "config";
+  const message = await dump();
   expect(revealed(message, "hunter", "north")).toEqual(["north"]);
 });
 
 test.each([
   [{}, ["--tag=skep"]],
   [{ isByOperator: true }, ["--tag=skep", "--tag=operator"]],
-] as const)("a backup with %j displaces only those with %j", async (request, tags) => {
-  await update([DATA], { "skep.backup.data.dump": "", "skep.backup.data.keep": "3" });
-  expect(await backUp(undefined, request)).toBe("backup 0123abcd is stored");
-  const argumentsOf = (verb: string) => execs.find(({ Cmd }) => Cmd.includes(verb))!.Cmd;
-  expect(argumentsOf("backup").filter((one) => one.startsWith("--tag"))).toEqual(tags);
-  expect(argumentsOf("forget")).toContain("--group-by=host,tags");
+  [{ lineage: "new" }, ["--tag=skep", "--tag=lineage=new"]],
+])("a backup with %j displaces only those with %j", async (request, tags) => {
+  expect(await storage.upload(JOB, { ...FILES, ...request })).toEqual({ id: "0123abcd" });
+  await storage.expired(JOB, "data", ["--keep-last=3"]);
+  expect(argumentsOf("backup")!.filter((one) => one.startsWith("--tag"))).toEqual(tags);
+  expect(argumentsOf("forget")).toEqual(
+    expect.arrayContaining(["--dry-run", "--group-by=host,tags"]),
+  );
+});
+
+test("a backup and its retention need one helper", async () => {
+  await storage.upload(JOB, FILES);
+  await storage.forget(JOB, ["0123abcd"]);
+  await storage.list(JOB);
+  expect(storage.unclosed()).toEqual(["1"]);
+  await storage.close("1", JOB.signal);
+  expect([helpers.length, storage.unclosed(), argumentsOf("unlock")]).toEqual([1, [], undefined]);
+});
+
+test("the lock of a killed restic is removed under the same host name", async () => {
+  [failing, exitCode] = ["backup", 137];
+  await expect(storage.upload(JOB, FILES)).rejects.toThrow("status 137");
+  await storage.close("1", JOB.signal);
+  expect([argumentsOf("unlock"), storage.unclosed()]).toEqual([["restic", "unlock"], []]);
+  expect(helpers).toEqual([expect.stringContaining(NODE), helpers[0]]);
+});
+
+test.each(["1", "2"])(
+  "a former leader's helper ends before operation %s uploads",
+  async (operationId) => {
+    await storage.upload(JOB, FILES);
+    execs = [];
+    await newStorage().upload({ ...JOB, operationId }, FILES);
+    expect(execs.map(({ Cmd }) => Cmd[1])).toEqual(["unlock", "unlock", "cat", "backup"]);
+    expect(world.store.committed.services()).toHaveLength(2);
+  },
+);
+
+test("a helper of 0.3.0 is closed", async () => {
+  const { revision, service } = sampleService({
+    id: "old",
+    name: "skep-backup-0123456789-1-restic",
+  });
+  const frame = { ...service.frame, Labels: { "skep.backup": "data" } };
+  await world.apply({ kind: "create-service", service: { ...service, frame }, revision });
+  for (const id of storage.unclosed()) await storage.close(id, JOB.signal);
+  expect(world.store.committed.services().map(({ id }) => id)).toEqual([DB]);
+});
+
+test("a failed check is a result of a verification, and a failed download is none", async () => {
+  const snapshot = { id: "0123abcd", atMs: 0, bytes: 1, content: "files" } as const;
+  const verify = () => storage.verify(JOB, [{ key: "data", into: "scratch", snapshot }]);
+  expect((await verify()).get("data")).toContain("the check failed with status 1: the-check");
+  expect(storage.unclosed()).toEqual([]);
+  failing = "restore";
+  await expect(verify()).rejects.toThrow("restic restore failed");
 });

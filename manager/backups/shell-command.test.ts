@@ -1,15 +1,33 @@
 // With this machine's own sh, which on Debian 12 is a dash without pipefail.
-import { spawnSync } from "node:child_process";
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
+import { once } from "node:events";
+import { text } from "node:stream/consumers";
 
 import { expect, test } from "vitest";
 
-import { shellCommand } from "./core/shell-command.js";
+import { shellCommand, whileInputIsOpen } from "./core/shell-command.js";
+
+/** As in a container, the command has a process group of its own. */
+function start(line: string): ChildProcessWithoutNullStreams {
+  const [program = "", ...args] = whileInputIsOpen(shellCommand(line));
+  return spawn(program, args, { detached: true });
+}
 
 test.each([
   ["echo 'a \"b' | cat", 0, 'a "b\n'],
-  ["false || echo c", 0, "c\n"],
+  ["cat; false || echo c", 0, "c\n"],
   ["(echo half; exit 3) | cat", 3, "half\n"],
-])("%s ends with %i", (line, status, stdout) => {
-  const [program = "", ...args] = shellCommand(line);
-  expect(spawnSync(program, args, { encoding: "utf8" })).toMatchObject({ status, stdout });
+])("%s ends with %i", async (line, status, stdout) => {
+  const child = start(line);
+  const ended = await Promise.all([text(child.stdout), text(child.stderr), once(child, "exit")]);
+  expect(ended).toEqual([stdout, "", [status, null]]);
+});
+
+test("a silent command ends with its input, and that is no success", async () => {
+  const child = start("sh -c 'echo $$; exec sleep 600' | cat; true");
+  const [pid] = (await once(child.stdout, "data")) as [Buffer];
+  expect(process.kill(Number(pid), 0)).toBe(true);
+  child.stdin.end();
+  expect(await once(child, "close")).toEqual([null, "SIGKILL"]);
+  expect(() => process.kill(Number(pid), 0)).toThrow("ESRCH");
 });

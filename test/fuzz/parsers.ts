@@ -25,7 +25,7 @@ import { parseFields } from "../../manager/api/containers/core/container-request
 import { parseFilters } from "../../manager/api/core/filters.js";
 import { parseEventQuery } from "../../manager/api/events/core/event-query.js";
 import { readRegistryAuth } from "../../manager/api/registries/registry-auth.js";
-import { parseSnapshots } from "../../manager/backups/core/snapshots.js";
+import { parseExpired, parseSnapshots } from "../../manager/backups/core/snapshots.js";
 import { scanSegment } from "../../manager/raft/log/core/scan-segment.js";
 import { decodeSnapshotHeader } from "../../manager/raft/snapshots/core/snapshot-format.js";
 import { parseAccounts } from "../../manager/routes/core/claimed-routes.js";

@@ -1,0 +1,70 @@
+import { beforeEach, expect, test } from "vitest";
+
+import type { Snapshot } from "../../../shared/records/backups.js";
+import { NODE, PolicyStore, volumeMount } from "../../../test/backups/policy-store.js";
+import { planStandIns, type StandIn } from "./policy-commands.js";
+
+let world: PolicyStore;
+beforeEach(async () => {
+  world = await PolicyStore.start();
+});
+
+function plan(
+  purpose: "restore" | "verify",
+  contents: Record<string, Snapshot["content"]>,
+): readonly StandIn[] {
+  const copies = Object.entries(contents).map(([key, content]) => ({
+    key,
+    into: `${key}.scratch`,
+    snapshot: { id: "0123abcd", atMs: 0, bytes: 1, content },
+  }));
+  return planStandIns(world.store.committed, NODE, copies, purpose);
+}
+
+test("the copy of a service has the restored volumes, and reaches nothing that the real one uses", async () => {
+  await world.serve(
+    "db",
+    [
+      { ...volumeMount("data-{{.Task.Slot}}"), Target: "/data", ReadOnly: true },
+      { ...volumeMount("files"), ReadOnly: true },
+      volumeMount("logs"),
+      { Type: "bind", Source: "/srv", Target: "/srv" },
+      { Type: "bind", Source: "/run/docker.sock", Target: "/run/docker.sock" },
+    ],
+    { "data-{{.Task.Slot}}": { check: "check" } },
+  );
+  const { template } = plan("verify", { "data-1": "files", files: "files" })[0]!;
+  expect(template.Networks).toEqual([{ Target: "none" }]);
+  expect(template.ContainerSpec?.Mounts).toEqual([
+    { Type: "volume", Source: "data-1.scratch", Target: "/data", VolumeOptions: {} },
+    {
+      Type: "volume",
+      Source: "files.scratch",
+      Target: "/files",
+      VolumeOptions: {},
+      ReadOnly: true,
+    },
+    { Type: "volume", Target: "/logs" },
+    { Type: "bind", Source: "/srv", Target: "/srv", ReadOnly: true },
+  ]);
+});
+
+test.each([
+  ["restore", { a: "files", b: "files" }, []],
+  ["restore", { a: "dump", b: "dump", c: "dump" }, ["load a, load c", "load b"]],
+  ["verify", { a: "dump", c: "files" }, ["load a, check a, check c"]],
+  ["verify", { a: "files", b: "dump" }, ["load b, check b", "check a"]],
+  ["verify", { a: "dump", b: "dump" }, ["load a", "load b, check b", "check a"]],
+] as const)("to %s %j, copies of services start for %j", async (purpose, contents, starts) => {
+  const policy = (key: string) => ({ load: `load ${key}`, check: `check ${key}` });
+  await world.serve("app", ["a", "b", "c"].map(volumeMount), { a: policy("a"), c: policy("c") });
+  await world.serve("db", [volumeMount("b")], { b: policy("b") });
+  expect(
+    plan(purpose, contents).map(({ commands }) => commands.map(({ line }) => line).join(", ")),
+  ).toEqual(starts);
+});
+
+test("a dump that nothing loads does not count as restored", async () => {
+  await world.serve("db", [volumeMount("data")], { data: { keep: "1" } });
+  expect(() => plan("restore", { data: "dump" })).toThrow("no service has a load command for data");
+});

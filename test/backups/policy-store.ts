@@ -1,0 +1,65 @@
+/** A store with one node, and services whose volumes have policies. */
+import type { Change } from "../../manager/store/core/change.js";
+import { createMemoryStore } from "../../manager/store/memory-store.js";
+import { findVolume, newVolume } from "../../manager/volumes/core/read-volumes.js";
+import { putVolume } from "../../manager/volumes/write-volumes.js";
+import type { Mount } from "../../shared/docker-api/mount.js";
+import { backupLabel, type BackupSettings } from "../../shared/model/backup-policy.js";
+import type { NodeId, ServiceId } from "../../shared/model/ids.js";
+import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
+import { sampleCluster, sampleNode, sampleService } from "../samples/objects.js";
+import { patientClock } from "../setup/patient-clock.js";
+
+export const NODE = "n1" as NodeId;
+
+export function volumeMount(Source: string): Mount {
+  return { Type: "volume", Source, Target: `/${Source}` };
+}
+
+export class PolicyStore {
+  readonly store = createMemoryStore({ clock: patientClock }).store;
+
+  static async start(): Promise<PolicyStore> {
+    const world = new PolicyStore();
+    const release = { Version: "0.4.0", StateFormat: STATE_FORMAT };
+    await world.apply(
+      { kind: "create-cluster", cluster: sampleCluster() },
+      { kind: "create-node", node: sampleNode({ id: NODE, release }) },
+    );
+    return world;
+  }
+
+  apply(...changes: Change[]): Promise<void> {
+    return this.store.update((tx) => changes.forEach((change) => tx.apply(change)));
+  }
+
+  /** The service has its name as its id. The volumes of its first slot are on the node. */
+  serve(name: string, Mounts: Mount[], policies: Record<string, BackupSettings>): Promise<void> {
+    const { revision, service } = sampleService({
+      id: name,
+      name,
+      template: { ContainerSpec: { Mounts } },
+    });
+    const Labels = Object.fromEntries(
+      Object.entries(policies).flatMap(([source, settings]) =>
+        Object.entries(settings).map(([setting, text]) => [backupLabel(source, setting), text]),
+      ),
+    );
+    return this.store.update((tx) => {
+      const frame = { ...service.frame, Labels };
+      tx.apply({ kind: "create-service", service: { ...service, frame }, revision });
+      for (const { Source = "" } of Mounts.filter(({ Type }) => Type === "volume")) {
+        const key = Source.replace("{{.Task.Slot}}", "1");
+        const volume = findVolume(tx.view, key) ?? newVolume(tx.view, key);
+        const place = { id: key, name: key, nodeId: NODE, hostname: NODE };
+        const settings = policies[Source];
+        putVolume(tx, {
+          ...volume,
+          slots: [...volume.slots, `${name}.1`],
+          copies: [{ ...place, role: "current", origin: { kind: "empty", atMs: 0 }, lineage: "" }],
+          ...(settings && { policy: { settings, serviceId: name as ServiceId } }),
+        });
+      }
+    });
+  }
+}
