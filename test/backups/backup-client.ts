@@ -9,6 +9,7 @@ import type {
 import { backupLabel, type BackupSettings } from "../../shared/model/backup-policy.js";
 import type { TestCluster } from "../e2e/cluster/test-cluster.js";
 import { eventually, eventuallyPasses } from "../e2e/eventually.js";
+import { requestApi } from "../setup/api-client.js";
 import type { CommandResult } from "../setup/command-line.js";
 import { patienceMs } from "../setup/patience.js";
 
@@ -67,6 +68,14 @@ export class BackupClient {
     return Volumes.find(({ Name }) => Name === volume)!;
   }
 
+  /** Resolves once the cluster has accepted the operation. */
+  async begin(verb: "restore" | "run", volume: string): Promise<void> {
+    await requestApi(this.#cluster.lab.host(this.#cluster.manager).skepSocket, {
+      method: "POST",
+      path: `/skep/v1/backups/${volume}/${verb}`,
+    });
+  }
+
   /** The result of the last operation, once none runs. */
   result(volume: string): Promise<EndedOperationStatus> {
     const ended = async () => {
@@ -76,12 +85,18 @@ export class BackupClient {
     return eventually(`the end of the operation on ${volume}`, ended, patienceMs(180_000));
   }
 
+  /** The names of the copies that restores have replaced. */
+  async keptCopies(volume: string): Promise<string[]> {
+    const names = (await this.skep("volume", "ls", "--format={{.Name}}")).split("\n");
+    return names.filter((name) => name.startsWith(`${volume}.kept-`));
+  }
+
   async expectNoLeftovers(): Promise<void> {
     await eventuallyPasses(async () => {
       const lists = await Promise.all(
         ["/services", "/skep/v1/volumes"].map((path) => this.#cluster.get(path)),
       );
-      expect(JSON.stringify(lists).match(/skep-backup-[\w-]+/g)).toBeNull();
+      expect(JSON.stringify(lists).match(/skep-backup-[\w-]+|[\w-]+\.scratch-\w+/g)).toBeNull();
     });
   }
 }

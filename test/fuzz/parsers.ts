@@ -130,8 +130,8 @@ export const PARSERS: readonly ParserCase[] = [
   },
   {
     name: "snapshots of restic",
-    parts: `[ ] { } , null 1 "id": "time": "paths": "summary": "/volume"`,
-    parse: parseSnapshots,
+    parts: `[ ] { } , null 1 "id": "time": "paths": "summary": "tags": "remove": "/volume"`,
+    parse: (text) => [parseSnapshots(text), parseExpired(text)],
   },
   { name: "CSV", parts: `" "" , a= = ⏎ ␣`, parse: csvFields },
   { name: "words of a shell", parts: `' " \\ ␣ a # ⏎ $`, parse: shellWords },

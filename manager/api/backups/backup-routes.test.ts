@@ -48,7 +48,7 @@ function finishSetUp(): Promise<void> {
   });
 }
 
-test("a policy needs a volume that its service mounts, and belongs to one service", async () => {
+test("a policy needs a volume that its service mounts, and is the same on all services", async () => {
   const daily = { "skep.backup.data.schedule": "@daily" };
   expect(await create("a", daily, "other")).toContain("mounts no such volume");
   expect(await create("a", { "skep.backup.schedule": "@daily" })).toContain(
@@ -63,12 +63,30 @@ test("a policy needs a volume that its service mounts, and belongs to one servic
   expect(await create("a", { "skep.backup.data.keep": "some" })).toContain(
     'invalid backup of volume "data": keep',
   );
-  const two = { Mode: { Replicated: { Replicas: 2 } } };
-  expect(await create("a", { "skep.backup.data.recover_after": "1m" }, "data", two)).toContain(
-    "one replica",
-  );
   expect(await create("a", daily)).toMatch(/^accepted .*no backups are taken/);
-  expect(await create("b", daily)).toContain("service a has its policy already");
+  const hourly = { "skep.backup.data.schedule": "@hourly" };
+  expect(await create("b", hourly)).toContain("service a has its policy already");
+  expect(await create("b", daily)).toMatch(/^accepted (?!.*another backup policy)/);
+  const { frame, id, revision, version } = api.store.committed.serviceByName("b")!;
+  const TaskTemplate = api.store.committed.revision(id, revision)!.template;
+  const changed = api.post(`/services/b/update?version=${version}`, {
+    ...frame,
+    TaskTemplate,
+    Labels: hourly,
+  });
+  expect(await textOf(changed)).toMatch(/^accepted .*service a has another backup policy/);
+});
+
+test.each([
+  ["data", { Replicated: { Replicas: 2 } }, "accepted"],
+  ["data-{{.Task.Slot}}", { Replicated: { Replicas: 2 } }, "accepted"],
+  ["data-{{.Node.ID}}", { Replicated: {} }, "the same on every node"],
+  ["data-{{.Service.Labels.which}}", { Replicated: {} }, "no placeholders but"],
+  ["data", { Global: {} }, "needs a replicated service"],
+])("recover_after for %s in the mode %j: %s", async (name, Mode, answer) => {
+  expect(
+    await create("a", { [`skep.backup.${name}.recover_after`]: "1m" }, name, { Mode }),
+  ).toContain(answer);
 });
 
 test.each([

@@ -16,18 +16,22 @@ import {
   backupSettingsOf,
   parseBackupPolicy,
 } from "../../../shared/model/backup-policy.js";
-import { hasOneCopy, localVolumes } from "../../../shared/model/local-volumes.js";
+import { volumesStay } from "../../../shared/model/local-volumes.js";
 import { isScheduled } from "../../../shared/model/schedule.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
 import { WARNINGS_MAX } from "../../../shared/model/settings/check-labels.js";
 import { givenText } from "../../../shared/model/settings/setting.js";
 import { BACKUP } from "../../../shared/model/settings/table/backup.js";
+import { canonicalText } from "../../../shared/model/stable-hash.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
+import { sourcesOf } from "../../volumes/core/mounts.js";
 import { operationOf, repositoryFacts } from "../../volumes/core/read-volumes.js";
 
 /** Each policy is compared with those of all other services, and is a record of the state. */
 const POLICIES_MAX = 256;
+/** With others, such as labels, an operator could direct an administrator's policy at another volume. */
+const PLACEHOLDERS = /\{\{ ?\.(?:Task\.Slot|Service\.Name|Node\.(?:ID|Hostname)) ?\}\}/g;
 
 /** @throws InvalidArgumentError, FailedPreconditionError */
 export function checkBackupPolicies(view: StoreView, service: Service, before?: Service): void {
@@ -47,10 +51,11 @@ export function checkBackupPolicies(view: StoreView, service: Service, before?: 
     throw new InvalidArgumentError(
       `a service can have backup policies for ${POLICIES_MAX} volumes, not ${policies.size}`,
     );
-  const mounted = new Set(volumesOf(view, service));
+  const mounted = new Set(sourcesOf(view, service));
   for (const [volume, settings] of policies) {
     try {
-      checkPolicy(view, service, { volume, settings, isMounted: mounted.has(volume) });
+      const isNew = !backupSettingsOf(before?.frame.Labels).has(volume);
+      checkPolicy(view, service, { volume, settings, isMounted: mounted.has(volume), isNew });
     } catch (cause) {
       if (!(cause instanceof InvalidArgumentError)) throw cause;
       throw new InvalidArgumentError(`invalid backup of volume "${volume}": ${cause.message}`, {
@@ -65,51 +70,74 @@ interface SentPolicy {
   readonly volume: string;
   readonly settings: BackupSettings;
   readonly isMounted: boolean;
+  readonly isNew: boolean;
 }
 
 function checkPolicy(
   view: StoreView,
   service: Service,
-  { isMounted, settings, volume }: SentPolicy,
+  { isMounted, isNew, settings, volume }: SentPolicy,
 ): void {
   const refuse = (problem: string): never => {
     throw new InvalidArgumentError(problem);
   };
   if (volume === "") refuse(`the labels have the form ${BACKUP_HELPER_LABEL}.VOLUME.SETTING`);
-  if (!isVolumeName(volume))
-    refuse("a volume with backups needs a plain name, without placeholders");
+  if (!isVolumeName(volume.replaceAll(PLACEHOLDERS, "x")))
+    refuse(
+      "a volume with backups needs a plain name, with no placeholders but .Task.Slot, .Service.Name, .Node.ID and .Node.Hostname",
+    );
   const { check, load, recoverAfterMs } = parseBackupPolicy(settings);
   if (!isMounted) refuse("the service mounts no such volume whose content is on its node");
   if ((isJob(service.frame) || isScheduled(service.frame)) && (load ?? check) !== undefined)
     refuse(
       "dump, load and check run in the container of a service that keeps running, and this is a job",
     );
-  if (recoverAfterMs !== undefined && !hasOneCopy(service))
-    refuse("recover_after needs a service with one replica that stays with its volume");
-  const rival = view
-    .services()
-    .find(
-      ({ frame, id }) => id !== service.id && backupPolicyOf(frame.Labels, volume) !== undefined,
+  const { Global, GlobalJob } = service.frame.Mode ?? {};
+  const canMove = (Global ?? GlobalJob) === undefined && !volume.includes(".Node.");
+  if (recoverAfterMs !== undefined && !(canMove && volumesStay(service.frame.Labels)))
+    refuse(
+      "recover_after needs a replicated service that stays with its volume, and a name that is the same on every node",
     );
+  // Services that share a policy can only change it one after the other.
+  const rival = isNew ? rivalOf(view, service, volume) : undefined;
   if (rival !== undefined)
     refuse(
-      `service ${serviceName(rival.frame)} has its policy already; to move it, remove it there first`,
+      `service ${rival} has its policy already; give both the same settings, or remove it there first`,
     );
 }
 
+/** The name of a service that has another policy for the volume. */
+function rivalOf(view: StoreView, service: Service, volume: string): string | undefined {
+  if (volume.includes(".Service.Name")) return undefined;
+  const own = canonicalText(backupSettingsOf(service.frame.Labels).get(volume));
+  const rival = view.services().find(({ frame }) => {
+    const other = backupSettingsOf(frame.Labels).get(volume);
+    return (
+      other !== undefined &&
+      canonicalText(other) !== own &&
+      backupPolicyOf(frame.Labels, volume) !== undefined
+    );
+  });
+  return rival && serviceName(rival.frame);
+}
+
 export function backupWarnings(view: StoreView, service: Service): string[] {
-  if (backupSettingsOf(service.frame.Labels).size === 0) return [];
+  const volumes = [...backupSettingsOf(service.frame.Labels).keys()];
+  if (volumes.length === 0) return [];
+  const disputes = volumes.flatMap((name) => {
+    const rival = rivalOf(view, service, name);
+    if (rival === undefined) return [];
+    return `service ${rival} has another backup policy for volume "${name}", and only that of the service in \`skep backup ls\` applies.`;
+  });
   const own = recoveredVolumes(service);
   const recovered = new Set(own.length === 0 ? [] : view.services().flatMap(recoveredVolumes));
   const left =
-    own.length === 0 ? [] : volumesOf(view, service).filter((name) => !recovered.has(name));
+    own.length === 0 ? [] : sourcesOf(view, service).filter((name) => !recovered.has(name));
   return [
     ...(repositoryFacts(view).settings === undefined
       ? [`no backups are taken: ${NO_REPOSITORY}.`]
       : []),
-    ...(hasOneCopy(service)
-      ? []
-      : ["backups fail while its tasks have volumes of the same name on several nodes."]),
+    ...disputes.slice(0, WARNINGS_MAX),
     ...left
       .slice(0, WARNINGS_MAX)
       .map(
@@ -124,8 +152,4 @@ function recoveredVolumes({ frame }: Service): string[] {
   return [...backupSettingsOf(frame.Labels)]
     .filter(([, settings]) => givenText(setting, settings[setting.name]) !== undefined)
     .map(([volume]) => volume);
-}
-
-function volumesOf(view: StoreView, { id, revision }: Service): readonly string[] {
-  return localVolumes(view.revision(id, revision)?.template ?? {});
 }

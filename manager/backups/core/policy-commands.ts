@@ -3,15 +3,14 @@ import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { type BackupPolicy, backupPolicyOf } from "../../../shared/model/backup-policy.js";
 import type { NodeId } from "../../../shared/model/ids.js";
-import { localVolumes } from "../../../shared/model/local-volumes.js";
 import type { Service } from "../../../shared/model/service.js";
-import type { Snapshot } from "../../../shared/records/backups.js";
-import { volumeNamesOn } from "../../orchestration/scheduler/core/slot-volumes.js";
 import type { StoreView } from "../../store/core/view.js";
+import { mountedName, sourcesOf } from "../../volumes/core/mounts.js";
 import { findVolume, policyOf } from "../../volumes/core/read-volumes.js";
 import { usersOf } from "../../volumes/core/volume-users.js";
 import { standInTemplate } from "./helper-templates.js";
 import { describeSnapshot } from "./snapshots.js";
+import type { Download } from "./transfers.js";
 
 export interface PolicyCommands extends Pick<BackupPolicy, "check" | "dump" | "load"> {
   readonly service: Service;
@@ -30,12 +29,6 @@ export function commandsOf(
   if (service === undefined) return undefined;
   const source = sourceOf(view, service, key, nodeId) ?? "";
   return { ...backupPolicyOf(service.frame.Labels, source), service };
-}
-
-export interface RestoredCopy {
-  readonly key: string;
-  readonly snapshot: Snapshot;
-  readonly into: string;
 }
 
 export interface StandInCommand {
@@ -58,7 +51,7 @@ export interface StandIn {
 export function planStandIns(
   view: StoreView,
   nodeId: NodeId,
-  copies: readonly RestoredCopy[],
+  copies: readonly Download[],
   purpose: "restore" | "verify",
 ): readonly StandIn[] {
   const loads: (StandInCommand & { readonly service: Service })[] = [];
@@ -105,12 +98,10 @@ function sourceOf(
 ): string | undefined {
   const [volume, node] = [findVolume(view, key), view.node(nodeId)];
   if (volume === undefined || node === undefined) return undefined;
-  const user = usersOf(view, volume).find((one) => one.service.id === service.id);
-  const slot = typeof user?.slot === "number" ? user.slot : 0;
-  return localVolumes(templateOf(view, service)).find((Source) => {
-    const template = { ContainerSpec: { Mounts: [{ Type: "volume", Source } as const] } };
-    return volumeNamesOn(node, { service, slot, template }).includes(volume.name);
-  });
+  const { slot = 1 } = usersOf(view, volume).find((one) => one.service.id === service.id) ?? {};
+  return sourcesOf(view, service).find(
+    (source) => mountedName(source, { service, slot }, node) === volume.name,
+  );
 }
 
 function templateOf(view: StoreView, { id, revision }: Service): TaskSpec {

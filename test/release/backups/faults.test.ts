@@ -8,7 +8,6 @@ import { MINIO, StorageHost } from "../../backups/storage-host.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
 import { ADDRESS_OF } from "../../e2e/cluster/test-cluster.js";
 import { eventually } from "../../e2e/eventually.js";
-import { requestApi } from "../../setup/api-client.js";
 import { condaObstacle } from "../../setup/conda.mjs";
 import { patienceMs } from "../../setup/patience.js";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
@@ -40,7 +39,6 @@ const STEPS = [
   ["restore", "dumped", "downloading"],
   ["restore", "dumped", "loading the dump"],
   ["restore", "stopped", "stopping the services"],
-  ["restore", "stopped", "keeping the former content"],
   ["restore", "stopped", "replacing the volume"],
   ["restore", "stopped", "starting the services"],
 ] as const;
@@ -104,10 +102,7 @@ describeIf("faults during backups and restores", condaObstacle(MINIO), () => {
         const [before, stored] = await Promise.all([client.status(volume), newestBackup(volume)]);
         const present = `write-${++writes}`;
         await client.shell(volume, write(present));
-        await requestApi(cluster.lab.host("host1").skepSocket, {
-          method: "POST",
-          path: `/skep/v1/backups/${volume}/${verb}`,
-        });
+        await client.begin(verb, volume);
         const reached = await eventually(step, async () => {
           const { Running } = await client.status(volume);
           return Running?.Step.startsWith(step) === false
@@ -132,8 +127,9 @@ describeIf("faults during backups and restores", condaObstacle(MINIO), () => {
         if (countsAsGood) expect(newest).toBe(present);
         expect(after.LastGoodAt! >= before.LastGoodAt!).toBe(true);
 
-        const [, former] = /the former content is in the volume (\S+)/.exec(Message) ?? [];
-        if (former !== undefined) await client.skep("volume", "rm", former);
+        const kept = await client.keptCopies(volume);
+        expect(kept).toHaveLength(isRestored ? 1 : 0);
+        for (const name of kept) await client.skep("volume", "rm", name);
         await client.expectNoLeftovers();
       });
     });

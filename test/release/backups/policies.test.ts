@@ -90,7 +90,7 @@ describeIf("policies of backups", condaObstacle(MINIO) ?? chromiumObstacle(), ()
       expect(await failure("backup", "setup", "--image=skep/busybox:1")).toContain(
         "executable file not found",
       );
-      expect(await client.skep("backup", "verify", "@cluster")).toMatch(/opens, with \d services/);
+      expect(await client.skep("backup", "verify", "@cluster")).toMatch(/ opens/);
     });
 
     test(
@@ -213,10 +213,10 @@ describeIf("policies of backups", condaObstacle(MINIO) ?? chromiumObstacle(), ()
       await client.skep("service", "update", "--quiet", ...check, "picky");
       const message = await failure("backup", "restore", "picky");
       expect(message).toMatch(/is restored on host\d, but service picky fails/);
-      const [, former = ""] = /the former content is in the volume (\S+)/.exec(message) ?? [];
-      expect(await client.skep("volume", "backup", former, "-")).toContain("new\n");
+      expect(message).toContain("skep volume revert picky");
+      await client.skep("volume", "revert", "--yes", "picky");
+      expect(await client.shell("picky", "cat text")).toBe("new");
       await client.skep("service", "rm", "picky");
-      await client.skep("volume", "rm", former);
     });
 
     test("a service that keeps crashing on its data is restored", LONG, async () => {
@@ -275,6 +275,10 @@ describeIf("policies of backups", condaObstacle(MINIO) ?? chromiumObstacle(), ()
           rescuer,
           "later",
         ]);
+        await eventuallyPasses(async () => {
+          const [kept = ""] = await client.keptCopies("db");
+          expect(await client.skep("volume", "backup", kept, "-")).toContain("lost\n");
+        });
         await backUp("db", "latest");
         expect(await storage.restic(s3[0]!, "restic dump --host db latest /volume/text")).toBe(
           "latest",
