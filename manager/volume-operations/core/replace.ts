@@ -2,11 +2,11 @@
  * A restore, a recovery, a move or a revert, up to the transaction that makes its copies current. Until
  * then it has changed nothing but scratch copies, so a failure has nothing to undo.
  */
+import { inLargestUnit } from "../../../shared/core/bytes.js";
 import { MINUTE_MS, NS_PER_MS } from "../../../shared/core/time.js";
 import { nodeHostname } from "../../../shared/model/node.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import { describeSnapshot } from "../../backups/core/snapshots.js";
-import { formatBytes } from "../../orchestration/scheduler/core/filter-failure.js";
 import { keptName } from "../../volumes/core/copy-names.js";
 import { groupOf } from "../../volumes/core/volume-users.js";
 import { chooseNode, firstKey } from "./choose-node.js";
@@ -30,6 +30,7 @@ import { hold, released, whileStopped } from "./stop.js";
 
 /** Tasks start again after this time if the managers are lost. Their grace periods and the copy add to it. */
 const STOP_LIMIT_MS = 15 * MINUTE_MS;
+const SIZE_DIGITS = 4;
 
 export function planReplacement(run: Run): Step {
   const { operation, view } = run;
@@ -149,7 +150,8 @@ function describeParts(run: Run): string {
       return `${parts.length > 1 ? `${part.key}: ` : ""}${describeSnapshot(snapshot)} is restored on ${hostname}`;
     if (part.source === "kept")
       return `volume ${part.key} has returned to the copy ${name} on ${hostname}`;
-    return `volume ${part.key} moved from ${origin.from ?? ""} to ${hostname}: ${formatBytes(copiedBytes(run, part))}, compared`;
+    const { size, unit } = inLargestUnit(copiedBytes(run, part));
+    return `volume ${part.key} moved from ${origin.from ?? ""} to ${hostname}: ${Number(size.toPrecision(SIZE_DIGITS))}${unit}, compared`;
   });
   return [...done, ...backupWarnings(backups).map((one) => `warning: ${one}`)].join("; ");
 }

@@ -11,7 +11,6 @@ import type { VolumeOperation } from "../../../shared/records/volume-operation.j
 import type { Download, Upload, Uploaded } from "../../backups/core/transfers.js";
 import { formatDuration } from "../../orchestration/explain/core/format-duration.js";
 import type { StoreView } from "../../store/core/view.js";
-import { copiedBytes } from "./parts.js";
 
 /** Nodes need a moment to connect to a new leader. */
 const ORDER_TRIES = 10;

@@ -142,7 +142,7 @@ function formatCpus(nanoCpus: number): string {
 const TENTHS = 10;
 
 /** Rounded up: this much more memory is enough. */
-export function formatBytes(bytes: number): string {
+function formatBytes(bytes: number): string {
   const { size, unit } = inLargestUnit(bytes);
   return `${Math.ceil(size * TENTHS) / TENTHS} ${unit}`;
 }

@@ -1,0 +1,248 @@
+/** Backups, their schedules, their retention and the listing, through the keeper. */
+import { describe, expect, test } from "vitest";
+
+import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../shared/core/time.js";
+import { parseBackupPolicy } from "../../shared/model/backup-policy.js";
+import { OperationWorld } from "../../test/backups/operation-world.js";
+import { allOperations, backupLogOf } from "../volumes/core/read-volumes.js";
+import { isOverdue } from "./core/schedule.js";
+import { cancelOperation } from "./requests.js";
+
+const STOP = { stop: "30s", keep: "all" };
+const DUMP = { dump: "dump", load: "load", keep: "all" };
+const START_MS = Date.UTC(2026, 0, 1);
+
+const stored = ({ ports }: OperationWorld) => ports.stored.map(({ key, text }) => `${key}=${text}`);
+const minutesOf = ({ view }: OperationWorld) =>
+  backupLogOf(view, "a")
+    .history.filter(({ operation }) => operation === "backup")
+    .map(({ startedAtMs }) => Math.floor((startedAtMs - START_MS) / MINUTE_MS))
+    .reverse();
+
+describe("a backup", () => {
+  test("takes a group under one stop and with one time, and its dumps outside the stop", async () => {
+    const world = await OperationWorld.start({ a: STOP, b: STOP, c: DUMP, cache: {} });
+    let whileUploading: string[] = [];
+    world.ports.during("upload b", async () => {
+      await new Promise(setImmediate);
+      whileUploading = world.running;
+    });
+    await world.run("backup");
+    await world.pass(5);
+    expect(world.result()).toBe("completed: backup 00000002 is stored");
+    expect(world.ports.calls.slice(0, 8)).toEqual([
+      "list",
+      "first pass a on n1",
+      "first pass b on n1",
+      "upload dump c",
+      "hold a,b on n1",
+      "task shutdown on n1",
+      "last pass a on n1",
+      "last pass b on n1",
+    ]);
+    expect(whileUploading).toEqual(["db on n1"]);
+    expect(new Set(world.ports.stored.map(({ snapshot }) => snapshot.atMs)).size).toBe(1);
+    expect(world.disks).toEqual(["n1 a=old", "n1 b=old", "n1 c=old", "n1 cache=old"]);
+  });
+
+  test.each([
+    ["last pass", "stopping the services and copying the volume took longer than 30s"],
+    ["upload", "the backup took longer than 50s"],
+  ])("ends at its limit if the %s hangs", async (call, message) => {
+    const world = await OperationWorld.start({ a: { ...STOP, timeout: "50s" } });
+    world.ports.hang(call);
+    await world.run("backup");
+    await world.pass(45);
+    expect([world.result(), world.running, world.disks]).toEqual([
+      `failed: ${message}`,
+      ["db on n1"],
+      ["n1 a=old"],
+    ]);
+  });
+
+  test("frees the room of a failed copy before the services start", async () => {
+    const world = await OperationWorld.start({ a: STOP });
+    world.ports.refuse("last pass", "no space left");
+    world.ports.hang("discard");
+    await world.run("backup");
+    expect(world.running).toEqual([]);
+    await world.pass(30);
+    expect(world.running).toEqual(["db on n1"]);
+  });
+
+  test("fails with one volume, and still stores the others", async () => {
+    const world = await OperationWorld.start({ a: STOP, b: DUMP });
+    world.ports.refuse("upload dump", "the dump is empty");
+    expect(await world.run("backup")).toBe(
+      "failed: backup 00000001 is stored, but that of b has failed: the dump is empty",
+    );
+  });
+
+  test("is joined for another volume of its group, but not once it has read the same one", async () => {
+    const world = await OperationWorld.start({ a: STOP, b: STOP });
+    world.ports.hang("upload");
+    const { operation } = await world.begin("backup");
+    await world.pass(1);
+    expect((await world.begin("backup", { volumes: ["b"] })).operation.id).toBe(operation.id);
+    await expect(world.begin("backup")).rejects.toThrow("a backup of a is running (uploading)");
+  });
+
+  test("waits while four others run", async () => {
+    const world = await OperationWorld.start({});
+    for (const key of "abcde") {
+      await world.addService(key, { [key]: { keep: "all" } });
+      await world.pass(0);
+      if (key !== "e") world.ports.hang(`upload ${key}`);
+      await world.run("backup", { volumes: [key] });
+    }
+    expect(stored(world)).toEqual([]);
+    await world.store.update((tx) => cancelOperation(tx, "a"));
+    await world.pass(0);
+    expect(stored(world)).toEqual(["e=old"]);
+  });
+
+  test("is given up after three leaders", async () => {
+    const world = await OperationWorld.start({ a: STOP });
+    const depose = (): void => {
+      world.ports.during("last pass", depose);
+      world.elect();
+    };
+    world.ports.during("last pass", depose);
+    expect(await world.run("backup")).toBe(
+      "failed: it was interrupted 3 times by a change of leader",
+    );
+    expect(world.running).toEqual(["db on n1"]);
+  });
+});
+
+describe("retention", () => {
+  test.each([
+    ["one two", ["a=two"]],
+    ["one verify two three", ["a=three", "a=one"]],
+    ["one verify two verify three", ["a=three", "a=two"]],
+    ["one verify bad verify three", ["a=three", "a=one"]],
+    ["one unreadable", ["a=unreadable", "a=one"]],
+    ["one unreadable two", ["a=two"]],
+  ])("of the last one after: %s", async (steps, left) => {
+    const world = await OperationWorld.start({ a: { keep: "1" } });
+    for (const step of steps.split(" ")) {
+      world.write(step);
+      await world.run(step === "verify" ? "verify" : "backup");
+    }
+    expect(stored(world)).toEqual(left);
+    const good = world.ports.stored.filter(({ text }) => text !== "unreadable");
+    expect(backupLogOf(world.view, "a").snapshots).toMatchObject(
+      good.map(({ snapshot }) => snapshot),
+    );
+  });
+
+  test("keeps a whole moment of a group", async () => {
+    const world = await OperationWorld.start({ a: { keep: "1" }, b: { keep: "1" } });
+    await world.run("backup");
+    world.write("new");
+    world.ports.refuse("upload b");
+    await world.run("backup");
+    expect(stored(world)).toEqual(["a=new", "b=old", "a=old"]);
+    await world.run("restore");
+    expect(world.disks).toEqual(["n1 a.kept=new", "n1 a=old", "n1 b.kept=new", "n1 b=old"]);
+  });
+
+  test("is left to the last backup that uploads, and its failure is a warning", async () => {
+    const world = await OperationWorld.start({ a: { keep: "1" } });
+    await world.addService("web", { b: { keep: "1" } });
+    world.ports.refuse("expired", "locked");
+    expect(await world.run("backup")).toMatch(
+      /^completed: .* old backups stay until the next one: locked$/,
+    );
+    world.ports.during("upload b", () => world.clock.sleep(30_000, new AbortController().signal));
+    await world.run("backup", { volumes: ["b"] });
+    await world.run("backup");
+    expect(stored(world)).toEqual(["a=old", "a=old"]);
+    await world.pass(30);
+    expect(stored(world)).toEqual(["b=old", "a=old"]);
+  });
+});
+
+describe("a schedule", () => {
+  const jump = (world: OperationWorld, minutes: number) => {
+    world.clock.shiftWall((minutes - 1) * MINUTE_MS);
+    return world.pass(60);
+  };
+
+  test.each([
+    [
+      "has one backup for each time, and one after an outage",
+      [59, 1, 1, 59, -1, 1, 490, 1, 49],
+      [60, 120, 610, 660],
+    ],
+    ["outlasts a clock that was a year ahead", [525_600, -525_590, 50], [525_600, 60]],
+  ])("%s", async (_title, jumps, minutes) => {
+    const world = await OperationWorld.start({ a: { schedule: "@hourly" } });
+    for (const one of jumps) await jump(world, one);
+    expect(minutesOf(world)).toEqual(minutes);
+  });
+
+  test("does not make up for its times before it was set", async () => {
+    const world = await OperationWorld.start({ a: { schedule: "30 2 * * *" } });
+    for (const one of [150, 570]) await jump(world, one);
+    await world.setPolicies({ a: { schedule: "0 3 * * *" } });
+    for (const one of [1, 899]) await jump(world, one);
+    expect(minutesOf(world)).toEqual([150, 1_620]);
+  });
+
+  test("tries a failed backup of a group twice more", async () => {
+    const policy = { schedule: "0 */2 * * *" };
+    const world = await OperationWorld.start({ a: policy, b: policy });
+    world.write("unreadable");
+    await world.pass(246 * 60);
+    expect(minutesOf(world)).toEqual([120, 125, 155, 240, 245]);
+  });
+
+  test("verifies once there is a backup, and first if that has waited longer", async () => {
+    const world = await OperationWorld.start({
+      a: { schedule: "*/5 * * * *", verify: "*/2 * * * *" },
+    });
+    await world.pass(5 * 60 + 10);
+    world.clock.shiftWall(5 * MINUTE_MS);
+    await world.pass(55);
+    const { history } = backupLogOf(world.view, "a");
+    expect(history.map(({ operation }) => operation).join()).toBe("backup,verify,verify,backup");
+  });
+
+  test("takes others of the group along, without a further stop and without displacing their own", async () => {
+    const world = await OperationWorld.start({
+      a: { schedule: "@hourly" },
+      b: { keep: "1" },
+      c: STOP,
+    });
+    await jump(world, 60);
+    expect(world.ports.stored).toMatchObject([
+      { key: "b", isByOperator: true },
+      { key: "a", isByOperator: false },
+    ]);
+  });
+
+  test("is overdue an hour after its time, also if there never was a backup", async () => {
+    const world = await OperationWorld.start({ a: { schedule: "@daily" } });
+    const overdue = (lastGoodMs: number) => (hours: number) =>
+      isOverdue(
+        { ...backupLogOf(world.view, "a"), lastGoodMs },
+        parseBackupPolicy({ schedule: "@daily" }),
+        START_MS + hours * HOUR_MS,
+      );
+    expect([24.5, 25.5].map(overdue(0))).toEqual([false, true]);
+    expect([25.5, 49.5].map(overdue(START_MS + DAY_MS))).toEqual([false, true]);
+  });
+});
+
+test("a restored cluster lists the repository until that works, and records unknown volumes", async () => {
+  const world = await OperationWorld.start({});
+  const snapshot = { id: "ab", atMs: 5, content: "files", bytes: 1 } as const;
+  const keys = ["gone", "data@db.2", "no name"];
+  world.ports.stored = keys.map((key) => ({ key, text: "", snapshot }));
+  world.ports.refuse("list");
+  await world.apply({ kind: "update-cluster", epoch: 1 });
+  await world.pass(600);
+  expect(keys.map((key) => backupLogOf(world.view, key).lastGoodMs)).toEqual([5, 5, undefined]);
+  expect([world.ports.calls, allOperations(world.view)]).toEqual([["list", "list"], []]);
+});

@@ -1,0 +1,238 @@
+/** The leader's real loops for tasks and volumes, with the nodes n1 and n2, whose agents act at once. */
+import { onTestFinished } from "vitest";
+
+import { Orchestrator } from "../../manager/orchestration/orchestrator/orchestrator.js";
+import { Scheduler } from "../../manager/orchestration/scheduler/scheduler.js";
+import type { Change } from "../../manager/store/core/change.js";
+import { createMemoryStore } from "../../manager/store/memory-store.js";
+import type { Transaction } from "../../manager/store/store-access.js";
+import type { OperationRequest } from "../../manager/volume-operations/core/request.js";
+import { OperationKeeper } from "../../manager/volume-operations/operation-keeper.js";
+import { beginOperation } from "../../manager/volume-operations/requests.js";
+import {
+  backupLogOf,
+  operationOf,
+  repositoryFacts,
+} from "../../manager/volumes/core/read-volumes.js";
+import { VolumeKeeper } from "../../manager/volumes/volume-keeper.js";
+import { putRepository } from "../../manager/volumes/write-volumes.js";
+import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
+import { backupLabel, type BackupSettings } from "../../shared/model/backup-policy.js";
+import type { NodeId, ServiceId } from "../../shared/model/ids.js";
+import type { Availability, Node, NodeState } from "../../shared/model/node.js";
+import { holdsResources } from "../../shared/model/resources.js";
+import { canonicalText } from "../../shared/model/stable-hash.js";
+import { silentLogger } from "../../shared/ports/logger.js";
+import { ManualClock } from "../../shared/ports/manual-clock.js";
+import { seededRandom } from "../../shared/ports/random.js";
+import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
+import { sampleCluster, sampleNode, sampleService, sampleTask } from "../samples/objects.js";
+import { ScriptedPorts, withoutIds } from "./scripted-ports.js";
+
+export const [N1, N2] = ["n1", "n2"] as [NodeId, NodeId];
+const SETTINGS = { repository: "/backups", image: "restic", schedule: "@yearly", keep: "1" };
+
+/** By volume. One without settings has no policy. */
+export type Policies = Readonly<Record<string, BackupSettings>>;
+
+export class OperationWorld {
+  readonly clock = new ManualClock();
+  readonly store = createMemoryStore({ clock: this.clock }).store;
+  readonly ports = new ScriptedPorts();
+  /** Tasks that start from now on fail. */
+  isCrashing = false;
+  readonly #random = seededRandom("operations");
+  #term = new AbortController();
+
+  /** The service `db` runs on n1, and each of its volumes has the text `old`. */
+  static async start(policies: Policies, template?: TaskSpec): Promise<OperationWorld> {
+    const world = new OperationWorld();
+    const { ports, store } = world;
+    const release = { Version: "0.4.0", StateFormat: STATE_FORMAT };
+    await store.update((tx) => {
+      tx.apply({ kind: "create-cluster", cluster: sampleCluster() });
+      for (const id of [N1, N2])
+        tx.apply({ kind: "create-node", node: sampleNode({ id, release }) });
+      putRepository(tx, { ...repositoryFacts(tx.view), settings: SETTINGS, listedEpoch: 0 });
+    });
+    ports.onChange = () => queueMicrotask(() => void store.update((tx) => world.#act(tx)));
+    store.watch(ports.onChange);
+    await world.addService("db", policies, template);
+    world.elect();
+    onTestFinished(() => world.#term.abort());
+    await world.pass(0);
+    return world;
+  }
+
+  get view() {
+    return this.store.committed;
+  }
+
+  /** `NODE NAME=TEXT` */
+  get disks(): string[] {
+    return this.ports.disks
+      .map(({ name, node, text }) => withoutIds(`${node} ${name}=${text}`))
+      .sort();
+  }
+
+  /** `SERVICE on NODE`, for the nodes that are up. */
+  get running(): string[] {
+    return this.view
+      .tasksInState("running")
+      .filter(({ nodeId }) => this.view.node(nodeId!)?.status.state === "ready")
+      .map(({ nodeId, serviceId }) => `${serviceId} on ${nodeId}`)
+      .sort();
+  }
+
+  async addService(name: string, policies: Policies, template: TaskSpec = {}): Promise<void> {
+    const volumes = Object.keys(policies);
+    const Mounts = volumes.map(
+      (Source) => ({ Type: "volume", Source, Target: `/${Source}` }) as const,
+    );
+    const { revision, service } = sampleService({
+      id: name,
+      name,
+      template: { ...template, ContainerSpec: { ...template.ContainerSpec, Mounts } },
+    });
+    for (const one of volumes.filter((volume) => !this.ports.find(N1, volume)))
+      this.ports.disks.push({
+        node: N1,
+        id: `id${one}`,
+        name: one,
+        text: "old",
+        labels: { "skep.slot": `${name}.1` },
+      });
+    await this.apply(
+      {
+        kind: "create-service",
+        service: { ...service, frame: { ...service.frame, Labels: labelsOf(policies) } },
+        revision,
+      },
+      { kind: "create-task", task: sampleTask({ id: name, service: name, node: N1 }) },
+    );
+  }
+
+  setPolicies(policies: Policies): Promise<void> {
+    const { frame, id: serviceId, revision } = this.view.service("db" as ServiceId)!;
+    return this.apply({
+      kind: "update-service",
+      serviceId,
+      revision,
+      frame: { ...frame, Labels: labelsOf(policies) },
+    });
+  }
+
+  /** Replaces the loops, as a change of leader does. */
+  elect(): void {
+    this.#term.abort(new Error("deposed"));
+    this.#term = new AbortController();
+    const { clock, ports, store } = this;
+    const options = {
+      clock,
+      store,
+      random: this.#random,
+      logger: silentLogger,
+      nodes: ports,
+      storage: ports,
+    };
+    for (const Loop of [Orchestrator, Scheduler, VolumeKeeper, OperationKeeper])
+      void new Loop(options).run({ signal: this.#term.signal });
+  }
+
+  apply(...changes: Change[]): Promise<void> {
+    return this.store.update((tx) => changes.forEach((change) => tx.apply(change)));
+  }
+
+  setState(nodeId: NodeId, state: NodeState): Promise<void> {
+    return this.apply({
+      kind: "observe-node",
+      nodeId,
+      status: { state, message: "", address: "" },
+    });
+  }
+
+  setAvailability(nodeId: NodeId, Availability: Availability): Promise<void> {
+    return this.apply({
+      kind: "update-node",
+      nodeId,
+      spec: { ...this.view.node(nodeId)!.spec, Availability },
+    });
+  }
+
+  /** Writes to all volumes that tasks can mount on n1. */
+  write(text: string): void {
+    for (const one of this.ports.disks)
+      if (one.node === N1 && !one.name.includes(".")) one.text = text;
+  }
+
+  pass(seconds: number): Promise<void> {
+    return this.clock.advance(seconds * 1_000);
+  }
+
+  /** By default for the volume `a`. */
+  begin(operation: OperationRequest["operation"], request: Partial<OperationRequest> = {}) {
+    return this.store.update((tx) =>
+      beginOperation(tx, { operation, volumes: ["a"], ...request }, this.#random),
+    );
+  }
+
+  async run(
+    operation: OperationRequest["operation"],
+    request: Partial<OperationRequest> = {},
+  ): Promise<string> {
+    this.ports.calls.length = 0;
+    await this.begin(operation, request);
+    await this.pass(10);
+    return this.result(request.volumes?.[0]);
+  }
+
+  /** That of the last operation, or the step of one that runs. */
+  result(key = "a"): string {
+    const [last] = backupLogOf(this.view, key).history;
+    return operationOf(this.view, key)?.step ?? withoutIds(`${last?.result}: ${last?.message}`);
+  }
+
+  #act(tx: Transaction): void {
+    for (const node of tx.view.nodes().filter(({ status }) => status.state === "ready")) {
+      this.#report(tx, node);
+      for (const { desired, id: taskId, status } of tx.view
+        .tasksOfNode(node.id)
+        .filter(holdsResources)) {
+        if (desired === "ready" || desired === status.state) continue;
+        const started = this.isCrashing ? "failed" : "running";
+        const state = desired === "running" ? started : "shutdown";
+        this.ports.calls.push(`task ${state} on ${node.id}`);
+        tx.apply({ kind: "observe-task", taskId, status: { state, atMs: tx.atMs, message: "" } });
+      }
+    }
+  }
+
+  #report(tx: Transaction, { description: before, id: nodeId, status }: Node): void {
+    const own = this.ports.disks.filter(({ node }) => node === nodeId);
+    const labelled = (label: string) =>
+      Object.fromEntries(
+        own.flatMap(({ labels, name }) => (labels[label] ? [[name, labels[label]]] : [])),
+      );
+    const description = {
+      ...before,
+      Volumes: Object.fromEntries(own.map(({ labels, name }) => [name, labels["skep.slot"] ?? ""])),
+      RestoredVolumes: labelled("skep.restored"),
+      VolumeDetails: Object.fromEntries(
+        own.map(({ id, labels, name, options = {} }) => [
+          name,
+          { ID: id, Labels: labels, Options: options },
+        ]),
+      ),
+    };
+    if (canonicalText(description) !== canonicalText(before))
+      tx.apply({ kind: "observe-node", nodeId, status, description });
+  }
+}
+
+function labelsOf(policies: Policies): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(policies).flatMap(([volume, settings]) =>
+      Object.entries(settings).map(([key, value]) => [backupLabel(volume, key), value]),
+    ),
+  );
+}

@@ -1,0 +1,158 @@
+/** Disks and a repository in memory. Each call is logged as a line, and a test can act during it. */
+import type { BackupStorage, StorageJob } from "../../manager/backups/backup-storage.js";
+import type { Download, Upload } from "../../manager/backups/core/transfers.js";
+import type { NodeVolumes, OrderContext } from "../../manager/node-access/volumes/node-volumes.js";
+import { abortable } from "../../shared/async/signals.js";
+import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import type { NodeOrder } from "../../shared/model/volume-orders.js";
+import type { Snapshot } from "../../shared/records/backups.js";
+
+export interface DiskVolume {
+  readonly node: string;
+  readonly id: string;
+  name: string;
+  text: string;
+  labels: Record<string, string>;
+  options?: Record<string, string>;
+}
+
+export class ScriptedPorts implements NodeVolumes, BackupStorage {
+  disks: DiskVolume[] = [];
+  /** Newest first. The text `bad` fails its check, and `unreadable` makes an upload incomplete. */
+  stored: { key: string; text: string; isByOperator?: boolean; snapshot: Snapshot }[] = [];
+  readonly calls: string[] = [];
+  onChange = (): void => undefined;
+  readonly #hooks = new Map<string, () => unknown>();
+  readonly #open = new Set<string>();
+  #uploads = 0;
+
+  /** Acts once, before the next call that begins with the text takes effect. */
+  during(call: string, act: () => unknown): void {
+    this.#hooks.set(call, act);
+  }
+
+  refuse(call: string, message = "it has failed"): void {
+    this.during(call, () => Promise.reject(new FailedPreconditionError(message)));
+  }
+
+  hang(call: string): void {
+    this.during(call, () => new Promise(() => undefined));
+  }
+
+  find(node: string, name: string): DiskVolume | undefined {
+    return this.disks.find((one) => one.node === node && one.name === name);
+  }
+
+  async carryOut(node: string, order: NodeOrder, { onProgress, signal }: OrderContext) {
+    await this.#call(`${describeOrder(order)} on ${node}`, signal);
+    if (order.kind === "create")
+      this.disks.push({ node, ...order.copy, text: "", labels: order.labels });
+    if (order.kind === "discard") this.disks = this.disks.filter(({ id }) => id !== order.copy.id);
+    if (order.kind === "copy") {
+      const copy = { ...this.find(order.from.nodeId, order.from.name)!, node, ...order.to };
+      this.disks = [...this.disks.filter(({ id }) => id !== copy.id), copy];
+      onProgress?.({ bytes: copy.text.length, totalBytes: copy.text.length });
+    }
+    if (order.kind === "rename") {
+      if (this.find(node, order.to)) throw new FailedPreconditionError("the name is taken");
+      const copy = this.find(node, order.copy.name)!;
+      Object.assign(copy, { name: order.to, labels: { ...copy.labels, ...order.labels } });
+    }
+    this.onChange();
+  }
+
+  setUp(job: StorageJob) {
+    return this.#use(job, "set-up");
+  }
+
+  async list(job: StorageJob) {
+    await this.#use(job, "list");
+    return new Map(this.stored.map(({ key }) => [key, this.#of(key).map((one) => one.snapshot)]));
+  }
+
+  async upload(job: StorageJob, { atMs, isByOperator, key, lineage, source }: Upload) {
+    await this.#use(
+      job,
+      `upload ${source.content === "files" ? source.name : `${source.content} ${key}`}`,
+    );
+    const { text = "" } =
+      this.find(job.nodeId, source.content === "files" ? source.name : key) ?? {};
+    const id = String(++this.#uploads).padStart(8, "0");
+    this.stored.unshift({
+      key,
+      text,
+      isByOperator,
+      snapshot: { id, atMs, lineage, content: source.content, bytes: 1 },
+    });
+    return { id, ...(text === "unreadable" && { incomplete: "a file is unreadable" }) };
+  }
+
+  async download(job: StorageJob, downloads: readonly Download[]) {
+    await this.#use(job, "download");
+    for (const one of downloads) this.find(job.nodeId, one.into)!.text = this.#textOf(one);
+  }
+
+  async verify(job: StorageJob, downloads: readonly Download[]) {
+    await this.#use(job, "verify");
+    return new Map(
+      downloads
+        .filter((one) => this.#textOf(one) === "bad")
+        .map(({ key }) => [key, "the check has failed"]),
+    );
+  }
+
+  /** It knows only the rule of the last so many. */
+  async expired(job: StorageJob, key: string, keep: readonly string[]) {
+    await this.#use(job, `expired ${key}`);
+    return this.#of(key)
+      .slice(Number(/\d+/.exec(keep.join())?.[0]))
+      .map(({ snapshot }) => snapshot.id);
+  }
+
+  async forget(job: StorageJob, ids: readonly string[]) {
+    await this.#use(job, "forget");
+    this.stored = this.stored.filter(({ snapshot }) => !ids.includes(snapshot.id));
+  }
+
+  close(operationId: string) {
+    this.#open.delete(operationId);
+    return Promise.resolve();
+  }
+
+  unclosed() {
+    return [...this.#open];
+  }
+
+  #of(key: string) {
+    return this.stored.filter((one) => one.key === key);
+  }
+
+  #textOf({ snapshot }: Download): string {
+    return this.stored.find((one) => one.snapshot.id === snapshot.id)!.text;
+  }
+
+  #use({ operationId, signal }: StorageJob, call: string): Promise<void> {
+    this.#open.add(operationId);
+    return this.#call(call, signal);
+  }
+
+  async #call(text: string, signal: AbortSignal): Promise<void> {
+    const call = withoutIds(text);
+    this.calls.push(call);
+    const [start = "", act] = [...this.#hooks].find(([one]) => call.startsWith(one)) ?? [];
+    this.#hooks.delete(start);
+    await abortable(Promise.resolve(act?.()), signal);
+  }
+}
+
+export function withoutIds(text: string): string {
+  return text.replaceAll(/\.(kept|scratch)-\w+/g, ".$1");
+}
+
+function describeOrder(order: NodeOrder): string {
+  if (order.kind === "copy") return `${order.holdId ? "last" : "first"} pass ${order.from.name}`;
+  if (order.kind === "hold")
+    return `${order.limitMs === "sealed" ? "seal" : "hold"} ${order.names.join()}`;
+  if (!("copy" in order)) return order.kind;
+  return `${order.kind} ${"holdId" in order ? "held " : ""}${order.copy.name}`;
+}
