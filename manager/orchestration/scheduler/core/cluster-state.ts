@@ -23,6 +23,7 @@ import { NodeIndex } from "./node-index.js";
 import type { NodeLoad } from "./node-load.js";
 import { placeBoundTasks, type Placement, placeTasks } from "./place-tasks.js";
 import { RevisionState } from "./revision-state.js";
+import { nodesOfStackVolumes } from "./stack-volumes.js";
 import { TaskKind } from "./task-kind.js";
 
 /** A change of one object in the store; a subset of the store's own event type. */
@@ -200,7 +201,12 @@ export class ClusterState {
     const avoided = revision.failures.avoided(wallMs, this.#avoidance);
     const tasks = count < waiting.size ? take(waiting.keys(), count) : [...waiting.keys()];
     const strategy = this.#strategy;
-    const group = { kind: this.#kindOf(revision), demand, tasks, avoided, strategy };
+    const preferred = nodesOfStackVolumes(revision.serviceId, this.#index, {
+      services: this.#services,
+      templateOf: ({ id, revision: current }) =>
+        this.#revisions.get(id)?.find(({ number }) => number === current)?.revision.template ?? {},
+    });
+    const group = { kind: this.#kindOf(revision), demand, tasks, avoided, preferred, strategy };
     return placeTasks(this.#index, group);
   }
 

@@ -23,6 +23,8 @@ export interface TaskGroup {
   readonly tasks: Iterable<TaskId>;
   /** Nodes that are used only if no other node accepts the task. */
   readonly avoided: ReadonlySet<NodeId>;
+  /** Nodes that are tried first, unless they are avoided. */
+  readonly preferred?: ReadonlySet<NodeId>;
   readonly strategy: PlacementStrategy;
 }
 
@@ -44,11 +46,11 @@ export function assignmentOf({ taskId, nodeId, generics }: Placement): Change {
  * requirements, so the first one without a node ends the search.
  */
 export function placeTasks(index: NodeIndex, group: TaskGroup): Placement[] {
-  const { kind, demand, avoided, strategy } = group;
+  const { kind, demand, strategy } = group;
   const placements: Placement[] = [];
   const tasks = group.tasks[Symbol.iterator]();
   let task = tasks.next();
-  for (const admits of rounds(avoided)) {
+  for (const admits of rounds(group)) {
     if (task.done === true) break;
     const candidates = candidatesFor(index, { kind, demand, admits, strategy });
     for (let load = candidates.next(); load !== undefined; load = candidates.next()) {
@@ -74,10 +76,12 @@ function place(
   return generics === undefined ? { taskId, nodeId } : { taskId, nodeId, generics };
 }
 
-/** Avoided nodes are tried in a second round. */
-function rounds(avoided: ReadonlySet<NodeId>): readonly NodePredicate[] {
-  if (avoided.size === 0) return [() => true];
-  return [({ node }) => !avoided.has(node.id), ({ node }) => avoided.has(node.id)];
+/** Preferred nodes are tried in the first round, and avoided ones in the last. */
+function* rounds({ avoided, preferred }: TaskGroup): Iterable<NodePredicate> {
+  if (preferred !== undefined && preferred.size > 0)
+    yield ({ node }) => preferred.has(node.id) && !avoided.has(node.id);
+  yield ({ node }) => !avoided.has(node.id);
+  if (avoided.size > 0) yield ({ node }) => avoided.has(node.id);
 }
 
 function candidatesFor(index: NodeIndex, search: CandidateSearch): Candidates {
