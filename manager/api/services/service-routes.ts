@@ -108,8 +108,10 @@ function applyRequest(
 ): string[] | null {
   const ofCredential = credentialChanges(tx.view);
   const change = changeOf(tx.view, tx.atMs);
+  const id = changedService(change);
+  const before = tx.view.service(id);
   for (const one of [change, ...ofCredential]) tx.apply(one);
-  const warnings = serviceWarnings(tx.view, changedService(change));
+  const warnings = serviceWarnings(tx.view, id, before);
   return warnings.length === 0 ? null : warnings;
 }
 

@@ -2,6 +2,7 @@
  * `POST /skep/v1/stacks/plan`: makes all changes of a deployment on a copy of the state, with the
  * code of the routes that make them for real. A deployment asks first, and then does what it says.
  */
+import { policyWarnings } from "../services/core/policy-warnings.js";
 import { createHash } from "node:crypto";
 
 import type { FastifyInstance } from "fastify";
@@ -87,6 +88,8 @@ class StackDryRun {
   readonly #replaced = new Set<string>();
   /** The ids of the new secrets and configs. */
   readonly #unread = new Set<string>();
+  /** The warnings about policies that a later service of the stack may take over. */
+  readonly #interim = new Set<string>();
 
   constructor(input: ExplainContext, random: Random, client: ApiClient) {
     this.#input = input;
@@ -97,6 +100,7 @@ class StackDryRun {
 
   /** @throws ClusterError the error of the first change that is refused, with its object's name */
   *run({ Remove, Networks, Secrets, Configs, Services = [] }: StackPlanRequest): Steps<StackPlan> {
+    const before = this.#state.view.services();
     yield* mapInSteps(Remove ?? [], (id) => this.#removeService(id));
     yield* mapInSteps(Networks ?? [], (one) =>
       about("network", one.Name, () => this.#createNetwork(one)),
@@ -114,7 +118,10 @@ class StackDryRun {
       about("service", Spec.Name, () => this.#putService(Spec, RestartWith)),
     );
     const Warnings = [
-      ...new Set(steps.flatMap(({ Plan }) => Plan.Warnings)),
+      ...new Set(
+        steps.flatMap(({ Plan }) => Plan.Warnings).filter((one) => !this.#interim.has(one)),
+      ),
+      ...policyWarnings(this.#state.view, before),
       ...namedLabelWarnings("network", Networks ?? []),
       ...namedLabelWarnings("secret", Secrets?.map(({ Spec = {} }) => Spec) ?? []),
       ...namedLabelWarnings("config", Configs?.map(({ Spec = {} }) => Spec) ?? []),
@@ -201,6 +208,7 @@ class StackDryRun {
     const after = findService(view, id);
     checkServiceChange(view, after, before, this.#client, this.#unread);
     if (before === undefined) return { Do: "create", Changes: [], Differences: [], Forced, Plan };
+    for (const warning of policyWarnings(view, [before])) this.#interim.add(warning);
     const isNewRevision = after.revision !== before.revision;
     // Canaries are additional tasks, and replace none.
     const holds = canaryRevision(after) !== undefined;

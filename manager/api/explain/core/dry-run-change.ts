@@ -31,7 +31,7 @@ export function dryRunChange(
   simulation = new SimulatedState(input.copyState(), input.time),
 ): ServicePlan {
   const { serviceId, before } = applyChange(simulation, change);
-  const Warnings = serviceWarnings(simulation.view, serviceId);
+  const Warnings = serviceWarnings(simulation.view, serviceId, before);
   const activeTasks = simulation.view
     .tasksOfService(serviceId)
     .filter(({ desired, status }) => shouldRun(desired) && !isTerminal(status.state));

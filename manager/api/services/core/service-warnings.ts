@@ -1,4 +1,5 @@
 /** Settings of a service that are accepted, but do not have the effect that a user may expect. */
+import { policyWarnings } from "./policy-warnings.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { addedPorts } from "../../../../shared/model/added-ports.js";
 import { boundPorts } from "../../../../shared/model/bound-ports.js";
@@ -15,7 +16,7 @@ import { scheduleWarnings } from "./check-schedule.js";
 import { volumeWarnings } from "./volume-warnings.js";
 
 /** @param view with the service as it was just created or updated */
-export function serviceWarnings(view: StoreView, id: ServiceId): string[] {
+export function serviceWarnings(view: StoreView, id: ServiceId, before?: Service): string[] {
   const service = view.service(id);
   const template = service && view.revision(id, service.revision)?.template;
   if (service === undefined || template === undefined) return [];
@@ -29,6 +30,7 @@ export function serviceWarnings(view: StoreView, id: ServiceId): string[] {
   ];
   return [
     ...volumeWarnings(view, id),
+    ...policyWarnings(view, before ? [before] : []),
     ...own.map((text) => `${serviceName(service.frame)}: ${text}`),
   ];
 }

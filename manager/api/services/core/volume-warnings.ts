@@ -1,7 +1,19 @@
 /** Settings of a service that are accepted, but can lose or split the content of its volumes. */
+import { mountedName } from "../../../volumes/core/mounts.js";
+import { currentNode } from "../../../volumes/core/volume-state.js";
+import { volumesNamed } from "../../../volumes/core/read-volumes.js";
+import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import { canonicalText } from "../../../../shared/model/stable-hash.js";
+import type { Volume } from "../../../../shared/records/volume.js";
+import type { Mount } from "../../../../shared/docker-api/mount.js";
+import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
-import { hasOneCopy, localVolumes } from "../../../../shared/model/local-volumes.js";
+import {
+  hasOneCopy,
+  localVolumes,
+  VOLUMES_STAY_LABEL,
+} from "../../../../shared/model/local-volumes.js";
 import type { Node } from "../../../../shared/model/node.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { isPlaced } from "../../../../shared/model/task.js";
@@ -24,10 +36,62 @@ export function volumeWarnings(view: StoreView, id: ServiceId): string[] {
     if (reason === undefined) return [];
     return `${both} mount ${quoted(peer.volumes)}, but each host has its own: ${reason}.`;
   });
-  if (written.length === 0) return apart;
+  const own = [
+    ...(written.length === 0
+      ? []
+      : [
+          `with the order start-first, the old and the new task write to ${quoted(written)} at the same time, which can corrupt a database. Use stop-first for updates and rollbacks, or mount it read-only.`,
+        ]),
+    ...(apart.length === 0 ? replicaWarnings(view, service, template) : []),
+    ...optionWarnings(view, service, template),
+  ];
+  return [...own.map((text) => `${name}: ${text}`), ...apart];
+}
+
+/** Replicas that know their slot are members of a cluster, and are meant to have their own data. */
+function replicaWarnings(view: StoreView, service: Service, template: TaskSpec): string[] {
+  const { Labels, Mode } = service.frame;
+  const { Env = [], Hostname = "" } = template.ContainerSpec ?? {};
+  const names = localVolumes(template).filter((name) => !name.includes("{{"));
+  if (names.length === 0 || (Mode?.Replicated?.Replicas ?? 0) <= 1) return [];
+  const isMeant =
+    Labels?.[VOLUMES_STAY_LABEL] !== undefined ||
+    [Hostname, ...Env].some((text) => text.includes(".Task.Slot"));
+  if (isMeant || possibleNodes(view, service).length <= 1) return [];
   return [
-    `${name}: with the order start-first, the old and the new task write to ${quoted(written)} at the same time, which can corrupt a database. Use stop-first for updates and rollbacks, or mount it read-only.`,
-    ...apart,
+    `replicas on different hosts do not share ${quoted(names)}: each host has its own. Use one replica, one host or shared storage. If this is meant, give the service the label ${VOLUMES_STAY_LABEL}=true.`,
+  ];
+}
+
+/** The engine mounts an existing volume as it is, whatever the mount asks for. */
+function optionWarnings(view: StoreView, service: Service, template: TaskSpec): string[] {
+  return (template.ContainerSpec?.Mounts ?? []).flatMap(({ Source = "", Type, VolumeOptions }) => {
+    if (Type !== "volume" || VolumeOptions === undefined) return [];
+    const name = mountedName(Source, { service, slot: 1 }, undefined) ?? "";
+    const changed = new Set(
+      volumesNamed(view, name)
+        .filter((volume) => currentNode(view, volume)?.description?.VolumeDetails !== undefined)
+        .flatMap((volume) => changedOptions(volume, VolumeOptions)),
+    );
+    if (changed.size === 0) return [];
+    return `volume "${name}" exists already, and keeps its former ${[...changed].join(" and ")}. To apply the change, use a volume with another name, and copy the content.`;
+  });
+}
+
+function changedOptions(
+  { options }: Volume,
+  { DriverConfig, Labels = {} }: NonNullable<Mount["VolumeOptions"]>,
+): string[] {
+  const { Name = "", Options = {} } = DriverConfig ?? {};
+  const hasOtherOptions =
+    DriverConfig !== undefined && canonicalText(Options) !== canonicalText(options.driver);
+  const hasOtherLabels = Object.entries(Labels).some(
+    ([key, value]) => key !== STACK_LABEL && !value.includes("{{") && options.labels[key] !== value,
+  );
+  return [
+    ...(Name === "" || Name === "local" ? [] : ["driver"]),
+    ...(hasOtherOptions ? ["driver options"] : []),
+    ...(hasOtherLabels ? ["labels"] : []),
   ];
 }
 

@@ -1,0 +1,24 @@
+/** Backup policies that a change ends. A file that lacks them must not do so unnoticed. */
+import { backupSettingsOf } from "../../../../shared/model/backup-policy.js";
+import type { Service } from "../../../../shared/model/service.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { volumesNamed } from "../../../volumes/core/read-volumes.js";
+
+/**
+ * @param view after the change
+ * @param before the services that were changed or removed, as they were
+ */
+export function policyWarnings(view: StoreView, before: readonly Service[]): string[] {
+  const former = new Set(before.flatMap(volumesWithPolicy));
+  const declared = new Set(former.size === 0 ? [] : view.services().flatMap(volumesWithPolicy));
+  return [...former]
+    .filter((name) => !declared.has(name) && !volumesNamed(view, name).some(({ policy }) => policy))
+    .map(
+      (name) =>
+        `volume "${name}" loses its backup policy, and is no longer backed up or recovered. Its backups stay in the repository.`,
+    );
+}
+
+function volumesWithPolicy({ frame }: Service): string[] {
+  return [...backupSettingsOf(frame.Labels).keys()];
+}
