@@ -1,16 +1,16 @@
 // `skep drill` against the real API, and the refusals of an isolation. `test/release/drill` has live drills.
+import { putRepository, putVolume } from "../manager/volumes/write-volumes.js";
+import { findVolume } from "../manager/volumes/core/read-volumes.js";
 import { createServer, type RequestListener } from "node:http";
 import { duplexPair } from "node:stream";
 
 import { Type } from "@sinclair/typebox";
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { recordOf } from "../manager/backups/core/records.js";
 import { planRouter } from "../manager/routes/router-service.js";
 import { HOUR_MS } from "../shared/core/time.js";
 import { Loss } from "../shared/docker-api/drill.js";
 import { checkShape } from "../shared/docker-api/validate.js";
-import { CLUSTER_BACKUP } from "../shared/model/backup.js";
 import type { NodeId, ServiceId } from "../shared/model/ids.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { STATE_FORMAT } from "../shared/rpc/state-format.js";
@@ -48,6 +48,7 @@ beforeEach(async () => {
           Release: { StateFormat: STATE_FORMAT },
           Engine: { Plugins: [{ Type: "Network", Name: "overlay" }] },
           Volumes: name === "b1" ? { data: "db.1", old: "" } : {},
+          VolumeDetails: name === "b1" ? { data: { ID: "1" }, old: { ID: "2" } } : {},
         },
       }),
     );
@@ -168,10 +169,11 @@ async function backUp(Labels: object, Constraints: readonly string[] = []): Prom
   await api.store.update((tx) => {
     const { atMs, view } = tx;
     const settings = { repository: "/backups", image: "restic", schedule: "", keep: "all" };
-    const plan = { schedules: "", sinceMs: 0, backupAfterMs: 0, verifyAfterMs: 0 };
     const lastGoodMs = atMs - 3 * HOUR_MS;
-    tx.apply({ kind: "put-backup", backupRecord: { ...recordOf(view, CLUSTER_BACKUP), settings } });
-    tx.apply({ kind: "put-backup", backupRecord: { ...recordOf(view, "data"), plan, lastGoodMs } });
+    const snapshots = [{ id: "a1b2c3d4", atMs: lastGoodMs, content: "files" as const, bytes: 1 }];
+    const volume = findVolume(view, "data")!;
+    putRepository(tx, { settings, backups: volume.backups });
+    putVolume(tx, { ...volume, backups: { ...volume.backups, snapshots, lastGoodMs } });
   });
 }
 
@@ -184,6 +186,16 @@ test.each([
 ])("a volume with a backup, %j and the constraints %j", async (labels, rules, status, text) => {
   await backUp(labels, rules);
   expect(await skep("b1")).toMatchObject({ status, stdout: expect.stringMatching(text) });
+});
+
+test.each([
+  [[], /is 3h\w* old; it is restored on another node once/],
+  [["node.hostname==b1"], /"data" is not recovered: no node can take[^]*skep backup restore data/],
+])("with the constraints %j, explain agrees once the host is lost", async (rules, text) => {
+  await backUp(RECOVERS, rules);
+  const status = { state: "down", message: "", address: "" } as const;
+  await api.store.update((tx) => tx.apply({ kind: "observe-node", nodeId: idOf("b1"), status }));
+  expect((await runSkep(["service", "explain", "db"], api)).stdout).toMatch(text);
 });
 
 test("an isolation ends well before a volume would be recovered", async () => {

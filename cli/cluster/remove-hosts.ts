@@ -9,7 +9,7 @@ import type { Client } from "../daemon/client.js";
 import { type Context, requireWritableContexts, storeContext } from "../daemon/contexts.js";
 import { parseSshAddress } from "../daemon/endpoint.js";
 import { PartialFailureError, UsageError } from "../errors.js";
-import { managersWarning, volumesOnlyOn } from "./core/cluster-health.js";
+import { managersWarning, volumeLosses } from "./core/cluster-health.js";
 import { type Fleet, get, type Host, refuseFor } from "./fleet.js";
 import { UNINSTALL } from "./host-scripts.js";
 import { deleteNode, demoteNode } from "./remove-node.js";
@@ -179,10 +179,7 @@ async function volumeProblems(
   ids: readonly string[],
 ): Promise<string[]> {
   const all = await fleet.onManager(managers, (client) => get(client, "GET /skep/v1/volumes"));
-  return volumesOnlyOn(ids, all).map(
-    ({ Hostname: host, Name: name }) =>
-      `the volume ${name} exists only on ${host}: move it with skep volume move --stop --node ${host} --to NODE ${name}, or give it up with --discard-volumes`,
-  );
+  return volumeLosses(ids, all);
 }
 
 function describe({ host, name, node }: Leaving, rest: Rest): string {

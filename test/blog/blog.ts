@@ -67,7 +67,8 @@ export class Author implements AsyncDisposable {
   async #write(): Promise<void> {
     for (let number = 1; !this.#done.signal.aborted; number++) {
       const name = `note-${number}`;
-      if ((await this.#request(`/note.php?name=${name}`)) === "stored") this.acknowledged.push(name);
+      if ((await this.#request(`/note.php?name=${name}`)) === "stored")
+        this.acknowledged.push(name);
       await setTimeout(500);
     }
   }

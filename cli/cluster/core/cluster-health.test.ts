@@ -6,7 +6,7 @@ import {
   certificateProblems,
   managersWarning,
   serviceProblem,
-  volumesOnlyOn,
+  volumeLosses,
 } from "./cluster-health.js";
 
 test.each([
@@ -22,29 +22,29 @@ test.each([
   );
 });
 
-test("a volume is lost unless one on a host that stays has replaced it", () => {
-  const volume = (Name: string, NodeID: string, Slot = "", Bound: string[] = []) => ({
+test("current and kept copies are lost with their host", () => {
+  const copy = (Name: string, NodeID: string) => ({
     Name,
     NodeID,
     Hostname: NodeID,
-    Slot,
+    Slot: "",
     Tasks: [],
-    Bound,
   });
-  const all = [
-    ...[volume("only", "a"), volume("elsewhere", "c")],
-    ...[volume("global", "a"), volume("global", "c")],
-    ...[volume("stale", "a", "db.1"), volume("stale", "c", "db.1", ["db.1"])],
-    ...[
-      volume("restored", "a"),
-      { ...volume("restored", "c"), RestoredAt: "2026-01-01T00:00:00Z" },
+  const losses = volumeLosses(
+    ["a"],
+    [
+      copy("of-an-earlier-release", "a"),
+      { ...copy("files", "a"), Key: "files", Role: "current" },
+      { ...copy("files.scratch-2", "a"), Key: "files", Role: "scratch" },
+      { ...copy("data.kept-1", "a"), Key: "data", CopyID: "1", Role: "kept" },
+      { ...copy("data", "b"), Key: "data", Role: "current" },
     ],
-    ...[volume("on-both", "a"), volume("on-both", "b")],
-    ...[volume("per-slot", "a", "db.1"), volume("per-slot", "c", "db.2")],
-    ...[volume("newest", "a", "db.1", ["db.1"]), volume("newest", "c", "db.1")],
-  ];
-  const lost = volumesOnlyOn(["a", "b"], all).map(({ Name }) => Name);
-  expect(lost).toEqual(["only", "global", "on-both", "on-both", "per-slot", "newest"]);
+  );
+  expect(losses).toEqual([
+    expect.stringContaining("the volume of-an-earlier-release exists only on a"),
+    expect.stringContaining("skep volume move --stop --node a --to NODE files"),
+    expect.stringContaining("skep volume backup --copy 1 data FILE"),
+  ]);
 });
 
 test("a service is unhealthy while it lacks tasks, but a job is not", () => {

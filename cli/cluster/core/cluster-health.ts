@@ -58,24 +58,15 @@ export function nodeProblem({
   return Description.Disk?.Full ? `${name}: ${Description.Disk.Full}` : undefined;
 }
 
-/**
- * The volumes whose content the cluster would lose with these nodes. One of the same name on another node
- * has other content, so it counts only if it is known to have replaced this one.
- */
-export function volumesOnlyOn(
-  nodeIds: readonly string[],
-  all: readonly ClusterVolume[],
-): ClusterVolume[] {
-  const staying = all.filter(({ NodeID }) => !nodeIds.includes(NodeID));
-  const isReplaced = ({ Bound = [], Name, RestoredAt = "", Slot, Tasks }: ClusterVolume): boolean =>
-    Bound.length + Tasks.length === 0 &&
-    staying.some(
-      (copy) =>
-        copy.Name === Name &&
-        (copy.Bound?.includes(Slot) === true ||
-          Date.parse(copy.RestoredAt ?? "") > (Date.parse(RestoredAt) || 0)),
+/** What the cluster would lose with these nodes. A kept copy may have writes that no other copy has. */
+export function volumeLosses(nodeIds: readonly string[], all: readonly ClusterVolume[]): string[] {
+  return all
+    .filter(({ NodeID, Role }) => nodeIds.includes(NodeID) && Role !== "scratch")
+    .map(({ CopyID = "", Hostname: host, Name, Key: key = Name, Role }) =>
+      Role === "kept"
+        ? `a kept copy of the volume ${key} exists only on ${host}: save it with skep volume backup --copy ${CopyID} ${key} FILE if you need it, and give it up with --discard-volumes`
+        : `the volume ${Name} exists only on ${host}: move it with skep volume move --stop --node ${host} --to NODE ${Name}, or give it up with --discard-volumes`,
     );
-  return all.filter((volume) => nodeIds.includes(volume.NodeID) && !isReplaced(volume));
 }
 
 /** The first service that runs fewer tasks than it should. Jobs end by themselves, and do not count. */

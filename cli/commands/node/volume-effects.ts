@@ -14,13 +14,13 @@ export async function volumeEffects(
     const all = await client.request("GET /skep/v1/volumes");
     if (all.length === 0) return [];
     const { ID } = await client.request("GET /nodes/:id", { id: reference });
-    const own = all.filter(({ NodeID }) => NodeID === ID);
+    const own = all.filter(({ NodeID, Role }) => NodeID === ID && Role !== "scratch");
     if (change === "drain") return own.flatMap(ofDrain);
     if (own.length === 0) return [];
     const backups = await unless("missing", client.request("GET /skep/v1/backups"));
     const saved = backups?.Volumes.filter(({ LastGoodAt }) => LastGoodAt).map(({ Name }) => Name);
     return own.flatMap((volume) =>
-      saved?.includes(volume.Name) ? ofSavedRemoval(volume) : ofRemoval(volume),
+      saved?.includes(volume.Key ?? volume.Name) ? ofSavedRemoval(volume) : ofRemoval(volume),
     );
   } catch (error) {
     // A daemon without volumes gives this answer, too.
@@ -40,6 +40,8 @@ function ofDrain(volume: ClusterVolume): string[] {
 
 function ofRemoval(volume: ClusterVolume): string[] {
   const { Bound: bound = [], Hostname: host, Name: name, Slot: slot, Tasks: tasks } = volume;
+  if (volume.Role === "kept")
+    return [`The cluster loses the kept copy "${name}" on ${host}, unless that host joins again.`];
   if (bound.length + tasks.length > 0 || slot === "")
     return startsEmpty([...bound, ...unbound(volume)], volume);
   return [`The cluster loses volume "${name}" on ${host}, which was created for ${slot}.`];
@@ -49,7 +51,7 @@ function ofSavedRemoval(volume: ClusterVolume): string[] {
   const { Bound: bound = [], Hostname: host, Name: name } = volume;
   if (bound.length === 0) return ofRemoval(volume);
   return [
-    `${bound.join(", ")} will lose volume "${name}" on ${host}, and wait for its backup: skep backup restore ${name}`,
+    `${bound.join(", ")} will lose volume "${name}" on ${host}, and wait for its backup: skep backup restore ${volume.Key ?? name}`,
   ];
 }
 

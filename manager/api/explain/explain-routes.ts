@@ -53,7 +53,7 @@ export function serveExplain(app: FastifyInstance, context: ApiContext): void {
   serve(app, "GET /skep/v1/services/:id/explain", async (request) => {
     return await explainOnLeader(request, context, (view, input, from) => {
       const service = findService(view, pathId(request));
-      return showServiceExplanation(view, explainService(input, service), from);
+      return showServiceExplanation(view, explainService(input, service), from, input.time.atMs);
     });
   });
 

@@ -54,7 +54,12 @@ describeIf("WordPress", condaObstacle(MINIO), () => {
       const token = await client.skep("swarm", "join-token", "--quiet", "manager");
       for (const host of HOSTS.slice(1))
         await cluster.skepOn(host).output(["swarm", "join", "--token", token, ADDRESS_OF.host1]);
-      await client.skep("backup", "setup", ...(await storage.startS3("http")), "--schedule=@yearly");
+      await client.skep(
+        "backup",
+        "setup",
+        ...(await storage.startS3("http")),
+        "--schedule=@yearly",
+      );
     }, SET_UP_TIMEOUT_MS);
     afterEach(async () => {
       console.log(await client.skep("volume", "ls"));

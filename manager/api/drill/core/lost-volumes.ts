@@ -1,40 +1,26 @@
 /** What backups can do for the volumes of lost nodes. */
 import { NS_PER_MS } from "../../../../shared/core/time.js";
 import type { LostVolume } from "../../../../shared/docker-api/drill.js";
-import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
+import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
-import { nodeForRestore } from "../../../backups/core/choose-node.js";
-import {
-  isLost,
-  NO_REPOSITORY,
-  policyOf,
-  repositorySettings,
-} from "../../../backups/core/policies.js";
-import type { SimulatedState } from "../../../orchestration/explain/core/simulated-state.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { formatTime } from "../../core/format-time.js";
+import { recoveryOf } from "../../../volume-operations/core/recovery.js";
 
-export function lastBackup(view: StoreView, volume: string): Pick<LostVolume, "BackupAt"> {
-  const { lastGoodMs } = view.backup(volume) ?? {};
-  return lastGoodMs === undefined ? {} : { BackupAt: formatTime(lastGoodMs) };
+/** A kept copy has other content than the volume's backups. */
+export function lostVolume(copy: ClusterVolume): LostVolume {
+  const { Hostname: Node, LastBackupAt: BackupAt, Name, Role, Tasks } = copy;
+  return { Name, Node, Tasks, ...(Role === "current" && BackupAt !== undefined && { BackupAt }) };
 }
 
-/** @param simulation after the loss, and after the other tasks have moved */
+/** @param view after the loss, and after the other tasks have moved */
 export function predictRecovery(
-  simulation: SimulatedState,
-  volume: string,
+  view: StoreView,
+  { Key, Recovery, Role }: ClusterVolume,
 ): Pick<LostVolume, "NoRecovery" | "Recovery"> {
-  const { view } = simulation;
-  const record = view.backup(volume);
-  const afterMs = record && policyOf(view, volume)?.policy.recoverAfterMs;
-  if (record === undefined || afterMs === undefined || !isLost(view, volume)) return {};
-  if (repositorySettings(view) === undefined) return { NoRecovery: NO_REPOSITORY };
-  if (record.lastGoodMs === undefined) return { NoRecovery: "it has no backup" };
-  try {
-    const To = nodeHostname(nodeForRestore(view, volume, simulation));
-    return { Recovery: { After: afterMs * NS_PER_MS, To } };
-  } catch (error) {
-    if (error instanceof FailedPreconditionError) return { NoRecovery: error.message };
-    throw error;
-  }
+  if (Key === undefined || Role !== "current" || Recovery === undefined) return {};
+  const recovery = recoveryOf(view, Key);
+  if (recovery.kind === "waits") return { NoRecovery: recovery.reason };
+  const node = view.node(recovery.nodeId);
+  const To = node ? nodeHostname(node) : recovery.nodeId;
+  return { Recovery: { After: recovery.afterMs * NS_PER_MS, To } };
 }

@@ -2,6 +2,8 @@
  * Decides whether a node may be isolated. A label of the node has the end of its isolation, so that
  * every leader refuses a second one until then, and nothing must be cleaned up after a crash.
  */
+import { currentCopy } from "../../../../shared/records/volume.js";
+import { allVolumes, policyOf } from "../../../volumes/core/read-volumes.js";
 import { MINUTE_MS, NS_PER_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import type { IsolationRequest } from "../../../../shared/docker-api/drill.js";
 import type { RaftMemberReport } from "../../../../shared/docker-api/raft-report.js";
@@ -11,7 +13,6 @@ import {
 } from "../../../../shared/errors/cluster-error.js";
 import { ISOLATION_DELAY_MS, ISOLATION_MS } from "../../../../shared/model/isolation.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
-import { nodesOfVolume, policyOf } from "../../../backups/core/policies.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { formatTime } from "../../core/format-time.js";
@@ -86,11 +87,11 @@ function obstacleOf(
 
 /** A recovery gives up all that was written since the last backup, which no drill may cause. */
 function earlyRecovery(view: StoreView, node: Node, durationMs: number): string | undefined {
-  for (const { id: volume } of view.backups()) {
-    const { recoverAfterMs = Infinity } = policyOf(view, volume)?.policy ?? {};
+  for (const volume of allVolumes(view)) {
+    const { recoverAfterMs = Infinity } = policyOf(view, volume.key)?.policy ?? {};
     if (recoverAfterMs >= durationMs + RETURN_MS) continue;
-    if (nodesOfVolume(view, volume).some(({ id }) => id === node.id))
-      return `the volume ${volume} might be replaced by its last backup: its recover_after is ${recoverAfterMs / SECOND_MS} s, and must exceed the drill by ${RETURN_MS / SECOND_MS} s`;
+    if (currentCopy(volume)?.nodeId === node.id)
+      return `the volume ${volume.key} might be replaced by its last backup: its recover_after is ${recoverAfterMs / SECOND_MS} s, and must exceed the drill by ${RETURN_MS / SECOND_MS} s`;
   }
   return undefined;
 }

@@ -1,4 +1,5 @@
 /** What the loss of a node or a zone would do to tasks, volumes, routes and the quorum. */
+import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
 import type {
   Loss,
   LostRoute,
@@ -32,7 +33,7 @@ import type { StoreView } from "../../../store/core/view.js";
 import { findNode } from "../../core/find-object.js";
 import { showWaiting } from "../../explain/core/show-steps.js";
 import { listVolumes } from "../../volumes/core/list-volumes.js";
-import { lastBackup, predictRecovery } from "./lost-volumes.js";
+import { lostVolume, predictRecovery } from "./lost-volumes.js";
 
 export interface DrillRequest {
   /** Each of these is lost alone. Without them and without a label, each node is. */
@@ -59,17 +60,10 @@ export function* predictLosses(
 ): Generator<Loss | undefined> {
   const zones = selectZones(view, request);
   const state = yield* copyState(view);
-  const volumes = listVolumes(state);
+  const volumes = listVolumes(state).filter(({ Role }) => Role !== "scratch");
   for (const zone of zones) {
-    const Volumes = volumes
-      .filter(({ NodeID }) => zone.nodes.some(({ id }) => id === NodeID))
-      .map(({ Hostname: Node, Name, Tasks }) => ({
-        Name,
-        Node,
-        Tasks,
-        ...lastBackup(state, Name),
-      }));
-    yield yield* predictLoss(state, zone, Volumes, request);
+    const copies = volumes.filter(({ NodeID }) => zone.nodes.some(({ id }) => id === NodeID));
+    yield yield* predictLoss(state, zone, copies, request);
   }
 }
 
@@ -103,7 +97,7 @@ function selectZones(view: StoreView, { label, nodes: references }: DrillRequest
 function* predictLoss(
   before: Tables,
   { name: Name, nodes }: Zone,
-  Volumes: LostVolume[],
+  copies: readonly ClusterVolume[],
   { members, time }: DrillRequest,
 ): Generator<undefined, Loss> {
   const Managers = quorumWithout(members, nodes);
@@ -116,12 +110,11 @@ function* predictLoss(
   const simulation = new SimulatedState(new Head(before), time);
   const { view: after } = simulation;
   markDown(simulation, nodes);
-  if (hasQuorum) {
-    yield* replaceLostTasks(simulation, services);
-    for (const volume of Volumes) {
-      Object.assign(volume, predictRecovery(simulation, volume.Name));
-      yield;
-    }
+  if (hasQuorum) yield* replaceLostTasks(simulation, services);
+  const Volumes: LostVolume[] = [];
+  for (const copy of copies) {
+    Volumes.push({ ...lostVolume(copy), ...(hasQuorum && predictRecovery(after, copy)) });
+    yield;
   }
   const [Services, Tasks, Waiting]: [Loss["Services"], LostTask[], Loss["Waiting"]] = [[], [], []];
   let Survives = hasQuorum;

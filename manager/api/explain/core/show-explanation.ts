@@ -2,6 +2,7 @@
  * API representation of explanations: the state of a service or a task, its causes and its next
  * steps.
  */
+import { explainVolumes } from "./explain-volumes.js";
 import type {
   ExplainedTask,
   ServiceExplanation as ShownService,
@@ -27,6 +28,7 @@ export function showServiceExplanation(
   view: StoreView,
   explained: ServiceExplanation,
   from: FromLeader,
+  atMs: number,
 ): ShownService {
   const { service, dryRun } = explained;
   const template = view.revision(service.id, service.revision)?.template;
@@ -39,7 +41,11 @@ export function showServiceExplanation(
     Revision: service.revision,
     Running: explained.running,
     Tasks: explained.tasks.map(({ task, standing }) => showTask(view, task, standing)),
-    Circumstances: [...explained.conditions, ...ignoredLabels(service, template)],
+    Circumstances: [
+      ...explained.conditions,
+      ...explainVolumes(view, service, atMs),
+      ...ignoredLabels(service, template),
+    ],
     Waiting: explained.waiting.map((one) => showWaiting(view, one)),
     Next: showSteps(view, service.id, dryRun.steps),
     Outlook: dryRun.outlook,

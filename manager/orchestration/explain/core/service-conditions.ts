@@ -19,7 +19,6 @@ import {
   isUpdatePaused,
 } from "../../orchestrator/core/updater/update-settings.js";
 import { avoidanceSettings } from "../../scheduler/core/failure-log.js";
-import { describeBackups } from "./explain-backups.js";
 import { formatDuration } from "./format-duration.js";
 import { hasFailed, rollbackCause, wasRolledBack } from "./last-failure.js";
 import type { SimulatedState } from "./simulated-state.js";
@@ -34,7 +33,6 @@ export function serviceConditions(
     ...describeUpdate(context),
     ...describeRebalance(context),
     ...describeNodes(context),
-    ...describeBackups(context),
     ...describeAvoidedNodes(simulation, context),
   ];
 }

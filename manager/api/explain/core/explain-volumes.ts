@@ -1,0 +1,49 @@
+/** What the records of its volumes mean for a service, above all while their node is down. */
+import type { Service } from "../../../../shared/model/service.js";
+import type { Volume } from "../../../../shared/records/volume.js";
+import { formatDuration } from "../../../orchestration/explain/core/format-duration.js";
+import { slotKey } from "../../../orchestration/orchestrator/core/slot.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { homeOf } from "../../../volume-operations/core/copies.js";
+import { recoveryOf } from "../../../volume-operations/core/recovery.js";
+import { operationOf } from "../../../volumes/core/read-volumes.js";
+import { volumesOfSlot } from "../../../volumes/core/volume-users.js";
+
+export function explainVolumes(view: StoreView, service: Service, atMs: number): string[] {
+  const slots = new Set(view.tasksOfService(service.id).map(slotKey));
+  const volumes = new Set(
+    [...slots].flatMap((slot) => volumesOfSlot(view, service, slot, service.revision)),
+  );
+  return [...volumes].flatMap((volume) => {
+    const { backups, copies, key } = volume;
+    const running = operationOf(view, key);
+    if (running) return `a ${running.operation} of volume "${key}" is running: ${running.step}`;
+    const [last] = backups.history;
+    const kept = new Set(copies.flatMap(({ hostname, role }) => (role === "kept" ? hostname : [])));
+    return [
+      ...(last?.result === "failed"
+        ? [`the last ${last.operation} of volume "${key}" failed: ${last.message}`]
+        : []),
+      ...(kept.size > 0
+        ? [`volume "${key}" has kept copies on ${[...kept].join(", ")}: see \`skep volume ls\``]
+        : []),
+      ...(homeOf(view, volume) ? [] : describeLastBackup(view, volume, atMs)),
+    ];
+  });
+}
+
+function describeLastBackup(view: StoreView, volume: Volume, atMs: number): string[] {
+  const { backups, key, policy } = volume;
+  if (backups.lastGoodMs === undefined) return policy ? [`volume "${key}" has no backup`] : [];
+  const age = `the last backup of volume "${key}" is ${formatDuration(Math.max(0, atMs - backups.lastGoodMs))} old`;
+  const command = `\`skep backup restore ${key}\``;
+  const recovery = recoveryOf(view, key);
+  if (recovery.kind === "recovers")
+    return [
+      `${age}; it is restored on another node once its own has been down for ${formatDuration(recovery.afterMs)}, or now with ${command}`,
+    ];
+  return [
+    ...(recovery.isWanted ? [`volume "${key}" is not recovered: ${recovery.reason}`] : []),
+    `${age}; to start from it on another node, and give up what was written since: ${command}`,
+  ];
+}
