@@ -9,13 +9,7 @@ export interface CopyName {
   readonly id: string;
 }
 
-export type NodeOrder =
-  | CopyOrder
-  | CreateOrder
-  | DiscardOrder
-  | HoldOrder
-  | ReleaseOrder
-  | RenameOrder;
+export type NodeOrder = CopyOrder | CreateOrder | DiscardOrder | HoldOrder | RenameOrder;
 
 /** Creates an empty volume. It is refused if another copy has the name. */
 export interface CreateOrder {
@@ -53,7 +47,7 @@ export interface DiscardOrder {
   readonly holdId?: string;
 }
 
-/** No task that mounts one of these volumes starts on the node until the hold ends. */
+/** No task that mounts one of these volumes starts on the node until the assignments no longer list the hold. */
 export interface HoldOrder {
   readonly kind: "hold";
   readonly holdId: string;
@@ -63,11 +57,6 @@ export interface HoldOrder {
    * current copy changes, and is refused unless the hold has lasted without a break.
    */
   readonly limitMs: number | "sealed";
-}
-
-export interface ReleaseOrder {
-  readonly kind: "release";
-  readonly holdId: string;
 }
 
 export interface CopyProgress {

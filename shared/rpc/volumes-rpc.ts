@@ -6,13 +6,7 @@ import {
   InvalidArgumentError,
 } from "../errors/cluster-error.js";
 import type { Labels } from "../model/settings/setting.js";
-import type {
-  CopyName,
-  CopyProgress,
-  HoldOrder,
-  NodeOrder,
-  ReleaseOrder,
-} from "../model/volume-orders.js";
+import type { CopyName, CopyProgress, HoldOrder, NodeOrder } from "../model/volume-orders.js";
 import { converted, type Decoded, type Encodable, methodAt } from "./protocol.js";
 import { isSet } from "./protos.js";
 import { ANY_NODE, type Empty, type StreamMethod, type UnaryMethod } from "./rpc-method.js";
@@ -66,12 +60,11 @@ export interface ReceiveOrder {
 }
 
 /** A `copy` is within the node here. */
-export type DiskOrder = Exclude<NodeOrder, HoldOrder | ReleaseOrder> | ReceiveOrder | SendOrder;
+export type DiskOrder = Exclude<NodeOrder, HoldOrder> | ReceiveOrder | SendOrder;
 
 export type VolumeOrder =
   | DiskOrder
   | HoldOrder
-  | ReleaseOrder
   | VolumeRequest
   | { readonly kind: "content"; readonly bytes: Uint8Array }
   | { readonly kind: "end" };
@@ -172,13 +165,12 @@ function orderToWire(order: VolumeOrder): Encodable<"skep.volumes.v1.VolumeOrder
     case "receive":
     case "rename":
     case "discard":
-    case "release":
       return { [order.kind]: order };
   }
 }
 
 function orderFromWire(order: Decoded<"skep.volumes.v1.VolumeOrder">): VolumeOrder {
-  const { content, end, hold, read, release, remove, write } = order;
+  const { content, end, hold, read, remove, write } = order;
   if (isSet(read)) return { kind: "read", name: read.name, unused: read.unused };
   if (isSet(write)) {
     const { copyOf: from, name, replacesOriginal, restoredAt, slot } = write;
@@ -194,7 +186,6 @@ function orderFromWire(order: Decoded<"skep.volumes.v1.VolumeOrder">): VolumeOrd
     const { holdId, limitMs, names, sealed } = hold;
     return { kind: "hold", holdId, names, limitMs: sealed ? "sealed" : limitMs };
   }
-  if (isSet(release)) return { kind: "release", holdId: release.holdId };
   return diskOrderFromWire(order);
 }
 

@@ -149,7 +149,7 @@ test("a start-first update that a stop interrupts is made again", async () => {
   const world = await startWith({
     order: "start-first",
     "health-cmd": "true",
-    "health-interval": "100ms",
+    "health-interval": "500ms",
     "health-start-period": "60s",
   });
   await world.updateService("db", (spec) => editSpec(spec, { image: "warms-up-5s" }));

@@ -92,12 +92,6 @@ test("a stopped task starts at the limit without a manager, and the hold cannot 
     expect(() => holds.hold(order)).toThrow("reached its time limit");
 });
 
-test("a stopped task starts at the release", async () => {
-  const { holds, wait } = await startStopped();
-  holds.release("h");
-  expect(await wait()).toEqual(STARTS);
-});
-
 test("it starts at the limit if the manager is lost right after the end of the stop", async () => {
   const { assign, wait } = await startStopped();
   expect(await assign([STOPPED, NEXT])).toEqual([]);
@@ -112,24 +106,19 @@ test("the predecessor ends first, even if its order to stop was lost with the ma
   expect(await wait(LIMIT_MS)).toEqual(["stop old", ...STARTS]);
 });
 
-test.each(["arrives", "is lost"])(
-  "after a seal only a manager starts it, if the release %s",
-  async (release) => {
-    const { assign, holds, wait } = await startStopped();
-    holds.hold(SEAL);
-    holds.hold(HOLD);
-    if (release === "arrives") holds.release("h");
-    expect(await wait(2 * LIMIT_MS)).toEqual([]);
-    expect(await assign([STOPPED, NEXT])).toEqual([]);
-    expect(await assign([STOPPED, { ...NEXT, desired: "running" }])).toEqual(STARTS);
-  },
-);
+test("after a seal only a manager starts it", async () => {
+  const { assign, holds, wait } = await startStopped();
+  holds.hold(SEAL);
+  holds.hold(HOLD);
+  expect(await wait(2 * LIMIT_MS)).toEqual([]);
+  expect(await assign([STOPPED, NEXT])).toEqual([]);
+  expect(await assign([STOPPED, { ...NEXT, desired: "running" }])).toEqual(STARTS);
+});
 
 test("a restarted agent does not know whether a hold was sealed, and waits for a manager", async () => {
   const { assign, holds, wait } = startAgent();
   expect(await assign([STOPPED, NEXT], ["h"])).toEqual([]);
   for (const order of [HOLD, SEAL]) expect(() => holds.hold(order)).toThrow("restart");
-  holds.release("h");
   expect(await wait(2 * LIMIT_MS)).toEqual([]);
   expect(await assign([STOPPED, { ...NEXT, desired: "running" }])).toEqual(STARTS);
 });
@@ -141,10 +130,4 @@ test("a hold that no leader stores delays only the tasks of its volumes, and for
   const other = sampleTask({ id: "other", slot: 2, node: "n", state: "assigned" });
   expect(await assign([OLD, other])).toEqual(["prepare other", "start other"]);
   expect(await wait(30_000)).toEqual(["prepare old", "start old"]);
-});
-
-test("an order that its release has overtaken is refused", () => {
-  const { holds } = startAgent();
-  holds.release("h");
-  expect(() => holds.hold(HOLD)).toThrow("was ended");
 });

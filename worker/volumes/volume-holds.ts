@@ -19,8 +19,7 @@ const HOLDS_KEPT = 1_000;
 interface Hold {
   readonly names: Set<string>;
   readonly ended: AbortController;
-  /** Present until the hold is sealed, released or has run out. */
-  limit?: Timer | undefined;
+  limit?: Timer;
   /** Present until the assignments list the hold. */
   unconfirmed?: Timer | undefined;
   hasLapsed?: true;
@@ -43,21 +42,17 @@ export class VolumeHolds {
   hold({ holdId, limitMs, names }: HoldOrder): void {
     if (limitMs !== "sealed" && !this.#holds.has(holdId)) {
       const added = this.#add(holdId);
-      added.limit = this.#clock.after(limitMs, () => this.#lapse(added, "reached its time limit"));
+      added.limit = this.#clock.after(limitMs, () => {
+        added.hasLapsed = true;
+        this.#end(added, "reached its time limit");
+      });
       added.unconfirmed = this.#clock.after(CONFIRM_WITHIN_MS, () =>
         this.#end(added, "was not confirmed by a leader"),
       );
     }
     const hold = this.#active(holdId);
     for (const name of names) hold.names.add(name);
-    if (limitMs !== "sealed") return;
-    hold.limit?.cancel();
-    hold.limit = undefined;
-  }
-
-  /** It may overtake the hold's order, which is then refused. */
-  release(holdId: string): void {
-    this.#lapse(this.#holds.get(holdId) ?? this.#add(holdId), "was ended");
+    if (limitMs === "sealed") hold.limit?.cancel();
   }
 
   /**
@@ -69,7 +64,7 @@ export class VolumeHolds {
   }
 
   /**
-   * Ends the holds whose operations are over, whether or not their release arrives.
+   * Ends the holds whose operations are over.
    * @param stored the holds that the latest assignments list
    */
   confirm(stored: readonly string[]): void {
@@ -88,7 +83,7 @@ export class VolumeHolds {
     return [...this.#holds.values()].filter(isActive).flatMap(({ names }) => [...names]);
   }
 
-  /** Whether the hold has run out or was released, without a seal: the current copies are the same. */
+  /** Whether the hold has reached its limit without a seal: the current copies are the same. */
   hasLapsed(holdId: string): boolean {
     return this.#holds.get(holdId)?.hasLapsed === true;
   }
@@ -122,13 +117,6 @@ export class VolumeHolds {
     if (hold === undefined) throw interrupted();
     hold.ended.signal.throwIfAborted();
     return hold;
-  }
-
-  #lapse(hold: Hold, how: string): void {
-    if (hold.limit !== undefined) hold.hasLapsed = true;
-    hold.limit?.cancel();
-    hold.limit = undefined;
-    this.#end(hold, how);
   }
 
   /** The limit keeps running, because the leader may be lost before it starts the tasks. */

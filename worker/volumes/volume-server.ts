@@ -150,9 +150,6 @@ export class VolumeServer {
         case "hold":
           holds.hold(order);
           return undefined;
-        case "release":
-          holds.release(order.holdId);
-          return undefined;
         case "create":
         case "copy":
         case "send":

@@ -174,7 +174,7 @@ describeWithEngine("copies of volumes", (socket) => {
 
     test.each<[string, string, (from: CopyName, cancel: AbortController) => unknown]>([
       ["it is cancelled", "cancelled", (_from, cancel) => cancel.abort(new Error("cancelled"))],
-      ["its hold ends", "was ended", ({ name }) => holds.release(name)],
+      ["its hold ends", "was ended", () => holds.confirm([])],
       [
         "a container starts",
         "is in use",
