@@ -1,4 +1,4 @@
-/** The commands and their routes, with nodes whose volumes are in memory. */
+/** Archives and their routes, with nodes of an earlier release whose volumes are in memory. */
 import { execFileSync } from "node:child_process";
 import {
   existsSync,
@@ -14,18 +14,11 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test } from "vitest";
 
-import {
-  AlreadyExistsError,
-  FailedPreconditionError,
-  NotFoundError,
-  UnavailableError,
-} from "../../../shared/errors/cluster-error.js";
-import type { NodeId, TaskId } from "../../../shared/model/ids.js";
-import type { Task } from "../../../shared/model/task.js";
-import { systemClock } from "../../../shared/ports/system-clock.js";
-import { ApiFixture, TASK_TEMPLATE, type VolumesOfNodes } from "../../../test/setup/api-fixture.js";
+import { AlreadyExistsError, UnavailableError } from "../../../shared/errors/cluster-error.js";
+import type { NodeId } from "../../../shared/model/ids.js";
+import { ApiFixture, type VolumesOfNodes } from "../../../test/setup/api-fixture.js";
 import { runSkep, type SkepRun } from "../../../test/setup/run-skep.js";
 
 const ONE = "node-one" as NodeId;
@@ -35,18 +28,16 @@ let folder: string;
 let api: ApiFixture;
 /** Archives by `NODE/VOLUME`. */
 let stored: Map<string, Buffer>;
-/** Changes what the nodes do. */
-let faults: { damage?: (copy: Buffer) => Buffer; removal?: Error };
 
 const volumes: VolumesOfNodes = {
+  carryOut: () => Promise.reject(new UnavailableError("the node knows no orders")),
   read: (nodeId, { name }) => Promise.resolve(piecesOf(stored.get(`${nodeId}/${name}`))),
   async write(nodeId, { name, slot }, content) {
     if (stored.has(`${nodeId}/${name}`)) throw new AlreadyExistsError("volume", name);
     const copy = await buffer(content);
-    await setVolume(nodeId, name, faults.damage?.(copy) ?? copy, slot);
+    await setVolume(nodeId, name, copy, slot);
   },
   async remove(nodeId, name) {
-    if (faults.removal !== undefined && nodeId === ONE) throw faults.removal;
     stored.delete(`${nodeId}/${name}`);
     await report(nodeId, ({ [name]: _, ...others }) => others);
   },
@@ -84,7 +75,7 @@ function archiveOf(text: string): Buffer {
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), "skep-volumes-"));
   mkdirSync(join(folder, "volume"));
-  [stored, faults] = [new Map(), {}];
+  stored = new Map();
   api = await ApiFixture.start({ volumes });
   await api.addNode("host1", {}, ONE);
   await api.addNode("host2", {}, TWO);
@@ -147,107 +138,4 @@ test("volumes that do not exist, or not only once, are named", async () => {
   expect((await skep("restore", "x", join(folder, "volume/file"))).stderr).toContain(
     "node manager1 has no volumes",
   );
-});
-
-describe("a move", () => {
-  const MOVE = ["move", "--to", "host2", "data"] as const;
-  const status = { state: "running", atMs: 0, message: "started" } as const;
-
-  test("removes the original once the copy is the same, and keeps its slot", async () => {
-    const archive = archiveOf("hello");
-    await setVolume(ONE, "data", archive, "db.1");
-    expect(await skep(...MOVE)).toMatchObject({
-      stderr: "",
-      stdout: "volume data moved from host1 to host2: 5B, compared\n",
-    });
-    expect([...stored]).toEqual([[`${TWO}/data`, archive]]);
-    expect((await skep("ls")).stdout).toMatch(/^data +host2 +db\.1 *$/m);
-    expect((await skep(...MOVE)).stderr).toContain("host2 has a volume data already");
-  });
-
-  test("keeps only the original if the copy differs", async () => {
-    await setVolume(ONE, "data", archiveOf("hello"));
-    const damaged = archiveOf("jello");
-    faults.damage = () => damaged;
-    expect((await skep(...MOVE)).stderr).toContain("the copy of volume data differs");
-    expect([...stored.keys()]).toEqual([`${ONE}/data`]);
-  });
-
-  test("keeps only the original if a container has started to use it", async () => {
-    await setVolume(ONE, "data", archiveOf("hello"));
-    faults.removal = new FailedPreconditionError("volume data is in use by container x");
-    expect((await skep(...MOVE)).stderr).toContain("in use by container x");
-    expect([...stored.keys()]).toEqual([`${ONE}/data`]);
-  });
-
-  test.each([
-    new UnavailableError("the agent has disconnected"),
-    new NotFoundError("volume", "data"),
-  ])("keeps the copy if the original may be gone: $message", async (error) => {
-    await setVolume(ONE, "data", archiveOf("hello"));
-    faults.removal = error;
-    expect((await skep(...MOVE)).stderr).toContain("host2 has a copy now");
-    expect([...stored.keys()].sort()).toEqual([`${ONE}/data`, `${TWO}/data`]);
-  });
-
-  async function addUser(task: Partial<Task> = {}): Promise<TaskId> {
-    await setVolume(ONE, "data", archiveOf("hello"), "db.1");
-    const Mounts = [{ Type: "volume", Source: "data", Target: "/data" }];
-    const ContainerSpec = { ...TASK_TEMPLATE.ContainerSpec, Mounts };
-    await api.create("db", {
-      TaskTemplate: { ContainerSpec },
-      Mode: { Replicated: { Replicas: 2 } },
-    });
-    return await api.addTask("db", { nodeId: ONE, status, ...task });
-  }
-
-  test("waits for a task that is stopping, as after a drain", async () => {
-    const taskId = await addUser({ desired: "shutdown" });
-    const sleep = async (): Promise<void> => {
-      expect([...stored.keys()]).toEqual([`${ONE}/data`]);
-      await api.store.update((tx) =>
-        tx.apply({ kind: "observe-task", taskId, status: { ...status, state: "shutdown" } }),
-      );
-    };
-    const options = { socketPath: api.socketPath, clock: { ...systemClock, sleep } };
-    const { stdout } = await runSkep(["volume", ...MOVE], options);
-    expect(stdout).toMatch(/^waiting for db.1 to stop\nvolume data moved/);
-    expect([...stored.keys()]).toEqual([`${TWO}/data`]);
-  });
-
-  test.each([[], ["--stop"]])("does not wait for a node that is down (%s)", async (...flags) => {
-    await addUser({ desired: "shutdown" });
-    await api.store.update((tx) => {
-      const down = { ...tx.view.node(ONE)!.status, state: "down" } as const;
-      tx.apply({ kind: "observe-node", nodeId: ONE, status: down });
-    });
-    const services = api.store.committed.services();
-    expect((await skep(...MOVE, ...flags)).stderr).toContain("is on host1, which is down");
-    expect(api.store.committed.services()).toEqual(services);
-  });
-
-  test("stops the services that use the volume only if asked to, and starts them again", async () => {
-    const taskId = await addUser();
-    const refused = await skep(...MOVE);
-    expect(refused.stderr).toContain("volume data on host1 is in use by db.1: stop it first");
-
-    const scales: unknown[] = [];
-    const watch = api.store.watch(({ events }) => {
-      for (const event of events) {
-        if (event.type !== "service") continue;
-        const replicas = event.after?.frame.Mode?.Replicated?.Replicas;
-        scales.push([replicas, [...stored.keys()].join()]);
-        const ended = { ...status, state: "shutdown" } as const;
-        if (replicas === 0)
-          void api.store.update((tx) => tx.apply({ kind: "observe-task", taskId, status: ended }));
-      }
-    });
-    const { stdout } = await skep(...MOVE, "--stop");
-    watch.close();
-    expect(stdout).toContain("skep service scale db=2");
-    expect(scales).toEqual([
-      [0, `${ONE}/data`],
-      [2, `${TWO}/data`],
-    ]);
-  });
 });

@@ -1,4 +1,5 @@
 /** What acts on a task is checked against that task, and not only against the newest spec. */
+import { reportVolumes } from "../../../test/setup/volume-api.js";
 import { putRepository } from "../../volumes/write-volumes.js";
 import { operationOf, repositoryFacts } from "../../volumes/core/read-volumes.js";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -19,6 +20,7 @@ const REFUSED = /^403 .*service db needs the role admin: its tasks.* mount \/ of
 let api: ApiFixture;
 beforeEach(async () => {
   api = await ApiFixture.start();
+  await api.store.update((tx) => reportVolumes(tx, api.managerId));
   const settings = { repository: "/backups", image: "restic", schedule: "@hourly", keep: "1" };
   await api.store.update((tx) => putRepository(tx, { ...repositoryFacts(tx.view), settings }));
 });

@@ -1,4 +1,5 @@
 /** What the API accepts of policies, repositories and operations. */
+import { reportVolumes } from "../../../test/setup/volume-api.js";
 import { cancelOperation } from "../../volume-operations/requests.js";
 import { putRepository as putFacts } from "../../volumes/write-volumes.js";
 import { repositoryFacts } from "../../volumes/core/read-volumes.js";
@@ -18,6 +19,7 @@ const S3 = { Repository: "s3:https://s3.test/bucket", Password: "hunter2", Env: 
 let api: ApiFixture;
 beforeEach(async () => {
   api = await ApiFixture.start();
+  await api.store.update((tx) => reportVolumes(tx, api.managerId));
 });
 afterEach(() => api[Symbol.asyncDispose]());
 

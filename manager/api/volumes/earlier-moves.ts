@@ -12,10 +12,8 @@ import {
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import type { CopyOrder } from "../../../shared/model/volume-orders.js";
 import type { StoreView } from "../../store/core/view.js";
-import { waitForState } from "../../store/wait-for-state.js";
 import type { ApiContext } from "../api-context.js";
 import { queryText } from "../request-input.js";
-import { REPORT_TIMEOUT_MS } from "./remove-copy.js";
 
 /**
  * @returns undefined for other requests, and where an agent is too old for rsync
@@ -50,22 +48,15 @@ export function originalOfMove(
 
 /** @throws FailedPreconditionError upon which the client keeps the original */
 export async function addAttributes(
-  { clock, host }: ApiContext,
+  { host }: ApiContext,
   from: CopyOrder["from"],
   target: Node,
   signal: AbortSignal,
 ): Promise<void> {
   const { store, volumes } = host.manager();
   const { name } = from;
-  const idIn = (view: StoreView): string | undefined =>
-    view.node(target.id)?.description?.VolumeDetails?.[name]?.ID;
+  const id = store.committed.node(target.id)?.description?.VolumeDetails?.[name]?.ID;
   try {
-    await waitForState(store, (view) => idIn(view) !== undefined, {
-      type: "node",
-      clock,
-      timeoutMs: REPORT_TIMEOUT_MS,
-    });
-    const id = idIn(store.committed);
     if (id === undefined)
       throw new UnavailableError(`node ${nodeHostname(target)} does not report the copy`);
     await volumes.carryOut(target.id, { kind: "copy", from, to: { name, id } }, { signal });

@@ -1,12 +1,11 @@
 /** Removes one copy of a volume from its node, or only from its record if no node has it any more. */
+import { untilReported } from "./until-reported.js";
 import type { FastifyRequest } from "fastify";
 
-import { SECOND_MS } from "../../../shared/core/time.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
-import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
-import { waitForState } from "../../store/wait-for-state.js";
 import { findVolume } from "../../volumes/core/read-volumes.js";
 import { putVolume } from "../../volumes/write-volumes.js";
 import { writerFor } from "../access/client-writer.js";
@@ -15,9 +14,6 @@ import { idempotent } from "../request-input.js";
 import { type CopyChoice, copyToAccess } from "./core/choose-copy.js";
 import { isOnNoNode } from "./core/list-volumes.js";
 import { checkIdle, reachableNode } from "./core/volume-checks.js";
-
-/** A node reports a change of its volumes at once, so this leaves time for an election. */
-export const REPORT_TIMEOUT_MS = 30 * SECOND_MS;
 
 /** @throws NotFoundError, FailedPreconditionError, UnavailableError */
 export async function removeCopy(
@@ -35,27 +31,14 @@ export async function removeCopy(
     return;
   }
   const { store, volumes } = context.host.manager();
-  const { CopyID: id, Hostname: hostname, Name: name } = copy;
+  const { CopyID: id, Name: name } = copy;
   const node = reachableNode(store.committed, copy);
   if (id === undefined || node.description?.VolumeDetails === undefined) {
     await volumes.remove(node.id, name, signal);
     return;
   }
   await volumes.carryOut(node.id, { kind: "discard", copy: { name, id } }, { signal });
-  // The order also succeeds if the copy has been given another name meanwhile.
-  const isRemoved = (view: StoreView): boolean =>
-    Object.values(view.node(node.id)?.description?.VolumeDetails ?? {}).every(
-      ({ ID }) => ID !== id,
-    );
-  await waitForState(store, isRemoved, {
-    type: "node",
-    clock: context.clock,
-    timeoutMs: REPORT_TIMEOUT_MS,
-  });
-  if (!isRemoved(store.committed))
-    throw new UnavailableError(
-      `node ${hostname} still reports this copy of ${choice.volume}: see \`skep volume ls\``,
-    );
+  await untilReported(context, node.id, (details) => details[name]?.ID !== id);
 }
 
 function copyToRemove(view: StoreView, choice: CopyChoice): ClusterVolume {

@@ -1,4 +1,5 @@
 /** `/skep/v1/volumes…`: the volumes of all nodes and their content. Extensions to Docker's API. */
+import { untilReported } from "./until-reported.js";
 import { removeCopy } from "./remove-copy.js";
 import { serveOperations } from "./operation-routes.js";
 import { addAttributes, originalOfMove } from "./earlier-moves.js";
@@ -86,6 +87,7 @@ function serveContent(app: FastifyInstance, context: ApiContext): void {
     const { warnings, ...volume } = await newVolume(context, request, node);
     const [content, signal] = [request.body as Readable, disconnection(reply)];
     await volumes.write(node.id, { kind: "write", name, ...volume }, content, signal);
+    await untilReported(context, node.id, (details) => Object.hasOwn(details, name));
     if (original !== undefined) await addAttributes(context, original, node, signal);
     return { NodeID: node.id, Hostname: nodeHostname(node), Warnings: warnings };
   });

@@ -43,7 +43,9 @@ describeWithLab("volumes", () => {
     const content = "first\n33:7 2770\n33:7 644\n";
     expect(await eventually("a task with its data", found)).toBe(`host1\n${content}`);
     await eventuallyPasses(async () => {
-      expect(await skep("volume", "ls")).toMatch(/^vol-data +host1 +vol-db\.1 +vol-db\.1$/m);
+      expect(await skep("volume", "ls")).toMatch(
+        /^vol-data +host1 +vol-db\.1 +vol-db\.1 +\w{8} +current /m,
+      );
     });
     await skep(
       "service",
@@ -72,12 +74,22 @@ describeWithLab("volumes", () => {
     expect(refused.stderr).toContain("volume vol-data on host2 is in use by vol-db.1");
     await skep(...move, "--stop");
     expect(await eventually("the task that was stopped", found)).toBe(`host1\n${content}`);
+    expect(await skep(...move)).toBe("volume vol-data is on host1 already");
   });
 
-  test("are saved and restored, and an incomplete file leaves nothing", async () => {
+  test("are saved, restored and reverted, and an incomplete file leaves nothing", async () => {
     const folder = mkdtempSync(join(cluster.dir, "volumes-"));
     const file = join(folder, "data.tar");
     await skep("volume", "backup", "vol-data", file);
+    await skep("volume", "restore", "--node", "host2", "vol-data", file);
+    await skep("volume", "revert", "--node", "host2", "vol-data");
+    expect(await found()).toMatch(/^host2\nfirst\n/);
+    await eventuallyPasses(async () => {
+      expect(await skep("volume", "ls")).toMatch(/^vol-data\.kept-\w{8} +host1 .* kept /m);
+    });
+    await skep("volume", "rm", "--node", "host1", "vol-data");
+    expect(await engineHas("host1")).toBe("");
+
     await skep("service", "rm", "vol-db");
     await eventually("an unused volume", async () => {
       const { code } = await cluster.skepOn("host1").run(["volume", "rm", "vol-data"]);

@@ -26,7 +26,10 @@ export function matchingCopies(
   view: StoreView,
   { copy, node, volume }: CopyChoice,
 ): ClusterVolume[] {
-  if (copy === "") throw new InvalidArgumentError("the id of the copy is empty");
+  if (copy === "" || node === "")
+    throw new InvalidArgumentError(
+      `the ${copy === "" ? "id of the copy" : "name of the node"} is empty`,
+    );
   const keys = new Set<string | undefined>([
     volume,
     ...volumesNamed(view, volume).map(({ key }) => key),

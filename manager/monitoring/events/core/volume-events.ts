@@ -1,4 +1,4 @@
-/** Events of volumes and their operations. Each follows from one change of a record, and a new record of a volume is none. */
+/** Events of volumes and their operations. Each follows from one change of a record. */
 import { usesRepository } from "../../../../shared/docker-api/backups.js";
 import type { BackupRecord } from "../../../../shared/model/backup.js";
 import type { StoredRecord } from "../../../../shared/records/record.js";
@@ -18,10 +18,14 @@ export function volumeEvents(
     const { by, operation, volumes } = after.facts;
     return volumes.map((key) => operationEvent(key, { by, operation }, after.updatedAtMs));
   }
-  if (after === undefined || before === undefined) return [];
-  const ended = newlyEnded(historyOf(before), historyOf(after));
+  if (after === undefined) return [];
+  // A new record may take over the history of an earlier release.
+  const known = before
+    ? historyOf(before)
+    : historyOf(after).filter(({ endedAtMs }) => endedAtMs !== after.createdAtMs);
+  const ended = newlyEnded(known, historyOf(after));
   const ofOperations = ended.map((one) => operationEvent(after.key, one, after.updatedAtMs));
-  if (after.kind !== "volume" || before.kind !== "volume") return ofOperations;
+  if (after.kind !== "volume" || before?.kind !== "volume") return ofOperations;
   const event = (action: string, attributes: Attributes): ClusterEvent => ({
     type: "volume",
     action,

@@ -1,0 +1,66 @@
+/** What the commands for backups ask of a group, and what they say about it. */
+import { afterEach, beforeEach, expect, test } from "vitest";
+
+import { repositoryFacts } from "../../../manager/volumes/core/read-volumes.js";
+import { putRepository } from "../../../manager/volumes/write-volumes.js";
+import { VolumeApi } from "../../../test/setup/volume-api.js";
+
+let world: VolumeApi;
+beforeEach(async () => {
+  world = await VolumeApi.start();
+  const settings = { repository: "/backups", image: "restic", schedule: "@hourly", keep: "1" };
+  await world.api.store.update((tx) =>
+    putRepository(tx, { ...repositoryFacts(tx.view), settings }),
+  );
+  const Labels = { "skep.backup.data.recover_after": "1m", "skep.backup.log.keep": "1" };
+  await world.addService("db", ["data", "log"], { Labels });
+  for (const [key, check] of [
+    ["data", "passed"],
+    ["log", "failed"],
+  ] as const) {
+    await world.addCopy(key, `${key}copy`, "host1");
+    const snapshots = [{ id: "abcd1234", atMs: 0, content: "files", bytes: 1, check } as const];
+    await world.change(key, (volume) => ({ ...volume, backups: { ...volume.backups, snapshots } }));
+  }
+});
+afterEach(() => world[Symbol.asyncDispose]());
+
+test.each(["run", "restore"])("%s of two members is one operation", async (verb) => {
+  const steps = [() => world.end("completed", "done")];
+  expect(await world.skep(`backup ${verb} log data`, { steps })).toMatchObject({
+    status: 0,
+    stdout: "data, log: done\n",
+  });
+});
+
+test("run covers the volumes of all replicas, and goes on after a failure", async () => {
+  await world.addCopy("data@db.2", "replica2", "host2");
+  const { status, stderr, stdout } = await world.skep("backup run -d other data");
+  expect([status, stdout]).toEqual([1, "data\nlog\ndata@db.2\n"]);
+  expect(stderr).toContain("volume other has no backup policy");
+});
+
+test("restore names the group and its failed check before it asks", async () => {
+  const question =
+    "This restores data, log. What was written since the backup stays only in kept copies. Continue? [y/N] (shown)";
+  const restore = (answer: string) =>
+    world.skep("backup restore -d data", { answers: { [question]: answer } });
+  expect((await restore("n")).stderr).toMatch(
+    /^Warning: .* of log has failed its check\nnothing was restored\n$/,
+  );
+  expect(world.operations).toEqual([]);
+  expect((await restore("y")).stderr).toMatch(/^Warning: .* of log has failed its check\n$/);
+  expect(world.operations).toHaveLength(1);
+});
+
+test("restore warns without a terminal, too", async () => {
+  expect((await world.skep("backup restore -d data")).stderr).toContain("has failed its check");
+});
+
+test("ls shows the checks, and why a recovery cannot begin", async () => {
+  expect((await world.skep("backup ls")).stdout).toMatch(
+    /^data .* a recovery cannot begin: volume log has no recover_after$/m,
+  );
+  expect((await world.skep("backup ls data")).stdout).toMatch(/^abcd1234 .* passed$/m);
+  expect((await world.skep("backup ls log")).stdout).toMatch(/^abcd1234 .* failed$/m);
+});
