@@ -170,8 +170,11 @@ async function backUp(Labels: object, Constraints: readonly string[] = []): Prom
     const { atMs, view } = tx;
     const settings = { repository: "/backups", image: "restic", schedule: "", keep: "all" };
     const lastGoodMs = atMs - 3 * HOUR_MS;
-    const snapshots = [{ id: "a1b2c3d4", atMs: lastGoodMs, content: "files" as const, bytes: 1 }];
     const volume = findVolume(view, "data")!;
+    const { lineage } = volume.copies[0]!;
+    const snapshots = [
+      { id: "a1b2c3d4", lineage, atMs: lastGoodMs, content: "files" as const, bytes: 1 },
+    ];
     putRepository(tx, { settings, backups: volume.backups });
     putVolume(tx, { ...volume, backups: { ...volume.backups, snapshots, lastGoodMs } });
   });
