@@ -10,7 +10,13 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import { FAULT_SCENARIOS, type FaultScenario, simulationOf } from "./cluster/fault-scenarios.js";
 import { runSimulation } from "./cluster/run-simulation.js";
 import { type ManagersFlags, simulateManagers } from "./raft/simulate.js";
+import { simulateVolumes } from "./volumes/simulate.js";
 import { simulateClusters } from "./whole/simulate.js";
+
+interface Subject {
+  readonly cluster?: true;
+  readonly volumes?: true;
+}
 
 interface AgentsFlags {
   readonly kind: readonly FaultScenario[];
@@ -28,8 +34,10 @@ const program = new Command("npm run sim --")
   .option("--only <numbers>", "only these faults of the plan, such as 3,7", numbers)
   .option("--shrink", "remove faults from a failing plan while it still fails")
   .option("--cluster", "whole clusters: managers, agents, engines, users and their services")
-  .action(async ({ cluster, ...flags }: ManagersFlags & { readonly cluster?: true }) => {
-    process.exitCode = await (cluster ? simulateClusters(flags) : simulateManagers(flags));
+  .option("--volumes", "clusters with volumes: backups, restores, recoveries and moves")
+  .action(async ({ cluster, volumes, ...flags }: ManagersFlags & Subject) => {
+    const simulate = volumes ? simulateVolumes : cluster ? simulateClusters : simulateManagers;
+    process.exitCode = await simulate(flags);
   });
 
 program

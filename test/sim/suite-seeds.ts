@@ -34,6 +34,12 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
   ],
 };
 
+export const VOLUME_SEEDS: SuiteSeeds = {
+  main: [],
+  gate: seedRange(1, 22),
+  release: seedRange(1, 600),
+};
+
 /** For each kind of faults in the simulation of agents. */
 export const AGENT_SEEDS: SuiteSeeds = {
   main: seedRange(0, 1),

@@ -73,6 +73,16 @@ export class SharedLog implements Consensus {
     this.#notify(name, log.leadership);
   }
 
+  /** Replaces the state by a snapshot, in a new epoch. No manager may run. */
+  async restore(chunks: AsyncIterable<Uint8Array>, epoch: number): Promise<void> {
+    const { log, store } = this.#memory;
+    await store.restore(chunks);
+    log.lead();
+    const written = store.update((tx) => tx.apply({ kind: "update-cluster", epoch }));
+    log.commit();
+    await written;
+  }
+
   setCommitDelay(commitMs: number): void {
     this.commitMs = commitMs;
   }

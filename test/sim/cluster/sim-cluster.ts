@@ -63,13 +63,11 @@ export class SimCluster {
 
   static async start(options: SimClusterOptions): Promise<SimCluster> {
     const cluster = new SimCluster(options);
-    await cluster.#found();
-    for (const worker of cluster.workers) worker.start();
-    await cluster.clock.advance(START_MS);
+    await cluster.start();
     return cluster;
   }
 
-  private constructor(options: SimClusterOptions) {
+  constructor(options: SimClusterOptions) {
     const { clock } = this;
     this.random = seededRandom(options.seed);
     this.network = new Network(clock, this.random.fork("network"));
@@ -87,7 +85,9 @@ export class SimCluster {
         if (this.consensus.leader === name) this.onArrival(nodeId, item);
       };
       const consensus = this.consensus.member(name);
-      return new SimManager({ ...base, name, consensus, random, onFailed, onArrival });
+      const nodeOf = (host: string): NodeId =>
+        this.workers.find((one) => one.name === host)!.nodeId;
+      return new SimManager({ ...base, name, consensus, random, nodeOf, onFailed, onArrival });
     });
     this.hasWitnesses = options.hasWitnesses;
     const probing = options.hasWitnesses && { probe: simulateProbe.bind(undefined, this) };
@@ -103,6 +103,12 @@ export class SimCluster {
         onFailed,
       });
     });
+  }
+
+  async start(): Promise<void> {
+    await this.#found();
+    for (const worker of this.workers) worker.start();
+    await this.clock.advance(START_MS);
   }
 
   /** Whether timers are late, as on a busy event loop, or were recently. */

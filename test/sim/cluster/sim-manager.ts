@@ -3,7 +3,7 @@
  * stopped by the real leadership code. Consensus is provided from outside.
  */
 import { Dispatcher } from "../../../manager/dispatcher/dispatcher.js";
-import { LeaderLoops } from "../../../manager/loops/leader-loops.js";
+import { type LeaderLoop, LeaderLoops } from "../../../manager/loops/leader-loops.js";
 import { RecentlyReleased } from "../../../manager/orchestration/allocator/core/recently-released.js";
 import { TaskLoops } from "../../../manager/orchestration/task-loops.js";
 import type { Leadership } from "../../../manager/raft/replicated-log.js";
@@ -15,6 +15,7 @@ import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
 import type { Caller } from "../../../shared/rpc/caller.js";
 import type { AgentMessage, ManagerMessage } from "../../../shared/rpc/dispatcher-messages.js";
+import { LEAVE } from "../../../shared/rpc/dispatcher-rpc.js";
 import type { RpcServer, StreamHandler } from "../../../shared/rpc/rpc-server.js";
 import type { PowerCut } from "../simulated-disk.js";
 import type { Item } from "./connection.js";
@@ -24,6 +25,8 @@ import { ProcessClock } from "./process-clock.js";
 
 const SIM_CLUSTER = "cluster" as ClusterId;
 
+type LeaveHandler = (request: object, caller: Caller) => Promise<unknown>;
+
 export interface SimManagerOptions {
   readonly name: string;
   readonly consensus: ConsensusMember;
@@ -32,9 +35,18 @@ export interface SimManagerOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  readonly nodeOf: (host: string) => NodeId;
   readonly onFailed: (error: unknown) => void;
   /** Called when a message of the node reaches the host, even if the manager is stopped. */
   readonly onArrival: (nodeId: NodeId, item: Item<AgentMessage>) => void;
+}
+
+/** What the loops of one term are built on. */
+export interface Term {
+  readonly store: StoreAccess;
+  readonly clock: ProcessClock;
+  readonly random: Random;
+  readonly logger: Logger;
 }
 
 /** The host's address in packets. */
@@ -47,12 +59,15 @@ export class SimManager implements Listener {
   lagMs = 0;
   /** When its state was recovered. */
   upSinceMs = 0;
+  /** Runs beside the dispatcher and the loops of tasks. */
+  moreLoops: (term: Term) => readonly LeaderLoop[] = () => [];
   readonly #options: SimManagerOptions;
   #lives = 0;
   #leadership: Leadership = { kind: "follower", term: 0 };
   #process: ProcessClock | undefined;
   #loops: LeaderLoops | undefined;
   #converse: StreamHandler<AgentMessage, ManagerMessage> | undefined;
+  #leave: LeaveHandler | undefined;
 
   constructor(options: SimManagerOptions) {
     this.#options = options;
@@ -104,7 +119,8 @@ export class SimManager implements Listener {
         // A separate random stream per term: the same one would generate the same ids again.
         const ids = random.fork(`orchestrator in term ${this.#leadership.term}`);
         taskLoops = new TaskLoops({ store, clock: process, random: ids, recentlyReleased, logger });
-        return [dispatcher, ...taskLoops.all];
+        const more = this.moreLoops({ store, clock: process, random: ids.fork("more"), logger });
+        return [dispatcher, ...taskLoops.all, ...more];
       },
       logger,
       onFailed,
@@ -136,21 +152,31 @@ export class SimManager implements Listener {
   }
 
   arrived(caller: string, item: Item<AgentMessage>): void {
-    this.#options.onArrival(caller as NodeId, item);
+    this.#options.onArrival(this.#options.nodeOf(caller), item);
   }
 
   accept(end: ManagerEnd, caller: string): void {
-    const nodeId = caller as NodeId;
-    void this.#talk(end, {
-      address: addressOf(caller),
+    void this.#talk(end, this.#callerOn(caller));
+  }
+
+  /** The node of this host reports that it has left the cluster. */
+  nodeLeft(host: string): void {
+    this.#leave?.({}, this.#callerOn(host)).catch((error: unknown) => {
+      if (!(error instanceof ClusterError)) this.#options.onFailed(error);
+    });
+  }
+
+  #callerOn(host: string): Caller {
+    return {
+      address: addressOf(host),
       node: {
-        nodeId,
+        nodeId: this.#options.nodeOf(host),
         role: "worker",
         clusterId: SIM_CLUSTER,
         validFromMs: 0,
         validUntilMs: Number.POSITIVE_INFINITY,
       },
-    });
+    };
   }
 
   async #talk(end: ManagerEnd, caller: Caller): Promise<void> {
@@ -169,7 +195,9 @@ export class SimManager implements Listener {
       stream: (_method, handler) => {
         this.#converse = handler as unknown as StreamHandler<AgentMessage, ManagerMessage>;
       },
-      unary: () => undefined,
+      unary: (method, handler) => {
+        if (method.path === LEAVE.path) this.#leave = handler as unknown as LeaveHandler;
+      },
     };
   }
 }

@@ -10,7 +10,7 @@ import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { CLUSTER_PORT } from "../../../shared/rpc/host-port.js";
-import { Agent } from "../../../worker/agent/agent.js";
+import { Agent, type AgentOptions } from "../../../worker/agent/agent.js";
 import { NodeRemovedError } from "../../../worker/agent/agent-errors.js";
 import type { SessionState } from "../../../worker/agent/manager-sessions.js";
 import { SimulatedEngine } from "../simulated-engine.js";
@@ -40,7 +40,7 @@ export interface SimWorkerOptions {
 
 export class SimWorker {
   readonly name: string;
-  readonly nodeId: NodeId;
+  nodeId: NodeId;
   readonly engine: SimulatedEngine;
   readonly disk: AgentDisk;
   state: SessionState = { kind: "searching", reason: "not started" };
@@ -54,7 +54,11 @@ export class SimWorker {
   hasLeft = false;
   /** The last network state that it received. */
   networks: NodeNetworks | undefined;
+  /** Called at each start of the process. */
+  volumeOptions: (process: ProcessClock) => Pick<AgentOptions, "holds" | "release" | "volumes"> =
+    () => ({});
   #hasJoined: boolean;
+  #agent: Agent | undefined;
   #lives = 0;
   #process: ProcessClock | undefined;
   #stop = new AbortController();
@@ -97,12 +101,14 @@ export class SimWorker {
         },
       },
       ...(probe && { witness: { port: CLUSTER_PORT, probe: (asked) => probe(this, asked) } }),
+      ...this.volumeOptions(process),
       storage: this.disk.openFor(process),
       clock: process,
       random: life,
       logger,
       onState: (state) => this.#enter(state),
     });
+    this.#agent = agent;
     agent.run({ signal: this.#stop.signal }).catch((error: unknown) => {
       if (error instanceof NodeRemovedError) void this.#leave(agent, process);
       else onFailed(error);
@@ -114,9 +120,24 @@ export class SimWorker {
   }
 
   /** Call once its node exists. */
-  join(): void {
+  join(nodeId = this.nodeId): void {
+    this.nodeId = nodeId;
+    this.hasLeft = false;
     this.#hasJoined = true;
     this.start();
+  }
+
+  /** The host's own part of `swarm leave --force`. */
+  leave(): void {
+    this.kill();
+    this.#hasJoined = false;
+    this.disk.assignments = undefined;
+    this.disk.statuses = [];
+    for (const taskId of this.engine.present()) this.engine.removeManually(taskId);
+  }
+
+  hostChanged(): void {
+    this.#process?.enter(() => this.#agent?.hostChanged());
   }
 
   /** SIGKILL. */

@@ -138,7 +138,7 @@ function edit(name: keyof typeof EDITS): UserRequest {
     ]);
 }
 
-function update(
+export function update(
   view: StoreView,
   service: Service,
   change: (spec: ServiceSpec) => ServiceSpec,
@@ -154,7 +154,7 @@ function read({ version }: Service, atMs: number) {
   return { expectedVersion: version, atMs };
 }
 
-function become({ id: nodeId, spec }: Node, availability: Availability): Change {
+export function become({ id: nodeId, spec }: Node, availability: Availability): Change {
   const { DrainDeadline: _, ...rest } = spec;
   const changed: NodeSpec = { ...rest, Availability: availability };
   return { kind: "update-node", nodeId, spec: changed };

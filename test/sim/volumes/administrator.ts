@@ -1,0 +1,196 @@
+/** The commands of a user, made with the same functions as the API's routes. Time passes while they run. */
+import { Readable } from "node:stream";
+
+import {
+  planServiceCreate,
+  splitSpec,
+} from "../../../manager/api/services/core/service-changes.js";
+import { putRepository, type Repository } from "../../../manager/backups/repository.js";
+import { planNodeRemoval } from "../../../manager/consensus/node-replacement/core/plan-node-removal.js";
+import type { Change } from "../../../manager/store/core/change.js";
+import type { Transaction } from "../../../manager/store/store-access.js";
+import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
+import { beginOperation, cancelOperation } from "../../../manager/volume-operations/requests.js";
+import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
+import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { assert } from "../../../shared/errors/assert.js";
+import { ClusterError } from "../../../shared/errors/cluster-error.js";
+import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
+import type { Availability } from "../../../shared/model/node.js";
+import type { Random } from "../../../shared/ports/random.js";
+import type { EndedOperation } from "../../../shared/records/volume-operation.js";
+import { SharedLog } from "../cluster/shared-log.js";
+import { newNode } from "../cluster/sim-cluster.js";
+import { EDITS } from "../whole/specs.js";
+import { become, update } from "../whole/user-requests.js";
+import type { VolumeHost } from "./volume-host.js";
+import type { World } from "./world.js";
+
+const ANSWER_MS = 10_000;
+const OPERATION_MS = 120_000;
+
+const REPOSITORY: Repository = {
+  settings: { repository: "/backups", image: "restic", schedule: "@hourly", keep: "2" },
+  password: "password",
+  nodeKey: "key",
+  env: [],
+  sshKey: "",
+  knownHosts: "",
+  caCerts: "",
+};
+
+export class Administrator {
+  readonly #world: World;
+  readonly #random: Random;
+  #joins = 0;
+  #state: readonly Uint8Array[] = [];
+
+  constructor(world: World) {
+    this.#world = world;
+    this.#random = world.cluster.random.fork("administrator");
+  }
+
+  async setUpRepository(): Promise<void> {
+    const id = await this.#send("backup setup", (tx) => {
+      putRepository(tx, this.#random, "next", REPOSITORY);
+      return this.#begin(tx, { operation: "set-up", volumes: [CLUSTER_BACKUP] });
+    });
+    await this.follow(id);
+  }
+
+  /** The id of each service is its name. */
+  async deploy(specs: readonly ServiceSpec[]): Promise<void> {
+    await this.#change("deploy", ({ atMs, view }) =>
+      specs.map((spec) =>
+        planServiceCreate(view, spec.Name as ServiceId, splitSpec(completeServiceSpec(spec)), {
+          atMs,
+        }),
+      ),
+    );
+  }
+
+  /** Replaces the tasks of a service, or runs a job again. */
+  async forceUpdate(name: string): Promise<void> {
+    await this.#change(`service update --force ${name}`, ({ atMs, view }) => [
+      update(
+        view,
+        view.service(name as ServiceId)!,
+        (spec) => EDITS.force(spec, this.#random),
+        atMs,
+      ),
+    ]);
+  }
+
+  /** @returns the id of the operation, unless it was refused */
+  begin(request: OperationRequest): Promise<string | undefined> {
+    return this.#send(JSON.stringify(request), (tx) => this.#begin(tx, request));
+  }
+
+  async follow(id: string | undefined): Promise<EndedOperation | undefined> {
+    const find = (): EndedOperation | undefined => this.#world.ended.find((one) => one.id === id);
+    if (id !== undefined) await this.#world.until(() => find() !== undefined, OPERATION_MS);
+    return find();
+  }
+
+  async carryOut(request: OperationRequest): Promise<EndedOperation | undefined> {
+    return await this.follow(await this.begin(request));
+  }
+
+  async cancel(key: string): Promise<void> {
+    await this.#send(`cancel ${key}`, (tx) => cancelOperation(tx, key));
+  }
+
+  async setAvailability(
+    { worker: { nodeId } }: VolumeHost,
+    availability: Availability,
+  ): Promise<void> {
+    await this.#change(`${availability} ${nodeId}`, ({ view }) => {
+      const node = view.node(nodeId);
+      return node === undefined ? [] : [become(node, availability)];
+    });
+  }
+
+  async removeNode(nodeId: NodeId): Promise<void> {
+    await this.#change(`node rm --force ${nodeId}`, ({ atMs, view }) => {
+      const node = view.node(nodeId);
+      return node === undefined
+        ? []
+        : planNodeRemoval(view, node, { mode: "forced", atMs }).changes;
+    });
+  }
+
+  /** Removes the nodes of hosts that are lost, or have joined again. */
+  async removeFormerNodes(): Promise<void> {
+    const { cluster, view } = this.#world;
+    for (const { id } of view.nodes())
+      if (!cluster.workers.some(({ hasJoined, nodeId }) => hasJoined && nodeId === id))
+        await this.removeNode(id);
+  }
+
+  /** The host leaves, and joins as a new node with the disk that it has. */
+  async joinAgain({ name, worker }: VolumeHost): Promise<void> {
+    const nodeId = `${name}-${++this.#joins}` as NodeId;
+    const { leader } = this.#world.cluster;
+    if (worker.state.kind === "connected" && leader?.process?.state === "awake")
+      leader.nodeLeft(name);
+    worker.leave();
+    await this.#change(`${name} joins as ${nodeId}`, () => [newNode(nodeId)]);
+    if (this.#world.view.node(nodeId) !== undefined) worker.join(nodeId);
+  }
+
+  async backUpState(): Promise<void> {
+    this.#world.log("user: swarm backup");
+    const chunks: Uint8Array[] = [];
+    for await (const chunk of this.#log.store.snapshot().chunks) chunks.push(chunk);
+    this.#state = chunks;
+  }
+
+  /** All managers are lost. Others begin a new epoch from the last backup of the state. */
+  async restoreState(): Promise<void> {
+    const { cluster, events, view } = this.#world;
+    const epoch = view.cluster()!.epoch + 1;
+    this.#world.log("user: swarm restore");
+    for (const manager of cluster.managers) manager.kill();
+    this.#world.isRestoringState = true;
+    await this.#log.restore(Readable.from(this.#state), epoch);
+    this.#world.isRestoringState = false;
+    events.emit("stateRestored");
+    for (const manager of cluster.managers) manager.start();
+    cluster.elect(0);
+  }
+
+  get #log(): SharedLog {
+    const { consensus } = this.#world.cluster;
+    assert(consensus instanceof SharedLog, "only the state of a shared log can be restored");
+    return consensus;
+  }
+
+  #begin(tx: Transaction, request: OperationRequest): string {
+    const { id } = beginOperation(tx, request, this.#random).operation;
+    if (!this.#world.requests.has(id)) this.#world.requests.set(id, request);
+    return id;
+  }
+
+  async #change(command: string, plan: (tx: Transaction) => readonly Change[]): Promise<void> {
+    await this.#send(command, (tx) => plan(tx).forEach((change) => tx.apply(change)));
+  }
+
+  /** @returns undefined if it was refused, or not answered */
+  async #send<T>(command: string, write: (tx: Transaction) => T): Promise<T | undefined> {
+    const { cluster, log } = this.#world;
+    const answers: (T | undefined)[] = [];
+    await this.#world.until(() => cluster.leader !== undefined, ANSWER_MS);
+    log(`user: ${command}`);
+    cluster.consensus.update(write).then(
+      (result) => answers.push(result),
+      (error: unknown) => {
+        if (error instanceof ClusterError) log(`refused: ${error.message}`);
+        else cluster.failures.push(error);
+        answers.push(undefined);
+      },
+    );
+    await this.#world.until(() => answers.length > 0, ANSWER_MS);
+    return answers[0];
+  }
+}

@@ -1,0 +1,143 @@
+/**
+ * Follows which copy has the newest content of each volume, by what tasks do on the disks. Checks that
+ * no task starts on an empty or outdated copy without the user's choice, and that groups are of one moment.
+ */
+import type { Node } from "../../../../shared/model/node.js";
+import { type Container, type Content, type Copy, describeCopy, missingFrom } from "../facts.js";
+import { allHave, workloadNameOf, workloadOf } from "../workloads.js";
+import type { World } from "../world.js";
+
+/** A volume as its users see it. */
+interface Data {
+  current: Copy;
+  /** Its node was removed while it had no backup. */
+  mayBeEmpty: boolean;
+  /** Each restore and each return to a kept copy gives up writes only once. */
+  readonly usedChoices: Set<string>;
+  /** The slots of readers that have had it. Other readers have empty volumes of their own. */
+  readonly readers: Set<string>;
+}
+
+export class CurrentCopies {
+  readonly #world: World;
+  readonly #byOwner = new Map<string, Data>();
+  readonly #byRoot = new Map<string, Data>();
+  /** The ids of the operations that may give up writes. */
+  readonly #choices = new Set<string>();
+  /** The ids of the backups that were reported as taken. */
+  readonly #completed = new Set<string>();
+
+  constructor(world: World) {
+    const { events } = world;
+    this.#world = world;
+    events.on("started", (container) => this.#started(container));
+    events.on("renamed", (copy) => {
+      const data = this.#byRoot.get(copy.content.root);
+      if (data !== undefined && !copy.name.includes(".")) this.#replace(data, copy, "the volume");
+    });
+    events.on("began", ({ id, operation, volumes: [key = ""] }) => {
+      if (operation === "restore" || operation === "revert") this.#choices.add(id);
+      if (operation === "revert") this.#chooseKept(key, id);
+    });
+    events.on(
+      "ended",
+      ({ id }, { result }) => void (result === "completed" && this.#completed.add(id)),
+    );
+    events.on("createdByHand", (copy) => {
+      this.#choices.add(copy.id);
+      copy.content = { ...copy.content, chosenBy: copy.id };
+    });
+    events.on("diskLost", (host) => this.#diskLost(host));
+    events.on("nodeRemoved", (node) => this.#nodeRemoved(node));
+  }
+
+  /** It includes those on lost disks. */
+  get all(): readonly Copy[] {
+    return [...this.#byOwner.values()].map(({ current }) => current);
+  }
+
+  /** The current copy of the volume from which this content comes. */
+  of({ root }: Content): Copy | undefined {
+    return this.#byRoot.get(root)?.current;
+  }
+
+  #started(container: Container): void {
+    const { copies, isReader, service, slot } = container;
+    if (this.#isUnaware(container)) return;
+    for (const copy of copies) {
+      const owner = workloadOf(service).owner === undefined ? copy.name : `${copy.name}@${slot}`;
+      const known = this.#byOwner.get(owner);
+      if (isReader) {
+        if (known?.current === copy) known.readers.add(slot);
+        if (known?.readers.has(slot)) this.#check(known, copy, `${service}.${slot}`);
+        continue;
+      }
+      const data = known ?? {
+        current: copy,
+        mayBeEmpty: false,
+        usedChoices: new Set(),
+        readers: new Set(),
+      };
+      this.#replace(data, copy, `${service}.${slot}`);
+      this.#byOwner.set(owner, data);
+      this.#byRoot.set(copy.content.root, data);
+    }
+    const moments = new Set(copies.map(({ content }) => content.writes.at(-1)?.atMs));
+    if (moments.size > 1 && allHave(workloadOf(service), "stop"))
+      this.#world.report("a group starts on one moment", copies.map(describeCopy).join(", "));
+  }
+
+  /** A host that is cut off goes on with its tasks, also after the cluster has replaced them. */
+  #isUnaware({ host, taskId }: Container): boolean {
+    const desired = this.#world.view.task(taskId)?.desired ?? "shutdown";
+    return desired === "shutdown" && this.#world.host(host).connectedMs === 0;
+  }
+
+  #replace(data: Data, copy: Copy, user: string): void {
+    if (copy === data.current) return;
+    this.#check(data, copy, user);
+    if (copy.content.root !== data.current.content.root) data.readers.clear();
+    data.current = copy;
+    data.mayBeEmpty = false;
+    data.usedChoices.add(copy.content.chosenBy ?? "");
+  }
+
+  #check({ current, mayBeEmpty, usedChoices }: Data, copy: Copy, user: string): void {
+    const { chosenBy = "", writes } = copy.content;
+    if (mayBeEmpty && writes.length === 0) return;
+    if (this.#choices.has(chosenBy) && !usedChoices.has(chosenBy)) return;
+    if (missingFrom(copy.content, current.content).length === 0) return;
+    this.#world.report(
+      "no task starts on an empty or outdated copy",
+      `${user} gets ${describeCopy(copy)} instead of ${describeCopy(current)}`,
+    );
+  }
+
+  #chooseKept(key: string, chosenBy: string): void {
+    for (const copy of this.#world.copies) {
+      if (workloadNameOf(copy.name) === workloadNameOf(key) && !this.all.includes(copy))
+        copy.content = { ...copy.content, chosenBy };
+    }
+  }
+
+  #nodeRemoved({ description, id }: Node): void {
+    for (const data of this.#byOwner.values()) {
+      const { connectedMs, copies, name, worker } = this.#world.host(data.current.host);
+      const hasJoinedAgain =
+        worker.nodeId !== id && connectedMs > 0 && copies.includes(data.current);
+      if (description?.Hostname === name && !hasJoinedAgain) this.#giveUp(data);
+    }
+  }
+
+  /** In a global service, a new host is a new slot. */
+  #diskLost(host: string): void {
+    for (const [owner, data] of this.#byOwner) if (owner.endsWith(`@${host}`)) this.#giveUp(data);
+  }
+
+  #giveUp(data: Data): void {
+    data.mayBeEmpty ||= !this.#world.repository.backups.some(
+      ({ content, operationId }) =>
+        this.of(content) === data.current && this.#completed.has(operationId),
+    );
+  }
+}

@@ -1,0 +1,52 @@
+/** What distinguishes a cluster from one in which everything runs and nothing is left over. */
+import { allOperations, allVolumes } from "../../../../manager/volumes/core/read-volumes.js";
+import type { Service } from "../../../../shared/model/service.js";
+import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import { describeCopy } from "../facts.js";
+import type { World } from "../world.js";
+
+export function servicesThatWait(world: World): readonly string[] {
+  return world.view.services().flatMap((service) => {
+    const waiting = world.view
+      .tasksOfService(service.id)
+      .filter(
+        ({ desired, status: { state } }) =>
+          shouldRun(desired) && state !== "running" && !isTerminal(state),
+      );
+    if (waiting.length === 0 && hasItsContainers(world, service)) return [];
+    if (waiting.length === 0) return `${service.id}: it has another number of containers`;
+    return waiting.map(({ status }) => `${service.id}: ${status.error ?? status.state}`);
+  });
+}
+
+export function leftovers({ copies, hosts, repository, view }: World): readonly string[] {
+  const listed = allVolumes(view).flatMap((volume) => volume.copies);
+  const unfinished = listed.filter(
+    ({ nodeId, renameTo, role }) =>
+      (role === "scratch" || renameTo !== undefined) && view.node(nodeId)?.status.state === "ready",
+  );
+  // A restored state cannot know whether a scratch copy has become current, and keeps it.
+  const isRestored = view.cluster()?.epoch !== 0;
+  const surplus = copies.filter(({ id, name }) =>
+    listed.some((one) => one.id === id)
+      ? name.includes(".scratch-") && !isRestored
+      : name.includes("."),
+  );
+  return [
+    ...allOperations(view).map(
+      ({ operation, step, volumes }) => `${operation} of ${volumes.join(", ")}: ${step}`,
+    ),
+    ...unfinished.map(({ name }) => `the record of ${name}`),
+    ...surplus.map(describeCopy),
+    ...hosts.flatMap(({ holds, name }) =>
+      holds.heldNames().map((held) => `a hold of ${held} on ${name}`),
+    ),
+    ...[...repository.open].map((id) => `a helper of ${id}`),
+  ];
+}
+
+function hasItsContainers({ hosts }: World, { frame: { Mode }, id }: Service): boolean {
+  if (Mode?.ReplicatedJob !== undefined) return true;
+  const running = hosts.flatMap((host) => host.running()).filter(({ service }) => service === id);
+  return running.length === (Mode?.Replicated?.Replicas ?? hosts.length);
+}

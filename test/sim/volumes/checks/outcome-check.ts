@@ -1,0 +1,83 @@
+/** An operation completes only if what it was asked for has happened. */
+import type { OperationRequest } from "../../../../manager/volume-operations/core/request.js";
+import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
+import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import { type Backup, type Content, type Copy, missingFrom } from "../facts.js";
+import type { World } from "../world.js";
+import type { CurrentCopies } from "./current-copies.js";
+
+interface Attempt {
+  readonly request: OperationRequest | undefined;
+  /** That of each current copy when the operation began. */
+  readonly contents: readonly Content[];
+  readonly verified: Backup[];
+  /** Those that were lost with a disk meanwhile, which the leader may not know yet. */
+  readonly lost: Copy[];
+}
+
+export function checkOutcomes(world: World, current: CurrentCopies): void {
+  const { events } = world;
+  const attempts = new Map<string, Attempt>();
+  events.on("began", ({ id }, request) => {
+    attempts.set(id, {
+      request,
+      contents: current.all.map(({ content }) => content),
+      verified: [],
+      lost: [],
+    });
+  });
+  events.on("verified", (backup, id) => attempts.get(id)?.verified.push(backup));
+  events.on("diskLost", (_host, copies) => attempts.forEach(({ lost }) => lost.push(...copies)));
+  events.on("ended", (operation, { message, result }) => {
+    const attempt = attempts.get(operation.id);
+    if (attempt === undefined || result !== "completed") return;
+    for (const key of attempt.request?.volumes ?? operation.volumes) {
+      if (key !== CLUSTER_BACKUP && !hasHappened(world, operation, key, attempt))
+        world.report(
+          "what is reported has happened",
+          `${operation.operation} of ${key}: ${message}`,
+        );
+    }
+  });
+}
+
+function hasHappened(
+  world: World,
+  operation: VolumeOperation,
+  key: string,
+  { contents, lost, request, verified }: Attempt,
+): boolean {
+  const { id } = operation;
+  const [name] = key.split("@");
+  const [target] = (request?.nodeId ?? operation.nodeId ?? "").split("-");
+  const copies = [...world.copies, ...lost].filter(
+    (copy) => copy.name === name && copy.host === target,
+  );
+  const backups = world.repository.backups.filter((backup) => backup.key === key);
+  const isUpToDate = ({ content }: Backup | Copy): boolean =>
+    contents.every(
+      (before) => before.root !== content.root || missingFrom(content, before).length === 0,
+    );
+  switch (operation.operation) {
+    case "backup":
+      return backups.some(
+        (one) => one.operationId === id && one.quality !== "incomplete" && isUpToDate(one),
+      );
+    case "verify":
+      return verified.some((backup) => backup.key === key && backup.quality === "good");
+    case "restore": {
+      const chosen = backups.find(({ snapshot }) => snapshot.id === request?.snapshotId);
+      return copies.some(
+        ({ content }) =>
+          content.chosenBy === id && missingFrom(content, chosen?.content ?? content).length === 0,
+      );
+    }
+    case "move":
+      return copies.some(isUpToDate);
+    case "revert":
+      return copies.some((copy) => copy.id === (request?.copy ?? copy.id));
+    case "list":
+    case "set-up":
+      return true;
+  }
+}

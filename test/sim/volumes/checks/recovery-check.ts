@@ -1,0 +1,25 @@
+/** A recovery begins only for a host that is lost, and only if it can start the services. */
+import { allHave, workloadOf } from "../workloads.js";
+import type { World } from "../world.js";
+import type { CurrentCopies } from "./current-copies.js";
+
+export function checkRecoveries(world: World, current: CurrentCopies): void {
+  const objection = (key: string): string | undefined => {
+    if (!allHave(workloadOf(key), "recover_after")) return "another volume cannot be recovered";
+    const backup = world.repository.backups.findLast((one) => one.key === key);
+    const copy = backup && current.of(backup.content);
+    if (copy === undefined || !world.copies.includes(copy)) return undefined;
+    const host = world.host(copy.host);
+    const node = world.view.node(host.worker.nodeId);
+    if (node?.spec.Availability === "drain") return `${host.name} is drained`;
+    const isBack = node?.status.state === "ready" && host.connectedMs > 0;
+    return isBack ? `${host.name} is ready, and has the volume` : undefined;
+  };
+  world.events.on("began", ({ by, volumes }) => {
+    for (const key of by === "recovery" ? volumes : []) {
+      const reason = objection(key);
+      if (reason !== undefined)
+        world.report("a recovery is no worse than waiting", `${key} is recovered, but ${reason}`);
+    }
+  });
+}

@@ -1,0 +1,113 @@
+/** Runs the simulation of volumes for one seed: a few workloads, random events, and the repair. */
+import { allOperations, allVolumes } from "../../../manager/volumes/core/read-volumes.js";
+import { type Random, seededRandom } from "../../../shared/ports/random.js";
+import { RaftConsensus } from "../agreement/raft-consensus.js";
+import { pick } from "../pick.js";
+import type { Violation } from "../whole/check-context.js";
+import { consensusPlanOf } from "../whole/consensus-plan.js";
+import { DISASTERS, type Events, NODE_CHANGES, OUTAGES, REQUESTS } from "./random-events.js";
+import { closeScene, openScene, type Scene } from "./scene.js";
+import { trace } from "./trace.js";
+import type { VolumeHost } from "./volume-host.js";
+import { type WorkloadName, WORKLOADS } from "./workloads.js";
+import { World } from "./world.js";
+
+export interface RunReport {
+  readonly seed: number;
+  readonly violation: Violation | undefined;
+  /** Equal for two runs of the same seed. */
+  readonly fingerprint: string;
+  /** The kind of each operation that has completed. */
+  readonly completed: readonly string[];
+}
+
+export interface RunOptions {
+  /** The numbers of the events that happen; the default is all. */
+  readonly only?: readonly number[] | undefined;
+  readonly print?: ((line: string) => void) | undefined;
+}
+
+const EVENTS = 36;
+/** An operation takes about as long, so many events interrupt one. */
+const PAUSE_MS_MAX = 5_000;
+
+export async function runSeed(seed: number, { only, print }: RunOptions = {}): Promise<RunReport> {
+  const random = seededRandom(`volumes ${seed}/plan`);
+  const hasDisasters = seed % 3 === 0;
+  const raft = hasDisasters ? undefined : consensusPlanOf(seed)?.settings;
+  const world = new World({
+    seed: `volumes ${seed}`,
+    managers: 3,
+    workers: 3 + random.below(2),
+    ...(raft && { consensus: (context) => new RaftConsensus(context, raft) }),
+  });
+  if (print !== undefined) trace(world, print);
+  const names = Object.keys(WORKLOADS) as WorkloadName[];
+  const scene = await openScene(world, [
+    ...new Set([names[seed % names.length]!, pick(random, names)]),
+  ]);
+  if (hasDisasters) await scene.user.backUpState();
+  for (const { key } of allVolumes(world.view).filter(() => random.below(4) > 0))
+    await scene.user.begin({ operation: "backup", volumes: [key] });
+  const faults = {
+    ...OUTAGES,
+    ...(seed % 3 !== 1 && NODE_CHANGES),
+    ...(hasDisasters && DISASTERS),
+  };
+  await runEvents(scene, faults, random, only);
+  await closeScene(scene);
+  const { cluster, ended, violation } = world;
+  const completed = ended
+    .filter(({ result }) => result === "completed")
+    .map(({ by, operation }) => (by === "recovery" ? by : operation));
+  return {
+    seed,
+    violation,
+    fingerprint: `${cluster.store.stateHash()} ${cluster.nowMs}`,
+    completed,
+  };
+}
+
+export function replayOf(seed: number): string {
+  return `npm run sim -- --volumes --from ${seed} --seeds 1 --trace`;
+}
+
+/** All faults are repaired when it returns. */
+async function runEvents(
+  scene: Scene,
+  faults: Events,
+  plan: Random,
+  only: RunOptions["only"],
+): Promise<void> {
+  const { world } = scene;
+  const repairs = new Set<() => void>();
+  for (let number = 0; number < EVENTS; number++) {
+    const random = plan.fork(`event ${number}`);
+    await world.advance(random.below(PAUSE_MS_MAX));
+    if (world.violation !== undefined || only?.includes(number) === false) continue;
+    const [name, happen] = pick(random, Object.entries(random.below(5) < 3 ? REQUESTS : faults));
+    const host = pickHost(scene, random);
+    const repairWithin = (ms: number, repair: () => void): void => {
+      const once = (): void => {
+        if (!repairs.delete(once)) return;
+        world.log(`event ${number} is repaired`);
+        repair();
+      };
+      repairs.add(once);
+      world.cluster.clock.after(random.below(ms), once);
+    };
+    world.log(`event ${number}: ${name} (${host.name})`);
+    await happen({ ...scene, random, host, repairWithin });
+  }
+  for (const repair of repairs) repair();
+}
+
+function pickHost({ current, world }: Scene, random: Random): VolumeHost {
+  const nodeIds = allOperations(world.view).map(({ nodeId }) => nodeId);
+  const busy = world.hosts.filter(({ worker }) => nodeIds.includes(worker.nodeId));
+  return pick(random, [
+    ...world.hosts,
+    ...busy,
+    ...current.all.map(({ host }) => world.host(host)),
+  ]);
+}

@@ -1,0 +1,170 @@
+/** A repository in memory, and one leader's access to it. */
+import type { EventEmitter } from "node:events";
+
+import type {
+  BackupStorage,
+  Download,
+  StorageJob,
+  Upload,
+  Uploaded,
+} from "../../../manager/backups/backup-storage.js";
+import { putRepository, readRepository } from "../../../manager/backups/repository.js";
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
+import { newId } from "../../../shared/model/ids.js";
+import type { Snapshot } from "../../../shared/records/backups.js";
+import type { Term } from "../cluster/sim-manager.js";
+import type { Backup, Content, Copy, Happenings } from "./facts.js";
+import type { Call, NodeCalls } from "./node-calls.js";
+
+export interface SimRepository {
+  /** In the order of their uploads. */
+  backups: readonly Backup[];
+  /** That of the backups that are taken now. */
+  quality: Backup["quality"];
+  /** The operations that have a helper service. */
+  readonly open: Set<string>;
+  readonly events: EventEmitter<Happenings>;
+}
+
+const CLOSE_MS = 200;
+const STATE: Content = { root: "state", writes: [] };
+
+export class SimStorage implements BackupStorage {
+  readonly #repository: SimRepository;
+  readonly #calls: NodeCalls;
+  readonly #term: Term;
+  #uploads = 0;
+
+  constructor(repository: SimRepository, calls: NodeCalls, term: Term) {
+    this.#repository = repository;
+    this.#calls = calls;
+    this.#term = term;
+  }
+
+  async setUp(job: StorageJob): Promise<void> {
+    const { random, store } = this.#term;
+    await this.#run(job, "set up", () => undefined);
+    await store.update((tx) =>
+      putRepository(tx, random, "repository", readRepository(tx.view, "next")!),
+    );
+  }
+
+  list(job: StorageJob): Promise<ReadonlyMap<string, readonly Snapshot[]>> {
+    return this.#run(
+      job,
+      "list",
+      () => new Map(this.#repository.backups.map(({ key }) => [key, this.#snapshotsOf(key)])),
+    );
+  }
+
+  upload(job: StorageJob, upload: Upload): Promise<Uploaded> {
+    const { atMs, key, lineage, source } = upload;
+    const id = newId(this.#term.random).slice(0, 8);
+    return this.#run(job, `upload ${id} ${JSON.stringify(upload)}`, async (call) => {
+      const content = read(call, upload);
+      this.#uploads++;
+      await call.transfer().finally(() => this.#uploads--);
+      const { backups, quality } = this.#repository;
+      const bytes = content.writes.length;
+      const snapshot = { id, atMs, content: source.content, bytes, ...(lineage && { lineage }) };
+      this.#repository.backups = [
+        ...backups,
+        { key, snapshot, content, quality, operationId: job.operationId },
+      ];
+      return quality === "incomplete" ? { id, incomplete: "simulated: unreadable file" } : { id };
+    });
+  }
+
+  async download(job: StorageJob, downloads: readonly Download[]): Promise<void> {
+    await this.#fetch(job, downloads);
+  }
+
+  async verify(
+    job: StorageJob,
+    downloads: readonly Download[],
+  ): Promise<ReadonlyMap<string, string>> {
+    const backups = await this.#fetch(job, downloads);
+    for (const backup of backups) this.#repository.events.emit("verified", backup, job.operationId);
+    const failed = backups.filter(({ quality }) => quality !== "good");
+    return new Map(failed.map(({ key }) => [key, "simulated: the check has failed"]));
+  }
+
+  /** The policies of the simulation have the rule `last` only. */
+  expired(job: StorageJob, key: string, [rule]: readonly string[]): Promise<readonly string[]> {
+    const count = rule === undefined ? Infinity : Number(rule.split("=")[1]);
+    return this.#run(job, `apply the retention of ${key}`, () => {
+      const all = this.#snapshotsOf(key);
+      const rank = (one: Snapshot): number =>
+        all.filter(({ lineage }) => lineage === one.lineage).indexOf(one);
+      return all.filter((one) => rank(one) >= count).map(({ id }) => id);
+    });
+  }
+
+  async forget(job: StorageJob, ids: readonly string[]): Promise<void> {
+    if (ids.length === 0) return;
+    await this.#run(job, `forget ${ids.join(" ")}`, () => {
+      if (this.#uploads > 0) throw new FailedPreconditionError("the repository is locked");
+      const { backups, events } = this.#repository;
+      const removed = backups.filter(({ snapshot }) => ids.includes(snapshot.id));
+      this.#repository.backups = backups.filter((backup) => !removed.includes(backup));
+      for (const backup of removed) events.emit("forgotten", backup);
+    });
+  }
+
+  async close(operationId: string, signal: AbortSignal): Promise<void> {
+    if (!this.#repository.open.has(operationId)) return;
+    await this.#term.clock.sleep(CLOSE_MS, signal);
+    this.#repository.open.delete(operationId);
+  }
+
+  unclosed(): readonly string[] {
+    return [...this.#repository.open];
+  }
+
+  #fetch(job: StorageJob, downloads: readonly Download[]): Promise<readonly Backup[]> {
+    const what = downloads.map(({ into, snapshot }) => `${snapshot.id} into ${into}`);
+    return this.#run(job, `download ${what.join(", ")}`, async (call) => {
+      const fetched: Backup[] = [];
+      for (const { into, snapshot } of downloads) {
+        await call.transfer();
+        const backup = this.#repository.backups.find((one) => one.snapshot.id === snapshot.id);
+        if (backup === undefined) throw new FailedPreconditionError(`no snapshot ${snapshot.id}`);
+        if (snapshot.content !== "state")
+          call.host.overwrite(mounted(call, into), {
+            ...backup.content,
+            chosenBy: job.operationId,
+          });
+        fetched.push(backup);
+      }
+      return fetched;
+    });
+  }
+
+  /** Newest first. */
+  #snapshotsOf(key: string): readonly Snapshot[] {
+    const own = this.#repository.backups.filter((backup) => backup.key === key).reverse();
+    return own.map(({ snapshot }) => snapshot).sort((a, b) => b.atMs - a.atMs);
+  }
+
+  async #run<T>(job: StorageJob, what: string, work: (call: Call) => Promise<T> | T): Promise<T> {
+    job.signal.throwIfAborted();
+    this.#repository.open.add(job.operationId);
+    await this.#calls.waitForNode(job.nodeId, job.signal);
+    return await this.#calls.run(job.nodeId, what, job.signal, work);
+  }
+}
+
+function read(call: Call, { key, source }: Upload): Content {
+  if (source.content === "state") return STATE;
+  if (source.content === "files") return mounted(call, source.name).content;
+  const copy = mounted(call, key);
+  if (call.host.running(copy).length === 0)
+    throw new FailedPreconditionError("no task can run the dump");
+  return copy.content;
+}
+
+function mounted({ host }: Call, name: string): Copy {
+  const copy = host.find(name);
+  if (copy === undefined) throw new FailedPreconditionError(`${host.name} has no volume ${name}`);
+  return copy;
+}

@@ -1,0 +1,91 @@
+/** The applications of the simulation: services of every mode, with their volumes and policies. */
+import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+
+export interface Workload {
+  /** Its first service has the policies. */
+  readonly services: readonly ServiceSpec[];
+  /** What has volumes of its own. Absent: all tasks share them. */
+  readonly owner?: "slot" | "host";
+}
+
+export const STOP_LIMIT_MS = 12_000;
+export const RECOVER_AFTER_MS = 10_000;
+
+type Policy = Readonly<Record<string, string>>;
+
+const LIVE: Policy = { schedule: "@every 60s", keep: "1" };
+const RECOVERED: Policy = { ...LIVE, recover_after: `${RECOVER_AFTER_MS}ms` };
+const STOPPED: Policy = { ...RECOVERED, keep: "2", stop: `${STOP_LIMIT_MS}ms` };
+const DUMPED: Policy = { ...RECOVERED, dump: "dump", load: "load", verify: "@every 100s" };
+const NONE: Policy = {};
+
+const TWO: ServiceSpec = { Mode: { Replicated: { Replicas: 2 } } };
+const JOB: ServiceSpec = { Mode: { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } } };
+const SCHEDULED: ServiceSpec = { ...JOB, Labels: { "skep.schedule": "@every 10s" } };
+const APART: ServiceSpec = { ...TWO, TaskTemplate: { Placement: { MaxReplicas: 1 } } };
+
+/** The name of each service and volume begins with that of its workload. */
+export const WORKLOADS = {
+  plain: { services: [service("plain", { plain: NONE })] },
+  notes: { services: [service("notes", { notes: DUMPED })] },
+  db: { services: [service("db", { "db-data": STOPPED, "db-log": STOPPED })] },
+  site: { services: [service("site", { "site-uploads": RECOVERED, "site-cache": NONE })] },
+  queue: {
+    services: [
+      service("queue", { queue: STOPPED }),
+      service("queue-worker", { queue: NONE }),
+      service("queue-sweep", { queue: NONE }, SCHEDULED),
+    ],
+  },
+  files: {
+    services: [service("files", { files: LIVE }), service("files-reader", { files: NONE }, TWO)],
+  },
+  standby: { owner: "slot", services: [service("standby", { standby: STOPPED }, APART)] },
+  shard: { owner: "slot", services: [service("shard", { "shard-{{.Task.Slot}}": STOPPED }, TWO)] },
+  agent: { owner: "host", services: [service("agent", { agent: LIVE }, { Mode: { Global: {} } })] },
+  import: { services: [service("import", { import: LIVE }, JOB)] },
+  report: { services: [service("report", { report: LIVE }, SCHEDULED)] },
+} as const satisfies Record<string, Workload>;
+
+export type WorkloadName = keyof typeof WORKLOADS;
+
+/** @param name of a service or a copy, or the key of a volume */
+export function workloadNameOf(name: string): WorkloadName {
+  return name.split(/\W/)[0] as WorkloadName;
+}
+
+export function workloadOf(name: string): Workload {
+  return WORKLOADS[workloadNameOf(name)];
+}
+
+/** Whether the policy of every volume of the workload has this setting. */
+export function allHave({ services: [first] }: Workload, setting: string): boolean {
+  const mounts = first?.TaskTemplate?.ContainerSpec?.Mounts ?? [];
+  return mounts.every(({ Source = "" }) => first?.Labels?.[`skep.backup.${Source}.${setting}`]);
+}
+
+function service(
+  Name: string,
+  volumes: Record<string, Policy>,
+  more: ServiceSpec = {},
+): ServiceSpec {
+  const labels = Object.entries(volumes).flatMap(([name, policy]) =>
+    Object.entries(policy).map(([key, value]) => [`skep.backup.${name}.${key}`, value] as const),
+  );
+  const ReadOnly = Name.endsWith("-reader");
+  const Mounts = Object.keys(volumes).map(
+    (Source, i) => ({ Type: "volume", Source, Target: `/${i}`, ReadOnly }) as const,
+  );
+  const Image = more.Mode?.ReplicatedJob === undefined ? "server" : "job";
+  return {
+    Name,
+    ...more,
+    Labels: { ...more.Labels, ...Object.fromEntries(labels) },
+    TaskTemplate: {
+      ...more.TaskTemplate,
+      ContainerSpec: { Image, Mounts },
+      RestartPolicy: { Delay: 1e9 },
+    },
+    UpdateConfig: { Monitor: 1e9 },
+  };
+}

@@ -1,0 +1,128 @@
+/**
+ * A simulated cluster whose hosts have volumes with contents, and a repository. Records, operations,
+ * placement and holds are the real code; rsync and restic are simulated.
+ */
+import { EventEmitter } from "node:events";
+
+import { recordChange } from "../../../manager/records/core/read-records.js";
+import type { StoreEvent } from "../../../manager/store/core/change.js";
+import type { StoreView } from "../../../manager/store/core/view.js";
+import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
+import { OperationKeeper } from "../../../manager/volume-operations/operation-keeper.js";
+import { backupLogOf } from "../../../manager/volumes/core/read-volumes.js";
+import type { EndedOperation } from "../../../shared/records/volume-operation.js";
+import { SimCluster, type SimClusterOptions } from "../cluster/sim-cluster.js";
+import type { Violation } from "../whole/check-context.js";
+import type { Copy, Happenings } from "./facts.js";
+import { type CallConditions, GOOD_CONDITIONS, NodeCalls } from "./node-calls.js";
+import { simulatedNodeVolumes } from "./sim-node-volumes.js";
+import { type SimRepository, SimStorage } from "./sim-storage.js";
+import { VolumeHost } from "./volume-host.js";
+
+export type WorldOptions = Pick<SimClusterOptions, "consensus" | "managers" | "seed" | "workers">;
+
+/** Running tasks write at this interval. */
+const TICK_MS = 500;
+const POLL_MS = 50;
+
+export class World {
+  readonly cluster: SimCluster;
+  readonly hosts: readonly VolumeHost[];
+  readonly events = new EventEmitter<Happenings>().setMaxListeners(0);
+  readonly repository: SimRepository = {
+    backups: [],
+    quality: "good",
+    open: new Set(),
+    events: this.events,
+  };
+  readonly conditions: CallConditions = { ...GOOD_CONDITIONS };
+  /** By the ids of their operations. */
+  readonly requests = new Map<string, OperationRequest>();
+  readonly ended: EndedOperation[] = [];
+  /** The first one, which ends the run. */
+  violation: Violation | undefined;
+  /** The changes of a restore of the state are no decisions of the cluster. */
+  isRestoringState = false;
+  log: (line: string) => void = () => undefined;
+
+  constructor(options: WorldOptions) {
+    this.cluster = new SimCluster({ ...options, ownWorkers: 0, hasWitnesses: false });
+    const { clock, consensus, managers, random, store, workers } = this.cluster;
+    this.hosts = workers.map(
+      (worker) =>
+        new VolumeHost(worker, {
+          clock,
+          random: random.fork(`disk ${worker.name}`),
+          events: this.events,
+        }),
+    );
+    for (const manager of managers) {
+      manager.moreLoops = (term) => {
+        const own = { ...term, random: term.random.fork("calls") };
+        const calls = new NodeCalls(this, manager.host, own);
+        const storage = new SimStorage(this.repository, calls, own);
+        return [new OperationKeeper({ ...term, nodes: simulatedNodeVolumes(calls), storage })];
+      };
+    }
+    consensus.onViolation = (property, detail) => this.report(property, detail);
+    store.watch(({ events }) => events.forEach((event) => this.#committed(event)));
+    this.#tick();
+  }
+
+  get view(): StoreView {
+    return this.cluster.view;
+  }
+
+  /** Those on all disks. */
+  get copies(): readonly Copy[] {
+    return this.hosts.flatMap(({ copies }) => copies);
+  }
+
+  host(name: string): VolumeHost {
+    return this.hosts.find((host) => host.name === name)!;
+  }
+
+  report(property: string, detail: string): void {
+    this.log(`VIOLATION: ${property}: ${detail}`);
+    this.violation ??= { property, detail };
+  }
+
+  /** @returns false if the limit or a violation came first */
+  async until(holds: () => boolean, limitMs: number, pollMs = POLL_MS): Promise<boolean> {
+    const endMs = this.cluster.nowMs + limitMs;
+    while (this.violation === undefined && this.cluster.nowMs < endMs) {
+      if (holds()) return true;
+      await this.cluster.clock.advance(Math.min(pollMs, endMs - this.cluster.nowMs));
+    }
+    return false;
+  }
+
+  async advance(ms: number): Promise<void> {
+    await this.until(() => false, ms, TICK_MS);
+  }
+
+  #tick(): void {
+    for (const failure of this.cluster.failures.splice(0))
+      this.report("no unexpected errors", (failure as Error).stack ?? String(failure));
+    this.events.emit("tick");
+    this.cluster.clock.after(TICK_MS, () => this.#tick());
+  }
+
+  #committed(event: StoreEvent): void {
+    if (this.isRestoringState) return;
+    if (event.type === "node" && event.before && !event.after)
+      this.events.emit("nodeRemoved", event.before);
+    const { after, before } = recordChange(event) ?? {};
+    if (after?.kind === "volume-operation" && before === undefined)
+      this.events.emit("began", after.facts, this.requests.get(after.key));
+    if (before?.kind !== "volume-operation" || after !== undefined) return;
+    const history = before.facts.volumes.flatMap((key) => backupLogOf(this.view, key).history);
+    const ended = history.find(({ id }) => id === before.key);
+    if (ended === undefined) {
+      this.report("every operation has a result", JSON.stringify(before.facts));
+      return;
+    }
+    this.ended.push(ended);
+    this.events.emit("ended", before.facts, ended);
+  }
+}
