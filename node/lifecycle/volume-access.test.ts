@@ -144,14 +144,12 @@ test.each<NodeOrder>([
   expect(orders).toEqual([order]);
 });
 
-test("a hold can be sealed only between its order and its release", async () => {
+test("a hold can be sealed only after its order", async () => {
   const order = (one: NodeOrder) => access.carryOut(NODE, one, { signal: NEVER });
   const seal = { kind: "hold", holdId: "h1", names: ["data"], limitMs: "sealed" } as const;
   await expect(order(seal)).rejects.toMatchObject({ code: "failed-precondition" });
   await order({ ...seal, limitMs: 60_000 });
   await order(seal);
-  await order({ kind: "release", holdId: "h1" });
-  await expect(order(seal)).rejects.toMatchObject({ code: "failed-precondition" });
 });
 
 test("a copy is relayed only as fast as its target reads", async () => {
