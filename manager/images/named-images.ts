@@ -1,10 +1,10 @@
 /** Tells nodes which images are needed: these are not removed when a node's disk fills up. */
-import { engineImageName } from "../../../shared/model/image-name.js";
-import type { Service } from "../../../shared/model/service.js";
-import { shouldRun } from "../../../shared/model/task-state.js";
-import type { FindNamedRequest, FindNamedResponse } from "../../../shared/rpc/images-rpc.js";
-import type { StoreView } from "../../store/core/view.js";
-import { ownImages } from "./own-images.js";
+import { engineImageName } from "../../shared/model/image-name.js";
+import type { Service } from "../../shared/model/service.js";
+import { shouldRun } from "../../shared/model/task-state.js";
+import type { FindNamedRequest, FindNamedResponse } from "../../shared/rpc/images-rpc.js";
+import type { StoreView } from "../store/core/view.js";
+import { ownImages } from "./core/own-images.js";
 
 /** Includes the images of the specs to which services may roll back, and of tasks that wait to start. */
 export function findNamedImages(view: StoreView, { images }: FindNamedRequest): FindNamedResponse {

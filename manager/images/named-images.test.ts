@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 
-import { DEFAULT_ROUTER_IMAGE } from "../../../shared/model/router.js";
-import { ManualClock } from "../../../shared/ports/manual-clock.js";
-import { sampleTask } from "../../../test/samples/objects.js";
-import { createService, sampleRevision, sampleService } from "../../../test/store/samples.js";
-import { createMemoryStore } from "../../store/memory-store.js";
-import { repositoryFacts } from "../../volumes/core/read-volumes.js";
-import { putRepository } from "../../volumes/write-volumes.js";
-import { usersOfImages } from "./image-use.js";
+import { DEFAULT_ROUTER_IMAGE } from "../../shared/model/router.js";
+import { ManualClock } from "../../shared/ports/manual-clock.js";
+import { sampleTask } from "../../test/samples/objects.js";
+import { createService, sampleRevision, sampleService } from "../../test/store/samples.js";
+import { createMemoryStore } from "../store/memory-store.js";
+import { repositoryFacts } from "../volumes/core/read-volumes.js";
+import { putRepository } from "../volumes/write-volumes.js";
+import { usersOfImages } from "./core/image-use.js";
 import { findNamedImages } from "./named-images.js";
 
 test("finds the images of the current and the previous spec, and of a task that waits", async () => {
