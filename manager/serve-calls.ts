@@ -12,8 +12,8 @@ import type { CallForwarder } from "./forward/call-forwarder.js";
 import { CallerAccess } from "./forward/caller-access.js";
 import { type HttpAnswer, type HttpRequest, REQUEST, REQUESTS } from "./forward/forward-rpc.js";
 import type { ImageStore } from "./images/image-store.js";
-import type { NodeAccess } from "./node-access/node-access.js";
 import { findNamedImages } from "./images/named-images.js";
+import type { NodeAccess } from "./node-access/node-access.js";
 
 export interface ServingParts {
   readonly consensus: Consensus;

@@ -1,4 +1,3 @@
-import { blobsToKeep } from "./kept-blobs.js";
 import { expect, test } from "vitest";
 
 import type { NodeId } from "../../../shared/model/ids.js";
@@ -9,6 +8,7 @@ import type { StoreView } from "../../store/core/view.js";
 import { createMemoryStore } from "../../store/memory-store.js";
 import { planPush, type Push } from "./image-changes.js";
 import { checkCopiesRemain, expiredImages, GRACE_MS, mayRead } from "./image-use.js";
+import { blobsToKeep } from "./kept-blobs.js";
 
 function imageOf(id: string, changes: Partial<StoredImage> = {}): StoredImage {
   const times = { version: 1, createdAtMs: 0, updatedAtMs: 0 };

@@ -3,7 +3,6 @@
  * node is lost or no longer eligible, starts a prepared task when its delay is over, and finishes
  * start-first replacements.
  */
-import type { VolumePlace } from "./slot-placement.js";
 import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY, type RestartHistory } from "./action.js";
@@ -12,6 +11,7 @@ import { stopTimeoutMs } from "./orchestration-settings.js";
 import { neverRestarts, restartDelayMs, startDelayMs } from "./restart.js";
 import type { ServiceContext } from "./service-context.js";
 import { hasStopped, type Slot, slotKey } from "./slot.js";
+import type { VolumePlace } from "./slot-placement.js";
 import type { SlotGroup } from "./slot-plan.js";
 import { planStop } from "./stop-slot.js";
 import { staysOnNode, usesKeptCopy, volumePlace } from "./volume-node.js";
