@@ -3,8 +3,11 @@ import { describe, expect, test } from "vitest";
 
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../shared/core/time.js";
 import { parseBackupPolicy } from "../../shared/model/backup-policy.js";
+import type { Snapshot } from "../../shared/records/backups.js";
 import { OperationWorld } from "../../test/backups/operation-world.js";
+import { COMMAND_BYTES_MAX } from "../store/limits.js";
 import { allOperations, backupLogOf } from "../volumes/core/read-volumes.js";
+import { bounded } from "./core/log-limits.js";
 import { isOverdue } from "./core/schedule.js";
 import { cancelOperation } from "./requests.js";
 
@@ -194,7 +197,8 @@ describe("a schedule", () => {
     const policy = { schedule: "0 */2 * * *" };
     const world = await OperationWorld.start({ a: policy, b: policy });
     world.write("unreadable");
-    await world.pass(246 * 60);
+    await jump(world, 120);
+    for (const one of [4, 1, 29, 1, 84, 1, 5]) await jump(world, one);
     expect(minutesOf(world)).toEqual([120, 125, 155, 240, 245]);
   });
 
@@ -233,6 +237,32 @@ describe("a schedule", () => {
     expect([24.5, 25.5].map(overdue(0))).toEqual([false, true]);
     expect([25.5, 49.5].map(overdue(START_MS + DAY_MS))).toEqual([false, true]);
   });
+});
+
+test("the records of the largest group fit into one command, with their verified backups", () => {
+  const snapshots = Array.from({ length: 100 }, (_, at): Snapshot => ({
+    id: "a".repeat(64),
+    atMs: START_MS - at,
+    content: "files",
+    bytes: 1e9,
+    lineage: "l".repeat(25),
+    ...(at === 99 && { check: "passed" }),
+  }));
+  const ended = {
+    id: "i".repeat(25),
+    operation: "backup",
+    by: "user",
+    startedAtMs: START_MS,
+    endedAtMs: START_MS,
+    result: "failed",
+    message: "m".repeat(2_000),
+  } as const;
+  const log = bounded(
+    { snapshots, incomplete: [], history: snapshots.map(() => ({ ...ended })) },
+    256,
+  );
+  expect(256 * JSON.stringify(log).length).toBeLessThan(COMMAND_BYTES_MAX / 2);
+  expect(log.snapshots.at(-1)?.check).toBe("passed");
 });
 
 test("a restored cluster lists the repository until that works, and records unknown volumes", async () => {

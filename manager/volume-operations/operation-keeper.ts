@@ -83,7 +83,10 @@ export class OperationKeeper implements LeaderLoop {
     const step = this.#plan(subject, work, { view: store.committed, atMs: clock.wallMs() });
     this.#work.set(subject, work);
     this.#waiting.delete(subject);
-    if (step?.kind === "change") return await this.#change(subject, work);
+    if (step?.kind === "change") {
+      await this.#change(subject, work);
+      return;
+    }
     if (work.effect !== undefined && work.effect.name !== step?.name) {
       work.effect.controller.abort(new FailedPreconditionError("it was cancelled"));
       return;

@@ -263,6 +263,23 @@ describe("a recovery", () => {
     expect(world.disks).toEqual(["n1 a=new"]);
   });
 
+  test.each<[string, TaskSpec]>([
+    ["restarts", {}],
+    ["never restarts", { RestartPolicy: { Condition: "none" } }],
+  ])("starts a service that %s, also after its node was removed", async (_title, template) => {
+    for (const isRemoved of [false, true]) {
+      const world = await backedUp({ a: RECOVER }, template);
+      await world.setState(N1, "down");
+      if (isRemoved) await world.apply({ kind: "remove-node", nodeId: N1 });
+      await world.pass(70);
+      expect([isRemoved, world.running, world.ports.find(N2, "a")?.text]).toEqual([
+        isRemoved,
+        ["db on n2"],
+        "old",
+      ]);
+    }
+  });
+
   test("counts its time from the end of a maintenance, and pauses after a failure", async () => {
     const world = await backedUp({ a: RECOVER });
     await world.setAvailability(N1, "drain");

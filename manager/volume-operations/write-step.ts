@@ -8,6 +8,7 @@ import type { Transaction } from "../store/store-access.js";
 import { repositoryFacts } from "../volumes/core/read-volumes.js";
 import { putRepository, putVolume } from "../volumes/write-volumes.js";
 import { volumeOf } from "./core/copies.js";
+import { bounded } from "./core/log-limits.js";
 import type { Writes } from "./core/step.js";
 
 export function write(
@@ -15,8 +16,10 @@ export function write(
   { ended, logs = [], operation, repository, volumes = [] }: Writes,
 ): void {
   if (repository !== undefined) putRepository(tx, repository);
-  for (const volume of volumes) putVolume(tx, volume);
-  for (const [key, backups] of logs) {
+  for (const volume of volumes)
+    putVolume(tx, { ...volume, backups: bounded(volume.backups, volumes.length) });
+  for (const [key, log] of logs) {
+    const backups = bounded(log, logs.length);
     if (key === CLUSTER_BACKUP) putRepository(tx, { ...repositoryFacts(tx.view), backups });
     else putVolume(tx, { ...volumeOf(tx.view, key), backups });
   }

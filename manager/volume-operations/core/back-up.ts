@@ -13,7 +13,16 @@ import { end } from "./ending.js";
 import { listRepository } from "./listing.js";
 import { checkParts, copyParts, planParts } from "./parts.js";
 import { claimPruning, prune, pruningProblem } from "./retention.js";
-import { attempt, change, changeOnce, fail, firstStep, type Run, type Step } from "./step.js";
+import {
+  attempt,
+  change,
+  changeOnce,
+  describeError,
+  fail,
+  firstStep,
+  type Run,
+  type Step,
+} from "./step.js";
 import { released, whileStopped } from "./stop.js";
 
 export function planBackup(run: Run): Step {
@@ -111,9 +120,9 @@ function contentOf(
   };
 }
 
-function failureOf({ results }: Run, key: string): string | undefined {
+function failureOf({ nodeId, results, view }: Run, key: string): string | undefined {
   const { error, uploaded } = results.get(`upload ${key}`) ?? {};
-  return error?.message ?? uploaded?.incomplete;
+  return error ? describeError(error, view.node(nodeId)) : uploaded?.incomplete;
 }
 
 function conclude(run: Run): Step {

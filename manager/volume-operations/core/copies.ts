@@ -1,5 +1,4 @@
 /** Where the copies of a volume are, and whether they are within reach. */
-import type { VolumeUser } from "../../volumes/core/mounts.js";
 import { MINUTE_MS } from "../../../shared/core/time.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { isDown, type Node, nodeHostname } from "../../../shared/model/node.js";
@@ -8,6 +7,7 @@ import type { CopyName } from "../../../shared/model/volume-orders.js";
 import { currentCopy, type Volume, type VolumeCopy } from "../../../shared/records/volume.js";
 import type { Part } from "../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../store/core/view.js";
+import type { VolumeUser } from "../../volumes/core/mounts.js";
 import { findVolume, newVolume, nodeOfCopy } from "../../volumes/core/read-volumes.js";
 import { usersOf } from "../../volumes/core/volume-users.js";
 import { fail, type Situation, type Step, waitUpTo } from "./step.js";

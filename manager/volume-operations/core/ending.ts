@@ -4,9 +4,6 @@ import { backupLogOf, nodeOfCopy } from "../../volumes/core/read-volumes.js";
 import { findCopy } from "./copies.js";
 import { change, type ChangeStep, type Run } from "./step.js";
 
-const HISTORY_MAX = 20;
-const MESSAGE_LENGTH_MAX = 1_000;
-
 type Ending = Pick<Run, "atMs" | "operation" | "view">;
 
 export function end(
@@ -19,15 +16,9 @@ export function end(
     const own = typeof message === "string" ? message : message(key);
     // Whatever ends it late, such as a cancellation, the user must learn that the volume is replaced.
     const text = result === "failed" && committed ? describeUnfinished(run, own) : own;
-    const outcome = { endedAtMs: run.atMs, result, message: text.slice(0, MESSAGE_LENGTH_MAX) };
+    const ended = { id, operation, by, startedAtMs, endedAtMs: run.atMs, result, message: text };
     const log = backupLogOf(run.view, key);
-    const all = [{ id, operation, by, startedAtMs, ...outcome }, ...log.history];
-    // The last result of a weekly verification outlasts the hourly backups.
-    const history = all.filter(
-      (one, at) =>
-        at < HISTORY_MAX || all.find((other) => other.operation === one.operation) === one,
-    );
-    return [key, { ...log, history }] as const;
+    return [key, { ...log, history: [ended, ...log.history] }] as const;
   });
   return change({ ended: run.operation, logs });
 }

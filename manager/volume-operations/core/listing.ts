@@ -11,13 +11,10 @@ import {
 } from "../../volumes/core/read-volumes.js";
 import { epochOf } from "./copies.js";
 import { end } from "./ending.js";
+import { VOLUMES_PER_COMMAND, withSnapshots } from "./log-limits.js";
 import type { SnapshotsOf } from "./moments.js";
 import { change, changeOnce, type Listing, perform, type Run, type Step } from "./step.js";
 
-/** A record is written whole. Older snapshots can be restored all the same. */
-const RECORDED_MAX = 100;
-/** One command holds their records. */
-const VOLUMES_PER_COMMAND = 50;
 /** Whoever can write to the repository must not be able to fill the state. */
 const VOLUMES_MAX = 1_000;
 
@@ -89,30 +86,9 @@ export function withListing(log: BackupLog, stored: readonly Snapshot[] = []): B
   return withSnapshots({ ...log, incomplete }, goodSnapshots(log, stored));
 }
 
-/** Only the record has the results of checks, so some of the older snapshots stay in it. */
-export function withSnapshots(
-  { lastGoodMs: _, ...log }: BackupLog,
-  all: readonly Snapshot[],
-): BackupLog {
-  const needed = new Set([...newestByLineage(all), ...lastVerified(all)]);
-  const snapshots = all
-    .filter((one, at) => at < RECORDED_MAX || needed.has(one) || one.check === "failed")
-    .slice(0, 2 * RECORDED_MAX);
-  return { ...log, snapshots, ...(snapshots[0] && { lastGoodMs: snapshots[0].atMs }) };
-}
-
-/** One for each lineage. */
-export function lastVerified(snapshots: readonly Snapshot[]): readonly Snapshot[] {
-  return newestByLineage(snapshots.filter(({ check }) => check === "passed"));
-}
-
 export function isVolumeKey(key: string): boolean {
   const parts = key.split("@");
   return parts.length <= 2 && parts.every(isVolumeName);
-}
-
-function newestByLineage(snapshots: readonly Snapshot[]): readonly Snapshot[] {
-  return [...new Map(snapshots.toReversed().map((one) => [one.lineage ?? "", one])).values()];
 }
 
 function listingOf({ results }: Run, name: string): Listing {

@@ -109,6 +109,8 @@ function recoveryObstacle(view: StoreView, group: readonly Volume[]): string | u
     const { copies, key, name } = volume;
     if (delayOf(view, [volume]) === Infinity) return `volume ${key} has no recover_after`;
     if (hasOptions(view, volume)) return describeOptions(key);
+    if (currentCopy(volume)?.doubt === "missing")
+      return `volume ${key} may have moved to another host since the restored state was saved`;
     // It has never been replaced, so it may be newer than any backup.
     const rival = copies.find(
       (copy) =>

@@ -127,15 +127,17 @@ function commit(run: Run): Step {
 }
 
 function withCurrent(volume: Volume, copyId: string, replacedAtMs: number): Volume {
-  const copies = volume.copies.map((copy): VolumeCopy => {
-    const { renameTo: _name, replacedAtMs: _time, ...plain } = copy;
-    const named = (name: string): VolumeCopy =>
-      copy.name === name ? plain : { ...plain, renameTo: name };
-    const aside = keptName(volume.name, copy.id);
-    if (copy.id === copyId) return { ...named(volume.name), role: "current" };
-    if (copy.role === "current") return { ...plain, role: "kept", replacedAtMs, renameTo: aside };
-    return copy.name === volume.name ? { ...copy, renameTo: aside } : copy;
-  });
+  const copies = volume.copies
+    .filter(({ doubt }) => doubt !== "missing")
+    .map((copy): VolumeCopy => {
+      const { doubt: _doubt, renameTo: _name, replacedAtMs: _time, ...plain } = copy;
+      const named = (name: string): VolumeCopy =>
+        copy.name === name ? plain : { ...plain, renameTo: name };
+      const aside = keptName(volume.name, copy.id);
+      if (copy.id === copyId) return { ...named(volume.name), role: "current" };
+      if (copy.role === "current") return { ...plain, role: "kept", replacedAtMs, renameTo: aside };
+      return copy.name === volume.name ? { ...copy, renameTo: aside } : copy;
+    });
   return { ...volume, copies };
 }
 

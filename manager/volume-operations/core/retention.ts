@@ -9,7 +9,7 @@ import {
   policyOf,
 } from "../../volumes/core/read-volumes.js";
 import { groupOf } from "../../volumes/core/volume-users.js";
-import { lastVerified, withSnapshots } from "./listing.js";
+import { lastVerified, withSnapshots } from "./log-limits.js";
 import { newestMoment, ofLineage } from "./moments.js";
 import { attempt, change, changeOnce, firstStep, type Run, type Step } from "./step.js";
 

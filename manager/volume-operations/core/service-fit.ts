@@ -1,5 +1,4 @@
 /** Why the services of some volumes could not run together on a node. The scheduler's filters decide. */
-import type { VolumeUser } from "../../volumes/core/mounts.js";
 import { isBackupHelper } from "../../../shared/model/backup.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
@@ -17,6 +16,7 @@ import type { FilterFailure } from "../../orchestration/scheduler/core/filter-fa
 import { filterFailures } from "../../orchestration/scheduler/core/filters.js";
 import { NodeLoad } from "../../orchestration/scheduler/core/node-load.js";
 import type { StoreView } from "../../store/core/view.js";
+import type { VolumeUser } from "../../volumes/core/mounts.js";
 import { allOperations } from "../../volumes/core/read-volumes.js";
 import { usersOf } from "../../volumes/core/volume-users.js";
 import { slotsOf, tasksOfUser, volumeOf } from "./copies.js";

@@ -1,10 +1,10 @@
 /** Whether slots have started on the copies that an operation has made current. */
-import type { VolumeUser } from "../../volumes/core/mounts.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { isJob, serviceName } from "../../../shared/model/service.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
 import { volumePlace } from "../../orchestration/orchestrator/core/volume-node.js";
 import type { StoreView } from "../../store/core/view.js";
+import type { VolumeUser } from "../../volumes/core/mounts.js";
 import { tasksOfUser } from "./copies.js";
 
 /** The message must have room for the name of the former content. */

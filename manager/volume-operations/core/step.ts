@@ -3,7 +3,7 @@ import { backOffMs } from "../../../shared/core/back-off.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
-import { nodeHostname } from "../../../shared/model/node.js";
+import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import type { NodeOrder } from "../../../shared/model/volume-orders.js";
 import type { BackupLog, RepositoryFacts, Snapshot } from "../../../shared/records/backups.js";
 import type { Volume } from "../../../shared/records/volume.js";
@@ -147,9 +147,17 @@ export function perform(
   const step = attempt(now, name, effect, text);
   const error = now.results.get(name)?.error;
   if (step !== undefined || error === undefined) return step;
-  // The errors of connections to a node do not name it.
-  const node = error.isUnavailable && effect.kind !== "close" && now.view.node(effect.nodeId);
-  return fail(node ? `on node ${nodeHostname(node)}: ${error.message}` : error.message);
+  return fail(
+    describeError(error, effect.kind === "close" ? undefined : now.view.node(effect.nodeId)),
+  );
+}
+
+/** The errors of connections to a node do not name it. */
+export function describeError(
+  { isUnavailable, message }: NonNullable<Answer["error"]>,
+  node: Node | undefined,
+): string {
+  return node && isUnavailable ? `on node ${nodeHostname(node)}: ${message}` : message;
 }
 
 /** Repeats an effect, ever more rarely, for as long as the state calls for it. */
