@@ -124,13 +124,16 @@ describe("retention", () => {
     ["one verify two three", ["a=three", "a=one"]],
     ["one verify two verify three", ["a=three", "a=two"]],
     ["one verify bad verify three", ["a=three", "a=one"]],
+    ["one verify two epoch three four", ["a=four", "a=two", "a=one"]],
+    ["one verify two epoch three verify four", ["a=four", "a=three"]],
     ["one unreadable", ["a=unreadable", "a=one"]],
     ["one unreadable two", ["a=two"]],
   ])("of the last one after: %s", async (steps, left) => {
     const world = await OperationWorld.start({ a: { keep: "1" } });
     for (const step of steps.split(" ")) {
       world.write(step);
-      await world.run(step === "verify" ? "verify" : "backup");
+      if (step === "epoch") await world.apply({ kind: "update-cluster", epoch: 1 });
+      else await world.run(step === "verify" ? "verify" : "backup");
     }
     expect(stored(world)).toEqual(left);
     const good = world.ports.stored.filter(({ text }) => text !== "unreadable");

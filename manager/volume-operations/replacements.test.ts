@@ -10,6 +10,7 @@ const KEEP = { keep: "all" };
 const RECOVER = { recover_after: "1m" };
 const TO_N2 = { nodeId: N2, mayStop: true };
 const LARGE = { Resources: { Reservations: { MemoryBytes: 10 * 2 ** 30 } } };
+const ONCE = { RestartPolicy: { Condition: "none" } } as const;
 const PINNED = { Placement: { Constraints: ["node.hostname==n1"] } };
 
 /** The backups have the text `old`, and the volumes `new`. */
@@ -90,7 +91,7 @@ describe("a restore", () => {
 
 describe("a move", () => {
   test("stops the service only for the last pass and one rename, and waits for no timer", async () => {
-    const world = await OperationWorld.start({ a: {} });
+    const world = await OperationWorld.start({ a: {} }, ONCE);
     world.ports.during("hold", () => world.write("latest"));
     await world.begin("move", TO_N2);
     await world.pass(0.1);
@@ -141,7 +142,7 @@ describe("a move", () => {
       /^completed: .* the original is kept: no hold/,
       ({ ports }) => ports.refuse("discard held", "no hold"),
     ],
-    [/^failed: .* moved .*, but service db fails/, (world) => (world.isCrashing = true)],
+    [/^failed: .* moved .*, but service db fails/, (world) => (world.crashesOn = N2)],
     [
       /^failed: .* moved .*, but it was cancelled/,
       (world) => world.ports.during("rename", () => cancel(world)),
@@ -222,6 +223,7 @@ describe("a recovery", () => {
     ["service web exclude node n2", (world) => world.addService("web", { a: {} }, PINNED)],
     ["which lacks 4 GiB", (world) => world.addService("web", { a: {} }, LARGE)],
     ["has the image of service web", (world) => world.addService("web", { a: {} }, image)],
+    ["web is not restarted", (world) => world.addService("web", { a: {} }, ONCE)],
     ["drained for maintenance", (world) => world.setAvailability(N1, "drain")],
     ["paused for maintenance", (world) => world.setAvailability(N1, "pause")],
     [
@@ -263,21 +265,40 @@ describe("a recovery", () => {
     expect(world.disks).toEqual(["n1 a=new"]);
   });
 
-  test.each<[string, TaskSpec]>([
-    ["restarts", {}],
-    ["never restarts", { RestartPolicy: { Condition: "none" } }],
-  ])("starts a service that %s, also after its node was removed", async (_title, template) => {
-    for (const isRemoved of [false, true]) {
-      const world = await backedUp({ a: RECOVER }, template);
-      await world.setState(N1, "down");
-      if (isRemoved) await world.apply({ kind: "remove-node", nodeId: N1 });
-      await world.pass(70);
-      expect([isRemoved, world.running, world.ports.find(N2, "a")?.text]).toEqual([
-        isRemoved,
-        ["db on n2"],
-        "old",
-      ]);
-    }
+  test("also follows the removal of the node", async () => {
+    const world = await backedUp({ a: RECOVER });
+    await world.setState(N1, "down");
+    await world.apply({ kind: "remove-node", nodeId: N1 });
+    await world.pass(70);
+    expect([world.running, world.ports.find(N2, "a")?.text]).toEqual([["db on n2"], "old"]);
+  });
+
+  test("is reverted when the host returns, if the service has never run on it", async () => {
+    const world = await backedUp({ a: RECOVER, b: RECOVER });
+    world.crashesOn = N2;
+    await world.setState(N1, "down");
+    await world.pass(70);
+    world.elect();
+    await world.setState(N1, "ready");
+    await world.pass(20);
+    expect(world.running).toEqual(["db on n1"]);
+    expect(world.disks).toEqual(["n1 a=new", "n1 b=new", "n2 a.kept=old", "n2 b.kept=old"]);
+  });
+
+  test("stays if the service fails only after it has run on it", async () => {
+    const world = await backedUp({ a: RECOVER });
+    await world.setState(N1, "down");
+    await world.pass(80);
+    world.crashesOn = N2;
+    const taskId = world.view.tasksOfNode(N2)[0]!.id;
+    await world.apply({
+      kind: "observe-task",
+      taskId,
+      status: { state: "failed", atMs: 0, message: "" },
+    });
+    await world.setState(N1, "ready");
+    await world.pass(20);
+    expect([world.running, world.disks]).toEqual([[], ["n1 a.kept=new", "n2 a=old"]]);
   });
 
   test("counts its time from the end of a maintenance, and pauses after a failure", async () => {

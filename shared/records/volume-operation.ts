@@ -8,7 +8,7 @@ const REQUEST = {
   id: Text,
   /** `revert` returns to kept copies. `set-up` and `list` concern the whole repository. */
   operation: choice("backup", "restore", "verify", "move", "revert", "set-up", "list"),
-  /** `recovery`: a restore that the policy began, because the volumes' node is lost. */
+  /** `recovery`: a restore that the policy began, because the volumes' node is lost, or its revert. */
   by: choice("user", "schedule", "recovery"),
   startedAtMs: Type.Number(),
 };

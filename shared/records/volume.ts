@@ -40,6 +40,8 @@ export const VolumeCopy = Type.Object({
   replacedAtMs: Type.Optional(Type.Number()),
   /** The name that the leader gives it as soon as its node answers. */
   renameTo: Type.Optional(Text),
+  /** The slots that a recovery was to bring back, and that have not run on this copy yet. */
+  unstarted: Type.Optional(TextList),
   /**
    * `earlier-epoch`: the state was restored since the copy became current, so its absence would not prove
    * that a user has removed it. `missing`: it is absent, and may have moved to a host that has not reported.

@@ -39,8 +39,8 @@ export class OperationWorld {
   readonly clock = new ManualClock();
   readonly store = createMemoryStore({ clock: this.clock }).store;
   readonly ports = new ScriptedPorts();
-  /** Tasks that start from now on fail. */
-  isCrashing = false;
+  /** Tasks that start on this node fail. */
+  crashesOn: NodeId | undefined;
   readonly #random = seededRandom("operations");
   #term = new AbortController();
 
@@ -199,7 +199,7 @@ export class OperationWorld {
         .tasksOfNode(node.id)
         .filter(holdsResources)) {
         if (desired === "ready" || desired === status.state) continue;
-        const started = this.isCrashing ? "failed" : "running";
+        const started = this.crashesOn === node.id ? "failed" : "running";
         const state = desired === "running" ? started : "shutdown";
         this.ports.calls.push(`task ${state} on ${node.id}`);
         tx.apply({ kind: "observe-task", taskId, status: { state, atMs: tx.atMs, message: "" } });

@@ -1,7 +1,7 @@
 /** Reads the repository, which is the truth: the state may be older than it, or the repository another one. */
 import { CLUSTER_BACKUP, isVolumeName } from "../../../shared/model/backup.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
-import type { BackupLog, Snapshot } from "../../../shared/records/backups.js";
+import type { BackupLog, RepositoryFacts, Snapshot } from "../../../shared/records/backups.js";
 import type { StoreView } from "../../store/core/view.js";
 import {
   allVolumes,
@@ -13,7 +13,15 @@ import { epochOf } from "./copies.js";
 import { end } from "./ending.js";
 import { VOLUMES_PER_COMMAND, withSnapshots } from "./log-limits.js";
 import type { SnapshotsOf } from "./moments.js";
-import { change, changeOnce, type Listing, perform, type Run, type Step } from "./step.js";
+import {
+  change,
+  changeOnce,
+  type Listing,
+  perform,
+  type Run,
+  type Situation,
+  type Step,
+} from "./step.js";
 
 /** Whoever can write to the repository must not be able to fill the state. */
 const VOLUMES_MAX = 1_000;
@@ -49,7 +57,7 @@ export function planListing(run: Run): Step {
   );
   if (logs.length > 0) return change({ logs: logs.slice(0, VOLUMES_PER_COMMAND) });
   const count = [...listing.values()].flat().length;
-  const repository = { ...repositoryFacts(view), listedEpoch: epochOf(view) };
+  const repository = inPresentEpoch(run);
   const message = `the repository ${repository.settings?.repository ?? ""} has ${count} backup${count === 1 ? "" : "s"}`;
   return { ...end(run, "completed", message), repository };
 }
@@ -61,6 +69,12 @@ export function awaitsListing(view: StoreView): boolean {
     repositoryFacts(view).listedEpoch !== epochOf(view) ||
     (operation === "list" && by === "schedule")
   );
+}
+
+export function inPresentEpoch({ atMs, view }: Situation): RepositoryFacts {
+  const facts = repositoryFacts(view);
+  const listedEpoch = epochOf(view);
+  return facts.listedEpoch === listedEpoch ? facts : { ...facts, listedEpoch, checksLostMs: atMs };
 }
 
 /** Lists the snapshots, and records those of the operation's volumes. */

@@ -15,6 +15,7 @@ import { chooseNode, usesRepository } from "./choose-node.js";
 import { planCopies } from "./clean-up.js";
 import { epochOf, untilConnected } from "./copies.js";
 import { end } from "./ending.js";
+import { planFailback } from "./failback.js";
 import { planHandover } from "./handover.js";
 import { planListing } from "./listing.js";
 import { planRecovery } from "./recovery.js";
@@ -31,7 +32,7 @@ const BACKUPS_AT_ONCE = 4;
 const PLANS = {
   operation: planOperation,
   schedule: planSchedule,
-  recovery: planRecovery,
+  recovery: (now: Situation, key: string) => planRecovery(now, key) ?? planFailback(now, key),
   copies: planCopies,
 };
 

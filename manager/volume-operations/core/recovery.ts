@@ -7,7 +7,8 @@ import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import { NO_REPOSITORY } from "../../../shared/model/backup.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { nodeAvailability, nodeHostname } from "../../../shared/model/node.js";
-import { serviceName } from "../../../shared/model/service.js";
+import { isJob, serviceName } from "../../../shared/model/service.js";
+import { shouldRun } from "../../../shared/model/task-state.js";
 import { currentCopy, type Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -22,7 +23,7 @@ import {
 } from "../../volumes/core/read-volumes.js";
 import { groupOf } from "../../volumes/core/volume-users.js";
 import { chooseTarget, firstKey, type Intent, refuse } from "./choose-node.js";
-import { hasOptions, homeOf, slotsOf } from "./copies.js";
+import { hasOptions, homeOf, slotsOf, tasksOfUser } from "./copies.js";
 import { awaitsListing } from "./listing.js";
 import { type Backup, usableBackups } from "./moments.js";
 import { newOperation } from "./request.js";
@@ -129,6 +130,13 @@ function recoveryObstacle(view: StoreView, group: readonly Volume[]): string | u
   const global = slots.find(({ slot }) => typeof slot !== "number");
   if (global)
     return `service ${serviceName(global.service.frame)} is global, and its task cannot change its node`;
+  const single = slots.find(
+    ({ service, slot }) =>
+      !isJob(service.frame) &&
+      view.revision(service.id, service.revision)?.template.RestartPolicy?.Condition === "none" &&
+      tasksOfUser(view, { service, slot }).some(({ desired }) => shouldRun(desired)),
+  );
+  if (single) return `service ${serviceName(single.service.frame)} is not restarted by its policy`;
   return slots.length === 0 ? "no service would start on it" : undefined;
 }
 

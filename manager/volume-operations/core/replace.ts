@@ -6,12 +6,14 @@ import { inLargestUnit } from "../../../shared/core/bytes.js";
 import { MINUTE_MS, NS_PER_MS } from "../../../shared/core/time.js";
 import { nodeHostname } from "../../../shared/model/node.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
+import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import { describeSnapshot } from "../../backups/core/snapshots.js";
 import { keptName } from "../../volumes/core/copy-names.js";
 import { groupOf } from "../../volumes/core/volume-users.js";
 import { chooseNode, firstKey } from "./choose-node.js";
 import { copyOfPart, homeOf, liveNodeOf, requireHome, slotsOf, volumeOf } from "./copies.js";
 import { end } from "./ending.js";
+import { withUnstarted, workingSlots } from "./failback.js";
 import { listedSnapshots, listRepository } from "./listing.js";
 import { backupWarnings, chooseBackups, usableBackups } from "./moments.js";
 import {
@@ -35,7 +37,7 @@ const SIZE_DIGITS = 4;
 export function planReplacement(run: Run): Step {
   const { operation, view } = run;
   const { parts = [] } = operation;
-  if (operation.by === "recovery") checkStillLost(view, operation);
+  if (isRecovery(operation)) checkStillLost(view, operation);
   checkParts(run);
   const step =
     (operation.operation === "restore" ? listRepository(run, "list") : undefined) ??
@@ -56,6 +58,10 @@ export function planReplacement(run: Run): Step {
     stopLimitMs(run),
     () => untilReported(run) ?? hold(run, "sealed") ?? commit(run),
   );
+}
+
+function isRecovery({ by, operation }: VolumeOperation): boolean {
+  return by === "recovery" && operation === "restore";
 }
 
 function chooseSources(run: Run): readonly Source[] {
@@ -115,7 +121,10 @@ function commit(run: Run): Step {
   // A revert finds the copies that were replaced last, also if an earlier leader's clock was ahead.
   const replacedAtMs = Math.max(atMs, ...before.map((copy) => (copy.replacedAtMs ?? 0) + 1));
   return change({
-    volumes: parts.map(({ copyId, key }) => withCurrent(volumeOf(view, key), copyId, replacedAtMs)),
+    volumes: parts.map(({ copyId, key }) => {
+      const volume = withCurrent(volumeOf(view, key), copyId, replacedAtMs);
+      return isRecovery(operation) ? withUnstarted(volume, workingSlots(view, volume)) : volume;
+    }),
     operation: {
       ...released(operation),
       // The originals of a move are known to equal their copies only while the hold lasts.
@@ -130,7 +139,13 @@ function withCurrent(volume: Volume, copyId: string, replacedAtMs: number): Volu
   const copies = volume.copies
     .filter(({ doubt }) => doubt !== "missing")
     .map((copy): VolumeCopy => {
-      const { doubt: _doubt, renameTo: _name, replacedAtMs: _time, ...plain } = copy;
+      const {
+        doubt: _doubt,
+        renameTo: _name,
+        replacedAtMs: _time,
+        unstarted: _slots,
+        ...plain
+      } = copy;
       const named = (name: string): VolumeCopy =>
         copy.name === name ? plain : { ...plain, renameTo: name };
       const aside = keptName(volume.name, copy.id);
@@ -155,5 +170,7 @@ function describeParts(run: Run): string {
     const { size, unit } = inLargestUnit(copiedBytes(run, part));
     return `volume ${part.key} moved from ${origin.from ?? ""} to ${hostname}: ${Number(size.toPrecision(SIZE_DIGITS))}${unit}, compared`;
   });
+  if (operation.by === "recovery" && operation.operation === "revert")
+    done.push("a service had not started on the recovered content, which is kept");
   return [...done, ...backupWarnings(backups).map((one) => `warning: ${one}`)].join("; ");
 }

@@ -1,6 +1,7 @@
 /** Removes old backups. That locks the repository, so the last backup to finish does it for all. */
+import { SECOND_MS } from "../../../shared/core/time.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
-import type { StoreView } from "../../store/core/view.js";
+import type { Snapshot } from "../../../shared/records/backups.js";
 import {
   allOperations,
   allVolumes,
@@ -9,6 +10,7 @@ import {
   policyOf,
 } from "../../volumes/core/read-volumes.js";
 import { groupOf } from "../../volumes/core/volume-users.js";
+import { inPresentEpoch } from "./listing.js";
 import { lastVerified, withSnapshots } from "./log-limits.js";
 import { newestMoment, ofLineage } from "./moments.js";
 import { attempt, change, changeOnce, firstStep, type Run, type Step } from "./step.js";
@@ -43,7 +45,7 @@ export function prune(run: Run, keys: readonly string[]): Step | undefined {
         ? undefined
         : attempt(run, `prune ${name} ${key}`, { kind: "forget", nodeId, ids }, STEP);
     const { expired = [] } = results.get(`prune by rules ${key}`) ?? {};
-    const ids = removable(view, key, expired);
+    const ids = removable(run, key, expired);
     const left = log.snapshots.filter(({ id }) => !ids.includes(id));
     const isForgetting =
       results.has(`prune expired ${key}`) || run.present?.name === `prune expired ${key}`;
@@ -73,11 +75,8 @@ export function pruningProblem({ results }: Run): string | undefined {
  * Those of the expired backups that may go. The moment of each last verified backup of the group stays,
  * and so does the newest moment that a recovery could use.
  */
-export function removable(
-  view: StoreView,
-  key: string,
-  expired: readonly string[],
-): readonly string[] {
+function removable(run: Run, key: string, expired: readonly string[]): readonly string[] {
+  const { view } = run;
   const { snapshots } = backupLogOf(view, key);
   const group = groupOf(view, key).filter((volume) => policyOf(view, volume.key));
   const usable = group.map((volume) =>
@@ -88,8 +87,20 @@ export function removable(
   );
   const moments = new Set([
     newestMoment(usable.filter(({ length }) => length > 0)),
-    ...verified.map(({ atMs }) => atMs),
+    ...[...verified, ...possiblyVerified(run, key)].map(({ atMs }) => atMs),
   ]);
   const kept = new Set(snapshots.filter(({ atMs }) => moments.has(atMs)).map(({ id }) => id));
   return expired.filter((id) => !kept.has(id));
+}
+
+/** After a restore of the state, any of these may be the last verified backup, until a later one has passed. */
+function possiblyVerified(run: Run, key: string): readonly Snapshot[] {
+  const { snapshots } = backupLogOf(run.view, key);
+  const { check, verify } = policyOf(run.view, key)?.policy ?? {};
+  const known = snapshots.find((one) => one.check === "passed");
+  if ((check ?? verify ?? known) === undefined) return [];
+  const { checksLostMs = 0 } = inPresentEpoch(run);
+  return snapshots.filter(
+    ({ atMs }) => atMs > (known?.atMs ?? 0) && atMs + SECOND_MS <= checksLostMs,
+  );
 }

@@ -14,8 +14,8 @@ import {
   repositoryFacts,
 } from "../../volumes/core/read-volumes.js";
 import { resticObstacle, stopLimitOf } from "./choose-node.js";
-import { epochOf, volumeOf } from "./copies.js";
-import { awaitsListing } from "./listing.js";
+import { volumeOf } from "./copies.js";
+import { awaitsListing, inPresentEpoch } from "./listing.js";
 import { membersOf, newOperation } from "./request.js";
 import { change, type Situation, type Step } from "./step.js";
 
@@ -132,7 +132,7 @@ function beginListing(now: Situation): Step | undefined {
     by: "schedule",
     volumes: [CLUSTER_BACKUP],
   });
-  return change({ repository: { ...repository, listedEpoch: epochOf(view) }, operation });
+  return change({ repository: inPresentEpoch(now), operation });
 }
 
 function dueAfter(cron: Cron | undefined, afterMs: number): number {

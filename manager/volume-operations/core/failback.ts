@@ -1,0 +1,113 @@
+/**
+ * A recovery can fail for reasons that no scheduler knows, such as an image that only the lost host has.
+ * If that host returns before a service has run on the recovered copies, the group returns to it, once.
+ */
+import { SECOND_MS } from "../../../shared/core/time.js";
+import { isJob } from "../../../shared/model/service.js";
+import type { Task } from "../../../shared/model/task.js";
+import { currentCopy, type Volume, type VolumeCopy } from "../../../shared/records/volume.js";
+import type { StoreView } from "../../store/core/view.js";
+import { slotName } from "../../volumes/core/mounts.js";
+import { operationOf } from "../../volumes/core/read-volumes.js";
+import { groupOf } from "../../volumes/core/volume-users.js";
+import { liveNodeOf, reports, slotsOf, tasksOfUser, volumeOf } from "./copies.js";
+import { newOperation } from "./request.js";
+import { roomObstacle } from "./service-fit.js";
+import { change, type Situation, type Step, waitUpTo } from "./step.js";
+
+/** Without a health check, a program that crashes on its data also runs for a moment. */
+const STARTED_AFTER_MS = 10 * SECOND_MS;
+/** This can last for days, so it does not follow each change of a task. */
+const LATER: Step = { kind: "wait", name: "failback", wakeInMs: 2 * SECOND_MS };
+
+/** A slot that was failing before the loss says nothing about a recovery. */
+export function workingSlots(view: StoreView, volume: Volume): string[] {
+  return slotsOf(view, [volume])
+    .filter(
+      (user) =>
+        !isJob(user.service.frame) && !user.service.schedule && !isFailing(tasksOfUser(view, user)),
+    )
+    .map(slotName);
+}
+
+export function withUnstarted(volume: Volume, unstarted: string[]): Volume {
+  const copies = volume.copies.map(({ unstarted: _, ...copy }) =>
+    copy.role === "current" && unstarted.length > 0 ? { ...copy, unstarted } : copy,
+  );
+  return { ...volume, copies };
+}
+
+export function planFailback(now: Situation, key: string): Step | undefined {
+  const { view } = now;
+  const volume = volumeOf(view, key);
+  const copy = currentCopy(volume);
+  // A restored state does not know what has run since.
+  if (copy?.unstarted === undefined || copy.doubt !== undefined) return undefined;
+  const { nodeId, unstarted } = copy;
+  const slots = slotsOf(view, [volume])
+    .filter(
+      (user) =>
+        unstarted.includes(slotName(user)) &&
+        tasksOfUser(view, user).some(({ status }) => status.state !== "complete"),
+    )
+    .map((user) => ({
+      name: slotName(user),
+      tasks: tasksOfUser(view, user).filter((task) => task.nodeId === nodeId),
+    }));
+  const waiting = slots.filter(({ tasks }) => !tasks.some(isRunning));
+  if (waiting.length < unstarted.length) {
+    const ids = slots.flatMap(({ tasks }) => tasks.filter(isRunning)).map(({ id }) => id);
+    return (
+      waitUpTo(now, `running ${ids.join()}`, STARTED_AFTER_MS) ??
+      change({
+        volumes: [
+          withUnstarted(
+            volume,
+            waiting.map(({ name }) => name),
+          ),
+        ],
+      })
+    );
+  }
+  const recovery = volume.backups.history.find(({ id }) => id === copy.origin.operationId);
+  const hasFailed = recovery?.result === "failed" || waiting.some(({ tasks }) => isFailing(tasks));
+  return (hasFailed ? beginRevert(now, volume, copy) : undefined) ?? LATER;
+}
+
+/** Undefined unless the former host is back with all copies, and can run the services. */
+function beginRevert(now: Situation, volume: Volume, recovered: VolumeCopy): Step | undefined {
+  const { view } = now;
+  const former = volume.copies.find(
+    ({ replacedAtMs = 0 }) => replacedAtMs >= recovered.origin.atMs,
+  );
+  const node = liveNodeOf(view, former);
+  if (former === undefined || node?.status.state !== "ready") return undefined;
+  const group = groupOf(view, volume.key);
+  const isBack = ({ copies, key }: Volume): boolean =>
+    !operationOf(view, key) &&
+    copies.some(
+      (copy) => copy.replacedAtMs === former.replacedAtMs && !copy.renameTo && reports(node, copy),
+    );
+  if (!group.every(isBack) || roomObstacle(view, group, node) !== undefined) return undefined;
+  const request = {
+    volumes: group.map(({ key }) => key),
+    named: [volume.key],
+    copy: former.id,
+    nodeId: node.id,
+  };
+  return change({
+    volumes: group.map((one) => withUnstarted(one, [])),
+    operation: newOperation(now, { ...request, operation: "revert", by: "recovery" }),
+  });
+}
+
+function isRunning({ status }: Task): boolean {
+  return status.state === "running";
+}
+
+function isFailing(tasks: readonly Task[]): boolean {
+  return (
+    !tasks.some(isRunning) &&
+    tasks.some(({ status }) => ["failed", "rejected"].includes(status.state))
+  );
+}
