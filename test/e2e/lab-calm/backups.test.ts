@@ -131,7 +131,7 @@ describeIf("backups", condaObstacle(RESTIC), () => {
       "an upload leaves no lock, whether it is cancelled, killed or removed",
       async () => {
         await client.setPolicy("bak-files", { dump: "" });
-        await client.shell("bak-files", "truncate -s 1T zeros");
+        await client.shell("bak-files", "truncate -s 100G zeros");
         const helper = ["--quiet", "--filter=name=skep-backup-"];
         for (const interrupt of [
           () => client.skep("backup", "cancel", "bak-files"),
