@@ -133,6 +133,7 @@ function newStorage(): ResticStorage {
 }
 
 const dump = () => storage.upload(JOB, { ...FILES, source: { content: "dump" } }).catch(String);
+const verbs = () => execs.map(({ Cmd }) => Cmd[Cmd.indexOf("restic") + 2]);
 const argumentsOf = (verb: string) => execs.find(({ Cmd }) => Cmd.includes(verb))?.Cmd;
 
 test.each([
@@ -185,7 +186,7 @@ test("the lock of a killed restic is removed under the same host name", async ()
   [failing, exitCode] = ["backup", 137];
   await expect(storage.upload(JOB, FILES)).rejects.toThrow("status 137");
   await storage.close("1", JOB.signal);
-  expect([argumentsOf("unlock"), storage.unclosed()]).toEqual([["restic", "unlock"], []]);
+  expect([verbs().at(-1), storage.unclosed()]).toEqual(["unlock", []]);
   expect(helpers).toEqual([expect.stringContaining(NODE), helpers[0]]);
 });
 
@@ -195,7 +196,7 @@ test.each(["1", "2"])(
     await storage.upload(JOB, FILES);
     execs = [];
     await newStorage().upload({ ...JOB, operationId }, FILES);
-    expect(execs.map(({ Cmd }) => Cmd[1])).toEqual(["unlock", "unlock", "cat", "backup"]);
+    expect(verbs()).toEqual(["unlock", "unlock", "cat", "backup"]);
     expect(world.store.committed.services()).toHaveLength(2);
   },
 );

@@ -6,6 +6,7 @@ import type { TaskContainer } from "../node-access/tunnels/task-exec.js";
 import type { Upload, Uploaded } from "./backup-storage.js";
 import { repositoryInHelper } from "./core/helper-templates.js";
 import { IMAGES_HOST, type ImageSnapshots, parseImageSnapshots } from "./core/image-archives.js";
+import { forgettingIncomplete } from "./core/shell-command.js";
 import {
   CONTENT_PATHS,
   describeSnapshot,
@@ -229,10 +230,12 @@ export class Restic {
   }
 
   #command(args: readonly string[], password = this.repository.nodeKey): HelperCommand {
-    const { caCerts, env, nodeKey, settings, sshKey } = this.repository;
+    const { caCerts, env, nodeKey, settings } = this.repository;
+    // Other kinds of storage ignore the option.
+    const command = ["restic", `--option=sftp.args=${SSH_ARGS}`, ...args];
     return {
       title: `restic ${args[0] ?? ""}`,
-      command: ["restic", ...(sshKey === "" ? [] : [`--option=sftp.args=${SSH_ARGS}`]), ...args],
+      command: args[0] === "backup" ? forgettingIncomplete(command) : command,
       credentials: [...env.flatMap(credentialsIn), nodeKey],
       env: [
         ...env,

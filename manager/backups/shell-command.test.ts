@@ -1,11 +1,14 @@
 // With this machine's own sh, which on Debian 12 is a dash without pipefail.
-import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
+import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { text } from "node:stream/consumers";
 
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 
-import { shellCommand, whileInputIsOpen } from "./core/shell-command.js";
+import { forgettingIncomplete, shellCommand, whileInputIsOpen } from "./core/shell-command.js";
 
 /** As in a container, the command has a process group of its own. */
 function start(line: string): ChildProcessWithoutNullStreams {
@@ -30,4 +33,20 @@ test("a silent command ends with its input, and that is no success", async () =>
   child.stdin.end();
   expect(await once(child, "close")).toEqual([null, "SIGKILL"]);
   expect(() => process.kill(Number(pid), 0)).toThrow("ESRCH");
+});
+
+test.each([
+  [0, "backup\n"],
+  [3, "backup\nforget 0123abcd\n"],
+])("with the status %i, restic is called for %j", (status, calls) => {
+  const stdout = "using parent snapshot 99999999\nsnapshot 0123abcd saved\n";
+  const folder = mkdtempSync(join(tmpdir(), "restic-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, "restic"), `echo "$*" >> calls; printf '${stdout}'; exit ${status}`);
+  const [program = "", ...args] = forgettingIncomplete(["sh", "restic", "backup"]);
+  expect(spawnSync(program, args, { cwd: folder, encoding: "utf8" })).toMatchObject({
+    status,
+    stdout,
+  });
+  expect(readFileSync(join(folder, "calls"), "utf8")).toBe(calls);
 });

@@ -8,6 +8,7 @@ import type { Transaction } from "../store/store-access.js";
 import {
   allOperations,
   allVolumes,
+  findVolume,
   operationOf,
   repositoryFacts,
 } from "../volumes/core/read-volumes.js";
@@ -35,7 +36,9 @@ export function beginOperation(tx: Transaction, request: OperationRequest, rando
         { atMs, view, newId: () => newId(random) },
         { ...request, ...scope, by: "user", named },
       );
-  write(tx, { operation });
+  // A volume that no service has used has no stored record yet, and gets no current copy during an operation.
+  const volumes = operation.volumes.flatMap((key) => findVolume(view, key) ?? []);
+  write(tx, { operation, volumes });
   return { operation, warnings };
 }
 

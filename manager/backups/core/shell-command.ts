@@ -1,4 +1,4 @@
-/** A user's command line, for the shell of any image. */
+/** Commands for the shell of any image. */
 
 /**
  * A command that fails before a `| gzip` must be a failure, which needs `pipefail`. The `sh` of Debian 12
@@ -39,4 +39,18 @@ exit $status`;
 /** The command and its children end when the input does. */
 export function whileInputIsOpen(command: readonly string[]): readonly string[] {
   return ["sh", "-c", SUPERVISOR, "sh", ...command];
+}
+
+const FORGET_INCOMPLETE = `output=$("$@"); status=$?
+id=\${output##*snapshot }
+[ $status != 3 ] || "$1" "$2" forget "\${id%% *}" >/dev/null 2>&1
+printf '%s\\n' "$output"; exit $status`;
+
+/**
+ * restic stores a snapshot even if it could not read every file, and only its status says so. The leader
+ * may be lost before it learns that, so the helper removes such a snapshot unless the repository is locked.
+ * @param backup the program, one flag for all of its commands, and the arguments of a backup
+ */
+export function forgettingIncomplete(backup: readonly string[]): readonly string[] {
+  return ["sh", "-c", FORGET_INCOMPLETE, "sh", ...backup];
 }
