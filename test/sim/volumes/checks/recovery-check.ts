@@ -15,8 +15,8 @@ export function checkRecoveries(world: World, current: CurrentCopies): void {
     const isBack = node?.status.state === "ready" && host.connectedMs > 0;
     return isBack ? `${host.name} is ready, and has the volume` : undefined;
   };
-  world.events.on("began", ({ by, volumes }) => {
-    for (const key of by === "recovery" ? volumes : []) {
+  world.events.on("began", ({ by, operation, volumes }) => {
+    for (const key of by === "recovery" && operation === "restore" ? volumes : []) {
       const reason = objection(key);
       if (reason !== undefined)
         world.report("a recovery is no worse than waiting", `${key} is recovered, but ${reason}`);
