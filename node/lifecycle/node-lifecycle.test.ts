@@ -118,3 +118,12 @@ test("a restore waits for a join that is in progress and fails", async () => {
   await joining;
   expect(host.status()).toMatchObject({ state: "active", role: "manager" });
 });
+
+test("a restore whose images cannot be read leaves nothing", async () => {
+  const first = createTestHost(await temporaryFolder());
+  await first.init({});
+  const steps = { complete: () => Promise.reject(new Error("cut off")), amend: () => undefined };
+  const restoring = createHost().restore(first.node!.manager!.backup().content, {}, steps);
+  await expect(restoring).rejects.toThrow("cut off");
+  expect(await readdir(dataDir)).toEqual([]);
+});

@@ -217,3 +217,28 @@ test("a restore lists the clients that have access", async () => {
   const { stdout } = await runWith({ input: STATE }, ["restore", "-"]);
   expect(stdout).toContain("after the backup:\n  deploy (operator, aaaaaaaaaaaa)\nRemove those");
 });
+
+test.each(["horse", "horse\n", "\uFEFFhorse\r\n", "horse \t\r\n \r\n"])(
+  "a repository is opened with the password in %j",
+  async (password) => {
+    const files = { "/password": password, "/env": "export KEY='a b'\r\n" };
+    const flags = ["--password-file=/password", "--env-file=/env", "--at=2026-01-31T10:00:00Z"];
+    await runWith({ files }, ["restore", "s3:host/bucket", ...flags]);
+    expect(JSON.parse(String(restored))).toEqual({
+      Repository: "s3:host/bucket",
+      Password: "horse",
+      Env: ["KEY=a b"],
+      Until: "2026-01-31T10:00:00.000Z",
+    });
+  },
+);
+
+test.each([
+  ["a repository needs --password-file", []],
+  ["is empty", ["--password-file=/empty"]],
+  ["mutually exclusive", ["--password-file=/pass", "--id=1", "--at=1h"]],
+  ["not for a repository", ["--password-file=/pass", "--key-file=/pass"]],
+])("a restore from a repository is refused: %s", async (cause, flags) => {
+  expect((await skep("restore", "s3:host/bucket", ...flags)).stderr).toContain(cause);
+  expect(restored).toEqual([]);
+});

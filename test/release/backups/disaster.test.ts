@@ -1,10 +1,11 @@
 // The shop is backed up under writes, all of its hosts are destroyed, and new hosts follow the steps of
-// `docs/backups.md`. host4 has the S3 server.
+// `docs/disaster.md`. host4 has the S3 server.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
+import { IMAGE } from "../../../deploy/provision/image.mjs";
 import { BackupClient } from "../../backups/backup-client.js";
 import { importResticImage } from "../../backups/restic-image.js";
 import { MINIO, StorageHost } from "../../backups/storage-host.js";
@@ -20,8 +21,10 @@ import { archivesObstacle, SHOP_FOLDER } from "../../shop/archives.js";
 import { importImages } from "../../shop/images.js";
 import { expectSuccess, SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 
-const PAGE = readFileSync(new URL("../../../docs/backups.md", import.meta.url), "utf8");
-const SECTION = PAGE.split(/^## /m).find((text) => text.startsWith("When all hosts are lost"))!;
+const PAGE = readFileSync(new URL("../../../docs/disaster.md", import.meta.url), "utf8");
+const SECTION = PAGE.split(/^## /m)
+  .filter((text) => text.startsWith("Restore the"))
+  .join("");
 const STEPS = [...SECTION.matchAll(/^```sh\n([^`]*)```$/gm)].map(([, script]) => script!);
 
 const OLD = ["host1", "host2", "host3"] as Host[];
@@ -29,6 +32,20 @@ const NEW = ["host5", "host6", "host7"] as unknown as Host[];
 /** The laboratory reaches no registry. */
 const OFFLINE = { web: { build: { network: "none" } }, migrate: { build: { network: "none" } } };
 const FILES = ["compose.yaml", "backups.yaml"].flatMap((name) => ["-c", join(SHOP_FOLDER, name)]);
+
+/** They must wait for their restore, too. */
+const OTHER_MODES = { global: ["--mode=global"], twins: ["--replicas=2"] };
+const WRITE_HOST = ["sh", "-c", "[ -e /data/first ] || echo $HOST >/data/first; exec sleep 10000"];
+
+function withVolume(name: string): string[] {
+  return [
+    `--mount=source=${name},target=/data`,
+    `--label=skep.backup.${name}.keep=1`,
+    "--constraint=node.labels.single==yes",
+    "--env=HOST={{.Node.Hostname}}",
+    "--stop-signal=SIGKILL",
+  ];
+}
 
 describeIf("the loss of all hosts", condaObstacle(MINIO) ?? archivesObstacle(), () => {
   describeWithLab("of the shop", () => {
@@ -55,7 +72,6 @@ describeIf("the loss of all hosts", condaObstacle(MINIO) ?? archivesObstacle(), 
         await importResticImage(cluster.engineOn(host));
       }
       cluster.manager = hosts[0]!;
-      await importImages(cluster.engineOn(cluster.manager), ["node"]);
     }
 
     async function joinAll([first, ...others]: readonly Host[]): Promise<void> {
@@ -66,8 +82,9 @@ describeIf("the loss of all hosts", condaObstacle(MINIO) ?? archivesObstacle(), 
           .output(["swarm", "join", "--token", token, cluster.lab.host(first!).address]);
     }
 
-    async function deploy(...flags: string[]): Promise<void> {
-      const line = ["deploy", ...FILES, "-c", "-", ...flags];
+    async function deploy(): Promise<void> {
+      await importImages(cluster.engineOn(cluster.manager), ["node"]);
+      const line = ["deploy", ...FILES, "-c", "-"];
       const developer = developerOn(cluster.lab, {
         engine: cluster.manager,
         manager: cluster.manager,
@@ -76,7 +93,7 @@ describeIf("the loss of all hosts", condaObstacle(MINIO) ?? archivesObstacle(), 
     }
 
     test(
-      "new hosts get cluster, secrets, certificates and rows back",
+      "new hosts get cluster, images, secrets, certificates and rows back",
       { timeout: 2 * SET_UP_TIMEOUT_MS },
       async () => {
         await using storage = new StorageHost(cluster.lab, "host4");
@@ -92,6 +109,11 @@ describeIf("the loss of all hosts", condaObstacle(MINIO) ?? archivesObstacle(), 
         );
         await client.skep("backup", "setup", ...setUp, "--schedule=@yearly");
         await deploy();
+        await client.skep("node", "update", "--label-add=single=yes", "host1");
+        for (const [name, flags] of Object.entries(OTHER_MODES)) {
+          await cluster.serve(name, [...flags, ...withVolume(name)], WRITE_HOST);
+          await eventually("a backup", () => client.skep("backup", "run", name));
+        }
         await routes.trust();
         await eventuallyPasses(async () => expect((await order()).status).toBe(201));
 
@@ -135,7 +157,6 @@ describeIf("the loss of all hosts", condaObstacle(MINIO) ?? archivesObstacle(), 
         expect(STEPS).toHaveLength(2);
         await follow(STEPS[0]!);
         await joinAll(NEW);
-        await deploy("--detach");
         console.log(await follow(STEPS[1]!));
 
         expect(await client.skep("info", "--format={{.Swarm.Cluster.ID}}")).toBe(id);
@@ -151,6 +172,19 @@ describeIf("the loss of all hosts", condaObstacle(MINIO) ?? archivesObstacle(), 
         // The client still trusts only the root of the lost cluster.
         await eventuallyPasses(async () => expect((await order()).status).toBe(201));
         expect(await certificate()).toEqual(issued);
+
+        await client.skep("node", "update", "--label-add=single=yes", NEW[0]!);
+        for (const name of Object.keys(OTHER_MODES)) {
+          await eventuallyPasses(async () => {
+            const { stdout } = await client.attempt("service", "explain", name);
+            expect(stdout).toContain("skep backup restore");
+          });
+          const engine = cluster.engineOn(NEW[0]!);
+          expect(await engine.output(["volume", "ls", "--quiet"])).not.toContain(name);
+          await client.skep("backup", "restore", "--yes", `--node=${NEW[0]!}`, name);
+          const read = ["run", "--rm", "--network=none", `--volume=${name}:/data`, IMAGE];
+          expect(await engine.output([...read, "cat", "/data/first"])).toBe("host1");
+        }
       },
     );
   });
