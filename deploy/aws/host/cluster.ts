@@ -14,7 +14,7 @@ import { ROUTER_LABELS } from "../../../shared/model/settings/table/router.js";
 import { isTerminal, observedRank, type ObservedState } from "../../../shared/model/task-state.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { DRAIN_DEADLINE_MINUTES } from "../core/shared-settings.js";
-import { isDisposable } from "./core/handover.js";
+import { isDisposable, isReplaced } from "./core/handover.js";
 import type { ClusterNode } from "./core/situation.js";
 
 /** The label of a leaving node with the name of the host that gets its other labels and its volumes. */
@@ -97,7 +97,7 @@ export class Cluster {
         .map((volume) => ({
           name: volume.Name,
           isUsed: volume.Tasks.length > 0,
-          isKept: volume.Role === "kept",
+          isKept: isReplaced(volume, all),
           isDisposable: isDisposable(volume, specs),
         })),
     }));

@@ -10,6 +10,7 @@ import type { NodeId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
+import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
 import { AwsServices } from "../../../test/aws/aws-services.js";
 import { ApiFixture, type VolumesOfNodes } from "../../../test/setup/api-fixture.js";
 import { awsAccess } from "./aws-access.js";
@@ -41,6 +42,7 @@ const volumes: VolumesOfNodes = {
     await transfer;
     await setVolume(nodeId, copy);
   },
+  carryOut: () => Promise.reject(new Error("no leader carries operations out here")),
   remove: (nodeId) => setVolume(nodeId, undefined),
 };
 
@@ -96,7 +98,33 @@ afterEach(async () => {
   await aws[Symbol.asyncDispose]();
 });
 
-test("an instance is held while its volume moves, and ends afterwards", async () => {
+test("the cluster moves a group of volumes before the drain, and again after a failure", async () => {
+  const Mounts = ["a", "b"].map((Source) => ({ Type: "volume", Source, Target: `/${Source}` }));
+  await api.create("db", { TaskTemplate: { ContainerSpec: { Image: "db", Mounts } } });
+  for (const { id } of api.store.committed.nodes()) {
+    const names = id === OLD ? ["a", "b"] : [];
+    const reported = {
+      Release: { Version: "test", StateFormat: STATE_FORMAT },
+      Volumes: Object.fromEntries(names.map((name) => [name, "db.1"])),
+      VolumeDetails: Object.fromEntries(names.map((ID) => [ID, { ID, Labels: {}, Options: {} }])),
+    };
+    await observe(id, ({ description }) => ({ description: { ...description, ...reported } }));
+  }
+  aws.groups.get("workers")!.set(OLD, "Terminating:Wait");
+  const statuses = async () => (await api.get("/skep/v1/volume-status")).json;
+  for (const failures of [1, 2]) {
+    const Running = { Operation: "move", Volumes: ["a", "b"], NodeID: NEW };
+    await expect.poll(() => duty.attend().then(statuses)).toMatchObject([{ Running }, { Running }]);
+    await api.post("/skep/v1/volumes/a/cancel", {});
+    await attendUntil(() => warnings.length === failures);
+    nowMs += MINUTE_MS;
+  }
+  expect(warnings[0]).toContain("the move failed: it was cancelled");
+  expect(api.store.committed.node(OLD)?.spec.Availability).toBe("active");
+  expect(stateOfOld()).toBe("Terminating:Wait");
+});
+
+test("an instance of an earlier release is held while its volume moves, and ends afterwards", async () => {
   let finish = (): void => undefined;
   transfer = new Promise((resolve) => (finish = resolve));
   await terminateOld();

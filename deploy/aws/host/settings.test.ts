@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { parseSettings } from "./settings.js";
+import { parseSettings, resticHasCredentials } from "./settings.js";
 
 const read = (text: string): object => parseSettings(Buffer.from(text), "aws.yaml");
 
@@ -23,4 +23,17 @@ test.each([
   ["join-parameters: /a\naws-endpoint: localhost", "aws.yaml:2: aws-endpoint must be an address"],
 ])("refuses %j", (text, message) => {
   expect(() => read(text)).toThrow(message);
+});
+
+test.each([
+  ["", true],
+  ["metadata-endpoint: http://localhost", false],
+  ["metadata-endpoint: http://localhost\nbackup-variables: [AWS_ACCESS_KEY_ID=a]", false],
+  [
+    "metadata-endpoint: http://localhost\nbackup-variables: [AWS_ACCESS_KEY_ID=a, AWS_SECRET_ACCESS_KEY=b]",
+    true,
+  ],
+])("with %j, restic has credentials: %s", (lines, has) => {
+  const settings = parseSettings(Buffer.from(`join-parameters: /a\n${lines}`), "aws.yaml");
+  expect(resticHasCredentials(settings)).toBe(has);
 });

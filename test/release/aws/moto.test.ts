@@ -18,14 +18,18 @@ import { SKEP_AWS } from "../../../deploy/lab/built-programs.js";
 import { AwsServices } from "../../aws/aws-services.js";
 import { offlineEnvironment, provideTools, toolsObstacle } from "../../aws/aws-tools.js";
 import type { UserData } from "../../aws/cloud-init.js";
-import { eventually } from "../../e2e/eventually.js";
+import { importResticImage } from "../../backups/restic-image.js";
+import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
+import { pushSample, sampleImage } from "../../samples/images.js";
 import { commandLine } from "../../setup/command-line.js";
-import { describeIf } from "../../setup/requirements.js";
+import { describeIf, describeWithEngine } from "../../setup/requirements.js";
 
 const TEMPLATE = new URL("../../../deploy/aws/skep.template.yaml", import.meta.url);
 /** moto has the zones of this region only. */
 const REGION = "us-east-1";
+/** With them, restic asks no metadata address. */
+const RESTIC_KEYS = "backup-variables: [AWS_ACCESS_KEY_ID=moto, AWS_SECRET_ACCESS_KEY=moto]\n";
 
 const folder = mkdtempSync(join(tmpdir(), "skep-moto-"));
 let python: string;
@@ -84,16 +88,25 @@ async function createStack(name: string, values: Readonly<Record<string, string>
 }
 
 /** Starts a host with the settings that the stack has put into the user-data of its instance. */
-async function launch(instanceId: string, role: "manager" | "worker") {
+async function launch(instanceId: string, role: "manager" | "worker", engineSocket?: string) {
   const attribute = `ec2 describe-instance-attribute --attribute userData --instance-id ${instanceId}`;
   const userData = Buffer.from(await aws<string>(attribute, "UserData.Value"), "base64");
   const { write_files: files } = parse(userData.toString()) as UserData;
   const config = join(folder, `${instanceId}.yaml`);
   const endpoints = `metadata-endpoint: ${metadata.metadataUrl(instanceId)}\naws-endpoint: ${endpoint}\n`;
-  writeFileSync(config, files.find(({ path }) => path.endsWith("/aws.yaml"))!.content + endpoints);
+  writeFileSync(
+    config,
+    files.find(({ path }) => path.endsWith("/aws.yaml"))!.content +
+      endpoints +
+      (engineSocket === undefined ? "" : RESTIC_KEYS),
+  );
   const program = [process.execPath, SKEP_AWS, "--config", config] as const;
   const flags = ["--join-role", role, "--join-from", `exec:${program.join(" ")} join`];
-  const skepd = await SkepdProcess.start({ engine: "process", hostname: instanceId, flags });
+  const engine =
+    engineSocket === undefined
+      ? ({ engine: "process" } as const)
+      : ({ engine: "docker", engineSocket } as const);
+  const skepd = await SkepdProcess.start({ ...engine, hostname: instanceId, flags });
   onTestFinished(() => skepd[Symbol.asyncDispose]());
   const env = { ...process.env, SKEP_HOST: `unix://${skepd.socketPath}` };
   return { skepd, skepAws: commandLine(program, env) };
@@ -154,6 +167,31 @@ describeIf("moto", toolsObstacle, () => {
     expect(after.filter(({ state }) => state !== "in-service").map(({ id }) => id)).toEqual([
       first,
     ]);
+  });
+
+  describeWithEngine("with restic", (engineSocket) => {
+    test("the leader sets up a repository, from which the cluster and its images return", async () => {
+      await startMoto();
+      await createStack("shop", {});
+      const { instances } = await (await groupsOf("shop")).list();
+      const { skepAws, skepd } = await launch(instances[0]!.id, "manager", engineSocket);
+      await skepAws.output(["ready", "--role", "manager"]);
+      await importResticImage(skepd.docker);
+      const duties = skepAws.start(["run"]);
+      onTestFinished(() => void duties.kill("SIGKILL"));
+      await eventuallyPasses(async () => {
+        expect(await skepd.skep.output(["backup", "ls"])).toMatch(/@cluster.* ago .* ok$/m);
+      });
+      await pushSample(skepd.socketPath, "app:1", sampleImage());
+      await skepAws.output(["backup"]);
+      await skepd.kill();
+      const restored = await launch(instances[1]!.id, "manager", engineSocket);
+      expect(await restored.skepAws.output(["restore"])).toContain("The state is that of");
+      await eventuallyPasses(async () => {
+        const images = ["image", "ls", "--format", "{{.Name}} {{.Copies}}"];
+        expect(await restored.skepd.skep.output(images)).toBe("skep.internal/app:1 1/1");
+      });
+    });
   });
 
   test("creates it in two zones", async () => {

@@ -78,6 +78,12 @@ export function isDisposable(
   return users.length > 0 && users.every(staysBehind);
 }
 
+/** An interrupted transfer leaves two kept copies of which neither has replaced the other. */
+export function isReplaced(copy: ClusterVolume, all: readonly ClusterVolume[]): boolean {
+  const hasCurrent = all.some(({ Key, Role }) => Key === copy.Key && Role === "current");
+  return copy.Role === "kept" && (hasCurrent || copy.ReplacedAt !== undefined);
+}
+
 function appointSuccessor(node: ClusterNode, situation: Situation): Handover | undefined {
   const { instances, waitedMs } = situation;
   const group = instanceOf(node, situation)?.group;
