@@ -49,15 +49,15 @@ Parameters:
     Type: String
     Default: "3"
     AllowedValues:
-      - "2"
-      - "3"
+    - "2"
+    - "3"
     Description: Number of availability zones; 2 in a region that has no more, such as us-west-1
   Routes:
     Type: String
     Default: "no"
     AllowedValues:
-      - "yes"
-      - "no"
+    - "yes"
+    - "no"
     Description: Whether the load balancer passes 80 and 443 to the routers, instead of to PublishedPort
   ListenerPort:
     Type: Number
@@ -79,10 +79,10 @@ Parameters:
     Type: String
     Default: "no"
     AllowedValues:
-      - "yes"
-      - "no"
-      - "true"
-      - "false"
+    - "yes"
+    - "no"
+    - "true"
+    - "false"
     Description: Whether hosts may exchange IPsec packets, for networks with --opt encrypted
   RestoreBucket:
     Type: String
@@ -101,32 +101,32 @@ Resources:
       EnableDnsSupport: true
       InstanceTenancy: default
       Tags:
-        - Key: Name
-          Value: skep/Vpc
+      - Key: Name
+        Value: skep/Vpc
   VpcPublicSubnet1Subnet5C2D37C4:
     Type: AWS::EC2::Subnet
     Properties:
       AvailabilityZone:
         Fn::Select:
-          - 0
-          - Fn::GetAZs: ""
+        - 0
+        - Fn::GetAZs: ""
       CidrBlock: 10.0.0.0/18
       MapPublicIpOnLaunch: true
       Tags:
-        - Key: aws-cdk:subnet-name
-          Value: Public
-        - Key: aws-cdk:subnet-type
-          Value: Public
-        - Key: Name
-          Value: skep/Vpc/PublicSubnet1
+      - Key: aws-cdk:subnet-name
+        Value: Public
+      - Key: aws-cdk:subnet-type
+        Value: Public
+      - Key: Name
+        Value: skep/Vpc/PublicSubnet1
       VpcId:
         Ref: Vpc8378EB38
   VpcPublicSubnet1RouteTable6C95E38E:
     Type: AWS::EC2::RouteTable
     Properties:
       Tags:
-        - Key: Name
-          Value: skep/Vpc/PublicSubnet1
+      - Key: Name
+        Value: skep/Vpc/PublicSubnet1
       VpcId:
         Ref: Vpc8378EB38
   VpcPublicSubnet1RouteTableAssociation97140677:
@@ -145,31 +145,31 @@ Resources:
       RouteTableId:
         Ref: VpcPublicSubnet1RouteTable6C95E38E
     DependsOn:
-      - VpcVPCGWBF912B6E
+    - VpcVPCGWBF912B6E
   VpcPublicSubnet2Subnet691E08A3:
     Type: AWS::EC2::Subnet
     Properties:
       AvailabilityZone:
         Fn::Select:
-          - 1
-          - Fn::GetAZs: ""
+        - 1
+        - Fn::GetAZs: ""
       CidrBlock: 10.0.64.0/18
       MapPublicIpOnLaunch: true
       Tags:
-        - Key: aws-cdk:subnet-name
-          Value: Public
-        - Key: aws-cdk:subnet-type
-          Value: Public
-        - Key: Name
-          Value: skep/Vpc/PublicSubnet2
+      - Key: aws-cdk:subnet-name
+        Value: Public
+      - Key: aws-cdk:subnet-type
+        Value: Public
+      - Key: Name
+        Value: skep/Vpc/PublicSubnet2
       VpcId:
         Ref: Vpc8378EB38
   VpcPublicSubnet2RouteTable94F7E489:
     Type: AWS::EC2::RouteTable
     Properties:
       Tags:
-        - Key: Name
-          Value: skep/Vpc/PublicSubnet2
+      - Key: Name
+        Value: skep/Vpc/PublicSubnet2
       VpcId:
         Ref: Vpc8378EB38
   VpcPublicSubnet2RouteTableAssociationDD5762D8:
@@ -188,42 +188,42 @@ Resources:
       RouteTableId:
         Ref: VpcPublicSubnet2RouteTable94F7E489
     DependsOn:
-      - VpcVPCGWBF912B6E
+    - VpcVPCGWBF912B6E
   VpcPublicSubnet3SubnetBE12F0B6:
     Type: AWS::EC2::Subnet
     Properties:
       AvailabilityZone:
         Fn::Select:
-          - 2
-          - Fn::If:
-              - HasTwoZones
-              - - Fn::Select:
-                    - 0
-                    - Fn::GetAZs: ""
-                - Fn::Select:
-                    - 1
-                    - Fn::GetAZs: ""
-                - Fn::Select:
-                    - 0
-                    - Fn::GetAZs: ""
+        - 2
+        - Fn::If:
+          - HasTwoZones
+          - - Fn::Select:
+              - 0
               - Fn::GetAZs: ""
+            - Fn::Select:
+              - 1
+              - Fn::GetAZs: ""
+            - Fn::Select:
+              - 0
+              - Fn::GetAZs: ""
+          - Fn::GetAZs: ""
       CidrBlock: 10.0.128.0/18
       MapPublicIpOnLaunch: true
       Tags:
-        - Key: aws-cdk:subnet-name
-          Value: Public
-        - Key: aws-cdk:subnet-type
-          Value: Public
-        - Key: Name
-          Value: skep/Vpc/PublicSubnet3
+      - Key: aws-cdk:subnet-name
+        Value: Public
+      - Key: aws-cdk:subnet-type
+        Value: Public
+      - Key: Name
+        Value: skep/Vpc/PublicSubnet3
       VpcId:
         Ref: Vpc8378EB38
   VpcPublicSubnet3RouteTable93458DBB:
     Type: AWS::EC2::RouteTable
     Properties:
       Tags:
-        - Key: Name
-          Value: skep/Vpc/PublicSubnet3
+      - Key: Name
+        Value: skep/Vpc/PublicSubnet3
       VpcId:
         Ref: Vpc8378EB38
   VpcPublicSubnet3RouteTableAssociation1F1EDF02:
@@ -242,13 +242,13 @@ Resources:
       RouteTableId:
         Ref: VpcPublicSubnet3RouteTable93458DBB
     DependsOn:
-      - VpcVPCGWBF912B6E
+    - VpcVPCGWBF912B6E
   VpcIGWD7BA715C:
     Type: AWS::EC2::InternetGateway
     Properties:
       Tags:
-        - Key: Name
-          Value: skep/Vpc
+      - Key: Name
+        Value: skep/Vpc
   VpcVPCGWBF912B6E:
     Type: AWS::EC2::VPCGatewayAttachment
     Properties:
@@ -261,9 +261,9 @@ Resources:
     Properties:
       GroupDescription: Hosts of the cluster
       SecurityGroupEgress:
-        - CidrIp: 0.0.0.0/0
-          Description: Allow all outbound traffic by default
-          IpProtocol: "-1"
+      - CidrIp: 0.0.0.0/0
+        Description: Allow all outbound traffic by default
+        IpProtocol: "-1"
       VpcId:
         Ref: Vpc8378EB38
   HostsfromskepHosts46853F82237704385BA5:
@@ -273,13 +273,13 @@ Resources:
       FromPort: 2377
       GroupId:
         Fn::GetAtt:
-          - Hosts3EBB0FED
-          - GroupId
+        - Hosts3EBB0FED
+        - GroupId
       IpProtocol: tcp
       SourceSecurityGroupId:
         Fn::GetAtt:
-          - Hosts3EBB0FED
-          - GroupId
+        - Hosts3EBB0FED
+        - GroupId
       ToPort: 2377
   HostsfromskepHosts46853F82UDP237716D7B964:
     Type: AWS::EC2::SecurityGroupIngress
@@ -288,13 +288,13 @@ Resources:
       FromPort: 2377
       GroupId:
         Fn::GetAtt:
-          - Hosts3EBB0FED
-          - GroupId
+        - Hosts3EBB0FED
+        - GroupId
       IpProtocol: udp
       SourceSecurityGroupId:
         Fn::GetAtt:
-          - Hosts3EBB0FED
-          - GroupId
+        - Hosts3EBB0FED
+        - GroupId
       ToPort: 2377
   HostsfromskepHosts46853F82UDP4789C0682361:
     Type: AWS::EC2::SecurityGroupIngress
@@ -303,13 +303,13 @@ Resources:
       FromPort: 4789
       GroupId:
         Fn::GetAtt:
-          - Hosts3EBB0FED
-          - GroupId
+        - Hosts3EBB0FED
+        - GroupId
       IpProtocol: udp
       SourceSecurityGroupId:
         Fn::GetAtt:
-          - Hosts3EBB0FED
-          - GroupId
+        - Hosts3EBB0FED
+        - GroupId
       ToPort: 4789
   HostsfromskepClients4DADC04AIndirectPort01B03F9E:
     Type: AWS::EC2::SecurityGroupIngress
@@ -317,33 +317,33 @@ Resources:
       Description: Published port
       FromPort:
         Fn::If:
-          - HasRoutes
-          - 80
-          - Ref: PublishedPort
+        - HasRoutes
+        - 80
+        - Ref: PublishedPort
       GroupId:
         Fn::GetAtt:
-          - Hosts3EBB0FED
-          - GroupId
+        - Hosts3EBB0FED
+        - GroupId
       IpProtocol: tcp
       SourceSecurityGroupId:
         Fn::GetAtt:
-          - Clients67031123
-          - GroupId
+        - Clients67031123
+        - GroupId
       ToPort:
         Fn::If:
-          - HasRoutes
-          - 80
-          - Ref: PublishedPort
+        - HasRoutes
+        - 80
+        - Ref: PublishedPort
   ManagerHosts2EA8E1F5:
     Type: AWS::EC2::SecurityGroup
     Properties:
       GroupDescription: Managers of the cluster
       SecurityGroupEgress:
-        - CidrIp: 255.255.255.255/32
-          Description: Disallow all traffic
-          FromPort: 252
-          IpProtocol: icmp
-          ToPort: 86
+      - CidrIp: 255.255.255.255/32
+        Description: Disallow all traffic
+        FromPort: 252
+        IpProtocol: icmp
+        ToPort: 86
       VpcId:
         Ref: Vpc8378EB38
   ManagerHostsfromskepHosts46853F822377FAB66D42:
@@ -353,13 +353,13 @@ Resources:
       FromPort: 2377
       GroupId:
         Fn::GetAtt:
-          - ManagerHosts2EA8E1F5
-          - GroupId
+        - ManagerHosts2EA8E1F5
+        - GroupId
       IpProtocol: tcp
       SourceSecurityGroupId:
         Fn::GetAtt:
-          - Hosts3EBB0FED
-          - GroupId
+        - Hosts3EBB0FED
+        - GroupId
       ToPort: 2377
   Clients67031123:
     Type: AWS::EC2::SecurityGroup
@@ -374,55 +374,55 @@ Resources:
       Description: Clients
       FromPort:
         Fn::If:
-          - HasRoutes
-          - 80
-          - Ref: ListenerPort
+        - HasRoutes
+        - 80
+        - Ref: ListenerPort
       GroupId:
         Fn::GetAtt:
-          - Clients67031123
-          - GroupId
+        - Clients67031123
+        - GroupId
       IpProtocol: tcp
       ToPort:
         Fn::If:
-          - HasRoutes
-          - 80
-          - Ref: ListenerPort
+        - HasRoutes
+        - 80
+        - Ref: ListenerPort
   ClientstoskepHosts46853F82IndirectPortCB74A123:
     Type: AWS::EC2::SecurityGroupEgress
     Properties:
       Description: Published port
       DestinationSecurityGroupId:
         Fn::GetAtt:
-          - Hosts3EBB0FED
-          - GroupId
+        - Hosts3EBB0FED
+        - GroupId
       FromPort:
         Fn::If:
-          - HasRoutes
-          - 80
-          - Ref: PublishedPort
+        - HasRoutes
+        - 80
+        - Ref: PublishedPort
       GroupId:
         Fn::GetAtt:
-          - Clients67031123
-          - GroupId
+        - Clients67031123
+        - GroupId
       IpProtocol: tcp
       ToPort:
         Fn::If:
-          - HasRoutes
-          - 80
-          - Ref: PublishedPort
+        - HasRoutes
+        - 80
+        - Ref: PublishedPort
   EncryptedOverlay:
     Type: AWS::EC2::SecurityGroupIngress
     Properties:
       Description: Encrypted networks
       GroupId:
         Fn::GetAtt:
-          - Hosts3EBB0FED
-          - GroupId
+        - Hosts3EBB0FED
+        - GroupId
       IpProtocol: "50"
       SourceSecurityGroupId:
         Fn::GetAtt:
-          - Hosts3EBB0FED
-          - GroupId
+        - Hosts3EBB0FED
+        - GroupId
     Condition: AllowsEncryptedNetworks
   HttpsFromClients:
     Type: AWS::EC2::SecurityGroupIngress
@@ -431,8 +431,8 @@ Resources:
       FromPort: 443
       GroupId:
         Fn::GetAtt:
-          - Clients67031123
-          - GroupId
+        - Clients67031123
+        - GroupId
       IpProtocol: tcp
       ToPort: 443
     Condition: HasRoutes
@@ -441,13 +441,13 @@ Resources:
     Properties:
       DestinationSecurityGroupId:
         Fn::GetAtt:
-          - Hosts3EBB0FED
-          - GroupId
+        - Hosts3EBB0FED
+        - GroupId
       FromPort: 443
       GroupId:
         Fn::GetAtt:
-          - Clients67031123
-          - GroupId
+        - Clients67031123
+        - GroupId
       IpProtocol: tcp
       ToPort: 443
     Condition: HasRoutes
@@ -457,13 +457,13 @@ Resources:
       FromPort: 443
       GroupId:
         Fn::GetAtt:
-          - Hosts3EBB0FED
-          - GroupId
+        - Hosts3EBB0FED
+        - GroupId
       IpProtocol: tcp
       SourceSecurityGroupId:
         Fn::GetAtt:
-          - Clients67031123
-          - GroupId
+        - Clients67031123
+        - GroupId
       ToPort: 443
     Condition: HasRoutes
   Backups9A29A52D:
@@ -471,14 +471,20 @@ Resources:
     Properties:
       BucketEncryption:
         ServerSideEncryptionConfiguration:
-          - ServerSideEncryptionByDefault:
-              SSEAlgorithm: AES256
+        - ServerSideEncryptionByDefault:
+            SSEAlgorithm: AES256
       LifecycleConfiguration:
         Rules:
-          - NoncurrentVersionExpiration:
-              NewerNoncurrentVersions: 30
-              NoncurrentDays: 1
-            Status: Enabled
+        - NoncurrentVersionExpiration:
+            NewerNoncurrentVersions: 30
+            NoncurrentDays: 1
+          Prefix: skep.backup
+          Status: Enabled
+        - ExpiredObjectDeleteMarker: true
+          NoncurrentVersionExpiration:
+            NoncurrentDays: 30
+          Prefix: restic/
+          Status: Enabled
       PublicAccessBlockConfiguration:
         BlockPublicAcls: true
         BlockPublicPolicy: true
@@ -495,51 +501,51 @@ Resources:
         Ref: Backups9A29A52D
       PolicyDocument:
         Statement:
-          - Action: s3:*
-            Condition:
-              Bool:
-                aws:SecureTransport: "false"
-            Effect: Deny
-            Principal:
-              AWS: "*"
-            Resource:
-              - Fn::GetAtt:
-                  - Backups9A29A52D
-                  - Arn
-              - Fn::Join:
-                  - ""
-                  - - Fn::GetAtt:
-                        - Backups9A29A52D
-                        - Arn
-                    - /*
+        - Action: s3:*
+          Condition:
+            Bool:
+              aws:SecureTransport: "false"
+          Effect: Deny
+          Principal:
+            AWS: "*"
+          Resource:
+          - Fn::GetAtt:
+            - Backups9A29A52D
+            - Arn
+          - Fn::Join:
+            - ""
+            - - Fn::GetAtt:
+                - Backups9A29A52D
+                - Arn
+              - /*
         Version: "2012-10-17"
   LoadBalancer:
     Type: AWS::ElasticLoadBalancingV2::LoadBalancer
     Properties:
       LoadBalancerAttributes:
-        - Key: load_balancing.cross_zone.enabled
-          Value: "true"
+      - Key: load_balancing.cross_zone.enabled
+        Value: "true"
       Scheme: internet-facing
       SecurityGroups:
-        - Fn::GetAtt:
-            - Clients67031123
-            - GroupId
+      - Fn::GetAtt:
+        - Clients67031123
+        - GroupId
       Subnets:
         Fn::If:
-          - HasTwoZones
-          - - Ref: VpcPublicSubnet1Subnet5C2D37C4
-            - Ref: VpcPublicSubnet2Subnet691E08A3
-          - - Ref: VpcPublicSubnet1Subnet5C2D37C4
-            - Ref: VpcPublicSubnet2Subnet691E08A3
-            - Ref: VpcPublicSubnet3SubnetBE12F0B6
+        - HasTwoZones
+        - - Ref: VpcPublicSubnet1Subnet5C2D37C4
+          - Ref: VpcPublicSubnet2Subnet691E08A3
+        - - Ref: VpcPublicSubnet1Subnet5C2D37C4
+          - Ref: VpcPublicSubnet2Subnet691E08A3
+          - Ref: VpcPublicSubnet3SubnetBE12F0B6
       Type: network
     DependsOn:
-      - VpcPublicSubnet1DefaultRoute3DA9E72A
-      - VpcPublicSubnet1RouteTableAssociation97140677
-      - VpcPublicSubnet2DefaultRoute97F91067
-      - VpcPublicSubnet2RouteTableAssociationDD5762D8
-      - VpcPublicSubnet3DefaultRoute4697774F
-      - VpcPublicSubnet3RouteTableAssociation1F1EDF02
+    - VpcPublicSubnet1DefaultRoute3DA9E72A
+    - VpcPublicSubnet1RouteTableAssociation97140677
+    - VpcPublicSubnet2DefaultRoute97F91067
+    - VpcPublicSubnet2RouteTableAssociationDD5762D8
+    - VpcPublicSubnet3DefaultRoute4697774F
+    - VpcPublicSubnet3RouteTableAssociation1F1EDF02
   PublishedHosts:
     Type: AWS::ElasticLoadBalancingV2::TargetGroup
     Properties:
@@ -551,10 +557,10 @@ Resources:
         Ref: PublishedPort
       Protocol: TCP
       TargetGroupAttributes:
-        - Key: deregistration_delay.timeout_seconds
-          Value: "30"
-        - Key: preserve_client_ip.enabled
-          Value: "false"
+      - Key: deregistration_delay.timeout_seconds
+        Value: "30"
+      - Key: preserve_client_ip.enabled
+        Value: "false"
       TargetType: instance
       UnhealthyThresholdCount: 2
       VpcId:
@@ -571,12 +577,12 @@ Resources:
       Port: 80
       Protocol: TCP
       TargetGroupAttributes:
-        - Key: deregistration_delay.timeout_seconds
-          Value: "30"
-        - Key: preserve_client_ip.enabled
-          Value: "false"
-        - Key: proxy_protocol_v2.enabled
-          Value: "true"
+      - Key: deregistration_delay.timeout_seconds
+        Value: "30"
+      - Key: preserve_client_ip.enabled
+        Value: "false"
+      - Key: proxy_protocol_v2.enabled
+        Value: "true"
       TargetType: instance
       UnhealthyThresholdCount: 2
       VpcId:
@@ -594,12 +600,12 @@ Resources:
       Port: 443
       Protocol: TCP
       TargetGroupAttributes:
-        - Key: deregistration_delay.timeout_seconds
-          Value: "30"
-        - Key: preserve_client_ip.enabled
-          Value: "false"
-        - Key: proxy_protocol_v2.enabled
-          Value: "true"
+      - Key: deregistration_delay.timeout_seconds
+        Value: "30"
+      - Key: preserve_client_ip.enabled
+        Value: "false"
+      - Key: proxy_protocol_v2.enabled
+        Value: "true"
       TargetType: instance
       UnhealthyThresholdCount: 2
       VpcId:
@@ -610,41 +616,41 @@ Resources:
     Properties:
       Certificates:
         Fn::If:
-          - CertificateGiven
-          - - CertificateArn:
-                Ref: Certificate
-          - Ref: AWS::NoValue
+        - CertificateGiven
+        - - CertificateArn:
+              Ref: Certificate
+        - Ref: AWS::NoValue
       DefaultActions:
-        - TargetGroupArn:
-            Fn::If:
-              - HasRoutes
-              - Ref: HttpRouters
-              - Ref: PublishedHosts
-          Type: forward
+      - TargetGroupArn:
+          Fn::If:
+          - HasRoutes
+          - Ref: HttpRouters
+          - Ref: PublishedHosts
+        Type: forward
       LoadBalancerArn:
         Ref: LoadBalancer
       Port:
         Fn::If:
-          - HasRoutes
-          - 80
-          - Ref: ListenerPort
+        - HasRoutes
+        - 80
+        - Ref: ListenerPort
       Protocol:
         Fn::If:
-          - CertificateGiven
-          - TLS
-          - TCP
+        - CertificateGiven
+        - TLS
+        - TCP
       SslPolicy:
         Fn::If:
-          - CertificateGiven
-          - ELBSecurityPolicy-TLS13-1-2-Res-2021-06
-          - Ref: AWS::NoValue
+        - CertificateGiven
+        - ELBSecurityPolicy-TLS13-1-2-Res-2021-06
+        - Ref: AWS::NoValue
   HttpsListener:
     Type: AWS::ElasticLoadBalancingV2::Listener
     Properties:
       DefaultActions:
-        - TargetGroupArn:
-            Ref: HttpsRouters
-          Type: forward
+      - TargetGroupArn:
+          Ref: HttpsRouters
+        Type: forward
       LoadBalancerArn:
         Ref: LoadBalancer
       Port: 443
@@ -655,178 +661,209 @@ Resources:
     Properties:
       AssumeRolePolicyDocument:
         Statement:
-          - Action: sts:AssumeRole
-            Effect: Allow
-            Principal:
-              Service: ec2.amazonaws.com
+        - Action: sts:AssumeRole
+          Effect: Allow
+          Principal:
+            Service: ec2.amazonaws.com
         Version: "2012-10-17"
       Policies:
-        - PolicyDocument:
-            Statement:
-              - Action:
-                  - ssm:UpdateInstanceInformation
-                  - ssmmessages:CreateControlChannel
-                  - ssmmessages:CreateDataChannel
-                  - ssmmessages:OpenControlChannel
-                  - ssmmessages:OpenDataChannel
-                Effect: Allow
-                Resource: "*"
-              - Action: cloudformation:SignalResource
-                Effect: Allow
-                Resource:
-                  Ref: AWS::StackId
-              - Action:
-                  - ssm:GetParameter
-                  - ssm:PutParameter
-                Effect: Allow
-                Resource:
-                  - Fn::Join:
-                      - ""
-                      - - "arn:"
-                        - Ref: AWS::Partition
-                        - ":ssm:"
-                        - Ref: AWS::Region
-                        - ":"
-                        - Ref: AWS::AccountId
-                        - :parameter/skep/
-                        - Ref: AWS::StackName
-                        - /
-                        - Fn::Select:
-                            - 2
-                            - Fn::Split:
-                                - /
-                                - Ref: AWS::StackId
-                        - /*
-                  - Fn::Join:
-                      - ""
-                      - - "arn:"
-                        - Ref: AWS::Partition
-                        - ":ssm:"
-                        - Ref: AWS::Region
-                        - ":"
-                        - Ref: AWS::AccountId
-                        - :parameter/skep/
-                        - Ref: AWS::StackName
-                        - /backup-key
-              - Action:
-                  - autoscaling:DescribeAutoScalingGroups
-                  - ecr:GetAuthorizationToken
-                Effect: Allow
-                Resource: "*"
-              - Action:
-                  - autoscaling:CompleteLifecycleAction
-                  - autoscaling:RecordLifecycleActionHeartbeat
-                  - autoscaling:SetInstanceHealth
-                Effect: Allow
-                Resource:
-                  - Fn::Join:
-                      - ""
-                      - - "arn:"
-                        - Ref: AWS::Partition
-                        - ":autoscaling:"
-                        - Ref: AWS::Region
-                        - ":"
-                        - Ref: AWS::AccountId
-                        - :autoScalingGroup:*:autoScalingGroupName/
-                        - Ref: AWS::StackName
-                        - -managers
-                  - Fn::Join:
-                      - ""
-                      - - "arn:"
-                        - Ref: AWS::Partition
-                        - ":autoscaling:"
-                        - Ref: AWS::Region
-                        - ":"
-                        - Ref: AWS::AccountId
-                        - :autoScalingGroup:*:autoScalingGroupName/
-                        - Ref: AWS::StackName
-                        - -workers
-              - Action:
-                  - ecr:BatchCheckLayerAvailability
-                  - ecr:BatchGetImage
-                  - ecr:GetDownloadUrlForLayer
-                Effect: Allow
-                Resource:
-                  Fn::Join:
-                    - ""
-                    - - "arn:"
-                      - Ref: AWS::Partition
-                      - ":ecr:"
-                      - Ref: AWS::Region
-                      - ":"
-                      - Ref: AWS::AccountId
-                      - :repository/*
-              - Action: s3:GetObject
-                Effect: Allow
-                Resource:
-                  - Fn::Join:
-                      - ""
-                      - - "arn:"
-                        - Ref: AWS::Partition
-                        - ":s3:::"
-                        - Ref: PackageBucket
-                        - /
-                        - Ref: PackageKey
-                  - Fn::Join:
-                      - ""
-                      - - "arn:"
-                        - Ref: AWS::Partition
-                        - ":s3:::"
-                        - Ref: PackageBucket
-                        - /*.deb
-                  - Fn::If:
-                      - RestoreBucketGiven
-                      - Fn::Join:
-                          - ""
-                          - - "arn:"
-                            - Ref: AWS::Partition
-                            - ":s3:::"
-                            - Ref: RestoreBucket
-                            - /skep.backup
-                      - Ref: AWS::NoValue
-              - Action:
-                  - s3:GetObject
-                  - s3:GetObjectVersion
-                  - s3:PutObject
-                Effect: Allow
-                Resource:
-                  Fn::Join:
-                    - ""
-                    - - Fn::GetAtt:
-                          - Backups9A29A52D
-                          - Arn
-                      - /skep.backup
-              - Action: s3:ListBucket
-                Effect: Allow
-                Resource:
-                  Fn::GetAtt:
-                    - Backups9A29A52D
-                    - Arn
-            Version: "2012-10-17"
-          PolicyName: Skep
+      - PolicyDocument:
+          Statement:
+          - Action:
+            - ssm:UpdateInstanceInformation
+            - ssmmessages:CreateControlChannel
+            - ssmmessages:CreateDataChannel
+            - ssmmessages:OpenControlChannel
+            - ssmmessages:OpenDataChannel
+            Effect: Allow
+            Resource: "*"
+          - Action: cloudformation:SignalResource
+            Effect: Allow
+            Resource:
+              Ref: AWS::StackId
+          - Action:
+            - ssm:GetParameter
+            - ssm:PutParameter
+            Effect: Allow
+            Resource:
+            - Fn::Join:
+              - ""
+              - - "arn:"
+                - Ref: AWS::Partition
+                - ":ssm:"
+                - Ref: AWS::Region
+                - ":"
+                - Ref: AWS::AccountId
+                - :parameter/skep/
+                - Ref: AWS::StackName
+                - /
+                - Fn::Select:
+                  - 2
+                  - Fn::Split:
+                    - /
+                    - Ref: AWS::StackId
+                - /*
+            - Fn::Join:
+              - ""
+              - - "arn:"
+                - Ref: AWS::Partition
+                - ":ssm:"
+                - Ref: AWS::Region
+                - ":"
+                - Ref: AWS::AccountId
+                - :parameter/skep/
+                - Ref: AWS::StackName
+                - /backup-key
+          - Action:
+            - autoscaling:DescribeAutoScalingGroups
+            - ecr:GetAuthorizationToken
+            Effect: Allow
+            Resource: "*"
+          - Action:
+            - autoscaling:CompleteLifecycleAction
+            - autoscaling:RecordLifecycleActionHeartbeat
+            - autoscaling:SetInstanceHealth
+            Effect: Allow
+            Resource:
+            - Fn::Join:
+              - ""
+              - - "arn:"
+                - Ref: AWS::Partition
+                - ":autoscaling:"
+                - Ref: AWS::Region
+                - ":"
+                - Ref: AWS::AccountId
+                - :autoScalingGroup:*:autoScalingGroupName/
+                - Ref: AWS::StackName
+                - -managers
+            - Fn::Join:
+              - ""
+              - - "arn:"
+                - Ref: AWS::Partition
+                - ":autoscaling:"
+                - Ref: AWS::Region
+                - ":"
+                - Ref: AWS::AccountId
+                - :autoScalingGroup:*:autoScalingGroupName/
+                - Ref: AWS::StackName
+                - -workers
+          - Action:
+            - ecr:BatchCheckLayerAvailability
+            - ecr:BatchGetImage
+            - ecr:GetDownloadUrlForLayer
+            Effect: Allow
+            Resource:
+              Fn::Join:
+              - ""
+              - - "arn:"
+                - Ref: AWS::Partition
+                - ":ecr:"
+                - Ref: AWS::Region
+                - ":"
+                - Ref: AWS::AccountId
+                - :repository/*
+          - Action: s3:GetObject
+            Effect: Allow
+            Resource:
+            - Fn::Join:
+              - ""
+              - - "arn:"
+                - Ref: AWS::Partition
+                - ":s3:::"
+                - Ref: PackageBucket
+                - /
+                - Ref: PackageKey
+            - Fn::Join:
+              - ""
+              - - "arn:"
+                - Ref: AWS::Partition
+                - ":s3:::"
+                - Ref: PackageBucket
+                - /*.deb
+            - Fn::If:
+              - RestoreBucketGiven
+              - Fn::Join:
+                - ""
+                - - "arn:"
+                  - Ref: AWS::Partition
+                  - ":s3:::"
+                  - Ref: RestoreBucket
+                  - /skep.backup
+              - Ref: AWS::NoValue
+          - Action:
+            - s3:GetObject
+            - s3:GetObjectVersion
+            - s3:PutObject
+            Effect: Allow
+            Resource:
+              Fn::Join:
+              - ""
+              - - Fn::GetAtt:
+                  - Backups9A29A52D
+                  - Arn
+                - /skep.backup
+          - Action:
+            - s3:DeleteObject
+            - s3:GetObject
+            - s3:PutObject
+            Effect: Allow
+            Resource:
+            - Fn::Join:
+              - ""
+              - - Fn::GetAtt:
+                  - Backups9A29A52D
+                  - Arn
+                - /restic/*
+            - Fn::If:
+              - RestoreBucketGiven
+              - Fn::Join:
+                - ""
+                - - "arn:"
+                  - Ref: AWS::Partition
+                  - ":s3:::"
+                  - Ref: RestoreBucket
+                  - /restic/*
+              - Ref: AWS::NoValue
+          - Action: s3:ListBucket
+            Effect: Allow
+            Resource:
+            - Fn::GetAtt:
+              - Backups9A29A52D
+              - Arn
+            - Fn::If:
+              - RestoreBucketGiven
+              - Fn::Join:
+                - ""
+                - - "arn:"
+                  - Ref: AWS::Partition
+                  - ":s3:::"
+                  - Ref: RestoreBucket
+              - Ref: AWS::NoValue
+          Version: "2012-10-17"
+        PolicyName: Skep
   ManagerGroupProfile41868028:
     Type: AWS::IAM::InstanceProfile
     Properties:
       Roles:
-        - Ref: ManagerRole08FB5B64
+      - Ref: ManagerRole08FB5B64
   ManagerGroupTemplateAC468ABB:
     Type: AWS::EC2::LaunchTemplate
     Properties:
       LaunchTemplateData:
         BlockDeviceMappings:
-          - DeviceName:
-              Ref: RootDevice
-            Ebs:
-              DeleteOnTermination: true
-              Encrypted: true
-              VolumeSize:
-                Ref: VolumeSize
-              VolumeType: gp3
+        - DeviceName:
+            Ref: RootDevice
+          Ebs:
+            DeleteOnTermination: true
+            Encrypted: true
+            VolumeSize:
+              Ref: VolumeSize
+            VolumeType: gp3
         IamInstanceProfile:
           Arn:
             Fn::GetAtt:
-              - ManagerGroupProfile41868028
-              - Arn
+            - ManagerGroupProfile41868028
+            - Arn
         ImageId:
           Ref: Image
         InstanceType:
@@ -836,228 +873,228 @@ Resources:
           HttpPutResponseHopLimit: 1
           HttpTokens: required
         SecurityGroupIds:
-          - Fn::GetAtt:
-              - Hosts3EBB0FED
-              - GroupId
-          - Fn::GetAtt:
-              - ManagerHosts2EA8E1F5
-              - GroupId
+        - Fn::GetAtt:
+          - Hosts3EBB0FED
+          - GroupId
+        - Fn::GetAtt:
+          - ManagerHosts2EA8E1F5
+          - GroupId
         TagSpecifications:
-          - ResourceType: instance
-            Tags:
-              - Key: Name
-                Value:
-                  Fn::Join:
-                    - ""
-                    - - Ref: AWS::StackName
-                      - -manager
-          - ResourceType: volume
-            Tags:
-              - Key: Name
-                Value:
-                  Fn::Join:
-                    - ""
-                    - - Ref: AWS::StackName
-                      - -manager
+        - ResourceType: instance
+          Tags:
+          - Key: Name
+            Value:
+              Fn::Join:
+              - ""
+              - - Ref: AWS::StackName
+                - -manager
+        - ResourceType: volume
+          Tags:
+          - Key: Name
+            Value:
+              Fn::Join:
+              - ""
+              - - Ref: AWS::StackName
+                - -manager
         UserData:
           Fn::Base64:
             Fn::Sub:
-              - |
-                #cloud-config
-                # Makes an instance with Debian 13 a host of a Skep cluster. The template for CloudFormation replaces
-                # the names in braces; docs/aws.md says how to do it by hand. Hosts of generation ${Generation}.
-                package_update: true
-                packages: [awscli, ca-certificates, curl, docker.io]
+            - |
+              #cloud-config
+              # Makes an instance with Debian 13 a host of a Skep cluster. The template for CloudFormation replaces
+              # the names in braces; docs/aws.md says how to do it by hand. Hosts of generation ${Generation}.
+              package_update: true
+              packages: [awscli, ca-certificates, curl, docker.io]
 
-                write_files:
-                  - path: /etc/skep/aws.yaml
-                    content: |
-                      join-parameters: ${JoinParameters}
-                      backup-key: ${BackupKey}
-                      backup-bucket: "${BackupBucket}"
-                      restore-bucket: "${RestoreBucket}"
-                      auto-scaling-groups: [${AutoScalingGroups}]
-                      ecr-registries: [${EcrRegistries}]
+              write_files:
+                - path: /etc/skep/aws.yaml
+                  content: |
+                    join-parameters: ${JoinParameters}
+                    backup-key: ${BackupKey}
+                    backup-bucket: "${BackupBucket}"
+                    restore-bucket: "${RestoreBucket}"
+                    auto-scaling-groups: [${AutoScalingGroups}]
+                    ecr-registries: [${EcrRegistries}]
 
-                  - path: /etc/skep/skepd.yaml
-                    content: |
-                      engine: docker
-                      join-from: exec:/usr/bin/skep-aws join
-                      join-role: ${Role}
+                - path: /etc/skep/skepd.yaml
+                  content: |
+                    engine: docker
+                    join-from: exec:/usr/bin/skep-aws join
+                    join-role: ${Role}
 
-                  - path: /etc/systemd/system/skep-aws.service
-                    content: |
-                      [Unit]
-                      Description=Skep on EC2: drains and replaces hosts, renews ECR logins, backs up
-                      After=skepd.service
-                      # An upgrade of the package restarts both.
-                      PartOf=skepd.service
+                - path: /etc/systemd/system/skep-aws.service
+                  content: |
+                    [Unit]
+                    Description=Skep on EC2: drains and replaces hosts, renews ECR logins, backs up
+                    After=skepd.service
+                    # An upgrade of the package restarts both.
+                    PartOf=skepd.service
 
-                      [Service]
-                      # Earlier releases would refuse it in aws.yaml.
-                      Environment="SKEP_TRUSTED_PROXIES=${TrustedProxies}"
-                      ExecStart=/usr/bin/skep-aws run
-                      Restart=always
-                      RestartSec=10s
+                    [Service]
+                    # Earlier releases would refuse it in aws.yaml.
+                    Environment="SKEP_TRUSTED_PROXIES=${TrustedProxies}"
+                    ExecStart=/usr/bin/skep-aws run
+                    Restart=always
+                    RestartSec=10s
 
-                      [Install]
-                      WantedBy=multi-user.target
+                    [Install]
+                    WantedBy=multi-user.target
 
-                  - path: /usr/local/sbin/install-skep
-                    permissions: "0755"
-                    content: |
-                      #!/bin/sh
-                      # install-skep ROLE PACKAGE SHA256 SESSION-AGENT
-                      set -eu
-                      role=$1 package=$2 checksum=$3 agent=$4
-                      export DEBIAN_FRONTEND=noninteractive
-                      cd "$(mktemp --directory)"
+                - path: /usr/local/sbin/install-skep
+                  permissions: "0755"
+                  content: |
+                    #!/bin/sh
+                    # install-skep ROLE PACKAGE SHA256 SESSION-AGENT
+                    set -eu
+                    role=$1 package=$2 checksum=$3 agent=$4
+                    export DEBIAN_FRONTEND=noninteractive
+                    cd "$(mktemp --directory)"
 
-                      # First, because Session Manager is the way to look for the mistake if the rest fails. Images of
-                      # AWS and Ubuntu have the agent.
-                      if [ -n "$agent" ] && ! systemctl list-units --all | grep -q amazon-ssm-agent; then
-                        curl --fail --silent --show-error --retry 5 --output agent.deb \
-                          "$agent/debian_$(dpkg --print-architecture)/amazon-ssm-agent.deb"
-                        dpkg --install agent.deb
-                      fi
+                    # First, because Session Manager is the way to look for the mistake if the rest fails. Images of
+                    # AWS and Ubuntu have the agent.
+                    if [ -n "$agent" ] && ! systemctl list-units --all | grep -q amazon-ssm-agent; then
+                      curl --fail --silent --show-error --retry 5 --output agent.deb \
+                        "$agent/debian_$(dpkg --print-architecture)/amazon-ssm-agent.deb"
+                      dpkg --install agent.deb
+                    fi
 
-                      # cloud-init goes on after a package has failed to install.
-                      systemctl start docker
+                    # cloud-init goes on after a package has failed to install.
+                    systemctl start docker
 
-                      aws s3 cp --region "$(cloud-init query region)" "$package" skep.deb
-                      echo "$checksum  skep.deb" | sha256sum --check
-                      # Managers find the node of an instance by this name.
-                      echo "hostname: $(cloud-init query instance_id)" >>/etc/skep/skepd.yaml
-                      apt-get install --yes --option Dpkg::Options::=--force-confold ./skep.deb
-                      if [ "$role" = manager ]; then systemctl enable --now skep-aws; fi
-                      skep-aws ready --role "$role"
+                    aws s3 cp --region "$(cloud-init query region)" "$package" skep.deb
+                    echo "$checksum  skep.deb" | sha256sum --check
+                    # Managers find the node of an instance by this name.
+                    echo "hostname: $(cloud-init query instance_id)" >>/etc/skep/skepd.yaml
+                    apt-get install --yes --option Dpkg::Options::=--force-confold ./skep.deb
+                    if [ "$role" = manager ]; then systemctl enable --now skep-aws; fi
+                    skep-aws ready --role "$role"
 
-                  # This uses the command line of AWS, because skep-aws may be missing, or of an earlier release.
-                  - path: /usr/local/sbin/report-launch
-                    permissions: "0755"
-                    content: |
-                      #!/bin/sh
-                      # report-launch GROUP STACK RESOURCE COMMAND...
-                      # Runs the command, and reports its result to the launch hook of the group and to the stack.
-                      set -u
-                      group=$1 stack=$2 resource=$3
-                      shift 3
-                      region=$(cloud-init query region) instance=$(cloud-init query instance_id)
+                # This uses the command line of AWS, because skep-aws may be missing, or of an earlier release.
+                - path: /usr/local/sbin/report-launch
+                  permissions: "0755"
+                  content: |
+                    #!/bin/sh
+                    # report-launch GROUP STACK RESOURCE COMMAND...
+                    # Runs the command, and reports its result to the launch hook of the group and to the stack.
+                    set -u
+                    group=$1 stack=$2 resource=$3
+                    shift 3
+                    region=$(cloud-init query region) instance=$(cloud-init query instance_id)
 
-                      complete_launch() {
-                        [ -z "$group" ] || aws autoscaling complete-lifecycle-action --region "$region" \
-                          --auto-scaling-group-name "$group" --lifecycle-hook-name launch \
-                          --instance-id "$instance" --lifecycle-action-result "$1"
-                      }
+                    complete_launch() {
+                      [ -z "$group" ] || aws autoscaling complete-lifecycle-action --region "$region" \
+                        --auto-scaling-group-name "$group" --lifecycle-hook-name launch \
+                        --instance-id "$instance" --lifecycle-action-result "$1"
+                    }
 
-                      signal_stack() {
-                        [ -n "$stack" ] || return 0
-                        error=$(aws cloudformation signal-resource --region "$region" --stack-name "$stack" \
-                          --logical-resource-id "$resource" --unique-id "$instance" --status "$1" 2>&1) && return
-                        # The group has started this host by itself, and the stack waits for nothing.
-                        case $error in *"cannot be signaled"*) return 0 ;; esac
-                        echo "$error" >&2
-                        return 1
-                      }
+                    signal_stack() {
+                      [ -n "$stack" ] || return 0
+                      error=$(aws cloudformation signal-resource --region "$region" --stack-name "$stack" \
+                        --logical-resource-id "$resource" --unique-id "$instance" --status "$1" 2>&1) && return
+                      # The group has started this host by itself, and the stack waits for nothing.
+                      case $error in *"cannot be signaled"*) return 0 ;; esac
+                      echo "$error" >&2
+                      return 1
+                    }
 
-                      if "$@" && complete_launch CONTINUE; then
-                        signal_stack SUCCESS
-                      else
-                        # The signal is first, because the other call ends this instance.
-                        signal_stack FAILURE
-                        complete_launch ABANDON
-                        exit 1
-                      fi
+                    if "$@" && complete_launch CONTINUE; then
+                      signal_stack SUCCESS
+                    else
+                      # The signal is first, because the other call ends this instance.
+                      signal_stack FAILURE
+                      complete_launch ABANDON
+                      exit 1
+                    fi
 
-                runcmd:
-                  - - /usr/local/sbin/report-launch
-                    - "${LaunchGroup}"
-                    - "${Stack}"
-                    - "${StackResource}"
-                    - /usr/local/sbin/install-skep
-                    - "${Role}"
-                    - "${Package}"
-                    - "${PackageSha256}"
-                    - "${SessionAgent}"
-              - Generation:
-                  Ref: Generation
-                Package:
-                  Fn::Join:
-                    - ""
-                    - - s3://
-                      - Ref: PackageBucket
+              runcmd:
+                - - /usr/local/sbin/report-launch
+                  - "${LaunchGroup}"
+                  - "${Stack}"
+                  - "${StackResource}"
+                  - /usr/local/sbin/install-skep
+                  - "${Role}"
+                  - "${Package}"
+                  - "${PackageSha256}"
+                  - "${SessionAgent}"
+            - Generation:
+                Ref: Generation
+              Package:
+                Fn::Join:
+                - ""
+                - - s3://
+                  - Ref: PackageBucket
+                  - /
+                  - Ref: PackageKey
+              PackageSha256:
+                Ref: PackageSha256
+              RestoreBucket:
+                Ref: RestoreBucket
+              AutoScalingGroups:
+                Fn::Join:
+                - ""
+                - - Ref: AWS::StackName
+                  - "-managers, "
+                  - Ref: AWS::StackName
+                  - -workers
+              EcrRegistries:
+                Fn::Join:
+                - ""
+                - - Ref: AWS::AccountId
+                  - .dkr.ecr.
+                  - Ref: AWS::Region
+                  - "."
+                  - Ref: AWS::URLSuffix
+              SessionAgent:
+                Fn::Join:
+                - ""
+                - - https://s3.
+                  - Ref: AWS::Region
+                  - "."
+                  - Ref: AWS::URLSuffix
+                  - /amazon-ssm-
+                  - Ref: AWS::Region
+                  - /latest
+              JoinParameters:
+                Fn::Join:
+                - ""
+                - - /skep/
+                  - Ref: AWS::StackName
+                  - /
+                  - Fn::Select:
+                    - 2
+                    - Fn::Split:
                       - /
-                      - Ref: PackageKey
-                PackageSha256:
-                  Ref: PackageSha256
-                RestoreBucket:
-                  Ref: RestoreBucket
-                AutoScalingGroups:
-                  Fn::Join:
-                    - ""
-                    - - Ref: AWS::StackName
-                      - "-managers, "
-                      - Ref: AWS::StackName
-                      - -workers
-                EcrRegistries:
-                  Fn::Join:
-                    - ""
-                    - - Ref: AWS::AccountId
-                      - .dkr.ecr.
-                      - Ref: AWS::Region
-                      - "."
-                      - Ref: AWS::URLSuffix
-                SessionAgent:
-                  Fn::Join:
-                    - ""
-                    - - https://s3.
-                      - Ref: AWS::Region
-                      - "."
-                      - Ref: AWS::URLSuffix
-                      - /amazon-ssm-
-                      - Ref: AWS::Region
-                      - /latest
-                JoinParameters:
-                  Fn::Join:
-                    - ""
-                    - - /skep/
-                      - Ref: AWS::StackName
-                      - /
-                      - Fn::Select:
-                          - 2
-                          - Fn::Split:
-                              - /
-                              - Ref: AWS::StackId
-                BackupKey:
-                  Fn::Join:
-                    - ""
-                    - - /skep/
-                      - Ref: AWS::StackName
-                      - /backup-key
-                BackupBucket:
-                  Ref: Backups9A29A52D
-                TrustedProxies:
-                  Fn::If:
-                    - HasRoutes
-                    - 10.0.0.0/18 10.0.64.0/18 10.0.128.0/18
-                    - ""
-                Stack:
-                  Ref: AWS::StackName
-                StackResource: Managers
-                Role: manager
-                LaunchGroup:
-                  Fn::Join:
-                    - ""
-                    - - Ref: AWS::StackName
-                      - -managers
+                      - Ref: AWS::StackId
+              BackupKey:
+                Fn::Join:
+                - ""
+                - - /skep/
+                  - Ref: AWS::StackName
+                  - /backup-key
+              BackupBucket:
+                Ref: Backups9A29A52D
+              TrustedProxies:
+                Fn::If:
+                - HasRoutes
+                - 10.0.0.0/18 10.0.64.0/18 10.0.128.0/18
+                - ""
+              Stack:
+                Ref: AWS::StackName
+              StackResource: Managers
+              Role: manager
+              LaunchGroup:
+                Fn::Join:
+                - ""
+                - - Ref: AWS::StackName
+                  - -managers
   Managers:
     Type: AWS::AutoScaling::AutoScalingGroup
     Properties:
       AutoScalingGroupName:
         Fn::Join:
-          - ""
-          - - Ref: AWS::StackName
-            - -managers
+        - ""
+        - - Ref: AWS::StackName
+          - -managers
       InstanceLifecyclePolicy:
         RetentionTriggers:
           TerminateHookAbandon: retain
@@ -1066,40 +1103,40 @@ Resources:
           Ref: ManagerGroupTemplateAC468ABB
         Version:
           Fn::GetAtt:
-            - ManagerGroupTemplateAC468ABB
-            - LatestVersionNumber
+          - ManagerGroupTemplateAC468ABB
+          - LatestVersionNumber
       LifecycleHookSpecificationList:
-        - DefaultResult: ABANDON
-          HeartbeatTimeout: 1200
-          LifecycleHookName: launch
-          LifecycleTransition: autoscaling:EC2_INSTANCE_LAUNCHING
-        - DefaultResult: CONTINUE
-          HeartbeatTimeout: 900
-          LifecycleHookName: drain
-          LifecycleTransition: autoscaling:EC2_INSTANCE_TERMINATING
+      - DefaultResult: ABANDON
+        HeartbeatTimeout: 1200
+        LifecycleHookName: launch
+        LifecycleTransition: autoscaling:EC2_INSTANCE_LAUNCHING
+      - DefaultResult: CONTINUE
+        HeartbeatTimeout: 900
+        LifecycleHookName: drain
+        LifecycleTransition: autoscaling:EC2_INSTANCE_TERMINATING
       MaxSize: "4"
       MinSize: "3"
       TargetGroupARNs:
         Fn::If:
-          - HasRoutes
-          - - Ref: HttpRouters
-            - Ref: HttpsRouters
-          - - Ref: PublishedHosts
+        - HasRoutes
+        - - Ref: HttpRouters
+          - Ref: HttpsRouters
+        - - Ref: PublishedHosts
       VPCZoneIdentifier:
         Fn::If:
-          - HasTwoZones
-          - - Ref: VpcPublicSubnet1Subnet5C2D37C4
-            - Ref: VpcPublicSubnet2Subnet691E08A3
-          - - Ref: VpcPublicSubnet1Subnet5C2D37C4
-            - Ref: VpcPublicSubnet2Subnet691E08A3
-            - Ref: VpcPublicSubnet3SubnetBE12F0B6
+        - HasTwoZones
+        - - Ref: VpcPublicSubnet1Subnet5C2D37C4
+          - Ref: VpcPublicSubnet2Subnet691E08A3
+        - - Ref: VpcPublicSubnet1Subnet5C2D37C4
+          - Ref: VpcPublicSubnet2Subnet691E08A3
+          - Ref: VpcPublicSubnet3SubnetBE12F0B6
     DependsOn:
-      - VpcPublicSubnet1DefaultRoute3DA9E72A
-      - VpcPublicSubnet1RouteTableAssociation97140677
-      - VpcPublicSubnet2DefaultRoute97F91067
-      - VpcPublicSubnet2RouteTableAssociationDD5762D8
-      - VpcPublicSubnet3DefaultRoute4697774F
-      - VpcPublicSubnet3RouteTableAssociation1F1EDF02
+    - VpcPublicSubnet1DefaultRoute3DA9E72A
+    - VpcPublicSubnet1RouteTableAssociation97140677
+    - VpcPublicSubnet2DefaultRoute97F91067
+    - VpcPublicSubnet2RouteTableAssociationDD5762D8
+    - VpcPublicSubnet3DefaultRoute4697774F
+    - VpcPublicSubnet3RouteTableAssociation1F1EDF02
     CreationPolicy:
       ResourceSignal:
         Count: 3
@@ -1111,112 +1148,149 @@ Resources:
         PauseTime: PT20M
         WaitOnResourceSignals: true
         SuspendProcesses:
-          - HealthCheck
-          - ReplaceUnhealthy
-          - AZRebalance
-          - AlarmNotification
+        - HealthCheck
+        - ReplaceUnhealthy
+        - AZRebalance
+        - AlarmNotification
   WorkerRole8DD27D41:
     Type: AWS::IAM::Role
     Properties:
       AssumeRolePolicyDocument:
         Statement:
-          - Action: sts:AssumeRole
-            Effect: Allow
-            Principal:
-              Service: ec2.amazonaws.com
+        - Action: sts:AssumeRole
+          Effect: Allow
+          Principal:
+            Service: ec2.amazonaws.com
         Version: "2012-10-17"
       Policies:
-        - PolicyDocument:
-            Statement:
-              - Action:
-                  - ssm:UpdateInstanceInformation
-                  - ssmmessages:CreateControlChannel
-                  - ssmmessages:CreateDataChannel
-                  - ssmmessages:OpenControlChannel
-                  - ssmmessages:OpenDataChannel
-                Effect: Allow
-                Resource: "*"
-              - Action: cloudformation:SignalResource
-                Effect: Allow
-                Resource:
-                  Ref: AWS::StackId
-              - Action: s3:GetObject
-                Effect: Allow
-                Resource:
-                  - Fn::Join:
-                      - ""
-                      - - "arn:"
-                        - Ref: AWS::Partition
-                        - ":s3:::"
-                        - Ref: PackageBucket
-                        - /
-                        - Ref: PackageKey
-                  - Fn::Join:
-                      - ""
-                      - - "arn:"
-                        - Ref: AWS::Partition
-                        - ":s3:::"
-                        - Ref: PackageBucket
-                        - /*.deb
-              - Action: autoscaling:CompleteLifecycleAction
-                Effect: Allow
-                Resource:
-                  Fn::Join:
-                    - ""
-                    - - "arn:"
-                      - Ref: AWS::Partition
-                      - ":autoscaling:"
-                      - Ref: AWS::Region
-                      - ":"
-                      - Ref: AWS::AccountId
-                      - :autoScalingGroup:*:autoScalingGroupName/
-                      - Ref: AWS::StackName
-                      - -workers
-              - Action: ssm:GetParameter
-                Effect: Allow
-                Resource:
-                  Fn::Join:
-                    - ""
-                    - - "arn:"
-                      - Ref: AWS::Partition
-                      - ":ssm:"
-                      - Ref: AWS::Region
-                      - ":"
-                      - Ref: AWS::AccountId
-                      - :parameter/skep/
-                      - Ref: AWS::StackName
-                      - /
-                      - Fn::Select:
-                          - 2
-                          - Fn::Split:
-                              - /
-                              - Ref: AWS::StackId
-                      - /worker
-            Version: "2012-10-17"
-          PolicyName: Skep
+      - PolicyDocument:
+          Statement:
+          - Action:
+            - ssm:UpdateInstanceInformation
+            - ssmmessages:CreateControlChannel
+            - ssmmessages:CreateDataChannel
+            - ssmmessages:OpenControlChannel
+            - ssmmessages:OpenDataChannel
+            Effect: Allow
+            Resource: "*"
+          - Action: cloudformation:SignalResource
+            Effect: Allow
+            Resource:
+              Ref: AWS::StackId
+          - Action: s3:GetObject
+            Effect: Allow
+            Resource:
+            - Fn::Join:
+              - ""
+              - - "arn:"
+                - Ref: AWS::Partition
+                - ":s3:::"
+                - Ref: PackageBucket
+                - /
+                - Ref: PackageKey
+            - Fn::Join:
+              - ""
+              - - "arn:"
+                - Ref: AWS::Partition
+                - ":s3:::"
+                - Ref: PackageBucket
+                - /*.deb
+          - Action: autoscaling:CompleteLifecycleAction
+            Effect: Allow
+            Resource:
+              Fn::Join:
+              - ""
+              - - "arn:"
+                - Ref: AWS::Partition
+                - ":autoscaling:"
+                - Ref: AWS::Region
+                - ":"
+                - Ref: AWS::AccountId
+                - :autoScalingGroup:*:autoScalingGroupName/
+                - Ref: AWS::StackName
+                - -workers
+          - Action: ssm:GetParameter
+            Effect: Allow
+            Resource:
+              Fn::Join:
+              - ""
+              - - "arn:"
+                - Ref: AWS::Partition
+                - ":ssm:"
+                - Ref: AWS::Region
+                - ":"
+                - Ref: AWS::AccountId
+                - :parameter/skep/
+                - Ref: AWS::StackName
+                - /
+                - Fn::Select:
+                  - 2
+                  - Fn::Split:
+                    - /
+                    - Ref: AWS::StackId
+                - /worker
+          - Action:
+            - s3:DeleteObject
+            - s3:GetObject
+            - s3:PutObject
+            Effect: Allow
+            Resource:
+            - Fn::Join:
+              - ""
+              - - Fn::GetAtt:
+                  - Backups9A29A52D
+                  - Arn
+                - /restic/*
+            - Fn::If:
+              - RestoreBucketGiven
+              - Fn::Join:
+                - ""
+                - - "arn:"
+                  - Ref: AWS::Partition
+                  - ":s3:::"
+                  - Ref: RestoreBucket
+                  - /restic/*
+              - Ref: AWS::NoValue
+          - Action: s3:ListBucket
+            Effect: Allow
+            Resource:
+            - Fn::GetAtt:
+              - Backups9A29A52D
+              - Arn
+            - Fn::If:
+              - RestoreBucketGiven
+              - Fn::Join:
+                - ""
+                - - "arn:"
+                  - Ref: AWS::Partition
+                  - ":s3:::"
+                  - Ref: RestoreBucket
+              - Ref: AWS::NoValue
+          Version: "2012-10-17"
+        PolicyName: Skep
   WorkerGroupProfile94A92E7D:
     Type: AWS::IAM::InstanceProfile
     Properties:
       Roles:
-        - Ref: WorkerRole8DD27D41
+      - Ref: WorkerRole8DD27D41
   WorkerGroupTemplate19E3EA61:
     Type: AWS::EC2::LaunchTemplate
     Properties:
       LaunchTemplateData:
         BlockDeviceMappings:
-          - DeviceName:
-              Ref: RootDevice
-            Ebs:
-              DeleteOnTermination: true
-              Encrypted: true
-              VolumeSize:
-                Ref: VolumeSize
-              VolumeType: gp3
+        - DeviceName:
+            Ref: RootDevice
+          Ebs:
+            DeleteOnTermination: true
+            Encrypted: true
+            VolumeSize:
+              Ref: VolumeSize
+            VolumeType: gp3
         IamInstanceProfile:
           Arn:
             Fn::GetAtt:
-              - WorkerGroupProfile94A92E7D
-              - Arn
+            - WorkerGroupProfile94A92E7D
+            - Arn
         ImageId:
           Ref: Image
         InstanceType:
@@ -1226,225 +1300,225 @@ Resources:
           HttpPutResponseHopLimit: 1
           HttpTokens: required
         SecurityGroupIds:
-          - Fn::GetAtt:
-              - Hosts3EBB0FED
-              - GroupId
+        - Fn::GetAtt:
+          - Hosts3EBB0FED
+          - GroupId
         TagSpecifications:
-          - ResourceType: instance
-            Tags:
-              - Key: Name
-                Value:
-                  Fn::Join:
-                    - ""
-                    - - Ref: AWS::StackName
-                      - -worker
-          - ResourceType: volume
-            Tags:
-              - Key: Name
-                Value:
-                  Fn::Join:
-                    - ""
-                    - - Ref: AWS::StackName
-                      - -worker
+        - ResourceType: instance
+          Tags:
+          - Key: Name
+            Value:
+              Fn::Join:
+              - ""
+              - - Ref: AWS::StackName
+                - -worker
+        - ResourceType: volume
+          Tags:
+          - Key: Name
+            Value:
+              Fn::Join:
+              - ""
+              - - Ref: AWS::StackName
+                - -worker
         UserData:
           Fn::Base64:
             Fn::Sub:
-              - |
-                #cloud-config
-                # Makes an instance with Debian 13 a host of a Skep cluster. The template for CloudFormation replaces
-                # the names in braces; docs/aws.md says how to do it by hand. Hosts of generation ${Generation}.
-                package_update: true
-                packages: [awscli, ca-certificates, curl, docker.io]
+            - |
+              #cloud-config
+              # Makes an instance with Debian 13 a host of a Skep cluster. The template for CloudFormation replaces
+              # the names in braces; docs/aws.md says how to do it by hand. Hosts of generation ${Generation}.
+              package_update: true
+              packages: [awscli, ca-certificates, curl, docker.io]
 
-                write_files:
-                  - path: /etc/skep/aws.yaml
-                    content: |
-                      join-parameters: ${JoinParameters}
-                      backup-key: ${BackupKey}
-                      backup-bucket: "${BackupBucket}"
-                      restore-bucket: "${RestoreBucket}"
-                      auto-scaling-groups: [${AutoScalingGroups}]
-                      ecr-registries: [${EcrRegistries}]
+              write_files:
+                - path: /etc/skep/aws.yaml
+                  content: |
+                    join-parameters: ${JoinParameters}
+                    backup-key: ${BackupKey}
+                    backup-bucket: "${BackupBucket}"
+                    restore-bucket: "${RestoreBucket}"
+                    auto-scaling-groups: [${AutoScalingGroups}]
+                    ecr-registries: [${EcrRegistries}]
 
-                  - path: /etc/skep/skepd.yaml
-                    content: |
-                      engine: docker
-                      join-from: exec:/usr/bin/skep-aws join
-                      join-role: ${Role}
+                - path: /etc/skep/skepd.yaml
+                  content: |
+                    engine: docker
+                    join-from: exec:/usr/bin/skep-aws join
+                    join-role: ${Role}
 
-                  - path: /etc/systemd/system/skep-aws.service
-                    content: |
-                      [Unit]
-                      Description=Skep on EC2: drains and replaces hosts, renews ECR logins, backs up
-                      After=skepd.service
-                      # An upgrade of the package restarts both.
-                      PartOf=skepd.service
+                - path: /etc/systemd/system/skep-aws.service
+                  content: |
+                    [Unit]
+                    Description=Skep on EC2: drains and replaces hosts, renews ECR logins, backs up
+                    After=skepd.service
+                    # An upgrade of the package restarts both.
+                    PartOf=skepd.service
 
-                      [Service]
-                      # Earlier releases would refuse it in aws.yaml.
-                      Environment="SKEP_TRUSTED_PROXIES=${TrustedProxies}"
-                      ExecStart=/usr/bin/skep-aws run
-                      Restart=always
-                      RestartSec=10s
+                    [Service]
+                    # Earlier releases would refuse it in aws.yaml.
+                    Environment="SKEP_TRUSTED_PROXIES=${TrustedProxies}"
+                    ExecStart=/usr/bin/skep-aws run
+                    Restart=always
+                    RestartSec=10s
 
-                      [Install]
-                      WantedBy=multi-user.target
+                    [Install]
+                    WantedBy=multi-user.target
 
-                  - path: /usr/local/sbin/install-skep
-                    permissions: "0755"
-                    content: |
-                      #!/bin/sh
-                      # install-skep ROLE PACKAGE SHA256 SESSION-AGENT
-                      set -eu
-                      role=$1 package=$2 checksum=$3 agent=$4
-                      export DEBIAN_FRONTEND=noninteractive
-                      cd "$(mktemp --directory)"
+                - path: /usr/local/sbin/install-skep
+                  permissions: "0755"
+                  content: |
+                    #!/bin/sh
+                    # install-skep ROLE PACKAGE SHA256 SESSION-AGENT
+                    set -eu
+                    role=$1 package=$2 checksum=$3 agent=$4
+                    export DEBIAN_FRONTEND=noninteractive
+                    cd "$(mktemp --directory)"
 
-                      # First, because Session Manager is the way to look for the mistake if the rest fails. Images of
-                      # AWS and Ubuntu have the agent.
-                      if [ -n "$agent" ] && ! systemctl list-units --all | grep -q amazon-ssm-agent; then
-                        curl --fail --silent --show-error --retry 5 --output agent.deb \
-                          "$agent/debian_$(dpkg --print-architecture)/amazon-ssm-agent.deb"
-                        dpkg --install agent.deb
-                      fi
+                    # First, because Session Manager is the way to look for the mistake if the rest fails. Images of
+                    # AWS and Ubuntu have the agent.
+                    if [ -n "$agent" ] && ! systemctl list-units --all | grep -q amazon-ssm-agent; then
+                      curl --fail --silent --show-error --retry 5 --output agent.deb \
+                        "$agent/debian_$(dpkg --print-architecture)/amazon-ssm-agent.deb"
+                      dpkg --install agent.deb
+                    fi
 
-                      # cloud-init goes on after a package has failed to install.
-                      systemctl start docker
+                    # cloud-init goes on after a package has failed to install.
+                    systemctl start docker
 
-                      aws s3 cp --region "$(cloud-init query region)" "$package" skep.deb
-                      echo "$checksum  skep.deb" | sha256sum --check
-                      # Managers find the node of an instance by this name.
-                      echo "hostname: $(cloud-init query instance_id)" >>/etc/skep/skepd.yaml
-                      apt-get install --yes --option Dpkg::Options::=--force-confold ./skep.deb
-                      if [ "$role" = manager ]; then systemctl enable --now skep-aws; fi
-                      skep-aws ready --role "$role"
+                    aws s3 cp --region "$(cloud-init query region)" "$package" skep.deb
+                    echo "$checksum  skep.deb" | sha256sum --check
+                    # Managers find the node of an instance by this name.
+                    echo "hostname: $(cloud-init query instance_id)" >>/etc/skep/skepd.yaml
+                    apt-get install --yes --option Dpkg::Options::=--force-confold ./skep.deb
+                    if [ "$role" = manager ]; then systemctl enable --now skep-aws; fi
+                    skep-aws ready --role "$role"
 
-                  # This uses the command line of AWS, because skep-aws may be missing, or of an earlier release.
-                  - path: /usr/local/sbin/report-launch
-                    permissions: "0755"
-                    content: |
-                      #!/bin/sh
-                      # report-launch GROUP STACK RESOURCE COMMAND...
-                      # Runs the command, and reports its result to the launch hook of the group and to the stack.
-                      set -u
-                      group=$1 stack=$2 resource=$3
-                      shift 3
-                      region=$(cloud-init query region) instance=$(cloud-init query instance_id)
+                # This uses the command line of AWS, because skep-aws may be missing, or of an earlier release.
+                - path: /usr/local/sbin/report-launch
+                  permissions: "0755"
+                  content: |
+                    #!/bin/sh
+                    # report-launch GROUP STACK RESOURCE COMMAND...
+                    # Runs the command, and reports its result to the launch hook of the group and to the stack.
+                    set -u
+                    group=$1 stack=$2 resource=$3
+                    shift 3
+                    region=$(cloud-init query region) instance=$(cloud-init query instance_id)
 
-                      complete_launch() {
-                        [ -z "$group" ] || aws autoscaling complete-lifecycle-action --region "$region" \
-                          --auto-scaling-group-name "$group" --lifecycle-hook-name launch \
-                          --instance-id "$instance" --lifecycle-action-result "$1"
-                      }
+                    complete_launch() {
+                      [ -z "$group" ] || aws autoscaling complete-lifecycle-action --region "$region" \
+                        --auto-scaling-group-name "$group" --lifecycle-hook-name launch \
+                        --instance-id "$instance" --lifecycle-action-result "$1"
+                    }
 
-                      signal_stack() {
-                        [ -n "$stack" ] || return 0
-                        error=$(aws cloudformation signal-resource --region "$region" --stack-name "$stack" \
-                          --logical-resource-id "$resource" --unique-id "$instance" --status "$1" 2>&1) && return
-                        # The group has started this host by itself, and the stack waits for nothing.
-                        case $error in *"cannot be signaled"*) return 0 ;; esac
-                        echo "$error" >&2
-                        return 1
-                      }
+                    signal_stack() {
+                      [ -n "$stack" ] || return 0
+                      error=$(aws cloudformation signal-resource --region "$region" --stack-name "$stack" \
+                        --logical-resource-id "$resource" --unique-id "$instance" --status "$1" 2>&1) && return
+                      # The group has started this host by itself, and the stack waits for nothing.
+                      case $error in *"cannot be signaled"*) return 0 ;; esac
+                      echo "$error" >&2
+                      return 1
+                    }
 
-                      if "$@" && complete_launch CONTINUE; then
-                        signal_stack SUCCESS
-                      else
-                        # The signal is first, because the other call ends this instance.
-                        signal_stack FAILURE
-                        complete_launch ABANDON
-                        exit 1
-                      fi
+                    if "$@" && complete_launch CONTINUE; then
+                      signal_stack SUCCESS
+                    else
+                      # The signal is first, because the other call ends this instance.
+                      signal_stack FAILURE
+                      complete_launch ABANDON
+                      exit 1
+                    fi
 
-                runcmd:
-                  - - /usr/local/sbin/report-launch
-                    - "${LaunchGroup}"
-                    - "${Stack}"
-                    - "${StackResource}"
-                    - /usr/local/sbin/install-skep
-                    - "${Role}"
-                    - "${Package}"
-                    - "${PackageSha256}"
-                    - "${SessionAgent}"
-              - Generation:
-                  Ref: Generation
-                Package:
-                  Fn::Join:
-                    - ""
-                    - - s3://
-                      - Ref: PackageBucket
+              runcmd:
+                - - /usr/local/sbin/report-launch
+                  - "${LaunchGroup}"
+                  - "${Stack}"
+                  - "${StackResource}"
+                  - /usr/local/sbin/install-skep
+                  - "${Role}"
+                  - "${Package}"
+                  - "${PackageSha256}"
+                  - "${SessionAgent}"
+            - Generation:
+                Ref: Generation
+              Package:
+                Fn::Join:
+                - ""
+                - - s3://
+                  - Ref: PackageBucket
+                  - /
+                  - Ref: PackageKey
+              PackageSha256:
+                Ref: PackageSha256
+              RestoreBucket:
+                Ref: RestoreBucket
+              AutoScalingGroups:
+                Fn::Join:
+                - ""
+                - - Ref: AWS::StackName
+                  - "-managers, "
+                  - Ref: AWS::StackName
+                  - -workers
+              EcrRegistries:
+                Fn::Join:
+                - ""
+                - - Ref: AWS::AccountId
+                  - .dkr.ecr.
+                  - Ref: AWS::Region
+                  - "."
+                  - Ref: AWS::URLSuffix
+              SessionAgent:
+                Fn::Join:
+                - ""
+                - - https://s3.
+                  - Ref: AWS::Region
+                  - "."
+                  - Ref: AWS::URLSuffix
+                  - /amazon-ssm-
+                  - Ref: AWS::Region
+                  - /latest
+              JoinParameters:
+                Fn::Join:
+                - ""
+                - - /skep/
+                  - Ref: AWS::StackName
+                  - /
+                  - Fn::Select:
+                    - 2
+                    - Fn::Split:
                       - /
-                      - Ref: PackageKey
-                PackageSha256:
-                  Ref: PackageSha256
-                RestoreBucket:
-                  Ref: RestoreBucket
-                AutoScalingGroups:
-                  Fn::Join:
-                    - ""
-                    - - Ref: AWS::StackName
-                      - "-managers, "
-                      - Ref: AWS::StackName
-                      - -workers
-                EcrRegistries:
-                  Fn::Join:
-                    - ""
-                    - - Ref: AWS::AccountId
-                      - .dkr.ecr.
-                      - Ref: AWS::Region
-                      - "."
-                      - Ref: AWS::URLSuffix
-                SessionAgent:
-                  Fn::Join:
-                    - ""
-                    - - https://s3.
-                      - Ref: AWS::Region
-                      - "."
-                      - Ref: AWS::URLSuffix
-                      - /amazon-ssm-
-                      - Ref: AWS::Region
-                      - /latest
-                JoinParameters:
-                  Fn::Join:
-                    - ""
-                    - - /skep/
-                      - Ref: AWS::StackName
-                      - /
-                      - Fn::Select:
-                          - 2
-                          - Fn::Split:
-                              - /
-                              - Ref: AWS::StackId
-                BackupKey:
-                  Fn::Join:
-                    - ""
-                    - - /skep/
-                      - Ref: AWS::StackName
-                      - /backup-key
-                BackupBucket:
-                  Ref: Backups9A29A52D
-                TrustedProxies:
-                  Fn::If:
-                    - HasRoutes
-                    - 10.0.0.0/18 10.0.64.0/18 10.0.128.0/18
-                    - ""
-                Stack:
-                  Ref: AWS::StackName
-                StackResource: WorkerGroup
-                Role: worker
-                LaunchGroup:
-                  Fn::Join:
-                    - ""
-                    - - Ref: AWS::StackName
-                      - -workers
+                      - Ref: AWS::StackId
+              BackupKey:
+                Fn::Join:
+                - ""
+                - - /skep/
+                  - Ref: AWS::StackName
+                  - /backup-key
+              BackupBucket:
+                Ref: Backups9A29A52D
+              TrustedProxies:
+                Fn::If:
+                - HasRoutes
+                - 10.0.0.0/18 10.0.64.0/18 10.0.128.0/18
+                - ""
+              Stack:
+                Ref: AWS::StackName
+              StackResource: WorkerGroup
+              Role: worker
+              LaunchGroup:
+                Fn::Join:
+                - ""
+                - - Ref: AWS::StackName
+                  - -workers
   WorkerGroup:
     Type: AWS::AutoScaling::AutoScalingGroup
     Properties:
       AutoScalingGroupName:
         Fn::Join:
-          - ""
-          - - Ref: AWS::StackName
-            - -workers
+        - ""
+        - - Ref: AWS::StackName
+          - -workers
       InstanceLifecyclePolicy:
         RetentionTriggers:
           TerminateHookAbandon: retain
@@ -1453,43 +1527,43 @@ Resources:
           Ref: WorkerGroupTemplate19E3EA61
         Version:
           Fn::GetAtt:
-            - WorkerGroupTemplate19E3EA61
-            - LatestVersionNumber
+          - WorkerGroupTemplate19E3EA61
+          - LatestVersionNumber
       LifecycleHookSpecificationList:
-        - DefaultResult: ABANDON
-          HeartbeatTimeout: 1200
-          LifecycleHookName: launch
-          LifecycleTransition: autoscaling:EC2_INSTANCE_LAUNCHING
-        - DefaultResult: CONTINUE
-          HeartbeatTimeout: 900
-          LifecycleHookName: drain
-          LifecycleTransition: autoscaling:EC2_INSTANCE_TERMINATING
+      - DefaultResult: ABANDON
+        HeartbeatTimeout: 1200
+        LifecycleHookName: launch
+        LifecycleTransition: autoscaling:EC2_INSTANCE_LAUNCHING
+      - DefaultResult: CONTINUE
+        HeartbeatTimeout: 900
+        LifecycleHookName: drain
+        LifecycleTransition: autoscaling:EC2_INSTANCE_TERMINATING
       MaxSize:
         Ref: MaxWorkers
       MinSize:
         Ref: Workers
       TargetGroupARNs:
         Fn::If:
-          - HasRoutes
-          - - Ref: HttpRouters
-            - Ref: HttpsRouters
-          - - Ref: PublishedHosts
+        - HasRoutes
+        - - Ref: HttpRouters
+          - Ref: HttpsRouters
+        - - Ref: PublishedHosts
       VPCZoneIdentifier:
         Fn::If:
-          - HasTwoZones
-          - - Ref: VpcPublicSubnet1Subnet5C2D37C4
-            - Ref: VpcPublicSubnet2Subnet691E08A3
-          - - Ref: VpcPublicSubnet1Subnet5C2D37C4
-            - Ref: VpcPublicSubnet2Subnet691E08A3
-            - Ref: VpcPublicSubnet3SubnetBE12F0B6
+        - HasTwoZones
+        - - Ref: VpcPublicSubnet1Subnet5C2D37C4
+          - Ref: VpcPublicSubnet2Subnet691E08A3
+        - - Ref: VpcPublicSubnet1Subnet5C2D37C4
+          - Ref: VpcPublicSubnet2Subnet691E08A3
+          - Ref: VpcPublicSubnet3SubnetBE12F0B6
     DependsOn:
-      - Managers
-      - VpcPublicSubnet1DefaultRoute3DA9E72A
-      - VpcPublicSubnet1RouteTableAssociation97140677
-      - VpcPublicSubnet2DefaultRoute97F91067
-      - VpcPublicSubnet2RouteTableAssociationDD5762D8
-      - VpcPublicSubnet3DefaultRoute4697774F
-      - VpcPublicSubnet3RouteTableAssociation1F1EDF02
+    - Managers
+    - VpcPublicSubnet1DefaultRoute3DA9E72A
+    - VpcPublicSubnet1RouteTableAssociation97140677
+    - VpcPublicSubnet2DefaultRoute97F91067
+    - VpcPublicSubnet2RouteTableAssociationDD5762D8
+    - VpcPublicSubnet3DefaultRoute4697774F
+    - VpcPublicSubnet3RouteTableAssociation1F1EDF02
     CreationPolicy:
       ResourceSignal:
         Count:
@@ -1500,49 +1574,49 @@ Resources:
         MaxBatchSize: 1
         MinInstancesInService:
           Fn::If:
-            - WorkerGroupIsFull
-            - 0
-            - Ref: Workers
+          - WorkerGroupIsFull
+          - 0
+          - Ref: Workers
         PauseTime: PT20M
         WaitOnResourceSignals: true
         SuspendProcesses:
-          - HealthCheck
-          - ReplaceUnhealthy
-          - AZRebalance
-          - AlarmNotification
+        - HealthCheck
+        - ReplaceUnhealthy
+        - AZRebalance
+        - AlarmNotification
 Conditions:
   HasTwoZones:
     Fn::Equals:
-      - Ref: Zones
-      - "2"
+    - Ref: Zones
+    - "2"
   HasRoutes:
     Fn::Equals:
-      - Ref: Routes
-      - "yes"
+    - Ref: Routes
+    - "yes"
   AllowsEncryptedNetworks:
     Fn::Or:
-      - Fn::Equals:
-          - Ref: EncryptedNetworks
-          - "yes"
-      - Fn::Equals:
-          - Ref: EncryptedNetworks
-          - "true"
-  CertificateGiven:
-    Fn::Not:
-      - Fn::Or:
-          - Fn::Equals:
-              - Ref: Certificate
-              - ""
-          - Condition: HasRoutes
+    - Fn::Equals:
+      - Ref: EncryptedNetworks
+      - "yes"
+    - Fn::Equals:
+      - Ref: EncryptedNetworks
+      - "true"
   RestoreBucketGiven:
     Fn::Not:
+    - Fn::Equals:
+      - Ref: RestoreBucket
+      - ""
+  CertificateGiven:
+    Fn::Not:
+    - Fn::Or:
       - Fn::Equals:
-          - Ref: RestoreBucket
-          - ""
+        - Ref: Certificate
+        - ""
+      - Condition: HasRoutes
   WorkerGroupIsFull:
     Fn::Equals:
-      - Ref: Workers
-      - Ref: MaxWorkers
+    - Ref: Workers
+    - Ref: MaxWorkers
 Outputs:
   BackupBucket:
     Value:
@@ -1551,5 +1625,5 @@ Outputs:
     Description: Load balancer
     Value:
       Fn::GetAtt:
-        - LoadBalancer
-        - DNSName
+      - LoadBalancer
+      - DNSName

@@ -31,6 +31,7 @@ function resources(type: string): Readonly<Record<string, TemplateResource>> {
 function templateText(): string {
   return stringify(template.toJSON(), {
     lineWidth: 0,
+    indentSeq: false, // spaces count against the limit of its size
     aliasDuplicateObjects: false,
     compat: "yaml-1.1",
   });
@@ -294,13 +295,15 @@ test("managers may make every call to Auto Scaling that skep-aws has", () => {
   expect(new Set(roleText("ManagerRole").match(/autoscaling:[A-Z]\w+/g))).toEqual(new Set(calls));
 });
 
-test("workers may read their own join token, complete their launch, and little else", () => {
+test("workers may read their own join token, complete their launch, use the repository, and little else", () => {
   const text = roleText("WorkerRole");
   expect(text.match(/ssm:\w+/g)).toEqual(["ssm:UpdateInstanceInformation", "ssm:GetParameter"]);
   expect(text).toMatch(/:parameter\/skep\/"[^:]*:"AWS::StackName"}.*?,"\/worker"\]/);
   expect(text.match(/autoscaling:[A-Z]\w+/g)).toEqual(["autoscaling:CompleteLifecycleAction"]);
   expect(text).toMatch(/autoScalingGroupName\/",{"Ref":"AWS::StackName"},"-workers"/);
-  expect(text).not.toMatch(/-managers|ecr:|PutObject|ManagedPolicyArns/);
+  expect(text).not.toMatch(/-managers|ecr:|skep\.backup|ObjectVersion|ManagedPolicyArns/);
+  const writing = text.split('"Action"').filter((statement) => statement.includes("PutObject"));
+  expect(writing.join().match(/"\/.*?"/g)).toEqual(['"/restic/*"', '"/restic/*"']);
 });
 
 test("the user-data has a value for every name, and is short enough", () => {
