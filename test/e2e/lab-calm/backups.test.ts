@@ -130,22 +130,21 @@ describeIf("backups", condaObstacle(RESTIC), () => {
     releaseTest(
       "an upload leaves no lock, whether it is cancelled, killed or removed",
       async () => {
-        await client.setPolicy("bak-files", { dump: "" });
-        await client.shell("bak-files", "truncate -s 100G zeros");
+        await client.create("bak-large", { keep: "all" }, [ON_HOST2]);
+        await client.shell("bak-large", "truncate -s 100G zeros");
         const helper = ["--quiet", "--filter=name=skep-backup-"];
         for (const interrupt of [
-          () => client.skep("backup", "cancel", "bak-files"),
+          () => client.skep("backup", "cancel", "bak-large"),
           async () => engine().output(["kill", await engine().output(["ps", ...helper])]),
           async () => client.skep("service", "rm", await client.skep("service", "ls", ...helper)),
         ]) {
-          await client.begin("run", "bak-files");
+          await client.begin("run", "bak-large");
           await eventually("a lock", () => Promise.resolve(locks()[0]));
           await interrupt();
-          expect(await client.result("bak-files")).toMatchObject({ Result: "failed" });
+          expect(await client.result("bak-large")).toMatchObject({ Result: "failed" });
           await client.expectNoLeftovers();
           expect(locks()).toEqual([]);
         }
-        await client.shell("bak-files", "rm zeros");
       },
     );
 
