@@ -18,7 +18,8 @@ export function end(
     const text = result === "failed" && committed ? describeUnfinished(run, own) : own;
     const ended = { id, operation, by, startedAtMs, endedAtMs: run.atMs, result, message: text };
     const log = backupLogOf(run.view, key);
-    return [key, { ...log, history: [ended, ...log.history] }] as const;
+    const history = [ended, ...log.history];
+    return [key, { ...log, history }] as const;
   });
   return change({ ended: run.operation, logs });
 }

@@ -123,7 +123,9 @@ describeIf("faults during backups and restores", condaObstacle(MINIO), () => {
         const [after, newest] = await Promise.all([client.status(volume), newestBackup(volume)]);
         if (verb === "run" && Result === "completed") expect(newest).toBe(present);
         else expect([stored, ...(verb === "run" ? [present] : [])]).toContain(newest);
-        const countsAsGood = after.LastGoodAt! > after.History[0]!.StartedAt;
+        // The time of a backup is rounded down to seconds.
+        const countsAsGood =
+          Date.parse(after.LastGoodAt!) + 1_000 > Date.parse(after.History[0]!.StartedAt);
         if (countsAsGood) expect(newest).toBe(present);
         expect(after.LastGoodAt! >= before.LastGoodAt!).toBe(true);
 
