@@ -34,10 +34,10 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
   ],
 };
 
-export const VOLUME_SEEDS: SuiteSeeds = {
-  main: [],
-  gate: seedRange(1, 22),
-  release: seedRange(1, 600),
+/** The gate has one for each workload. `npm test` runs the directed scenarios instead. */
+export const VOLUME_SEEDS: Omit<SuiteSeeds, "main"> = {
+  gate: seedRange(1, 11),
+  release: seedRange(1, 300),
 };
 
 /** For each kind of faults in the simulation of agents. */

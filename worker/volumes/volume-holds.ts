@@ -73,6 +73,7 @@ export class VolumeHolds {
       this.#add(holdId).ended.abort(interrupted());
     for (const [holdId, hold] of this.#holds) {
       if (stored.includes(holdId)) {
+        if (hold.unconfirmed !== undefined) this.#supersede(hold);
         hold.unconfirmed?.cancel();
         hold.unconfirmed = undefined;
       } else if (hold.unconfirmed === undefined && isActive(hold)) this.#end(hold, "was ended");
@@ -99,6 +100,15 @@ export class VolumeHolds {
     for (const hold of this.#holds.values()) {
       hold.limit?.cancel();
       this.#end(hold, "was interrupted, because the node's agent has ended");
+    }
+  }
+
+  /** A volume is in one operation at a time. The hold of one that ended before its stop must not prolong the next. */
+  #supersede(latest: Hold): void {
+    for (const hold of this.#holds.values()) {
+      if (hold === latest) return;
+      if (isActive(hold) && [...hold.names].some((name) => latest.names.has(name)))
+        this.#end(hold, "was ended");
     }
   }
 

@@ -94,8 +94,8 @@ const BUGS: readonly Bug[] = [
   [
     "an update ignores its parallelism",
     "manager/orchestration/orchestrator/core/updater/plan-update.ts",
-    ".slice(0, Math.max(0, rules.parallelism - inProgress));",
-    ".slice(0, Math.max(rules.parallelism, inProgress));",
+    ".slice(0, Math.max(0, rules.parallelism - unavailable));",
+    ".slice(0, Math.max(rules.parallelism, unavailable));",
   ],
   [
     "an update skips its delay",
@@ -130,7 +130,7 @@ const BUGS: readonly Bug[] = [
   [
     "tasks are placed on paused and lost nodes",
     "manager/orchestration/scheduler/core/filters.ts",
-    'node.status.state === "ready" && nodeAvailability(node) === "active",',
+    'node.status.state === "ready" && (nodeAvailability(node) === "active" || purpose === "backup"),',
     'nodeAvailability(node) !== "drain",',
   ],
   [
@@ -178,7 +178,7 @@ const BUGS: readonly Bug[] = [
   [
     "an agent starts a task that should only be prepared",
     "worker/agent/core/task-machine.ts",
-    'if (desired === "ready" || launches === "hold") return WAIT;',
+    'if (launches === "hold" || (desired === "ready" && launches !== "resume")) return WAIT;',
     'if (launches === "hold") return WAIT;',
   ],
   [

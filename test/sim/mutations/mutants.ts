@@ -9,6 +9,7 @@ import { IMAGE_MUTANTS } from "./image-mutants.js";
 import { MANAGERS_MUTANTS } from "./managers-mutants.js";
 import type { Mutant } from "./mutant.js";
 import { NETWORK_MUTANTS } from "./network-mutants.js";
+import { VOLUME_MUTANTS } from "./volume-mutants.js";
 
 export const MUTANTS: readonly Mutant[] = [
   ...ELECTION_MUTANTS,
@@ -20,4 +21,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...CLUSTER_MUTANTS,
   ...MANAGERS_MUTANTS,
   ...NETWORK_MUTANTS,
+  ...VOLUME_MUTANTS,
 ];

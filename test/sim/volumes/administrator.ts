@@ -167,7 +167,9 @@ export class Administrator {
   }
 
   #begin(tx: Transaction, request: OperationRequest): string {
-    const { id } = beginOperation(tx, request, this.#random).operation;
+    const { operation, warnings } = beginOperation(tx, request, this.#random);
+    const { id, volumes } = operation;
+    for (const warning of warnings) this.#world.events.emit("warned", volumes[0]!, warning);
     if (!this.#world.requests.has(id)) this.#world.requests.set(id, request);
     return id;
   }

@@ -64,6 +64,8 @@ export interface Happenings {
   /** Only an operation of a user has a request. */
   began: [VolumeOperation, OperationRequest | undefined];
   ended: [VolumeOperation, EndedOperation];
+  /** The user has confirmed a request in spite of this warning. */
+  warned: [key: string, warning: string];
   nodeRemoved: [Node];
   stateRestored: [];
   tick: [];

@@ -1,8 +1,10 @@
 /** The beginning and the end that all runs share: a cluster with its workloads and checks, and its repair. */
+import { pick } from "../pick.js";
 import { Administrator } from "./administrator.js";
-import { followAdvice } from "./advice.js";
+import { followAdvice, workloadsNeedingUser } from "./advice.js";
 import { CurrentCopies } from "./checks/current-copies.js";
 import { leftovers, servicesThatWait } from "./checks/deviations.js";
+import { checkMoments } from "./checks/moment-check.js";
 import { checkOutcomes } from "./checks/outcome-check.js";
 import { checkRecoveries } from "./checks/recovery-check.js";
 import { checkRetention } from "./checks/retention-check.js";
@@ -15,8 +17,7 @@ export interface Scene {
   readonly world: World;
   readonly user: Administrator;
   readonly current: CurrentCopies;
-  /** The workloads that have lost a copy with a disk. */
-  readonly lost: ReadonlySet<WorkloadName>;
+  readonly needingUser: ReadonlySet<WorkloadName>;
 }
 
 /** Longer than any time limit that a fault may have started. */
@@ -27,23 +28,21 @@ const POLL_MS = 1_000;
 export async function openScene(world: World, workloads: readonly WorkloadName[]): Promise<Scene> {
   const current = new CurrentCopies(world);
   checkWrites(world);
+  checkMoments(world);
   checkRetention(world);
   checkRecoveries(world, current);
   checkOutcomes(world, current);
   new StopCheck(world);
-  const lost = new Set<WorkloadName>();
-  world.events.on("diskLost", (_host, copies) =>
-    copies.forEach(({ name }) => lost.add(workloadNameOf(name))),
-  );
+  const needingUser = workloadsNeedingUser(world);
   const user = new Administrator(world);
   await world.cluster.start();
   await user.setUpRepository();
   await user.deploy(workloads.flatMap((name) => WORKLOADS[name].services));
   await world.advance(6_000);
-  return { world, user, current, lost };
+  return { world, user, current, needingUser };
 }
 
-/** Brings all hosts back. Only the volumes that were lost with their disks may need a command then. */
+/** Brings all hosts back. Everything must then run, and only the workloads of `needingUser` get a command. */
 export async function closeScene(scene: Scene): Promise<void> {
   const { user, world } = scene;
   world.log("all hosts return");
@@ -61,17 +60,24 @@ export async function closeScene(scene: Scene): Promise<void> {
   world.events.emit("settled");
 }
 
-async function converge({ lost, user, world }: Scene): Promise<void> {
+/** Schedules go on, so the report describes the moment with the fewest deviations. */
+async function converge({ needingUser, user, world }: Scene): Promise<void> {
   const endMs = world.cluster.nowMs + CONVERGENCE_MS;
-  const isDone = (): boolean => servicesThatWait(world).length + leftovers(world).length === 0;
+  let best = { count: Infinity, property: "", detail: "" };
+  const isDone = (): boolean => {
+    const waiting = servicesThatWait(world);
+    const all = [...waiting, ...leftovers(world)];
+    const property =
+      waiting.length > 0 ? "with all hosts back, everything runs" : "nothing is left over";
+    if (all.length <= best.count) best = { count: all.length, property, detail: all.join("; ") };
+    return all.length === 0;
+  };
   while (world.cluster.nowMs < endMs && world.violation === undefined) {
     if (await world.until(isDone, RECONNECT_MS, POLL_MS)) return;
-    const advice = servicesThatWait(world).find((text) => lost.has(workloadNameOf(text)));
-    if (advice === undefined) continue;
+    const reasons = servicesThatWait(world).filter((text) => needingUser.has(workloadNameOf(text)));
+    if (reasons.length === 0) continue;
     await user.removeFormerNodes();
-    await followAdvice(world, user, advice);
+    await followAdvice(world, user, pick(world.cluster.random, reasons));
   }
-  const waiting = servicesThatWait(world);
-  if (waiting.length > 0) world.report("with all hosts back, everything runs", waiting.join("; "));
-  else world.report("nothing is left over", leftovers(world).join("; "));
+  world.report(best.property, best.detail);
 }

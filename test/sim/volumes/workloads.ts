@@ -13,7 +13,7 @@ export const RECOVER_AFTER_MS = 10_000;
 
 type Policy = Readonly<Record<string, string>>;
 
-const LIVE: Policy = { schedule: "@every 60s", keep: "1" };
+const LIVE: Policy = { schedule: "@every 60s", keep: "1", check: "check" };
 const RECOVERED: Policy = { ...LIVE, recover_after: `${RECOVER_AFTER_MS}ms` };
 const STOPPED: Policy = { ...RECOVERED, keep: "2", stop: `${STOP_LIMIT_MS}ms` };
 const DUMPED: Policy = { ...RECOVERED, dump: "dump", load: "load", verify: "@every 100s" };

@@ -1,10 +1,12 @@
 /**
  * Follows which copy has the newest content of each volume, by what tasks do on the disks. Checks that
- * no task starts on an empty or outdated copy without the user's choice, and that groups are of one moment.
+ * no task starts on an empty or outdated copy without the user's choice.
  */
+import { allVolumes } from "../../../../manager/volumes/core/read-volumes.js";
 import type { Node } from "../../../../shared/model/node.js";
+import { currentCopy } from "../../../../shared/records/volume.js";
 import { type Container, type Content, type Copy, describeCopy, missingFrom } from "../facts.js";
-import { allHave, workloadNameOf, workloadOf } from "../workloads.js";
+import { workloadNameOf, workloadOf } from "../workloads.js";
 import type { World } from "../world.js";
 
 /** A volume as its users see it. */
@@ -26,6 +28,9 @@ export class CurrentCopies {
   readonly #choices = new Set<string>();
   /** The ids of the backups that were reported as taken. */
   readonly #completed = new Set<string>();
+  /** The current copies that are newer than a restored state, until their hosts have connected to it. */
+  #unheardOf: readonly Copy[] = [];
+  #restoredMs = 0;
 
   constructor(world: World) {
     const { events } = world;
@@ -43,9 +48,14 @@ export class CurrentCopies {
       "ended",
       ({ id }, { result }) => void (result === "completed" && this.#completed.add(id)),
     );
-    events.on("createdByHand", (copy) => {
-      this.#choices.add(copy.id);
-      copy.content = { ...copy.content, chosenBy: copy.id };
+    events.on("createdByHand", (copy) => this.#choose(copy));
+    events.on("stateRestored", () => {
+      this.#restoredMs = world.cluster.nowMs;
+      const known = allVolumes(world.view).map((volume) => currentCopy(volume)?.id);
+      this.#unheardOf = this.all.filter(({ id }) => !known.includes(id));
+    });
+    events.on("tick", () => {
+      this.#unheardOf = this.#unheardOf.filter((copy) => !this.#isReported(copy));
     });
     events.on("diskLost", (host) => this.#diskLost(host));
     events.on("nodeRemoved", (node) => this.#nodeRemoved(node));
@@ -82,9 +92,6 @@ export class CurrentCopies {
       this.#byOwner.set(owner, data);
       this.#byRoot.set(copy.content.root, data);
     }
-    const moments = new Set(copies.map(({ content }) => content.writes.at(-1)?.atMs));
-    if (moments.size > 1 && allHave(workloadOf(service), "stop"))
-      this.#world.report("a group starts on one moment", copies.map(describeCopy).join(", "));
   }
 
   /** A host that is cut off goes on with its tasks, also after the cluster has replaced them. */
@@ -96,6 +103,8 @@ export class CurrentCopies {
   #replace(data: Data, copy: Copy, user: string): void {
     if (copy === data.current) return;
     this.#check(data, copy, user);
+    // It may still take precedence when its host returns.
+    if (this.#unheardOf.includes(data.current)) this.#choose(data.current);
     if (copy.content.root !== data.current.content.root) data.readers.clear();
     data.current = copy;
     data.mayBeEmpty = false;
@@ -105,12 +114,27 @@ export class CurrentCopies {
   #check({ current, mayBeEmpty, usedChoices }: Data, copy: Copy, user: string): void {
     const { chosenBy = "", writes } = copy.content;
     if (mayBeEmpty && writes.length === 0) return;
+    // The user has chosen a state, and nothing that the cluster can reach contradicts it.
+    if (writes.length > 0 && this.#unheardOf.includes(current) && !this.#isReported(current))
+      return;
     if (this.#choices.has(chosenBy) && !usedChoices.has(chosenBy)) return;
     if (missingFrom(copy.content, current.content).length === 0) return;
     this.#world.report(
       "no task starts on an empty or outdated copy",
       `${user} gets ${describeCopy(copy)} instead of ${describeCopy(current)}`,
     );
+  }
+
+  #isReported(copy: Copy): boolean {
+    const { connectedMs, copies } = this.#world.host(copy.host);
+    const isOfEpoch = connectedMs > 0 && this.#world.cluster.nowMs - connectedMs > this.#restoredMs;
+    return isOfEpoch && copies.includes(copy);
+  }
+
+  #choose(copy: Copy): void {
+    const chosenBy = `choice ${this.#choices.size}`;
+    this.#choices.add(chosenBy);
+    copy.content = { ...copy.content, chosenBy };
   }
 
   #chooseKept(key: string, chosenBy: string): void {

@@ -1,0 +1,192 @@
+/** Sequences that endanger data and that few seeds reach. The checks of the seeds run here too. */
+import { describe, expect, test } from "vitest";
+
+import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
+import { allOperations, allVolumes } from "../../../manager/volumes/core/read-volumes.js";
+import { cutHost } from "../cluster/faults.js";
+import { createEmpty } from "./advice.js";
+import { loseAllHosts, switchOff } from "./random-events.js";
+import { closeScene, openScene, type Scene } from "./scene.js";
+import type { VolumeHost } from "./volume-host.js";
+import { RECOVER_AFTER_MS, STOP_LIMIT_MS, type WorkloadName } from "./workloads.js";
+import { World } from "./world.js";
+
+interface Stage extends Scene {
+  /** The host of the first volume. */
+  readonly home: VolumeHost;
+  readonly other: VolumeHost;
+  /** Carries out an operation on the first volume, which must complete. */
+  readonly complete: (
+    operation: OperationRequest["operation"],
+    flags?: Partial<OperationRequest>,
+  ) => Promise<void>;
+}
+
+/** For a host to be seen as down, and for a recovery. */
+const OUTAGE_MS = RECOVER_AFTER_MS + 20_000;
+
+/** Each volume with a policy has a backup, and newer writes. */
+async function play(workload: WorkloadName, steps: (stage: Stage) => Promise<void>): Promise<void> {
+  const world = new World({ seed: workload, managers: 2, workers: 3 });
+  const scene = await openScene(world, [workload]);
+  const [first] = allVolumes(world.view);
+  const complete: Stage["complete"] = async (operation, flags) => {
+    const ended = await scene.user.carryOut({ operation, volumes: [first!.key], ...flags });
+    expect(world.violation).toBeUndefined();
+    expect(ended?.result, ended?.message).toBe("completed");
+  };
+  for (const { key, policy } of allVolumes(world.view))
+    if (policy) await complete("backup", { volumes: [key] });
+  await world.advance(2_000);
+  const home = world.host(first!.copies[0]!.hostname);
+  const other = world.hosts.findLast((host) => host.copies.length === 0) ?? home;
+  await steps({ ...scene, home, other, complete });
+  await closeScene(scene);
+  expect(world.violation).toBeUndefined();
+}
+
+function recoveries({ ended }: World): readonly string[] {
+  return ended.filter(({ by }) => by === "recovery").map(({ result }) => result);
+}
+
+function moveTo({ worker: { nodeId } }: VolumeHost, key: string): OperationRequest {
+  return { operation: "move", volumes: [key], nodeId, mayStop: true };
+}
+
+async function outage(world: World, host: VolumeHost): Promise<void> {
+  const switchOn = switchOff(world, host);
+  await world.advance(OUTAGE_MS);
+  switchOn();
+}
+
+describe("a recovery", () => {
+  test("restores a group together, and keeps the copies of a host that was only cut off", () =>
+    play("db", async ({ complete, home, world }) => {
+      const originals = home.copies;
+      const reconnect = cutHost(world.cluster, home.name);
+      await world.advance(OUTAGE_MS);
+      expect(recoveries(world)).toEqual(["completed"]);
+      reconnect();
+      await world.advance(20_000);
+      await complete("revert");
+      expect(home.running()[0]?.copies).toEqual(originals);
+    }));
+
+  test("is undone when the host returns, if the service cannot start elsewhere", () =>
+    play("db", async ({ home, world }) => {
+      for (const host of world.hosts) if (host !== home) host.worker.engine.disk = "full";
+      await outage(world, home);
+      expect(recoveries(world)).toEqual(["failed"]);
+    }));
+
+  test("does not begin for a host that has joined again", () =>
+    play("notes", async ({ home, user, world }) => {
+      await user.joinAgain(home);
+      await world.advance(OUTAGE_MS);
+      expect(recoveries(world)).toEqual([]);
+    }));
+
+  test("does not begin for one of a service's two volumes", () =>
+    play("site", async ({ home, world }) => {
+      await outage(world, home);
+      expect(recoveries(world)).toEqual([]);
+    }));
+
+  test("does not begin for a host that was drained", () =>
+    play("notes", async ({ home, user, world }) => {
+      await user.setAvailability(home, "drain");
+      await world.advance(3_000);
+      await outage(world, home);
+      expect(recoveries(world)).toEqual([]);
+    }));
+});
+
+describe("no task starts empty while its volume has a backup", () => {
+  test("if a neighbour has two replicas", () =>
+    play("files", async ({ home, user, world }) => {
+      home.destroy();
+      await user.removeFormerNodes();
+      await world.advance(OUTAGE_MS);
+    }));
+
+  test.each(["standby", "shard", "agent", "import", "report"] as const)(
+    "after the loss of all hosts: %s",
+    (workload) =>
+      play(workload, async (stage) => {
+        await stage.user.backUpState();
+        await loseAllHosts(stage);
+        await stage.user.forceUpdate(workload);
+        await stage.world.advance(OUTAGE_MS);
+      }),
+  );
+});
+
+describe("a move", () => {
+  test("stops one slot, takes its last writes along, and removes the original", () =>
+    play("standby", async ({ complete, home, other }) => {
+      await complete("move", { nodeId: other.worker.nodeId, mayStop: true });
+      expect(home.copies).toEqual([]);
+      expect(other.running()).toHaveLength(1);
+    }));
+
+  test("leaves no task that starts on the original once its host is cut off", () =>
+    play("plain", async ({ home, other, user, world }) => {
+      await user.begin(moveTo(other, "plain"));
+      const reconnects: (() => void)[] = [];
+      world.cluster.store.watch(() => {
+        if (allOperations(world.view)[0]?.committed)
+          reconnects.push(cutHost(world.cluster, home.name));
+      });
+      await world.advance(16 * 60_000);
+      expect([home.running().length, other.running().length]).toEqual([0, 1]);
+      for (const reconnect of reconnects) reconnect();
+    }));
+
+  test("is not undone by a state from the middle of it", () =>
+    play("plain", async ({ other, user, world }) => {
+      const id = await user.begin(moveTo(other, "plain"));
+      await world.until(() => other.copies.length > 0, OUTAGE_MS);
+      await user.backUpState();
+      expect(await user.follow(id)).toMatchObject({ result: "completed" });
+      await user.restoreState();
+    }));
+});
+
+describe("a backup", () => {
+  test("lets the services start again without a manager", () =>
+    play("db", async ({ home, user, world }) => {
+      await user.begin({ operation: "backup", volumes: ["db-data"] });
+      expect(await world.until(() => home.running().length === 0, OUTAGE_MS)).toBe(true);
+      world.cluster.elect("none");
+      await world.advance(STOP_LIMIT_MS);
+      expect(home.running()).toHaveLength(1);
+      world.cluster.elect(1);
+    }));
+
+  test("is not prolonged by the hold of a move that was cancelled", () =>
+    play("db", async ({ complete, home, other, user, world }) => {
+      await user.begin(moveTo(other, "db-data"));
+      await world.until(() => home.holds.heldNames().length > 0, OUTAGE_MS, 1);
+      await user.cancel("db-data");
+      await complete("backup");
+    }));
+
+  test("of an empty start displaces none of the lost content", () =>
+    play("import", async ({ complete, home, user, world }) => {
+      home.destroy();
+      await user.removeFormerNodes();
+      createEmpty(world, "`docker volume create import` on a node");
+      await world.advance(1_000);
+      await complete("backup");
+      expect(world.repository.backups).toHaveLength(2);
+    }));
+
+  test("displaces all earlier ones but the last verified", () =>
+    play("notes", async ({ complete, world: { repository } }) => {
+      await complete("verify");
+      repository.quality = "unusable";
+      await complete("backup");
+      await complete("backup");
+      expect(repository.backups.map(({ quality }) => quality)).toEqual(["good", "unusable"]);
+    }));
+});
