@@ -14,7 +14,7 @@ import { type EngineClient, EngineResponseError } from "../../shared/engine/engi
 import type { ScriptResult } from "./core/rsync.js";
 import type { VolumeEngine } from "./volume-engine.js";
 
-const PROGRAMS = ["/usr", "/bin", "/lib", "/lib64", "/etc/ld.so.cache"];
+const PROGRAMS = ["/usr", "/bin", "/lib", "/lib64"];
 /** The first errors name the cause. */
 const ERRORS_LENGTH_MAX = 65_536;
 
