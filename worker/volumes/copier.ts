@@ -47,7 +47,7 @@ export class Copier {
       ...(typeof to === "string" ? [volumeMount(to, PATHS.target, "write")] : []),
     ];
     const peer = [from, to].find((end) => typeof end !== "string");
-    if (peer === undefined) return await this.#rsync("both", volumes, run, signal);
+    if (peer === undefined) return this.#rsync("both", volumes, run, signal);
     await withPipes(this.#options.directory, peer, (Source) => {
       const pipes = { Type: "bind", Source, Target: PATHS.pipes, ReadOnly: true } as const;
       return this.#rsync(peer === to ? "sender" : "receiver", [...volumes, pipes], run, signal);

@@ -184,7 +184,7 @@ export class VolumeCopies {
       // Had the volume been removed just before, the engine would have mounted a new, empty one.
       await this.#require(copy, until);
     };
-    if (holdId === undefined) return await read(signal);
+    if (holdId === undefined) return read(signal);
     const held = AbortSignal.any([signal, holds.signalOf(holdId)]);
     // A stopped container would prevent the removal of the original at the end of a move.
     await users.whileIdle(

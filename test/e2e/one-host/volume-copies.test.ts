@@ -178,7 +178,7 @@ describeWithEngine("copies of volumes", (socket) => {
       [
         "a container starts",
         "is in use",
-        async (from) => (await containerWith(from, TASK)).start(),
+        async (from): Promise<unknown> => (await containerWith(from, TASK)).start(),
       ],
       ["a later order arrives", "", (copy) => order({ kind: "discard", copy })],
     ])("fails and leaves no process when %s", async (_when, message, interrupt) => {
