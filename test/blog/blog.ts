@@ -33,11 +33,11 @@ export class Author implements AsyncDisposable {
   /** The names of the posts and uploads that WordPress has confirmed. */
   readonly acknowledged: string[] = [];
   readonly #cluster: TestCluster;
-  readonly #from: Host;
+  readonly #from: string;
   readonly #done = new AbortController();
   #writing = Promise.resolve();
 
-  constructor(cluster: TestCluster, from: Host) {
+  constructor(cluster: TestCluster, from: string) {
     this.#cluster = cluster;
     this.#from = from;
   }

@@ -24,9 +24,12 @@ export function describePlan(world: World, change: Change): string {
 }
 
 export function explainServiceOf(world: World, name: string): string {
-  const explained = explainService(explainContextOf(world), world.service(name));
+  const context = explainContextOf(world);
+  const explained = explainService(context, world.service(name));
   return inOneBlock(
-    serviceExplanationPage(showServiceExplanation(world.view, explained, FROM_LEADER)),
+    serviceExplanationPage(
+      showServiceExplanation(world.view, explained, FROM_LEADER, context.time.atMs),
+    ),
   );
 }
 
