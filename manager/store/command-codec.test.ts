@@ -216,8 +216,9 @@ const CHANGES: { readonly [Kind in Change["kind"]]: readonly Extract<Change, { k
     { kind: "create-task", task: { ...task, addresses } },
     {
       kind: "create-task",
-      task: { ...task, nodeId: node.id, relieves: node.id, run: 2, holdId: "hold" },
+      task: { ...task, nodeId: node.id, relieves: node.id, run: 2 },
     },
+    { kind: "create-task", task: { ...task, holdId: "hold" } },
     { kind: "create-task", task: { ...task, nodeId: node.id, generics } },
     { kind: "create-task", task: sampleTask({ slot: 0, node: "node1", state: "running" }) },
   ],
@@ -325,7 +326,7 @@ const CHANGES: { readonly [Kind in Change["kind"]]: readonly Extract<Change, { k
 
 /** The first pattern that a change matches gives its format. */
 const FORMATS = [
-  [/-record"/, 9],
+  [/-record"|holdId/, 9],
   [/-backup"|observe-schedule|"run"/, 8],
   [/-image"/, 6],
   [/crossSignedPem|clientCert/, 4],
