@@ -1,5 +1,4 @@
 /** One service. */
-import { Volumes } from "../parts/volume-list.js";
 import type { VNode } from "preact";
 
 import type { ServiceSummary } from "../../shared/docker-api/overview.js";
@@ -20,6 +19,7 @@ import { stackLink } from "../parts/service-list.js";
 import { Problem, Status } from "../parts/status.js";
 import { Tabs } from "../parts/tabs.js";
 import { UsagePlots } from "../parts/usage-plots.js";
+import { Volumes } from "../parts/volume-list.js";
 import { Waterfall } from "../parts/waterfall.js";
 import type { ClusterProps } from "../state/cluster.js";
 import { serviceHealth } from "../state/health.js";

@@ -2,13 +2,13 @@
  * What gives a task access to its host. Whoever may start such a task owns the host, and on a manager
  * the keys of the cluster, so only administrators may.
  */
-import { isReservedVolumeName } from "../../shared/model/local-volumes.js";
 import { KindGuard, type TSchema } from "@sinclair/typebox";
 
 import type { ContainerSpec, Privileges } from "../../shared/docker-api/container-spec.js";
 import type { Mount } from "../../shared/docker-api/mount.js";
 import { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { isZero } from "../../shared/model/comparable-spec.js";
+import { isReservedVolumeName } from "../../shared/model/local-volumes.js";
 import { AGENT_MARKS } from "../../shared/model/settings/marks.js";
 import { valueForAdmins } from "../../shared/model/settings/setting.js";
 import { OPTION } from "../../shared/model/settings/table/option.js";

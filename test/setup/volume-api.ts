@@ -1,6 +1,7 @@
 /** The API with nodes that only report their volumes. No leader runs, so a test advances the operations itself. */
 import { buffer } from "node:stream/consumers";
 
+import type { Transaction } from "../../manager/store/store-access.js";
 import { end } from "../../manager/volume-operations/core/ending.js";
 import { write } from "../../manager/volume-operations/write-step.js";
 import { keptName } from "../../manager/volumes/core/copy-names.js";
@@ -13,7 +14,6 @@ import { systemClock } from "../../shared/ports/system-clock.js";
 import type { Volume, VolumeCopy } from "../../shared/records/volume.js";
 import type { VolumeOperation } from "../../shared/records/volume-operation.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
-import type { Transaction } from "../../manager/store/store-access.js";
 import { ApiFixture, TASK_TEMPLATE, type VolumesOfNodes } from "./api-fixture.js";
 import { runSkep, type SkepOptions, type SkepRun } from "./run-skep.js";
 
@@ -60,7 +60,9 @@ export class VolumeApi {
   }
 
   skep(line: string, { steps = [], ...options }: RunOptions = {}): Promise<SkepRun> {
-    const sleep = async (): Promise<void> => void (await steps.shift()!());
+    const sleep = async (): Promise<void> => {
+      await steps.shift()!();
+    };
     const { socketPath } = this.api;
     return runSkep(line.split(" "), { ...options, socketPath, clock: { ...systemClock, sleep } });
   }

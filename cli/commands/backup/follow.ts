@@ -1,9 +1,4 @@
 /** Reads the list of backups, and follows an operation on volumes. */
-import { createDisplay, NO_DISPLAY } from "../../output/progress/display.js";
-import type { ProgressRow } from "../../output/progress/core/rows.js";
-import { humanSize } from "../../output/human.js";
-import { toggle } from "../../flags/numbers.js";
-import type { FlagSet } from "../../flags/flag.js";
 import {
   type BackupList,
   type BegunOperation,
@@ -14,8 +9,13 @@ import {
 import { printable } from "../../../shared/printable-text.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
-import { PartialFailureError, UsageError } from "../../errors.js";
+import { DaemonResponseError, PartialFailureError, UsageError } from "../../errors.js";
+import type { FlagSet } from "../../flags/flag.js";
+import { toggle } from "../../flags/numbers.js";
 import { unless } from "../../optional-answer.js";
+import { humanSize } from "../../output/human.js";
+import type { ProgressRow } from "../../output/progress/core/rows.js";
+import { createDisplay, NO_DISPLAY } from "../../output/progress/display.js";
 import { Poller } from "../../output/progress/poller.js";
 
 export const DETACH_FLAG = {
@@ -94,11 +94,15 @@ export async function follow(
 
 /** Managers of release 0.3 show their operations only in the list of backups. */
 async function statusOf(client: Client, volume: string, id: string): Promise<OperationStatus> {
-  const status = await unless(
-    "missing",
-    client.request("GET /skep/v1/volume-operations/:id", { id }),
-  );
-  if (status !== undefined) return status;
+  try {
+    return await client.request("GET /skep/v1/volume-operations/:id", { id });
+  } catch (error) {
+    // A route that a manager does not know is for administrators.
+    const isUnknown =
+      error instanceof DaemonResponseError &&
+      ["not-found", "permission-denied"].includes(error.code);
+    if (!isUnknown) throw error;
+  }
   const { Volumes } = await listBackups(client);
   const { History = [], Running } = Volumes.find(({ Name }) => Name === volume) ?? {};
   const listed = [...History, Running].find((one) => one?.ID === id);

@@ -1,8 +1,12 @@
 /** What the commands for backups ask of a group, and what they say about it. */
+import { once } from "node:events";
+import { createServer } from "node:http";
+
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { repositoryFacts } from "../../../manager/volumes/core/read-volumes.js";
 import { putRepository } from "../../../manager/volumes/write-volumes.js";
+import { runSkep } from "../../../test/setup/run-skep.js";
 import { VolumeApi } from "../../../test/setup/volume-api.js";
 
 let world: VolumeApi;
@@ -64,3 +68,22 @@ test("ls shows the checks, and why a recovery cannot begin", async () => {
   expect((await world.skep("backup ls data")).stdout).toMatch(/^abcd1234 .* passed$/m);
   expect((await world.skep("backup ls log")).stdout).toMatch(/^abcd1234 .* failed$/m);
 });
+
+test.each([403, 404])(
+  "run follows a manager of release 0.3, which answers new routes with %i",
+  async (status) => {
+    const socketPath = `${world.api.socketPath}.old`;
+    const History = [{ ID: "a", Result: "completed", Message: "stored" }];
+    await using server = createServer(({ method, url = "" }, response) => {
+      const body = method === "POST" ? { ID: "a" } : { Volumes: [{ Name: "data", History }] };
+      response
+        .writeHead(url.includes("/backups") ? 200 : status, { connection: "close" })
+        .end(JSON.stringify(body));
+    });
+    await once(server.listen(socketPath), "listening");
+    expect(await runSkep(["backup", "run", "data"], { socketPath })).toMatchObject({
+      status: 0,
+      stdout: "data: stored\n",
+    });
+  },
+);

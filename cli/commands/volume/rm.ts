@@ -1,9 +1,9 @@
 /** `skep volume rm VOLUME`: removes one copy of a volume with its content. */
-import { UsageError } from "../../errors.js";
-import { requireCopies } from "./require-copies.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
+import { UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
+import { requireCopies } from "./require-copies.js";
 import { COPY_FLAG, NODE_FLAG } from "./volume-arguments.js";
 
 export const removeCommand = defineCommand({

@@ -1,13 +1,13 @@
 /** What acts on a task is checked against that task, and not only against the newest spec. */
-import { reportVolumes } from "../../../test/setup/volume-api.js";
-import { putRepository } from "../../volumes/write-volumes.js";
-import { operationOf, repositoryFacts } from "../../volumes/core/read-volumes.js";
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { BACKUP_HELPER_LABEL, CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import { sampleService } from "../../../test/samples/objects.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
+import { reportVolumes } from "../../../test/setup/volume-api.js";
+import { operationOf, repositoryFacts } from "../../volumes/core/read-volumes.js";
+import { putRepository } from "../../volumes/write-volumes.js";
 
 const VOLUME = { Type: "volume", Source: "data", Target: "/data" };
 const HOST = { Type: "bind", Source: "/", Target: "/host" };

@@ -1,6 +1,4 @@
 /** Refuses operators whatever acts on tasks that have access to their hosts, or that Skep runs for a backup. */
-import { usersOf } from "../../volumes/core/volume-users.js";
-import { findVolume, policyOf } from "../../volumes/core/read-volumes.js";
 import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
 import { isBackupHelper } from "../../../shared/model/backup.js";
 import { wantedRevisions } from "../../../shared/model/canary.js";
@@ -8,6 +6,8 @@ import { type Service, serviceName } from "../../../shared/model/service.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import { hostAccessOf } from "../../node-access/host-access.js";
 import type { StoreView } from "../../store/core/view.js";
+import { findVolume, policyOf } from "../../volumes/core/read-volumes.js";
+import { usersOf } from "../../volumes/core/volume-users.js";
 import type { ApiClient } from "./api-client.js";
 
 type Client = Pick<ApiClient, "role">;

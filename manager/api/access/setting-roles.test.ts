@@ -1,10 +1,10 @@
 /** An operator can do through a setting only what an operator can do directly. */
-import { putVolume } from "../../volumes/write-volumes.js";
-import { newVolume } from "../../volumes/core/read-volumes.js";
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
+import { newVolume } from "../../volumes/core/read-volumes.js";
+import { putVolume } from "../../volumes/write-volumes.js";
 
 type Texts = Record<string, string>;
 

@@ -1,8 +1,4 @@
 /** What the API accepts of policies, repositories and operations. */
-import { reportVolumes } from "../../../test/setup/volume-api.js";
-import { cancelOperation } from "../../volume-operations/requests.js";
-import { putRepository as putFacts } from "../../volumes/write-volumes.js";
-import { repositoryFacts } from "../../volumes/core/read-volumes.js";
 import { createHash } from "node:crypto";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -12,7 +8,11 @@ import { seededRandom } from "../../../shared/ports/random.js";
 import type { ApiAnswer } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
 import { revealed } from "../../../test/setup/revealed.js";
+import { reportVolumes } from "../../../test/setup/volume-api.js";
 import { putRepository, readRepository } from "../../backups/repository.js";
+import { cancelOperation } from "../../volume-operations/requests.js";
+import { repositoryFacts } from "../../volumes/core/read-volumes.js";
+import { putRepository as putFacts } from "../../volumes/write-volumes.js";
 
 const S3 = { Repository: "s3:https://s3.test/bucket", Password: "hunter2", Env: ["KEY=hunter3"] };
 

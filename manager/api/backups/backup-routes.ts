@@ -1,13 +1,12 @@
 /** `/skep/v1/backups…` and `/skep/v1/backup-repository`. `operation-routes.ts` shows and cancels what they begin. */
-import { begin, writeOnce } from "../volumes/operation-routes.js";
-import { disconnectRepository } from "../../volume-operations/requests.js";
-import { type OperationRequest, previewOperation } from "../../volume-operations/core/request.js";
-import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import type { FastifyInstance } from "fastify";
 
 import { RepositoryRequest } from "../../../shared/docker-api/backups.js";
+import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import { BACKUP_SECRETS, putRepository } from "../../backups/repository.js";
 import type { StoreView } from "../../store/core/view.js";
+import { type OperationRequest, previewOperation } from "../../volume-operations/core/request.js";
+import { disconnectRepository } from "../../volume-operations/requests.js";
 import { clientOf } from "../access/api-client.js";
 import { checkBackupTasks } from "../access/check-tasks.js";
 import { writerFor } from "../access/client-writer.js";
@@ -16,6 +15,7 @@ import { findNode } from "../core/find-object.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import { idempotent, pathId, queryList, queryText, readJson } from "../request-input.js";
 import { type RequestWithId, serve } from "../route-handler.js";
+import { begin, writeOnce } from "../volumes/operation-routes.js";
 import { showBackups } from "./core/show-backups.js";
 import { acceptRepository } from "./repository-request.js";
 

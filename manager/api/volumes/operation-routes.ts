@@ -1,5 +1,4 @@
 /** Begins, shows and cancels operations on volumes. A request only stores its operation, which the leader carries out. */
-import { homeOf } from "../../volume-operations/core/copies.js";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import type { BegunOperation } from "../../../shared/docker-api/backups.js";
@@ -9,6 +8,7 @@ import { BACKUP_SECRETS } from "../../backups/repository.js";
 import type { RequestOutcome } from "../../store/core/request-history.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
+import { homeOf } from "../../volume-operations/core/copies.js";
 import type { OperationRequest } from "../../volume-operations/core/request.js";
 import { beginOperation, cancelOperation } from "../../volume-operations/requests.js";
 import {

@@ -1,5 +1,4 @@
 /** Removes one copy of a volume from its node, or only from its record if no node has it any more. */
-import { untilReported } from "./until-reported.js";
 import type { FastifyRequest } from "fastify";
 
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
@@ -14,6 +13,7 @@ import { idempotent } from "../request-input.js";
 import { type CopyChoice, copyToAccess } from "./core/choose-copy.js";
 import { isOnNoNode } from "./core/list-volumes.js";
 import { checkIdle, reachableNode } from "./core/volume-checks.js";
+import { untilReported } from "./until-reported.js";
 
 /** @throws NotFoundError, FailedPreconditionError, UnavailableError */
 export async function removeCopy(

@@ -1,12 +1,4 @@
 /** `/skep/v1/volumes…`: the volumes of all nodes and their content. Extensions to Docker's API. */
-import { untilReported } from "./until-reported.js";
-import { removeCopy } from "./remove-copy.js";
-import { serveOperations } from "./operation-routes.js";
-import { addAttributes, originalOfMove } from "./earlier-moves.js";
-import { checkIdle, reachableNode, unreportedCopy } from "./core/volume-checks.js";
-import { showVolume, showVolumes } from "./core/show-volumes.js";
-import { type CopyChoice, copyToAccess } from "./core/choose-copy.js";
-import { volumesNamed } from "../../volumes/core/read-volumes.js";
 import { Readable } from "node:stream";
 
 import type { FastifyInstance } from "fastify";
@@ -15,14 +7,22 @@ import type { Node } from "../../../shared/model/node.js";
 import { nodeHostname } from "../../../shared/model/node.js";
 import type { NewVolume } from "../../../shared/rpc/volumes-rpc.js";
 import { VOLUME_ARCHIVE_TYPE } from "../../../shared/tar/volume-archive.js";
+import { volumesNamed } from "../../volumes/core/read-volumes.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { findNode } from "../core/find-object.js";
 import { formatTime } from "../core/format-time.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import { disconnection, pathId, queryFlag, queryText } from "../request-input.js";
 import { type RequestWithId, serve } from "../route-handler.js";
+import { type CopyChoice, copyToAccess } from "./core/choose-copy.js";
 import { listCopies, listVolumes } from "./core/list-volumes.js";
 import { planRestore } from "./core/plan-restore.js";
+import { showVolume, showVolumes } from "./core/show-volumes.js";
+import { checkIdle, reachableNode, unreportedCopy } from "./core/volume-checks.js";
+import { addAttributes, originalOfMove } from "./earlier-moves.js";
+import { serveOperations } from "./operation-routes.js";
+import { removeCopy } from "./remove-copy.js";
+import { untilReported } from "./until-reported.js";
 
 export function serveVolumes(app: FastifyInstance, context: ApiContext): void {
   serve(

@@ -1,10 +1,10 @@
 /** Backups and kept copies as metrics. Only the leader reports them. */
-import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
-import { isOverdue } from "../../volume-operations/core/schedule.js";
-import { allVolumes, backupLogOf, policyOf } from "../../volumes/core/read-volumes.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { gauge, type Metric } from "../../../shared/metrics/core/metric.js";
+import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import type { StoreView } from "../../store/core/view.js";
+import { isOverdue } from "../../volume-operations/core/schedule.js";
+import { allVolumes, backupLogOf, policyOf } from "../../volumes/core/read-volumes.js";
 
 /** @param view undefined unless this manager leads: the metrics then have no samples */
 export function backupMetrics(view: StoreView | undefined, wallMs: number): readonly Metric[] {

@@ -3,13 +3,13 @@
  * contains every difference between the two formats; fields with the same name are passed
  * unchanged, including unknown ones.
  */
-import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { SECOND_NS } from "../../../shared/core/time.js";
 import type { ContainerSpec, Privileges } from "../../../shared/docker-api/container-spec.js";
 import type { EndpointPortConfig } from "../../../shared/docker-api/endpoint.js";
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { EveryField } from "../../../shared/docker-api/schema.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { containerOptions, targetAndOptions } from "../../../shared/model/container-options.js";
 import { containerImageName } from "../../../shared/model/image-name.js";
 import {

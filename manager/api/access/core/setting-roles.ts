@@ -1,5 +1,4 @@
 /** Which changes of a service's settings need an administrator, by the roles in the table of settings. */
-import { volumesNamed } from "../../../volumes/core/read-volumes.js";
 import { isBackupHelper } from "../../../../shared/model/backup.js";
 import {
   backupLabel,
@@ -17,6 +16,7 @@ import {
 import { SETTINGS } from "../../../../shared/model/settings/settings.js";
 import { BACKUP } from "../../../../shared/model/settings/table/backup.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { volumesNamed } from "../../../volumes/core/read-volumes.js";
 
 const FOR_ADMINS = SETTINGS.filter(
   ({ heading, role }) => heading.place === "service" && role === "admin",

@@ -1,16 +1,16 @@
 /** Finds the copy that a request means. Where two could be meant, the request is refused. */
-import { unreportedCopy } from "./volume-checks.js";
-import { shortCopyId } from "../../../../shared/model/volume-words.js";
 import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
 import {
   FailedPreconditionError,
   InvalidArgumentError,
   NotFoundError,
 } from "../../../../shared/errors/cluster-error.js";
+import { shortCopyId } from "../../../../shared/model/volume-words.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { volumesNamed } from "../../../volumes/core/read-volumes.js";
 import { findNode } from "../../core/find-object.js";
 import { listCopies } from "./list-volumes.js";
+import { unreportedCopy } from "./volume-checks.js";
 
 export interface CopyChoice {
   /** The name or key of a volume, or the name of a copy that was set aside. */

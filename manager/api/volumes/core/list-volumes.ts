@@ -1,20 +1,20 @@
 /** The copies of volumes: what their nodes report, what their records say, and the tasks that use them. */
-import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
 import { SECOND_MS } from "../../../../shared/core/time.js";
-import { formatTime } from "../../core/format-time.js";
-import { recoveryOf } from "../../../volume-operations/core/recovery.js";
-import { groupOf } from "../../../volumes/core/volume-users.js";
-import { allVolumes, nodeOfCopy } from "../../../volumes/core/read-volumes.js";
 import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import { isPlaced } from "../../../../shared/model/task.js";
 import { type DesiredState, isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
 import { slotKey } from "../../../orchestration/orchestrator/core/slot.js";
 import { volumePlace } from "../../../orchestration/orchestrator/core/volume-node.js";
 import { volumeNamesOn } from "../../../orchestration/scheduler/core/slot-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { recoveryOf } from "../../../volume-operations/core/recovery.js";
+import { allVolumes, nodeOfCopy } from "../../../volumes/core/read-volumes.js";
+import { groupOf } from "../../../volumes/core/volume-users.js";
+import { formatTime } from "../../core/format-time.js";
 
 /** The copies that nodes of the cluster have, ordered by name and then by host. */
 export function listVolumes(view: StoreView): ClusterVolume[] {

@@ -2,12 +2,12 @@
 import { isRemoved, type Network } from "../../../../shared/model/network.js";
 import { recordChange } from "../../../records/core/read-records.js";
 import type { ObjectType, StoreEvent } from "../../../store/core/change.js";
-import { earlierBackupEvents, volumeEvents } from "./volume-events.js";
 import { certificateEvents } from "./certificate-events.js";
 import type { ClusterEvent, EventContext } from "./cluster-event.js";
 import { jobEvents } from "./job-events.js";
 import { nodeEvents, serviceEvents, specEvents } from "./object-events.js";
 import { taskEvents } from "./task-events.js";
+import { earlierBackupEvents, volumeEvents } from "./volume-events.js";
 
 type Describe<Type extends ObjectType> = (
   change: Extract<StoreEvent, { readonly type: Type }>,
