@@ -24,3 +24,7 @@ export async function unless<T>(
     throw error;
   }
 }
+
+export function isUnknownRoute(error: unknown): boolean {
+  return error instanceof DaemonResponseError && error.daemonCode === "unknown-route";
+}

@@ -55,10 +55,6 @@ interface OperationStart {
   readonly StartedAt: string;
 }
 
-export function usesRepository(operation: OperationStart["Operation"]): boolean {
-  return operation !== "move" && operation !== "revert";
-}
-
 export interface RunningOperation extends OperationStart {
   readonly Step: string;
   /** The keys of its volumes. */

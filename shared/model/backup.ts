@@ -81,6 +81,10 @@ export interface BackupPlan {
 /** `set-up` and `list` concern the whole repository, and belong to the record of the cluster. */
 export type BackupOperation = "backup" | "restore" | "verify" | "set-up" | "list";
 
+export function isBackupOperation(operation: BackupOperation | "move" | "revert"): boolean {
+  return operation !== "move" && operation !== "revert";
+}
+
 export interface BackupRequest {
   readonly id: string;
   readonly operation: BackupOperation;

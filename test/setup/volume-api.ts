@@ -5,8 +5,13 @@ import type { Transaction } from "../../manager/store/store-access.js";
 import { end } from "../../manager/volume-operations/core/ending.js";
 import { write } from "../../manager/volume-operations/write-step.js";
 import { keptName } from "../../manager/volumes/core/copy-names.js";
-import { allOperations, findVolume, newVolume } from "../../manager/volumes/core/read-volumes.js";
-import { putVolume } from "../../manager/volumes/write-volumes.js";
+import {
+  allOperations,
+  findVolume,
+  newVolume,
+  repositoryFacts,
+} from "../../manager/volumes/core/read-volumes.js";
+import { putRepository, putVolume } from "../../manager/volumes/write-volumes.js";
 import { NotFoundError } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import type { NodeOrder } from "../../shared/model/volume-orders.js";
@@ -65,6 +70,13 @@ export class VolumeApi {
     };
     const { socketPath } = this.api;
     return runSkep(line.split(" "), { ...options, socketPath, clock: { ...systemClock, sleep } });
+  }
+
+  addRepository(): Promise<void> {
+    const settings = { repository: "/backups", image: "restic", schedule: "@hourly", keep: "1" };
+    return this.api.store.update((tx) =>
+      putRepository(tx, { ...repositoryFacts(tx.view), settings }),
+    );
   }
 
   async addService(name: string, volumes: readonly string[], spec: object = {}): Promise<void> {

@@ -1,11 +1,11 @@
 /** Reads the list of backups, and follows an operation on volumes. */
-import {
-  type BackupList,
-  type BegunOperation,
-  type OperationStatus,
-  type RunningOperation,
-  usesRepository,
+import type {
+  BackupList,
+  BegunOperation,
+  OperationStatus,
+  RunningOperation,
 } from "../../../shared/docker-api/backups.js";
+import { isBackupOperation } from "../../../shared/model/backup.js";
 import { printable } from "../../../shared/printable-text.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
@@ -82,7 +82,7 @@ export async function follow(
     }
   } catch (error) {
     const hasEnded = error instanceof PartialFailureError || error instanceof UsageError;
-    const command = last && !usesRepository(last.Operation) ? "volume" : "backup";
+    const command = last && !isBackupOperation(last.Operation) ? "volume" : "backup";
     if (interrupted.aborted || !hasEnded)
       printLine(
         stderr,

@@ -4,18 +4,13 @@ import { createServer } from "node:http";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { repositoryFacts } from "../../../manager/volumes/core/read-volumes.js";
-import { putRepository } from "../../../manager/volumes/write-volumes.js";
 import { runSkep } from "../../../test/setup/run-skep.js";
 import { VolumeApi } from "../../../test/setup/volume-api.js";
 
 let world: VolumeApi;
 beforeEach(async () => {
   world = await VolumeApi.start();
-  const settings = { repository: "/backups", image: "restic", schedule: "@hourly", keep: "1" };
-  await world.api.store.update((tx) =>
-    putRepository(tx, { ...repositoryFacts(tx.view), settings }),
-  );
+  await world.addRepository();
   const Labels = { "skep.backup.data.recover_after": "1m", "skep.backup.log.keep": "1" };
   await world.addService("db", ["data", "log"], { Labels });
   for (const [key, check] of [

@@ -14,7 +14,7 @@ import { namesOf } from "../../flags/completion-sources.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { isoTime } from "../../flags/unix-time.js";
-import { isUnknownRoute } from "../volume/require-copies.js";
+import { isUnknownRoute } from "../../optional-answer.js";
 import { DETACH_FLAG, listBackups, printWarnings, report } from "./follow.js";
 import { forEachGroup, type Group, inGroups } from "./groups.js";
 

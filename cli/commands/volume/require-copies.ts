@@ -1,5 +1,6 @@
 /** Explains the answer of a manager whose release has no records of volumes and their copies. */
-import { DaemonResponseError, UsageError } from "../../errors.js";
+import { UsageError } from "../../errors.js";
+import { isUnknownRoute } from "../../optional-answer.js";
 
 /** @throws UsageError the manager, or the leader behind it, lacks the route */
 export async function requireCopies<T>(purpose: string, answer: Promise<T>): Promise<T> {
@@ -12,8 +13,4 @@ export async function requireCopies<T>(purpose: string, answer: Promise<T>): Pro
       { cause },
     );
   }
-}
-
-export function isUnknownRoute(error: unknown): boolean {
-  return error instanceof DaemonResponseError && error.daemonCode === "unknown-route";
 }

@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { VolumeApi } from "../../../test/setup/volume-api.js";
 import { notificationOf } from "../../notifications/core/notification.js";
-import { findVolume, repositoryFacts } from "../../volumes/core/read-volumes.js";
-import { putRepository, putVolume } from "../../volumes/write-volumes.js";
+import { findVolume } from "../../volumes/core/read-volumes.js";
+import { putVolume } from "../../volumes/write-volumes.js";
 import { backupMetrics } from "../metrics/backup-metrics.js";
 
 let world: VolumeApi;
@@ -30,10 +30,7 @@ function events(): string[] {
 const KEPT = "volume kept: A copy of volume data on host2 is not the current one, and is kept";
 
 test("a backup starts and ends, and a record that takes its history over is no event", async () => {
-  const settings = { repository: "/backups", image: "restic", schedule: "@hourly", keep: "1" };
-  await world.api.store.update((tx) =>
-    putRepository(tx, { ...repositoryFacts(tx.view), settings }),
-  );
+  await world.addRepository();
   await world.skep("backup run -d data");
   await world.end("failed", "no room");
   await world.api.store.update((tx) => {

@@ -1,6 +1,6 @@
 /** Describes the changes of a user's command for the audit log, by object and names of fields. */
-import { usesRepository } from "../../../../shared/docker-api/backups.js";
 import type { AuditEntry } from "../../../../shared/model/audit-entry.js";
+import { isBackupOperation } from "../../../../shared/model/backup.js";
 import type { ClientCertificate } from "../../../../shared/model/client-certificate.js";
 import type { Cluster } from "../../../../shared/model/cluster.js";
 import { isRemoved, type Network, networkName } from "../../../../shared/model/network.js";
@@ -122,7 +122,7 @@ function changesOfRecord({ after, before, key, kind, uid }: RecordChange): reado
   }
   if (record?.kind === "volume-operation") {
     const { operation, volumes } = record.facts;
-    const objectType = usesRepository(operation) ? "backup" : "volume";
+    const objectType = isBackupOperation(operation) ? "backup" : "volume";
     const fields = { [operation]: key, ...(!after && { cancel: key }) };
     return volumes.map((name) => ({
       objectType,

@@ -1,10 +1,10 @@
 /** The backups of volumes and of the cluster's state, as the API shows them. */
+import type { BackupList, BackupStatus } from "../../../../shared/docker-api/backups.js";
 import {
-  type BackupList,
-  type BackupStatus,
-  usesRepository,
-} from "../../../../shared/docker-api/backups.js";
-import { CLUSTER_BACKUP, NO_REPOSITORY } from "../../../../shared/model/backup.js";
+  CLUSTER_BACKUP,
+  isBackupOperation,
+  NO_REPOSITORY,
+} from "../../../../shared/model/backup.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import type { BackupLog } from "../../../../shared/records/backups.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -35,7 +35,7 @@ function isListed(view: StoreView, key: string): boolean {
   const operations = [runningOn(view, key) ?? [], history].flat();
   return (
     snapshots.length > 0 ||
-    operations.some(({ operation }) => usesRepository(operation)) ||
+    operations.some(({ operation }) => isBackupOperation(operation)) ||
     policyOf(view, key) !== undefined
   );
 }

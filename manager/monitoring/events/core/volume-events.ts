@@ -1,6 +1,5 @@
 /** Events of volumes and their operations. Each follows from one change of a record. */
-import { usesRepository } from "../../../../shared/docker-api/backups.js";
-import type { BackupRecord } from "../../../../shared/model/backup.js";
+import { type BackupRecord, isBackupOperation } from "../../../../shared/model/backup.js";
 import type { StoredRecord } from "../../../../shared/records/record.js";
 import type { VolumeCopy, VolumeFacts } from "../../../../shared/records/volume.js";
 import type { EndedOperation } from "../../../../shared/records/volume-operation.js";
@@ -89,7 +88,7 @@ function operationEvent(
   { by, message = "", operation, result }: Operation,
   atMs: number,
 ): ClusterEvent {
-  const type = usesRepository(operation) ? "backup" : "volume";
+  const type = isBackupOperation(operation) ? "backup" : "volume";
   const completed = operation === "move" ? "moved" : "reverted";
   return {
     type,
