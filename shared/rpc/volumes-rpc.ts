@@ -1,10 +1,5 @@
 /** The RPC method for the content of volumes (`proto/volumes.proto`), with its messages. */
-import {
-  ERROR_CODES,
-  type ErrorCode,
-  FailedPreconditionError,
-  InvalidArgumentError,
-} from "../errors/cluster-error.js";
+import { ERROR_CODES, type ErrorCode, InvalidArgumentError } from "../errors/cluster-error.js";
 import type { Labels } from "../model/settings/setting.js";
 import type { CopyName, CopyProgress, HoldOrder, NodeOrder } from "../model/volume-orders.js";
 import { converted, type Decoded, type Encodable, methodAt } from "./protocol.js";
@@ -25,12 +20,6 @@ export interface VolumeCopy extends NewVolume {
   readonly from: string;
   /** The original is about to be removed and created again, which would lose the options of its driver. */
   readonly replacesOriginal?: boolean;
-}
-
-export function irreplaceableError(volume: string): FailedPreconditionError {
-  return new FailedPreconditionError(
-    `volume ${volume} has options of its driver, such as a device, which a restore would lose: restore its files with restic itself`,
-  );
 }
 
 export type VolumeRequest =

@@ -15,7 +15,11 @@ import { promisify } from "node:util";
 
 import { dockerodeOf } from "../../shared/engine/dockerode-modem.js";
 import { EngineResponseError } from "../../shared/engine/engine-client.js";
-import { AlreadyExistsError, NotFoundError } from "../../shared/errors/cluster-error.js";
+import {
+  AlreadyExistsError,
+  FailedPreconditionError,
+  NotFoundError,
+} from "../../shared/errors/cluster-error.js";
 import { newId, type TaskId } from "../../shared/model/ids.js";
 import {
   VOLUME_COPY_LABEL,
@@ -24,11 +28,7 @@ import {
 } from "../../shared/model/local-volumes.js";
 import type { Labels } from "../../shared/model/settings/setting.js";
 import type { Random } from "../../shared/ports/random.js";
-import {
-  irreplaceableError,
-  type NewVolume,
-  type VolumeCopy,
-} from "../../shared/rpc/volumes-rpc.js";
+import type { NewVolume, VolumeCopy } from "../../shared/rpc/volumes-rpc.js";
 import {
   checkedArchive,
   VOLUME_ARCHIVE_TYPE,
@@ -262,6 +262,12 @@ export class VolumeContent {
     await this.#engine.removeContainer(container);
     await this.#engine.removeVolume(name);
   }
+}
+
+function irreplaceableError(volume: string): FailedPreconditionError {
+  return new FailedPreconditionError(
+    `volume ${volume} has options of its driver, such as a device, which a restore would lose: restore its files with restic itself`,
+  );
 }
 
 function messageOf(body: string): string {
