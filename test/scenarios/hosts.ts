@@ -149,7 +149,7 @@ export class SimulatedHosts {
     const { Volumes: known } = node?.description ?? {};
     if (!node || !service || !template || !known) return;
     const names = volumeNamesOn(node, { service, slot: task.slot, template });
-    const slot = `${serviceName(service.frame)}.${task.slot}`;
+    const slot = task.slot === 0 ? "" : `${serviceName(service.frame)}.${task.slot}`;
     const Volumes = { ...Object.fromEntries(names.map((name) => [name, slot])), ...known };
     const { description, id: nodeId, status } = node;
     if (names.some((name) => !Object.hasOwn(known, name)))

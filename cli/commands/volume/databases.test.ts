@@ -103,11 +103,12 @@ describe("two copies of a volume", () => {
   });
 
   test("the task waits and names them if Skep cannot know, until one is left", async () => {
-    await using swarm = await withDatabaseOnN1();
-    await swarm.report("n2", { Volumes: { data: "" } });
-    await restart(swarm);
+    await using swarm = await SimulatedSwarm.start();
+    for (const node of ["n1", "n2"]) await swarm.report(node, { Volumes: { data: "" } });
+    await swarm.skep(`${DB} -d db`);
+    await swarm.clock.advance(10_000);
     expect((await swarm.skep("service explain db")).stdout).toContain(
-      'volume "data" has copies on n1 (created for db.1) and n2 (restored, or made by hand)',
+      'volume "data" has copies on n1 (restored, or made by hand) and n2 (restored, or made by hand)',
     );
     expect(await nodeOf(swarm, "db")).toBe("");
     await swarm.report("n1", { Volumes: {} });
