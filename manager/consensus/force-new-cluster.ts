@@ -3,6 +3,7 @@
  * cluster that lost its quorum (force new cluster), or from a backup. The folder must not be in
  * use.
  */
+import { backupNeedsKey } from "../store/core/needs-key.js";
 import { Readable } from "node:stream";
 
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
@@ -13,7 +14,7 @@ import { nodeDisk } from "../raft/node-disk.js";
 import type { RaftMember } from "../raft/raft-member.js";
 import { type LogFolder, resetLog, restoreWholeLog } from "../raft/reset-log.js";
 import { decodeSnapshot, encodeSnapshot } from "../raft/snapshots/snapshot-stream.js";
-import { ENCRYPTION_POLICY, needsEncryption } from "../store/encryption-policy.js";
+import { ENCRYPTION_POLICY } from "../store/encryption-policy.js";
 import { Store } from "../store/store.js";
 import { writeMemberFile } from "./membership/member-file.js";
 import { nextEpochMemberId } from "./membership/start-epoch.js";
@@ -69,7 +70,7 @@ export async function resetToState(store: Store, options: FolderOptions): Promis
 export function createBackup(store: Store, log: Pick<RaftMember, "status">): Backup {
   const { membership } = log.status;
   const content = Readable.from(encodeSnapshot({ ...store.snapshot(), membership }));
-  return { content, hasSecrets: needsEncryption(store.stateFormat) };
+  return { content, hasSecrets: backupNeedsKey(store.committed, store.stateFormat) };
 }
 
 function folderOf({ dataDir, logger, random, unlockKey }: FolderOptions): LogFolder {

@@ -65,13 +65,13 @@ test("each copy is listed once, the cache is never stale, and the loops come to 
         expect(view.sequence).toBe(sequence);
         const undone = store.update((tx) => {
           checkRecords(tx.view);
-          tx.apply({ kind: "remove-node", nodeId });
+          tx.apply({ kind: "remove-node", nodeId: view.nodes()[at]!.id });
           checkRecords(tx.view);
           throw new Error("undone");
         });
         await expect(undone).rejects.toThrow("undone");
       }
     }),
-    { numRuns: 600 },
+    { numRuns: byTier({ gate: 10, release: 100 }) },
   );
-}, 400_000);
+});

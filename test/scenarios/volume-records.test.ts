@@ -1,4 +1,7 @@
 /** Which copy of a volume is current, and where its tasks start, as hosts and services come and go. */
+import { sampleSecret } from "../store/samples.js";
+import { RECORDS_FORMAT } from "../../manager/records/core/records-in-secrets.js";
+import { backupNeedsKey } from "../../manager/store/core/needs-key.js";
 import { describe, expect, test } from "vitest";
 
 import { policyOf } from "../../manager/volumes/core/read-volumes.js";
@@ -33,6 +36,15 @@ describe("a copy follows its disk", () => {
     expect(await cluster.records()).toEqual(["data [db.1] again current"]);
     await cluster.setState("n1", "down");
     expect(await cluster.tasks()).toEqual(["again"]);
+  });
+
+  test("and does not come back from the former node's description once it is replaced", async () => {
+    const cluster = await withDatabase();
+    await cluster.setState("n1", "down");
+    await cluster.join("again", A, "n1");
+    await cluster.settle();
+    await cluster.report("again", { data: { id: "new" } });
+    expect(await cluster.records()).toEqual(["data [db.1] again current"]);
   });
 
   test("but not to a clone that ran beside it", async () => {
@@ -232,6 +244,14 @@ test("a policy outlasts its service while another uses the volume, but not the r
   expect(keep()).toEqual(["--keep-last=3"]);
   await cluster.remove("db");
   expect(keep()).toBeUndefined();
+});
+
+test("the records of volumes alone do not make a backup of the state need a key", async () => {
+  const { world } = await withDatabase();
+  expect(world.view.records()).toHaveLength(1);
+  expect(backupNeedsKey(world.view, RECORDS_FORMAT)).toBe(false);
+  await world.change({ kind: "create-secret", secret: sampleSecret("password") });
+  expect(backupNeedsKey(world.view, RECORDS_FORMAT)).toBe(true);
 });
 
 test("volumes that no service has used are listed, but not stored", async () => {

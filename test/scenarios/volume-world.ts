@@ -85,7 +85,7 @@ export class VolumeWorld {
   }
 
   backUp(key = "data"): Promise<void> {
-    return this.edit({ backups: { ...this.volume(key).backups, lastGoodMs: 1 } }, key);
+    return this.edit({ backups: { ...this.volume(key).backups, lastGoodMs: this.world.clock.wallMs() } }, key);
   }
 
   settle(): Promise<void> {

@@ -1,5 +1,5 @@
 /** Finds the copies of records in the reports of the nodes: by their ids, whatever their nodes and names are now. */
-import { type Node, nodeHostname } from "../../../shared/model/node.js";
+import { isDown, type Node, nodeHostname } from "../../../shared/model/node.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
 import { keptName } from "./copy-names.js";
@@ -12,47 +12,48 @@ export interface Matches {
   readonly unknown: readonly Report[];
 }
 
-export function matchReports(
-  view: StoreView,
-  copies: readonly VolumeCopy[],
-  reports: readonly Report[],
-): Matches {
-  const free = new Set(reports);
-  const similar = new Groups<Report>();
-  for (const report of reports)
-    for (const key of [report.id, report.node.id, nodeHostname(report.node)])
-      similar.add(key, report);
+export function matchReports(view: StoreView, copies: readonly VolumeCopy[], reports: readonly Report[]): Matches {
   const reportOfCopy = new Map<VolumeCopy, Report>();
-  const match = (
-    copy: VolumeCopy,
-    keys: readonly string[],
-    fits: (one: Report) => boolean,
-  ): void => {
-    const report = keys
-      .flatMap((key) => similar.get(key))
-      .find((one) => free.has(one) && isSame(copy, one) && fits(one));
+  const free = new Set(reports);
+  const match = (copy: VolumeCopy, candidates: readonly Report[]): void => {
+    const report = candidates.find((one) => free.has(one) && isSame(copy, one));
     if (report !== undefined && free.delete(report)) reportOfCopy.set(copy, report);
   };
   // The clone of a disk has the same ids. Its copies are matched first, so none is mistaken for its original.
-  for (const copy of copies) match(copy, [copy.nodeId], ({ node }) => node.id === copy.nodeId);
+  const ofNode = grouped(reports, ({ node }) => [node.id]);
+  for (const copy of copies) match(copy, ofNode.get(copy.nodeId));
+  if (free.size === 0) return { reportOfCopy, unknown: [] };
+  const similar = grouped(free, ({ id, node }) => [id, nodeHostname(node)]);
   for (const copy of copies) {
     const own = view.node(copy.nodeId);
-    if (free.size > 0) match(copy, [copy.hostname, copy.id], ({ node }) => hasDiskOf(node, own));
+    const candidates = [...similar.get(copy.hostname), ...(own?.status.state === "ready" ? [] : similar.get(copy.id))];
+    match(copy, candidates.filter(({ node }) => hasDiskOf(node, own)));
   }
-  const hasSuccessor = (report: Report): boolean =>
-    [
-      ...similar.get(nodeHostname(report.node)),
-      ...(report.node.status.state === "down" ? similar.get(report.id) : []),
-    ].some(
-      (other) =>
-        hasDiskOf(other.node, report.node) &&
-        (other.node.createdAtMs > report.node.createdAtMs || other.id === report.id) &&
-        isSame({ ...report, hostname: nodeHostname(report.node) }, other),
-    );
+  return { reportOfCopy, unknown: withoutStale(view, [...free], { copies, reports }) };
+}
+
+/** A former node keeps its last description, although its host has joined again. */
+function withoutStale(
+  view: StoreView,
+  unknown: readonly Report[],
+  { copies, reports }: { readonly copies: readonly VolumeCopy[]; readonly reports: readonly Report[] },
+): readonly Report[] {
+  const similar = grouped(reports, ({ id, node }) => [id, nodeHostname(node)]);
   const ids = new Set(copies.map(({ id }) => id));
-  const isStale = (report: Report): boolean =>
-    (report.node.status.state === "down" && ids.has(report.id)) || hasSuccessor(report);
-  return { reportOfCopy, unknown: [...free].filter((report) => !isStale(report)) };
+  const hasCurrent = copies.some(({ role }) => role === "current");
+  return unknown.filter(({ id, name, node }) => {
+    const hostname = nodeHostname(node);
+    const isSuccessor = (other: Node): boolean => other.createdAtMs > node.createdAtMs && nodeHostname(other) === hostname;
+    if (isDown(node) && (ids.has(id) || (hasCurrent && view.nodes().some(isSuccessor)))) return false;
+    const others = [...similar.get(hostname).filter((one) => isSuccessor(one.node)), ...(isDown(node) ? similar.get(id) : [])];
+    return !others.some((one) => hasDiskOf(one.node, node) && isSame({ id, name, hostname }, one));
+  });
+}
+
+function grouped(reports: Iterable<Report>, keysOf: (report: Report) => readonly string[]): Groups<Report> {
+  const groups = new Groups<Report>();
+  for (const report of reports) for (const key of keysOf(report)) groups.add(key, report);
+  return groups;
 }
 
 function isSame(
@@ -69,13 +70,13 @@ function isSame(
 
 /** Whether a node with the same copy has taken the place of the former one, and is not its clone. */
 function hasDiskOf(node: Node, former: Node | undefined): boolean {
-  if (former === undefined) return node.status.state !== "down";
+  if (former === undefined) return !isDown(node);
   const isSameHost =
     nodeHostname(node) === nodeHostname(former) && node.status.address === former.status.address;
   // A host can join again before its former node is seen to be down.
   if (isSameHost && node.createdAtMs !== former.createdAtMs)
     return node.createdAtMs > former.createdAtMs;
-  return former.status.state === "down" && node.status.state !== "down";
+  return isDown(former) && !isDown(node);
 }
 
 /** The entry as its node reports it. A rename ends with the report of the new name. */

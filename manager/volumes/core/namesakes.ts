@@ -13,7 +13,7 @@ export interface NamedCopy {
 
 export class Namesakes {
   /** Ordered by key. */
-  readonly all: readonly Volume[];
+  all: readonly Volume[];
   readonly byKey = new Map<string, Volume>();
   readonly bySlot = new Map<string, Volume>();
   /** The copy that a task would mount on each node. */
@@ -21,26 +21,17 @@ export class Namesakes {
   /** The volume whose current copy is about to get the name on each node. */
   readonly arriving = new Map<NodeId, Volume>();
   /** Those with backups whose current copy is on no node that is ready. */
-  readonly lost: readonly Volume[];
+  lost: readonly Volume[];
   /** The outdated copies that still have the name, on nodes that are ready. */
   readonly outdated: readonly NamedCopy[];
   readonly spares: readonly NamedCopy[];
+  readonly #view: StoreView;
   readonly #foreign = new Map<string, readonly Volume[]>();
 
   constructor(view: StoreView, all: readonly Volume[]) {
     this.all = all;
-    for (const volume of all) {
-      this.byKey.set(volume.key, volume);
-      for (const slot of volume.slots) this.bySlot.set(slot, volume);
-      for (const copy of volume.copies)
-        if (
-          copy.name === volume.name &&
-          copy.doubt !== "missing" &&
-          view.node(copy.nodeId) !== undefined
-        )
-          this.byNode.set(copy.nodeId, { volume, copy });
-        else if (copy.renameTo === volume.name) this.arriving.set(copy.nodeId, volume);
-    }
+    this.#view = view;
+    for (const volume of all) this.#enter(volume);
     this.lost = all.filter(
       (one) => hasBackups(one) && currentNode(view, one)?.status.state !== "ready",
     );
@@ -65,5 +56,26 @@ export class Namesakes {
       );
     this.#foreign.set(name, foreign);
     return foreign;
+  }
+
+  /** The volume must have backups exactly if it had some before. */
+  replaceLog(key: string, backups: Volume["backups"]): void {
+    const before = this.byKey.get(key);
+    if (before === undefined) return;
+    const after = { ...before, backups };
+    this.all = this.all.with(this.all.indexOf(before), after);
+    this.lost = this.lost.map((one) => (one === before ? after : one));
+    this.#foreign.clear();
+    this.#enter(after);
+  }
+
+  #enter(volume: Volume): void {
+    this.byKey.set(volume.key, volume);
+    for (const slot of volume.slots) this.bySlot.set(slot, volume);
+    for (const copy of volume.copies) {
+      if (copy.doubt === "missing" || this.#view.node(copy.nodeId) === undefined) continue;
+      if (copy.name === volume.name) this.byNode.set(copy.nodeId, { volume, copy });
+      else if (copy.renameTo === volume.name) this.arriving.set(copy.nodeId, volume);
+    }
   }
 }

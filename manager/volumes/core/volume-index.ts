@@ -3,6 +3,7 @@
  * Readers therefore see a node's report in the command that stores it, also in a dry run, and while a
  * manager of an earlier release keeps the leader from storing records.
  */
+import { canonicalText } from "../../../shared/model/stable-hash.js";
 import { type BackupRecord, CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
 import { localVolumes } from "../../../shared/model/local-volumes.js";
@@ -24,9 +25,14 @@ import { Namesakes } from "./namesakes.js";
 import { reconcileVolumes } from "./reconcile-volumes.js";
 import { copyNamesOn, type Report, reportOf } from "./reports.js";
 import { leftoversOf, takeOverVolume } from "./take-over.js";
-import { nameOfKey } from "./volume-state.js";
+import { hasBackups, nameOfKey } from "./volume-state.js";
 
 type Edit = "add" | "delete";
+
+interface Changed<T> {
+  readonly before?: T | undefined;
+  readonly after?: T | undefined;
+}
 
 export class VolumeIndex implements StateIndex {
   readonly #view: StoreView;
@@ -52,13 +58,10 @@ export class VolumeIndex implements StateIndex {
   }
 
   changed(event: StoreEvent): void {
-    const edit = <T>(
-      { after, before }: { after?: T | undefined; before?: T | undefined },
-      apply: (how: Edit, object: T) => void,
-    ): void => {
-      if (before !== undefined) apply("delete", before);
-      if (after !== undefined) apply("add", after);
-    };
+    if (event.type === "record" && event.after?.kind === "volume" && onlyLogDiffers(event.before, event.after)) {
+      this.#cache.get(event.after.facts.name)?.replaceLog(event.after.key, event.after.facts.backups);
+      return;
+    }
     if (event.type === "record") edit(event, (how, one) => this.#editRecord(how, one));
     else if (event.type === "backup") edit(event, (how, one) => this.#editBackup(how, one));
     else if (event.type === "revision") edit(event, (how, one) => this.#editRevision(how, one));
@@ -141,8 +144,6 @@ export class VolumeIndex implements StateIndex {
 
   /** The names whose volumes the event may change, some of them repeatedly. */
   namesAffectedBy(event: StoreEvent): readonly string[] {
-    const both = <T>({ after, before }: { after?: T | undefined; before?: T | undefined }): T[] =>
-      [before, after].filter((one) => one !== undefined);
     if (event.type === "task") {
       const task = event.after ?? event.before;
       const isRelevant =
@@ -233,6 +234,21 @@ export class VolumeIndex implements StateIndex {
       if (name !== facts.name) this.#recordsOfCopyName[how](name, key);
     }
   }
+}
+
+/** Schedules write the logs of all volumes of a name in turn, which must not reconcile them each time. */
+function onlyLogDiffers(before: StoredRecord | undefined, after: StoredRecord<"volume">): boolean {
+  const summary = ({ facts }: typeof after): string => canonicalText({ ...facts, backups: hasBackups(facts) });
+  return before?.kind === "volume" && summary(before) === summary(after);
+}
+
+function both<T>({ after, before }: Changed<T>): T[] {
+  return [before, after].filter((one) => one !== undefined);
+}
+
+function edit<T>({ after, before }: Changed<T>, apply: (how: Edit, object: T) => void): void {
+  if (before !== undefined) apply("delete", before);
+  if (after !== undefined) apply("add", after);
 }
 
 function useOf(task: Task | undefined): "ended" | "none" | "placed" {

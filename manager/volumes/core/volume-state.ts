@@ -15,7 +15,7 @@ export function emptyVolume(view: StoreView, key: string): Volume {
   return { key, name: nameOfKey(key), epoch: view.cluster()?.epoch ?? 0, ...facts };
 }
 
-export function hasBackups({ backups }: Volume): boolean {
+export function hasBackups({ backups }: Pick<Volume, "backups">): boolean {
   return backups.lastGoodMs !== undefined || backups.snapshots.length > 0;
 }
 

@@ -57,9 +57,12 @@ export function describeCopies(
     const { slot = "" } = reportOf(view.node(nodeId), name) ?? {};
     return `${hostname} (${slot === "" ? "restored, or made by hand" : `created for ${slot}`})`;
   });
+  // Copies that no service has used are separate volumes, so none is a kept copy of another.
+  const { key } = volumesNamed(view, name).find((one) => copies.every((copy) => one.copies.includes(copy))) ?? {};
+  const revert = key === undefined ? "" : `\`skep volume revert --node NODE ${key}\`, or `;
   const more = places.length > COPIES_SHOWN ? ["others"] : [];
   return (
     `volume "${name}" has copies on ${[...places.sort().slice(0, COPIES_SHOWN), ...more].join(" and ")}: ` +
-    "keep one with `skep volume rm --node`, or choose its node with a constraint"
+    `choose one with ${revert}a constraint on its node`
   );
 }
