@@ -23,15 +23,10 @@ export const ENCRYPTION_POLICY: EncryptionPolicy = {
   snapshot: (start) => mustEncrypt(() => formatOfSnapshot(start)),
 };
 
-/** @param format of a command or of the whole state. */
-export function needsEncryption(format: number): boolean {
-  return format >= FIRST_ENCRYPTED_FORMAT;
-}
-
 /** Content that cannot be read may be of a later release: it is encrypted too. */
 function mustEncrypt(readFormat: () => number): boolean {
   try {
-    return needsEncryption(readFormat());
+    return readFormat() >= FIRST_ENCRYPTED_FORMAT;
   } catch {
     return true;
   }

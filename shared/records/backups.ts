@@ -56,6 +56,8 @@ export const RepositoryFacts = Type.Object({
   ),
   /** The last epoch of the cluster in which the whole repository was listed, or that was tried. */
   listedEpoch: Type.Optional(Type.Number()),
+  /** The last epoch in which that succeeded. In a later one, volumes may have backups that their records lack. */
+  knownEpoch: Type.Optional(Type.Number()),
   /** Backups up to this time may have passed a check that a restored state does not know. */
   checksLostMs: Type.Optional(Type.Number()),
   /** Those of the cluster's state. */

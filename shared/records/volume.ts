@@ -36,6 +36,8 @@ export const VolumeCopy = Type.Object({
    * only those of their own lineage. It is empty for content that is older than its record.
    */
   lineage: Text,
+  /** Its label `skep.restored`, as last reported. */
+  restoredMs: Type.Optional(Type.Number()),
   /** When it stopped being current. Copies that were replaced together have the same time. */
   replacedAtMs: Type.Optional(Type.Number()),
   /** The name that the leader gives it as soon as its node answers. */

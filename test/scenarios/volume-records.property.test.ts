@@ -1,4 +1,5 @@
 /** What holds for the records of volumes after any sequence of changes to hosts, disks and services. */
+import { byTier } from "../setup/tier.js";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
@@ -7,7 +8,13 @@ import { volumesNamed } from "../../manager/volumes/core/read-volumes.js";
 import { VolumeIndex } from "../../manager/volumes/core/volume-index.js";
 import { VolumeWorld } from "./volume-world.js";
 
-const MODES = [{}, { replicas: "2" }, { mode: "global" }, { stay: "false" }, { constraint: "id!n1" }];
+const MODES = [
+  {},
+  { replicas: "2" },
+  { mode: "global" },
+  { stay: "false" },
+  { constraint: "id!n1" },
+];
 
 interface Step {
   readonly cluster: VolumeWorld;
@@ -19,10 +26,14 @@ interface Step {
 
 const STEPS: Record<string, (step: Step) => Promise<unknown> | undefined> = {
   service: ({ choice, cluster }) =>
-    cluster.world.view.serviceByName(`s${choice}`) ? cluster.remove(`s${choice}`) : cluster.create(`s${choice}`, MODES[choice]),
+    cluster.world.view.serviceByName(`s${choice}`)
+      ? cluster.remove(`s${choice}`)
+      : cluster.create(`s${choice}`, MODES[choice]),
   byHand: ({ cluster, id, node }) => cluster.report(node, { data: { id } }),
-  labelled: ({ choice, cluster, id, node }) => cluster.report(node, { data: { id, slot: `s${choice}.1` } }),
-  restored: ({ cluster, id, node }) => cluster.report(node, { data: { id, restoredMs: cluster.world.clock.wallMs() } }),
+  labelled: ({ choice, cluster, id, node }) =>
+    cluster.report(node, { data: { id, slot: `s${choice}.1` } }),
+  restored: ({ cluster, id, node }) =>
+    cluster.report(node, { data: { id, restoredMs: cluster.world.clock.wallMs() } }),
   wiped: ({ cluster, node }) => cluster.report(node, {}),
   down: ({ cluster, node }) => cluster.setState(node, "down"),
   up: ({ cluster, node }) => cluster.setState(node, "ready"),
@@ -43,14 +54,22 @@ function checkRecords(view: StoreView): void {
   expect(volumes, "the cache").toEqual(new VolumeIndex(view).named("data").all);
   const slots = volumes.flatMap((one) => one.slots);
   expect(slots).toEqual([...new Set(slots)]);
-  for (const { copies } of volumes) expect(copies.filter(({ role }) => role === "current").length).toBeLessThan(2);
+  for (const { copies } of volumes)
+    expect(copies.filter(({ role }) => role === "current").length).toBeLessThan(2);
   const listed = volumes.flatMap(({ copies }) => copies).filter(({ doubt }) => doubt !== "missing");
   for (const { description, id } of view.nodes().filter(({ status }) => status.state === "ready"))
-    expect(listed.filter(({ nodeId }) => nodeId === id), `the copies of ${id}`).toHaveLength(Object.keys(description!.Volumes!).length);
+    expect(
+      listed.filter(({ nodeId }) => nodeId === id),
+      `the copies of ${id}`,
+    ).toHaveLength(Object.keys(description!.Volumes!).length);
 }
 
 test("each copy is listed once, the cache is never stale, and the loops come to rest", async () => {
-  const step = fc.tuple(fc.constantFrom("service", "service", ...Object.keys(STEPS)), fc.nat(2), fc.nat(MODES.length - 1));
+  const step = fc.tuple(
+    fc.constantFrom("service", "service", ...Object.keys(STEPS)),
+    fc.nat(2),
+    fc.nat(MODES.length - 1),
+  );
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 12, size: "max" }), async (steps) => {
       const cluster = await VolumeWorld.start({}, {}, {});

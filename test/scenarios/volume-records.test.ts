@@ -1,10 +1,11 @@
 /** Which copy of a volume is current, and where its tasks start, as hosts and services come and go. */
+import { putRepository } from "../../manager/volumes/write-volumes.js";
 import { sampleSecret } from "../store/samples.js";
 import { RECORDS_FORMAT } from "../../manager/records/core/records-in-secrets.js";
 import { backupNeedsKey } from "../../manager/store/core/needs-key.js";
 import { describe, expect, test } from "vitest";
 
-import { policyOf } from "../../manager/volumes/core/read-volumes.js";
+import { policyOf, repositoryFacts } from "../../manager/volumes/core/read-volumes.js";
 import { groupOf } from "../../manager/volumes/core/volume-users.js";
 import { currentCopy } from "../../shared/records/volume.js";
 import { editSpec } from "./service-options.js";
@@ -52,7 +53,10 @@ describe("a copy follows its disk", () => {
     await cluster.join("clone", A);
     await cluster.settle();
     await cluster.setState("n1", "down");
-    expect(await cluster.records()).toEqual(["data [db.1] n1 current", "data@clone [] clone current"]);
+    expect(await cluster.records()).toEqual([
+      "data [db.1] n1 current",
+      "data@clone [] clone current",
+    ]);
   });
 
   test("and keeps its lineage when its agent is upgraded, but not when it is created again", async () => {
@@ -95,23 +99,28 @@ describe("a second copy", () => {
     expect(cluster.volume().copies).toMatchObject([{ id: "b", lineage: "a", role: "current" }]);
   });
 
-  test.each([A, { data: { id: "a" } }])("of unknown age is chosen by a constraint: %j", async (disk) => {
-    const cluster = await VolumeWorld.start(disk, { data: { id: "b" } });
-    await cluster.create("db");
-    expect(await cluster.tasks()).toEqual([saying('volume "data" has copies on n1')]);
-    await cluster.remove("db");
-    await cluster.create("db", { constraint: "id=n2" });
-    await cluster.remove("db");
-    await cluster.create("db");
-    expect(await cluster.tasks()).toEqual(["n2"]);
-  });
+  test.each([A, { data: { id: "a" } }])(
+    "of unknown age is chosen by a constraint: %j",
+    async (disk) => {
+      const cluster = await VolumeWorld.start(disk, { data: { id: "b" } });
+      await cluster.create("db");
+      expect(await cluster.tasks()).toEqual([saying('volume "data" has copies on n1')]);
+      await cluster.remove("db");
+      await cluster.create("db", { constraint: "id=n2" });
+      await cluster.remove("db");
+      await cluster.create("db");
+      expect(await cluster.tasks()).toEqual(["n2"]);
+    },
+  );
 
   test("that is outdated is set aside before a global service starts on its node", async () => {
     const cluster = await withDatabase();
     await cluster.report("n2", RESTORED);
     await cluster.create("agent", { mode: "global" });
     expect(await cluster.tasks("agent")).toEqual([saying("outdated copy"), "n2", "n3"]);
-    expect(await cluster.records()).toContain("data [agent.n2 db.1] n1 kept → data.kept-a, n2 current");
+    expect(await cluster.records()).toContain(
+      "data [agent.n2 db.1] n1 kept → data.kept-a, n2 current",
+    );
     await cluster.report("n1", { "data.kept-a": A.data });
     expect(await cluster.tasks("agent")).toEqual(["n1", "n2", "n3"]);
     expect(await cluster.records()).toContain("data [agent.n2 db.1] n1 kept, n2 current");
@@ -119,7 +128,14 @@ describe("a second copy", () => {
 });
 
 describe("after the removal of its node", () => {
-  test.each([{}, { replicas: "2" }, { stay: "false" }, { mode: "global" }, { mode: "global-job" }, { mode: "replicated-job" }])(
+  test.each([
+    {},
+    { replicas: "2" },
+    { stay: "false" },
+    { mode: "global" },
+    { mode: "global-job" },
+    { mode: "replicated-job" },
+  ])(
     "a volume with backups is not replaced by an empty one, until a user creates it: %j",
     async (mode) => {
       const cluster = await VolumeWorld.start({});
@@ -129,7 +145,11 @@ describe("after the removal of its node", () => {
       await cluster.removeNode("n1");
       await cluster.join("n2", {});
       await cluster.create("late");
-      const all = async (): Promise<string[]> => [...(await cluster.tasks()), ...(await cluster.tasks("web")), ...(await cluster.tasks("late"))];
+      const all = async (): Promise<string[]> => [
+        ...(await cluster.tasks()),
+        ...(await cluster.tasks("web")),
+        ...(await cluster.tasks("late")),
+      ];
       const waiting = await all();
       expect(waiting.length).toBeGreaterThan(3);
       expect(waiting).toEqual(waiting.map(() => saying("`skep backup restore ")));
@@ -165,17 +185,24 @@ describe("after the removal of its node", () => {
 });
 
 describe("slots", () => {
-  test.each(["data", "data-{{.Task.Slot}}", "data-{{.Node.Hostname}}"])("return to their own %s, which has the policy", async (volume) => {
-    const cluster = await VolumeWorld.start({}, {});
-    await cluster.create("db", { replicas: "2", volume });
-    const before = await cluster.tasks();
-    await cluster.remove("db");
-    await cluster.join("a", {});
-    await cluster.create("db", { replicas: "2", volume }, { [`skep.backup.${volume}.keep`]: "1" });
-    expect(await cluster.tasks()).toEqual(before);
-    const withPolicy = { facts: { policy: { settings: { keep: "1" } } } };
-    expect(cluster.world.view.records()).toMatchObject([withPolicy, withPolicy]);
-  });
+  test.each(["data", "data-{{.Task.Slot}}", "data-{{.Node.Hostname}}"])(
+    "return to their own %s, which has the policy",
+    async (volume) => {
+      const cluster = await VolumeWorld.start({}, {});
+      await cluster.create("db", { replicas: "2", volume });
+      const before = await cluster.tasks();
+      await cluster.remove("db");
+      await cluster.join("a", {});
+      await cluster.create(
+        "db",
+        { replicas: "2", volume },
+        { [`skep.backup.${volume}.keep`]: "1" },
+      );
+      expect(await cluster.tasks()).toEqual(before);
+      const withPolicy = { facts: { policy: { settings: { keep: "1" } } } };
+      expect(cluster.world.view.records()).toMatchObject([withPolicy, withPolicy]);
+    },
+  );
 
   test.each([
     ["db", "which has label id=n1"],
@@ -195,8 +222,12 @@ describe("slots", () => {
 
   test("wait while their volumes are on different nodes", async () => {
     const cluster = await VolumeWorld.start({}, {});
-    const Mounts = ["data", "logs"].map((Source) => ({ Type: "volume", Source, Target: `/${Source}` }) as const);
-    await cluster.world.createService(editSpec({ Name: "db", TaskTemplate: { ContainerSpec: { Mounts } } }, { image: "v1" }));
+    const Mounts = ["data", "logs"].map(
+      (Source) => ({ Type: "volume", Source, Target: `/${Source}` }) as const,
+    );
+    await cluster.world.createService(
+      editSpec({ Name: "db", TaskTemplate: { ContainerSpec: { Mounts } } }, { image: "v1" }),
+    );
     await cluster.settle();
     expect(groupOf(cluster.world.view, "logs")).toMatchObject([{ key: "data" }, { key: "logs" }]);
     await cluster.report("n2", RESTORED);
@@ -220,11 +251,58 @@ describe("in a restored state", () => {
     expect(await cluster.tasks()).toEqual(["n3"]);
   });
 
+  test.each([{}, { mode: "global" }])(
+    "a volume with a policy starts empty only once the repository is listed: %j",
+    async (mode) => {
+      const cluster = await VolumeWorld.start({});
+      const { store, view } = cluster.world;
+      const settings = { repository: "/backups", image: "restic", schedule: "@hourly", keep: "1" };
+      const list = (): Promise<unknown> => {
+        const facts = { ...repositoryFacts(view), settings, knownEpoch: view.cluster()!.epoch };
+        return Promise.all([store.update((tx) => putRepository(tx, facts)), cluster.settle()]);
+      };
+      await list();
+      await cluster.create("db", mode, { "skep.backup.data.keep": "1" });
+      await cluster.newEpoch();
+      await cluster.removeNode("n1");
+      await cluster.join("n2", {});
+      expect(await cluster.tasks()).toEqual([saying("`skep backup ls --refresh`")]);
+      await list();
+      expect(await cluster.tasks()).toEqual(["n2"]);
+    },
+  );
+
+  test("the copy that was restored last wins, although its node reports that later", async () => {
+    const cluster = await withDatabase();
+    await cluster.newEpoch();
+    await cluster.report("n2", RESTORED);
+    await cluster.settle();
+    await cluster.report("n1", { data: { ...A.data, restoredMs: LATER_MS + 1 } });
+    expect(await cluster.tasks()).toEqual(["n1"]);
+  });
+
+  test("a slot does not take the copy of another that has moved to its node", async () => {
+    const cluster = await withDatabase({ replicas: "2" });
+    await cluster.report("n2", { data: { id: "c", slot: "db.2" } });
+    await cluster.settle();
+    await cluster.newEpoch();
+    await cluster.report("n2", { data: { ...RESTORED.data, slot: "db.1" } });
+    expect(await cluster.tasks()).toEqual(["n2", saying("is missing")]);
+  });
+
+  test("a user chooses if the slot has started empty since", async () => {
+    const cluster = await withDatabase();
+    await cluster.newEpoch();
+    await cluster.report("n2", { data: { id: "b", slot: "db.1" } });
+    expect(await cluster.tasks()).toEqual([saying("`skep volume revert --node NODE data`")]);
+  });
+
   test("a scratch copy is kept, and is current if its disk says so", async () => {
     const cluster = await withDatabase();
     await cluster.report("n2", { "data.scratch-b": { id: "b" } });
+    expect(await cluster.records()).toEqual(["data [db.1] n1 current, n2 scratch"]);
     const [current, scratch] = cluster.volume().copies;
-    await cluster.edit({ copies: [current!, { ...scratch!, role: "scratch", renameTo: "data" }] });
+    await cluster.edit({ copies: [current!, { ...scratch!, renameTo: "data" }] });
     await cluster.newEpoch();
     expect(await cluster.records()).toEqual(["data [db.1] n1 current, n2 kept"]);
     await cluster.report("n2", RESTORED);
@@ -255,7 +333,13 @@ test("the records of volumes alone do not make a backup of the state need a key"
 });
 
 test("volumes that no service has used are listed, but not stored", async () => {
-  const cluster = await VolumeWorld.start({ build: { id: "a" }, "build.scratch-space": { id: "b" } });
-  expect(await cluster.records()).toEqual(["build [] n1 current", "build.scratch-space [] n1 current"]);
+  const cluster = await VolumeWorld.start({
+    build: { id: "a" },
+    "build.scratch-space": { id: "b" },
+  });
+  expect(await cluster.records()).toEqual([
+    "build [] n1 current",
+    "build.scratch-space [] n1 current",
+  ]);
   expect(cluster.world.view.records()).toEqual([]);
 });

@@ -29,15 +29,31 @@ const LOG = {
 } as const;
 
 /** The manager `old` keeps the leader from storing records. */
-async function beforeUpgrade(disks: Disk[], ...records: Partial<BackupRecord>[]): Promise<VolumeWorld> {
+async function beforeUpgrade(
+  disks: Disk[],
+  ...records: Partial<BackupRecord>[]
+): Promise<VolumeWorld> {
   const cluster = await VolumeWorld.start();
   const { world } = cluster;
   const old = sampleNode({ id: "old", release: { Version: "0.3.0", StateFormat: 8 } });
-  await world.change({ kind: "create-node", node: { ...old, manager: { memberId: "m", address: "" } } });
+  await world.change({
+    kind: "create-node",
+    node: { ...old, manager: { memberId: "m", address: "" } },
+  });
   for (const [at, disk] of disks.entries()) await cluster.join(`n${at + 1}`, disk);
   const { epoch } = world.view.cluster()!;
-  const plain = { id: "data", epoch, version: 0, createdAtMs: 0, updatedAtMs: 0, cleanups: [], superseded: [], ...LOG };
-  for (const record of records) await world.change({ kind: "put-backup", backupRecord: { ...plain, ...record } });
+  const plain = {
+    id: "data",
+    epoch,
+    version: 0,
+    createdAtMs: 0,
+    updatedAtMs: 0,
+    cleanups: [],
+    superseded: [],
+    ...LOG,
+  };
+  for (const record of records)
+    await world.change({ kind: "put-backup", backupRecord: { ...plain, ...record } });
   await cluster.create("db");
   return cluster;
 }
@@ -64,26 +80,41 @@ test("settings, backups and history are kept, and an operation that ran has fail
 
 test.each([
   ["a restored copy wins", [ORIGINAL, RESTORED], {}, "n2"],
-  ["the copy of a failed restore does not", [ORIGINAL, RESTORED], { cleanups: [{ nodeId: N2, name: "data" }] }, "n1"],
-  ["a superseded copy does not, even as the last", [ORIGINAL], { superseded: [{ nodeId: N1, restoredAt: "" }] }, "backup restore"],
+  [
+    "the copy of a failed restore does not",
+    [ORIGINAL, RESTORED],
+    { cleanups: [{ nodeId: N2, name: "data" }] },
+    "n1",
+  ],
+  [
+    "a superseded copy does not, even as the last",
+    [ORIGINAL],
+    { superseded: [{ nodeId: N1, restoredAt: "" }] },
+    "backup restore",
+  ],
   ["the original stays if a restore has not touched it", [{ ...ORIGINAL, ...ASIDE }], UNDO, "n1"],
 ])("%s", async (_name, disks, record, expected) => {
   const cluster = await beforeUpgrade(disks, record);
-  expect(await cluster.tasks()).toEqual([expected.length > 2 ? expect.stringContaining(expected) : expected]);
+  expect(await cluster.tasks()).toEqual([
+    expected.length > 2 ? expect.stringContaining(expected) : expected,
+  ]);
   await upgrade(cluster);
 });
 
 test.each([
   ["removed", ASIDE, "n1 current → data, n1 scratch"],
   ["replaced", { ...RESTORED, ...ASIDE }, "n1 current → data, n1 kept → data.kept-b, n1 scratch"],
-])("a restore that has %s the original is undone before the task starts", async (_how, disk, copies) => {
-  const cluster = await beforeUpgrade([disk], UNDO);
-  await upgrade(cluster);
-  expect(await cluster.records()).toEqual([`data [] ${copies}`]);
-  expect(await cluster.tasks()).toEqual(['volume "data" is being put in place on n1']);
-  await cluster.report("n1", { data: { id: "f" } });
-  expect(await cluster.records()).toEqual(["data [db.1] n1 current"]);
-});
+])(
+  "a restore that has %s the original is undone before the task starts",
+  async (_how, disk, copies) => {
+    const cluster = await beforeUpgrade([disk], UNDO);
+    await upgrade(cluster);
+    expect(await cluster.records()).toEqual([`data [] ${copies}`]);
+    expect(await cluster.tasks()).toEqual(['volume "data" is being put in place on n1']);
+    await cluster.report("n1", { data: { id: "f" } });
+    expect(await cluster.records()).toEqual(["data [db.1] n1 current"]);
+  },
+);
 
 test("a running task keeps its copy, whatever the label of another says", async () => {
   const cluster = await beforeUpgrade([ORIGINAL, {}]);

@@ -22,8 +22,14 @@ export function describeDisk(disk: Disk): NodeDescription {
   const entries = Object.entries(disk);
   return {
     Volumes: Object.fromEntries(entries.map(([name, { slot = "" }]) => [name, slot])),
-    RestoredVolumes: Object.fromEntries(entries.flatMap(([name, { restoredMs }]) => (restoredMs === undefined ? [] : [[name, new Date(restoredMs).toISOString()]]))),
-    VolumeDetails: Object.fromEntries(entries.flatMap(([name, { id }]) => (id === undefined ? [] : [[name, { ID: id }]]))),
+    RestoredVolumes: Object.fromEntries(
+      entries.flatMap(([name, { restoredMs }]) =>
+        restoredMs === undefined ? [] : [[name, new Date(restoredMs).toISOString()]],
+      ),
+    ),
+    VolumeDetails: Object.fromEntries(
+      entries.flatMap(([name, { id }]) => (id === undefined ? [] : [[name, { ID: id }]])),
+    ),
   };
 }
 
@@ -48,7 +54,9 @@ export class VolumeWorld {
 
   /** @param options as in transcripts; the constraint `id=n1` names a node */
   async create(Name: string, options: Record<string, string> = {}, Labels = {}): Promise<void> {
-    await this.world.createService(editSpec({ Name, Labels }, { image: "v1", volume: "data", ...options }));
+    await this.world.createService(
+      editSpec({ Name, Labels }, { image: "v1", volume: "data", ...options }),
+    );
     await this.settle();
   }
 
@@ -73,7 +81,10 @@ export class VolumeWorld {
   }
 
   newEpoch(): Promise<void> {
-    return this.world.change({ kind: "update-cluster", epoch: this.world.view.cluster()!.epoch + 1 });
+    return this.world.change({
+      kind: "update-cluster",
+      epoch: this.world.view.cluster()!.epoch + 1,
+    });
   }
 
   volume(key = "data"): Volume {
@@ -81,11 +92,17 @@ export class VolumeWorld {
   }
 
   async edit(facts: Partial<Volume>, key = "data"): Promise<void> {
-    await Promise.all([this.world.store.update((tx) => putVolume(tx, { ...this.volume(key), ...facts })), this.settle()]);
+    await Promise.all([
+      this.world.store.update((tx) => putVolume(tx, { ...this.volume(key), ...facts })),
+      this.settle(),
+    ]);
   }
 
   backUp(key = "data"): Promise<void> {
-    return this.edit({ backups: { ...this.volume(key).backups, lastGoodMs: this.world.clock.wallMs() } }, key);
+    return this.edit(
+      { backups: { ...this.volume(key).backups, lastGoodMs: this.world.clock.wallMs() } },
+      key,
+    );
   }
 
   settle(): Promise<void> {
@@ -99,14 +116,19 @@ export class VolumeWorld {
       .tasksOfService(this.world.service(name).id)
       .filter(({ desired }) => shouldRun(desired))
       .sort((a, b) => a.slot - b.slot || (a.nodeId! < b.nodeId! ? -1 : 1))
-      .map(({ nodeId, status }) => (status.state === "running" ? nodeId! : (status.error ?? status.state)));
+      .map(({ nodeId, status }) =>
+        status.state === "running" ? nodeId! : (status.error ?? status.state),
+      );
   }
 
   /** `data [db.1] n1 current, n2 kept` */
   async records(): Promise<string[]> {
     await this.settle();
     return allVolumes(this.world.view).map(({ copies, key, slots }) => {
-      const shown = copies.map(({ nodeId, renameTo, role }) => `${nodeId} ${role}${renameTo === undefined ? "" : ` → ${renameTo}`}`);
+      const shown = copies.map(
+        ({ nodeId, renameTo, role }) =>
+          `${nodeId} ${role}${renameTo === undefined ? "" : ` → ${renameTo}`}`,
+      );
       return `${key} [${slots.join(" ")}] ${shown.sort().join(", ")}`.trim();
     });
   }

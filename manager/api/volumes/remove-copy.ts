@@ -3,6 +3,7 @@ import type { FastifyRequest } from "fastify";
 
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
+import type { Volume } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
 import { findVolume } from "../../volumes/core/read-volumes.js";
@@ -33,6 +34,9 @@ export async function removeCopy(
   const { store, volumes } = context.host.manager();
   const { CopyID: id, Name: name } = copy;
   const node = reachableNode(store.committed, copy);
+  const key = copy.Key ?? "";
+  if (copy.Role === "current" && isInDoubt(findVolume(store.committed, key)))
+    await writerFor(request, context).update((tx) => expectRemoval(tx, key));
   if (id === undefined || node.description?.VolumeDetails === undefined) {
     await volumes.remove(node.id, name, signal);
     return;
@@ -45,6 +49,17 @@ function copyToRemove(view: StoreView, choice: CopyChoice): ClusterVolume {
   const copy = copyToAccess(view, choice, "remove");
   checkIdle(view, copy.Key ?? choice.volume);
   return copy;
+}
+
+function isInDoubt(volume: Volume | undefined): boolean {
+  return volume?.copies.some(({ doubt }) => doubt !== undefined) === true;
+}
+
+/** In a restored state, tasks would otherwise wait for the copy to appear on another host. */
+function expectRemoval(tx: Transaction, key: string): void {
+  const volume = findVolume(tx.view, key);
+  if (volume !== undefined)
+    putVolume(tx, { ...volume, copies: volume.copies.map(({ doubt: _settled, ...copy }) => copy) });
 }
 
 function forget(tx: Transaction, choice: CopyChoice): void {

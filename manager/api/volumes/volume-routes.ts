@@ -16,7 +16,7 @@ import { disconnection, pathId, queryFlag, queryText } from "../request-input.js
 import { type RequestWithId, serve } from "../route-handler.js";
 import { type CopyChoice, copyToAccess } from "./core/choose-copy.js";
 import { listCopies, listVolumes } from "./core/list-volumes.js";
-import { planRestore } from "./core/plan-restore.js";
+import { planRestore, restoreTimeMs } from "./core/plan-restore.js";
 import { showVolume, showVolumes } from "./core/show-volumes.js";
 import { checkIdle, reachableNode, unreportedCopy } from "./core/volume-checks.js";
 import { addAttributes, originalOfMove } from "./earlier-moves.js";
@@ -111,6 +111,9 @@ async function newVolume(
   if (slot !== undefined)
     return { slot, restoredAt: queryText(request, "restoredAt") ?? "", warnings: [] };
   const plan = await readCommitted(context, (view) => planRestore(view, node, pathId(request)));
-  const restoredAt = plan.replacesCopies ? formatTime(context.clock.wallMs()) : "";
+  const atMs = await readCommitted(context, (view) =>
+    restoreTimeMs(view, pathId(request), context.clock.wallMs()),
+  );
+  const restoredAt = plan.replacesCopies ? formatTime(atMs) : "";
   return { slot: plan.slot, restoredAt, warnings: plan.warnings };
 }

@@ -47,7 +47,7 @@ function headOver(first: readonly Change[]) {
       inFlight.push(changes);
     },
     rollback: (): void => {
-      head.rollback();
+      head.rollback([]);
     },
     commit: (): void => {
       applyCommand(replica, commandOf(inFlight.shift() ?? []));

@@ -10,13 +10,31 @@ const AUTOMATIC_FORMAT = 9;
 
 export function backupNeedsKey(view: StoreView, format: number): boolean {
   if (format !== AUTOMATIC_FORMAT) return format > 1;
-  const { authority, clientCertificates, hasRouted, networkKeys, rootRotation, unlockKey } = view.cluster() ?? {};
-  const ofCluster = [authority?.crossSignedPem, clientCertificates, hasRouted, networkKeys, rootRotation, unlockKey];
-  const tables = [view.secrets(), view.configs(), view.registryCredentials(), view.images(), view.backups()];
+  const { authority, clientCertificates, hasRouted, networkKeys, rootRotation, unlockKey } =
+    view.cluster() ?? {};
+  const ofCluster = [
+    authority?.crossSignedPem,
+    clientCertificates,
+    hasRouted,
+    networkKeys,
+    rootRotation,
+    unlockKey,
+  ];
+  const tables = [
+    view.secrets(),
+    view.configs(),
+    view.registryCredentials(),
+    view.images(),
+    view.backups(),
+  ];
   return (
     ofCluster.some((value) => value !== undefined) ||
     tables.some(({ length }) => length > 0) ||
     view.services().some(({ schedule }) => schedule !== undefined) ||
-    view.records().some(({ facts, kind }) => (kind === "volume" ? facts.policy !== undefined : kind !== "volume-operation"))
+    view
+      .records()
+      .some(({ facts, kind }) =>
+        kind === "volume" ? facts.policy !== undefined : kind !== "volume-operation",
+      )
   );
 }

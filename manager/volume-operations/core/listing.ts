@@ -57,7 +57,7 @@ export function planListing(run: Run): Step {
   );
   if (logs.length > 0) return change({ logs: logs.slice(0, VOLUMES_PER_COMMAND) });
   const count = [...listing.values()].flat().length;
-  const repository = inPresentEpoch(run);
+  const repository = { ...inPresentEpoch(run), knownEpoch: epochOf(view) };
   const message = `the repository ${repository.settings?.repository ?? ""} has ${count} backup${count === 1 ? "" : "s"}`;
   return { ...end(run, "completed", message), repository };
 }

@@ -5,7 +5,7 @@ import type { Claim } from "./claims.js";
 import { type Report, reportOf } from "./reports.js";
 import { currentNode, isSpare } from "./volume-state.js";
 
-/** A copy that has the volume's name, and did not have it when the record was stored. */
+/** A copy that has the volume's name, and has got it since the record was stored. */
 export interface Arrival {
   readonly copy: VolumeCopy;
   readonly report: Report;
@@ -45,6 +45,19 @@ export function chooseCurrent(
   const spares = volume.copies.filter((copy) => isSpare(volume, copy));
   const isChosen = current === undefined && removed.some(({ name }) => name === volume.name);
   return isChosen && spares.length === 1 ? spares[0] : undefined;
+}
+
+/** Whether a slot has begun another copy, of which a restored state cannot know if it is the newer one. */
+export function isContested(
+  view: StoreView,
+  volume: Volume,
+  arrivals: readonly Arrival[],
+): boolean {
+  return (
+    currentCopy(volume)?.doubt !== undefined &&
+    currentNode(view, volume) !== undefined &&
+    arrivals.some(({ report }) => report.restoredMs === 0 && volume.slots.includes(report.slot))
+  );
 }
 
 function latest(

@@ -12,7 +12,11 @@ export interface Matches {
   readonly unknown: readonly Report[];
 }
 
-export function matchReports(view: StoreView, copies: readonly VolumeCopy[], reports: readonly Report[]): Matches {
+export function matchReports(
+  view: StoreView,
+  copies: readonly VolumeCopy[],
+  reports: readonly Report[],
+): Matches {
   const reportOfCopy = new Map<VolumeCopy, Report>();
   const free = new Set(reports);
   const match = (copy: VolumeCopy, candidates: readonly Report[]): void => {
@@ -26,8 +30,14 @@ export function matchReports(view: StoreView, copies: readonly VolumeCopy[], rep
   const similar = grouped(free, ({ id, node }) => [id, nodeHostname(node)]);
   for (const copy of copies) {
     const own = view.node(copy.nodeId);
-    const candidates = [...similar.get(copy.hostname), ...(own?.status.state === "ready" ? [] : similar.get(copy.id))];
-    match(copy, candidates.filter(({ node }) => hasDiskOf(node, own)));
+    const candidates = [
+      ...similar.get(copy.hostname),
+      ...(own?.status.state === "ready" ? [] : similar.get(copy.id)),
+    ];
+    match(
+      copy,
+      candidates.filter(({ node }) => hasDiskOf(node, own)),
+    );
   }
   return { reportOfCopy, unknown: withoutStale(view, [...free], { copies, reports }) };
 }
@@ -36,21 +46,32 @@ export function matchReports(view: StoreView, copies: readonly VolumeCopy[], rep
 function withoutStale(
   view: StoreView,
   unknown: readonly Report[],
-  { copies, reports }: { readonly copies: readonly VolumeCopy[]; readonly reports: readonly Report[] },
+  {
+    copies,
+    reports,
+  }: { readonly copies: readonly VolumeCopy[]; readonly reports: readonly Report[] },
 ): readonly Report[] {
   const similar = grouped(reports, ({ id, node }) => [id, nodeHostname(node)]);
   const ids = new Set(copies.map(({ id }) => id));
   const hasCurrent = copies.some(({ role }) => role === "current");
   return unknown.filter(({ id, name, node }) => {
     const hostname = nodeHostname(node);
-    const isSuccessor = (other: Node): boolean => other.createdAtMs > node.createdAtMs && nodeHostname(other) === hostname;
-    if (isDown(node) && (ids.has(id) || (hasCurrent && view.nodes().some(isSuccessor)))) return false;
-    const others = [...similar.get(hostname).filter((one) => isSuccessor(one.node)), ...(isDown(node) ? similar.get(id) : [])];
+    const isSuccessor = (other: Node): boolean =>
+      other.createdAtMs > node.createdAtMs && nodeHostname(other) === hostname;
+    if (isDown(node) && (ids.has(id) || (hasCurrent && view.nodes().some(isSuccessor))))
+      return false;
+    const others = [
+      ...similar.get(hostname).filter((one) => isSuccessor(one.node)),
+      ...(isDown(node) ? similar.get(id) : []),
+    ];
     return !others.some((one) => hasDiskOf(one.node, node) && isSame({ id, name, hostname }, one));
   });
 }
 
-function grouped(reports: Iterable<Report>, keysOf: (report: Report) => readonly string[]): Groups<Report> {
+function grouped(
+  reports: Iterable<Report>,
+  keysOf: (report: Report) => readonly string[],
+): Groups<Report> {
   const groups = new Groups<Report>();
   for (const report of reports) for (const key of keysOf(report)) groups.add(key, report);
   return groups;
@@ -83,7 +104,7 @@ function hasDiskOf(node: Node, former: Node | undefined): boolean {
 export function followReport(
   { name: own }: Volume,
   copy: VolumeCopy,
-  { id, name, node }: Report,
+  { id, name, node, restoredMs }: Report,
 ): VolumeCopy {
   const { doubt, renameTo, ...rest } = copy;
   const known = isProvisional(id) && !isProvisional(copy.id) ? copy.id : id;
@@ -91,6 +112,7 @@ export function followReport(
   return {
     ...rest,
     id: known,
+    ...(restoredMs > 0 && { restoredMs }),
     name,
     nodeId: node.id,
     hostname: nodeHostname(node),

@@ -4,7 +4,7 @@ import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
 import { parseSlot } from "./mounts.js";
-import { currentNode, hasBackups, isSpare } from "./volume-state.js";
+import { currentNode, isSpare, mayHaveBackups } from "./volume-state.js";
 
 export interface NamedCopy {
   readonly volume: Volume;
@@ -33,7 +33,7 @@ export class Namesakes {
     this.#view = view;
     for (const volume of all) this.#enter(volume);
     this.lost = all.filter(
-      (one) => hasBackups(one) && currentNode(view, one)?.status.state !== "ready",
+      (one) => mayHaveBackups(view, one) && currentNode(view, one)?.status.state !== "ready",
     );
     const others = [...this.byNode.values()].filter(({ copy }) => copy.role !== "current");
     this.spares = others.filter(({ copy, volume }) => isSpare(volume, copy));

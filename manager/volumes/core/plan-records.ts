@@ -6,7 +6,7 @@ import type { StoreView } from "../../store/core/view.js";
 import { isNumbered, userOfSlot } from "./mounts.js";
 import { operationOf } from "./read-volumes.js";
 import { VolumeIndex } from "./volume-index.js";
-import { hasBackups } from "./volume-state.js";
+import { mayHaveBackups } from "./volume-state.js";
 
 /** Long enough for users to read why an operation failed that has left nothing else. */
 const HISTORY_MS = HOUR_MS;
@@ -45,7 +45,7 @@ function holdsSomething(view: StoreView, volume: Volume): boolean {
   const { backups, copies, key, slots } = volume;
   return (
     copies.some(({ nodeId }) => view.node(nodeId) !== undefined) ||
-    hasBackups(volume) ||
+    mayHaveBackups(view, volume) ||
     backups.incomplete.length > 0 ||
     operationOf(view, key) !== undefined ||
     (copies.length > 0 &&

@@ -12,9 +12,9 @@ import {
   type VolumeFacts,
 } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
-import { type Arrival, chooseCurrent, withCurrent } from "./choose-current.js";
+import { type Arrival, chooseCurrent, isContested, withCurrent } from "./choose-current.js";
 import { type Claim, claimsOn } from "./claims.js";
-import { keptName } from "./copy-names.js";
+import { keptName, scratchName } from "./copy-names.js";
 import { followReport, inEpoch, matchReports } from "./follow-copies.js";
 import { Groups } from "./groups.js";
 import { isNumbered, parseSlot, userOfSlot } from "./mounts.js";
@@ -104,7 +104,8 @@ class Reconciliation {
       // These two renames are those of an operation that a restored state does not know.
       if (copy.role === "current" && copy.name !== name)
         return withCurrent([copy], undefined, report.node.updatedAtMs);
-      if (copy.role === "kept" && copy.name === name && before.name !== name)
+      const isRenamed = before.name !== name || before.restoredMs !== copy.restoredMs;
+      if (copy.role === "kept" && copy.name === name && isRenamed)
         this.#arrivals.add(key, { copy, report });
       return [copy];
     });
@@ -112,8 +113,7 @@ class Reconciliation {
 
   #unreported(volume: Draft, copy: VolumeCopy): VolumeCopy[] {
     const node = this.#view.node(copy.nodeId);
-    if (node === undefined) return copy.role === "scratch" ? [] : [copy];
-    if (node.description?.Volumes === undefined) return [copy];
+    if (node?.description?.Volumes === undefined) return [copy];
     if (copy.name === volume.name && !this.#ofNode.has(node.id)) this.#ofNode.set(node.id, volume);
     const isWanted = volume.slots.some((slot) => userOfSlot(this.#view, slot) !== undefined);
     if (copy.role === "current" && isWanted && (copy.doubt ?? copy.renameTo) !== undefined)
@@ -139,7 +139,11 @@ class Reconciliation {
     const slots = [...claimed.sort(), ...(/^[\w.-]+\.\w+$/.test(report.slot) ? [report.slot] : [])];
     const [first] = slots;
     if (first === undefined) return false;
-    const owner = slots.find((slot) => this.#isTied(slot));
+    // The tasks of a restored state may be outdated, so the label of a slot that has a record comes first.
+    const isRecorded = this.#ofSlot.get(report.slot)?.slots.includes(report.slot) === true;
+    const owner = [...(isRecorded ? [report.slot] : []), ...slots].find((slot) =>
+      this.#isTied(slot),
+    );
     const main = this.#volumes.get(name);
     const isVacant =
       main?.slots.length === 0 &&
@@ -191,6 +195,10 @@ class Reconciliation {
     const { busy, isTakenOver, name } = this.#input;
     const copy = { ...copyOfReport(report), ...(isTakenOver && { lineage: "" }) };
     if (report.name !== name) {
+      // A node can report a scratch copy after its operation has failed.
+      const isSettled =
+        currentCopy(volume)?.doubt === undefined && currentNode(this.#view, volume) !== undefined;
+      if (isSettled && report.name === scratchName(name, copy.id)) copy.role = "scratch";
       volume.copies = [...volume.copies, copy];
       return;
     }
@@ -224,6 +232,8 @@ class Reconciliation {
     const removed = this.#removed.get(key);
     if (this.#input.busy.has(key) || arrivals.length + removed.length === 0) return;
     const chosen = chooseCurrent(this.#view, volume, { arrivals, removed });
+    if (chosen === undefined && isContested(this.#view, volume, arrivals))
+      volume.copies = withCurrent(volume.copies, undefined, arrivals[0]?.copy.origin.atMs ?? 0);
     const report = chosen && reportOf(this.#view.node(chosen.nodeId), name);
     if (chosen === undefined || report === undefined) return;
     const original = removed.find(({ role }) => role === "current");

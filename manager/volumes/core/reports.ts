@@ -58,6 +58,7 @@ export function copyOfReport({ id, name, node, restoredMs }: Report): VolumeCopy
     nodeId: node.id,
     hostname: nodeHostname(node),
     role: "kept",
+    ...(restoredMs > 0 && { restoredMs }),
     origin:
       restoredMs > 0
         ? { kind: "archive", atMs: restoredMs }

@@ -58,8 +58,14 @@ export class VolumeIndex implements StateIndex {
   }
 
   changed(event: StoreEvent): void {
-    if (event.type === "record" && event.after?.kind === "volume" && onlyLogDiffers(event.before, event.after)) {
-      this.#cache.get(event.after.facts.name)?.replaceLog(event.after.key, event.after.facts.backups);
+    if (
+      event.type === "record" &&
+      event.after?.kind === "volume" &&
+      onlyLogDiffers(event.before, event.after)
+    ) {
+      this.#cache
+        .get(event.after.facts.name)
+        ?.replaceLog(event.after.key, event.after.facts.backups);
       return;
     }
     if (event.type === "record") edit(event, (how, one) => this.#editRecord(how, one));
@@ -155,7 +161,10 @@ export class VolumeIndex implements StateIndex {
       return event.before?.epoch === event.after?.epoch ? [] : this.names();
     if (event.type === "backup")
       return both(event).flatMap((record) => [record.id, ...leftoversOf(record)]);
-    if (event.type === "record") return both(event).flatMap(namesInRecord);
+    if (event.type === "record")
+      return listingOf(event.before) === listingOf(event.after)
+        ? both(event).flatMap(namesInRecord)
+        : this.names();
     if (event.type === "revision") return this.#namesOfRevisions(both(event));
     if (
       event.type !== "service" ||
@@ -238,7 +247,8 @@ export class VolumeIndex implements StateIndex {
 
 /** Schedules write the logs of all volumes of a name in turn, which must not reconcile them each time. */
 function onlyLogDiffers(before: StoredRecord | undefined, after: StoredRecord<"volume">): boolean {
-  const summary = ({ facts }: typeof after): string => canonicalText({ ...facts, backups: hasBackups(facts) });
+  const summary = ({ facts }: typeof after): string =>
+    canonicalText({ ...facts, backups: hasBackups(facts) });
   return before?.kind === "volume" && summary(before) === summary(after);
 }
 
@@ -254,6 +264,13 @@ function edit<T>({ after, before }: Changed<T>, apply: (how: Edit, object: T) =>
 function useOf(task: Task | undefined): "ended" | "none" | "placed" {
   if (task === undefined || !isPlaced(task)) return "none";
   return isTerminal(task.status.state) ? "ended" : "placed";
+}
+
+/** What `mayHaveBackups` reads of the repository. */
+function listingOf(record: StoredRecord | undefined): number | undefined {
+  return record?.kind === "repository" && record.facts.settings !== undefined
+    ? (record.facts.knownEpoch ?? -1)
+    : undefined;
 }
 
 function namesInRecord({ facts, kind }: StoredRecord): readonly string[] {

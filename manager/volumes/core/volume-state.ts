@@ -1,4 +1,6 @@
 /** What a record says about the content of its volume. */
+import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import { findRecord } from "../../records/core/read-records.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { BackupLog } from "../../../shared/records/backups.js";
 import { currentCopy, type Volume, type VolumeCopy } from "../../../shared/records/volume.js";
@@ -19,6 +21,14 @@ export function hasBackups({ backups }: Pick<Volume, "backups">): boolean {
   return backups.lastGoodMs !== undefined || backups.snapshots.length > 0;
 }
 
+/** A restored state can be older than a volume's first backup, which only a listing of the repository shows. */
+export function mayHaveBackups(view: StoreView, volume: Volume): boolean {
+  if (hasBackups(volume)) return true;
+  if (volume.policy === undefined || currentCopy(volume)?.doubt === undefined) return false;
+  const { knownEpoch, settings } = findRecord(view, "repository", CLUSTER_BACKUP)?.facts ?? {};
+  return settings !== undefined && knownEpoch !== volume.epoch;
+}
+
 /** The node with the current copy, which may be down. */
 export function currentNode(view: StoreView, volume: Volume): Node | undefined {
   const copy = currentCopy(volume);
@@ -28,7 +38,7 @@ export function currentNode(view: StoreView, volume: Volume): Node | undefined {
 /** Whether an empty start would pass over content that a node or the repository has. */
 export function hasContent(view: StoreView, volume: Volume): boolean {
   return (
-    hasBackups(volume) ||
+    mayHaveBackups(view, volume) ||
     volume.copies.some(({ nodeId, role }) => role !== "scratch" && view.node(nodeId) !== undefined)
   );
 }

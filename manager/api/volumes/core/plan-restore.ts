@@ -2,6 +2,8 @@
  * What a restored volume stands for. It replaces all other copies, unless a task that runs is using
  * one: then it is only a second copy.
  */
+import { reportOf } from "../../../volumes/core/reports.js";
+import { volumesNamed } from "../../../volumes/core/read-volumes.js";
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { isGlobal, type Service, serviceName } from "../../../../shared/model/service.js";
@@ -36,6 +38,16 @@ export function planRestore(view: StoreView, target: Node, name: string): Restor
   const hosts = rivals.map(({ Hostname }) => Hostname).join(", ");
   const warning = `It replaces the copy on ${hosts}, which is kept: tasks start on ${nodeHostname(target)} from now on.`;
   return { slot, replacesCopies: true, warnings: rivals.length === 0 ? [] : [warning] };
+}
+
+/** The copy with the latest time becomes current, and another manager's clock may have been ahead. */
+export function restoreTimeMs(view: StoreView, name: string, atMs: number): number {
+  return volumesNamed(view, name)
+    .flatMap(({ copies }) => copies)
+    .map((copy) =>
+      Math.max(copy.origin.atMs, reportOf(view.node(copy.nodeId), name)?.restoredMs ?? 0),
+    )
+    .reduce((latestMs, ms) => Math.max(latestMs, ms + 1), atMs);
 }
 
 /** Finds the slots with this volume, if there are several. A service scaled to 0 has its former slots. */

@@ -14,7 +14,7 @@ import { hasStopped, type Slot, slotKey } from "./slot.js";
 import type { VolumePlace } from "./slot-placement.js";
 import type { SlotGroup } from "./slot-plan.js";
 import { planStop } from "./stop-slot.js";
-import { staysOnNode, usesKeptCopy, volumePlace } from "./volume-node.js";
+import { staysOnNode, usesWrongCopy, volumePlace } from "./volume-node.js";
 
 export interface Repair {
   readonly actions: readonly Action[];
@@ -173,7 +173,7 @@ export function moveAway(task: Task, slot: Slot, context: ServiceContext): Repai
     context.updateConfig().Order === "start-first" &&
     typeof slot.key === "number" &&
     !staysOnNode(context.view, task) &&
-    !usesKeptCopy(context.view, task) &&
+    !usesWrongCopy(context.view, task) &&
     task.status.state === "running" &&
     slot.active.length === 1 &&
     !isOverdue(task, context);

@@ -26,7 +26,7 @@ import { type NodeEligibility, nodeEligibility } from "./node-eligibility.js";
 import { backOffSettings } from "./orchestration-settings.js";
 import { decideRestart, type RestartBackOff, type RestartDecision } from "./restart.js";
 import type { Slot } from "./slot.js";
-import { staysOnNode, usesKeptCopy } from "./volume-node.js";
+import { staysOnNode, usesWrongCopy } from "./volume-node.js";
 import { holdsOfTasks } from "./volume-stops.js";
 
 /** Time of the plan on both clocks. */
@@ -154,7 +154,8 @@ export class ServiceContext {
     const node = task.nodeId === undefined ? undefined : this.view.node(task.nodeId);
     const { constraints, hasVolumes } = this.#factsOf(task.revision);
     const eligibility = nodeEligibility(task, node, constraints);
-    if (eligibility === "eligible" && hasVolumes && usesKeptCopy(this.view, task)) return "leaving";
+    if (eligibility === "eligible" && hasVolumes && usesWrongCopy(this.view, task))
+      return "leaving";
     if (eligibility === "leaving" && isBackupHelper(this.service.frame)) return "eligible";
     // No other node has its volumes, and its container may well be alive.
     return eligibility === "lost" && staysOnNode(this.view, task) ? "eligible" : eligibility;

@@ -19,6 +19,7 @@ import {
   hasBackups,
   hasContent,
   isSpare,
+  mayHaveBackups,
 } from "../../../volumes/core/volume-state.js";
 import { namesOfSlot } from "../../../volumes/core/volume-users.js";
 import { describeAbsent, describeApart, describeCopies, describeOutdated } from "./volume-waits.js";
@@ -76,7 +77,9 @@ export class SlotPlacement {
   /** Backups show that the content matters, whatever the service's label says. */
   #binds(volume: Volume): boolean {
     const stays =
-      this.#stays || hasBackups(volume) || operationOf(this.#view, volume.key) !== undefined;
+      this.#stays ||
+      mayHaveBackups(this.#view, volume) ||
+      operationOf(this.#view, volume.key) !== undefined;
     return stays && hasContent(this.#view, volume);
   }
 
@@ -92,15 +95,15 @@ export class SlotPlacement {
         ? { nodeId: node.id }
         : waitFor("backup", `volume "${name}" is being put in place on ${copy.hostname}`);
     }
-    const spares = volume.copies.filter(
-      (one) => isSpare(volume, one) && view.node(one.nodeId) !== undefined,
+    const named = volume.copies.filter(
+      (one) => one.name === name && view.node(one.nodeId) !== undefined,
     );
-    if (copy !== undefined || spares.length < 2)
+    if (copy !== undefined || named.length < 2)
       return waitFor("user", describeAbsent(view, volume));
-    const [only, ...others] = spares.filter(({ nodeId }) => this.#accepts(view.node(nodeId)));
-    return only !== undefined && others.length === 0
+    const [only, ...others] = named.filter(({ nodeId }) => this.#accepts(view.node(nodeId)));
+    return only !== undefined && others.length === 0 && isSpare(volume, only)
       ? { nodeId: only.nodeId }
-      : waitFor("user", describeCopies(view, name, spares));
+      : waitFor("user", describeCopies(view, name, named));
   }
 
   /** A slot without a volume of this name takes one that exists, unless another slot of its service has it. */

@@ -10,7 +10,7 @@ import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.j
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { describeNodeState } from "../../scheduler/core/filter-failure.js";
-import { namesOfTask, slotName, sourcesOf } from "../../../volumes/core/mounts.js";
+import { namesOfTask, slotName, sourcesOf, userOfTask } from "../../../volumes/core/mounts.js";
 import { namesakesOf, operationOf } from "../../../volumes/core/read-volumes.js";
 import { describeVolumes, type SlotVolumes } from "../../scheduler/core/slot-volumes.js";
 import { volumePeers } from "./shared-volumes.js";
@@ -37,12 +37,16 @@ export function volumePlace(
   );
 }
 
-/** Whether the task has mounted a copy that another has replaced since. An operation stops its tasks itself. */
-export function usesKeptCopy(view: StoreView, task: Task): boolean {
+/** Whether the task has mounted another copy than its slot's current one. An operation stops its tasks itself. */
+export function usesWrongCopy(view: StoreView, task: Task): boolean {
   if (!isPlaced(task) || isTerminal(task.status.state)) return false;
   return namesOfTask(view, task).some((name) => {
-    const present = task.nodeId && namesakesOf(view, name).byNode.get(task.nodeId);
-    return present?.copy.role === "kept" && operationOf(view, present.volume.key) === undefined;
+    const { byNode, bySlot } = namesakesOf(view, name);
+    const [present, user] = [task.nodeId && byNode.get(task.nodeId), userOfTask(view, task)];
+    if (present === undefined || user === undefined) return false;
+    const { key } = bySlot.get(slotName(user)) ?? present.volume;
+    const isWrong = present.copy.role === "kept" || key !== present.volume.key;
+    return isWrong && operationOf(view, key) === undefined;
   });
 }
 

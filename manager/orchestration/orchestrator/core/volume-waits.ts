@@ -5,7 +5,7 @@ import type { StoreView } from "../../../store/core/view.js";
 import { isNumbered } from "../../../volumes/core/mounts.js";
 import { volumesNamed } from "../../../volumes/core/read-volumes.js";
 import { reportOf } from "../../../volumes/core/reports.js";
-import { currentNode, hasBackups } from "../../../volumes/core/volume-state.js";
+import { currentNode, hasBackups, mayHaveBackups } from "../../../volumes/core/volume-state.js";
 
 /** The reason is stored with the task. */
 const COPIES_SHOWN = 5;
@@ -20,6 +20,8 @@ export function describeAbsent(view: StoreView, volume: Volume, target?: Node): 
   const label = slot === undefined ? "" : `--label skep.slot=${slot} `;
   const empty = `start empty with \`docker volume create ${label}${name}\` on ${host ?? "a node"}`;
   const restore = `restore it with \`skep backup restore ${host === undefined ? "" : `--node ${host} `}${key}\``;
+  if (node?.status.state !== "ready" && !hasBackups(volume) && mayHaveBackups(view, volume))
+    return `volume "${name}" may have backups that are newer than the restored state: find them with \`skep backup ls --refresh\`, or ${empty}`;
   if (node?.status.state === "ready" || (node !== undefined && !hasBackups(volume)))
     return `volume "${name}" is only on ${nodeHostname(node)}: take it along with \`skep volume move --to ${host ?? "NODE"} ${key}\`, or ${empty}`;
   if (node !== undefined)
@@ -58,11 +60,13 @@ export function describeCopies(
     return `${hostname} (${slot === "" ? "restored, or made by hand" : `created for ${slot}`})`;
   });
   // Copies that no service has used are separate volumes, so none is a kept copy of another.
-  const { key } = volumesNamed(view, name).find((one) => copies.every((copy) => one.copies.includes(copy))) ?? {};
-  const revert = key === undefined ? "" : `\`skep volume revert --node NODE ${key}\`, or `;
+  const { key } =
+    volumesNamed(view, name).find((one) => copies.every((copy) => one.copies.includes(copy))) ?? {};
+  const means =
+    key === undefined ? "a constraint on its node" : `\`skep volume revert --node NODE ${key}\``;
   const more = places.length > COPIES_SHOWN ? ["others"] : [];
   return (
     `volume "${name}" has copies on ${[...places.sort().slice(0, COPIES_SHOWN), ...more].join(" and ")}: ` +
-    `choose one with ${revert}a constraint on its node`
+    `choose one with ${means}`
   );
 }
