@@ -3,7 +3,6 @@
  * cluster that lost its quorum (force new cluster), or from a backup. The folder must not be in
  * use.
  */
-import { backupNeedsKey } from "../store/core/needs-key.js";
 import { Readable } from "node:stream";
 
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
@@ -14,6 +13,7 @@ import { nodeDisk } from "../raft/node-disk.js";
 import type { RaftMember } from "../raft/raft-member.js";
 import { type LogFolder, resetLog, restoreWholeLog } from "../raft/reset-log.js";
 import { decodeSnapshot, encodeSnapshot } from "../raft/snapshots/snapshot-stream.js";
+import { backupNeedsKey } from "../store/core/needs-key.js";
 import { ENCRYPTION_POLICY } from "../store/encryption-policy.js";
 import { Store } from "../store/store.js";
 import { writeMemberFile } from "./membership/member-file.js";

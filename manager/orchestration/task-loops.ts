@@ -6,10 +6,10 @@
  * to back on the speculative head, so that their commands share one round through the log. The loops
  * repeat whatever fails or is left out here.
  */
-import { VolumeKeeper } from "../volumes/volume-keeper.js";
 import type { NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";
 import { shouldRun } from "../../shared/model/task-state.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
+import { VolumeKeeper } from "../volumes/volume-keeper.js";
 import { Allocator, type AllocatorOptions } from "./allocator/allocator.js";
 import type { TrafficTable } from "./canaries/traffic-table.js";
 import { Orchestrator, type OrchestratorOptions } from "./orchestrator/orchestrator.js";

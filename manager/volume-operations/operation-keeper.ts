@@ -13,6 +13,8 @@ import type { Random } from "../../shared/ports/random.js";
 import { ControlLoop } from "../loops/control-loop.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
 import type { Transaction } from "../store/store-access.js";
+import { allVolumes } from "../volumes/core/read-volumes.js";
+import { collectingDelayMs } from "../volumes/volume-keeper.js";
 import { idOfSubject, nextStep, type Subject } from "./core/planner.js";
 import type { Answer, EffectStep, Memory, Result, Step } from "./core/step.js";
 import { affectedSubjects, allSubjects, followsEveryCommit } from "./core/subjects.js";
@@ -43,6 +45,7 @@ export class OperationKeeper implements LeaderLoop {
   readonly #work = new Map<Subject, Work>();
   /** The subjects that any commit may concern. */
   readonly #waiting = new Set<Subject>();
+  #allDelayMs: number | undefined;
 
   constructor(options: OperationKeeperOptions) {
     this.#options = options;
@@ -51,8 +54,7 @@ export class OperationKeeper implements LeaderLoop {
       name: this.name,
       concurrency: SUBJECTS_AT_ONCE,
       reconcile: async (subject, signal) => {
-        if (subject === "all")
-          this.#enqueue(allSubjects(options.store.committed, options.storage.unclosed()));
+        if (subject === "all") this.#enqueueAll();
         else await this.#reconcile(subject, signal);
       },
     });
@@ -74,7 +76,17 @@ export class OperationKeeper implements LeaderLoop {
   }
 
   #enqueue(subjects: Iterable<Subject | "all">): void {
-    for (const subject of subjects) this.#loop.enqueue(subject);
+    for (const subject of subjects) {
+      if (subject === "all" && this.#allDelayMs !== undefined)
+        this.#loop.enqueueAfter(subject, this.#allDelayMs);
+      else this.#loop.enqueue(subject);
+    }
+  }
+
+  #enqueueAll(): void {
+    const { storage, store } = this.#options;
+    this.#allDelayMs = collectingDelayMs(allVolumes(store.committed).length);
+    this.#enqueue(allSubjects(store.committed, storage.unclosed()));
   }
 
   async #reconcile(subject: Subject, signal: AbortSignal): Promise<void> {

@@ -23,6 +23,12 @@ const NAMES_AT_ONCE = 64;
 const VOLUMES_PER_MS_OF_DELAY = 4;
 const DELAY_MIN_MS = 25;
 
+/** How long events are collected before so many volumes are read again; undefined for few. */
+export function collectingDelayMs(volumes: number): number | undefined {
+  const delayMs = volumes / VOLUMES_PER_MS_OF_DELAY;
+  return delayMs < DELAY_MIN_MS ? undefined : delayMs;
+}
+
 export interface VolumeKeeperOptions {
   readonly store: StoreAccess;
   readonly clock: Clock;
@@ -84,8 +90,8 @@ export class VolumeKeeper implements LeaderLoop {
       return;
     }
     const { changed, removedKeys, wakeInMs } = planRecords(view, name, tx.atMs);
-    const delayMs = view.index(VolumeIndex).named(name).all.length / VOLUMES_PER_MS_OF_DELAY;
-    if (delayMs < DELAY_MIN_MS) this.#delaysMs.delete(name);
+    const delayMs = collectingDelayMs(view.index(VolumeIndex).named(name).all.length);
+    if (delayMs === undefined) this.#delaysMs.delete(name);
     else this.#delaysMs.set(name, delayMs);
     if (wakeInMs !== undefined) this.#loop.enqueueAfter(name, wakeInMs);
     for (const volume of changed) if (hasRoom(tx)) putVolume(tx, volume);

@@ -2,9 +2,9 @@
  * Volumes whose content exists on one node only: named volumes of the engine's own driver. The
  * tasks of a slot return to the node that has them, unless a label of the service disables it.
  */
-import type { Service } from "./service.js";
 import type { Driver } from "../docker-api/driver.js";
 import type { TaskSpec } from "../docker-api/task-spec.js";
+import type { Service } from "./service.js";
 import { type Labels, readSetting } from "./settings/setting.js";
 import { VOLUMES } from "./settings/table/volumes.js";
 

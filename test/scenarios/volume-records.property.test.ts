@@ -1,11 +1,11 @@
 /** What holds for the records of volumes after any sequence of changes to hosts, disks and services. */
-import { byTier } from "../setup/tier.js";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
 import type { StoreView } from "../../manager/store/core/view.js";
 import { volumesNamed } from "../../manager/volumes/core/read-volumes.js";
 import { VolumeIndex } from "../../manager/volumes/core/volume-index.js";
+import { byTier } from "../setup/tier.js";
 import { VolumeWorld } from "./volume-world.js";
 
 const MODES = [

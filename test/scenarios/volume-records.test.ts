@@ -1,13 +1,13 @@
 /** Which copy of a volume is current, and where its tasks start, as hosts and services come and go. */
-import { putRepository } from "../../manager/volumes/write-volumes.js";
-import { sampleSecret } from "../store/samples.js";
-import { RECORDS_FORMAT } from "../../manager/records/core/records-in-secrets.js";
-import { backupNeedsKey } from "../../manager/store/core/needs-key.js";
 import { describe, expect, test } from "vitest";
 
+import { RECORDS_FORMAT } from "../../manager/records/core/records-in-secrets.js";
+import { backupNeedsKey } from "../../manager/store/core/needs-key.js";
 import { policyOf, repositoryFacts } from "../../manager/volumes/core/read-volumes.js";
 import { groupOf } from "../../manager/volumes/core/volume-users.js";
+import { putRepository } from "../../manager/volumes/write-volumes.js";
 import { currentCopy } from "../../shared/records/volume.js";
+import { sampleSecret } from "../store/samples.js";
 import { editSpec } from "./service-options.js";
 import { VolumeWorld } from "./volume-world.js";
 

@@ -2,7 +2,6 @@
  * The orchestrator, allocator and scheduler of a leader in simulated time, with a store in memory
  * and simulated hosts.
  */
-import { VolumeKeeper } from "../../manager/volumes/volume-keeper.js";
 import { withCanaries } from "../../manager/api/services/core/canary-changes.js";
 import {
   planRollbackToRevision,
@@ -27,6 +26,7 @@ import type { Change, ChangeOf } from "../../manager/store/core/change.js";
 import type { StoreView } from "../../manager/store/core/view.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
 import type { StoreAccess } from "../../manager/store/store-access.js";
+import { VolumeKeeper } from "../../manager/volumes/volume-keeper.js";
 import { completeServiceSpec } from "../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { newId, type NodeId, type ServiceId } from "../../shared/model/ids.js";

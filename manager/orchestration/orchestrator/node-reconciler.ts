@@ -3,7 +3,6 @@
  * tasks beyond a reduced capacity, and marks tasks as orphaned after a day of downtime. Part of the
  * orchestrator: runs on the leader, with new timers each term.
  */
-import { VolumeIndex } from "../../volumes/core/volume-index.js";
 import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
 import { isGlobal } from "../../../shared/model/service.js";
 import type { Clock } from "../../../shared/ports/clock.js";
@@ -12,6 +11,7 @@ import type { Random } from "../../../shared/ports/random.js";
 import { ControlLoop } from "../../loops/control-loop.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { StoreAccess, Transaction } from "../../store/store-access.js";
+import { VolumeIndex } from "../../volumes/core/volume-index.js";
 import { planEvictions } from "./core/evictions.js";
 import { planOrphans } from "./core/orphans.js";
 import { rebalanceSettings } from "./core/rebalancer/rebalance-settings.js";

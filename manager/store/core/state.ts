@@ -2,7 +2,6 @@
  * Read and write operations on the state, shared by the committed state (`Tables`) and the
  * speculative one (`Head`), which differ only in how they store values.
  */
-import type { StateIndex } from "./state-index.js";
 import type { Attachment } from "../../../shared/model/attachment.js";
 import type { BackupRecord } from "../../../shared/model/backup.js";
 import type { Cluster } from "../../../shared/model/cluster.js";
@@ -26,6 +25,7 @@ import type { ObservedState } from "../../../shared/model/task-state.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import type { StoreEvent } from "./change.js";
 import { NO_SLOT } from "./slot-index.js";
+import type { StateIndex } from "./state-index.js";
 import type { KeyValues, Rows } from "./table.js";
 import { isOnDownNode, type TaskCount, TaskCounts } from "./task-counts.js";
 import type { TaskRows } from "./task-table.js";

@@ -2,7 +2,6 @@
  * Read access to the state, committed or speculative. Lists are ordered by id unless documented
  * otherwise, so that no decision depends on insertion order.
  */
-import type { StateIndex } from "./state-index.js";
 import type { Attachment } from "../../../shared/model/attachment.js";
 import type { BackupRecord } from "../../../shared/model/backup.js";
 import type { Cluster } from "../../../shared/model/cluster.js";
@@ -24,6 +23,7 @@ import type { StoredImage } from "../../../shared/model/stored-image.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { ObservedState } from "../../../shared/model/task-state.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
+import type { StateIndex } from "./state-index.js";
 import type { TaskCount } from "./task-counts.js";
 
 export interface StoreView {

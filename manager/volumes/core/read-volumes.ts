@@ -1,8 +1,4 @@
 /** Reads the records of volumes, of their operations and of the repository. Volumes include the latest reports of nodes. */
-import { emptyVolume, nameOfKey, NO_BACKUPS } from "./volume-state.js";
-import { takeOverRepository } from "./take-over.js";
-import type { Namesakes } from "./namesakes.js";
-import { VolumeIndex } from "./volume-index.js";
 import { CLUSTER_BACKUP, type RepositorySettings } from "../../../shared/model/backup.js";
 import { type BackupPolicy, parseBackupPolicy } from "../../../shared/model/backup-policy.js";
 import type { Node } from "../../../shared/model/node.js";
@@ -12,6 +8,10 @@ import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import { findRecord } from "../../records/core/read-records.js";
 import type { StoreView } from "../../store/core/view.js";
+import type { Namesakes } from "./namesakes.js";
+import { takeOverRepository } from "./take-over.js";
+import { VolumeIndex } from "./volume-index.js";
+import { emptyVolume, nameOfKey, NO_BACKUPS } from "./volume-state.js";
 
 export function findVolume(view: StoreView, key: string): Volume | undefined {
   return namesakesOf(view, nameOfKey(key)).byKey.get(key);

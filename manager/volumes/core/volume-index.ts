@@ -3,13 +3,13 @@
  * Readers therefore see a node's report in the command that stores it, also in a dry run, and while a
  * manager of an earlier release keeps the leader from storing records.
  */
-import { canonicalText } from "../../../shared/model/stable-hash.js";
 import { type BackupRecord, CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
 import { localVolumes } from "../../../shared/model/local-volumes.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { Revision } from "../../../shared/model/revision.js";
 import type { Service } from "../../../shared/model/service.js";
+import { canonicalText } from "../../../shared/model/stable-hash.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import type { StoredRecord } from "../../../shared/records/record.js";

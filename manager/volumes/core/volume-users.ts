@@ -1,7 +1,7 @@
 /** Which slots and tasks use which volumes. */
-import { hasOneCopy } from "../../../shared/model/local-volumes.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import type { NodeId } from "../../../shared/model/ids.js";
+import { hasOneCopy } from "../../../shared/model/local-volumes.js";
 import type { Node } from "../../../shared/model/node.js";
 import { isGlobal, type Service } from "../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";

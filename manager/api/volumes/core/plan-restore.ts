@@ -2,13 +2,13 @@
  * What a restored volume stands for. It replaces all other copies, unless a task that runs is using
  * one: then it is only a second copy.
  */
-import { reportOf } from "../../../volumes/core/reports.js";
-import { volumesNamed } from "../../../volumes/core/read-volumes.js";
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { isGlobal, type Service, serviceName } from "../../../../shared/model/service.js";
 import { volumeNamesOn } from "../../../orchestration/scheduler/core/slot-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { volumesNamed } from "../../../volumes/core/read-volumes.js";
+import { reportOf } from "../../../volumes/core/reports.js";
 import { listVolumes } from "./list-volumes.js";
 
 /** More than have volumes in practice; each name with placeholders is computed. */

@@ -1,9 +1,9 @@
 /** Services that mount the same local volume. Only those with one task can share its content. */
-import { hasPlaceholders, sourcesOf } from "../../../volumes/core/mounts.js";
-import { VolumeIndex } from "../../../volumes/core/volume-index.js";
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { hasPlaceholders, sourcesOf } from "../../../volumes/core/mounts.js";
+import { VolumeIndex } from "../../../volumes/core/volume-index.js";
 import type { SlotVolumes } from "../../scheduler/core/slot-volumes.js";
 
 export interface VolumePeer {

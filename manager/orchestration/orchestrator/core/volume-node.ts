@@ -2,16 +2,16 @@
  * The node that has the local volumes of a slot. A new task of the slot is bound to it, so that it
  * does not start elsewhere with empty volumes.
  */
-import { currentCopy } from "../../../../shared/records/volume.js";
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
 import { hasOneCopy, localVolumes, volumesStay } from "../../../../shared/model/local-volumes.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import { currentCopy } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { describeNodeState } from "../../scheduler/core/filter-failure.js";
 import { namesOfTask, slotName, sourcesOf, userOfTask } from "../../../volumes/core/mounts.js";
 import { namesakesOf, operationOf } from "../../../volumes/core/read-volumes.js";
+import { describeNodeState } from "../../scheduler/core/filter-failure.js";
 import { describeVolumes, type SlotVolumes } from "../../scheduler/core/slot-volumes.js";
 import { volumePeers } from "./shared-volumes.js";
 import { type SlotKey, slotKey } from "./slot.js";

@@ -1,9 +1,9 @@
 /** The local volumes that the tasks of a slot have on a node. */
-import { mountedName } from "../../../volumes/core/mounts.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import type { Service } from "../../../../shared/model/service.js";
+import { mountedName } from "../../../volumes/core/mounts.js";
 
 export interface SlotVolumes {
   readonly service: Service;
