@@ -77,7 +77,3 @@ export type VolumeFacts = Static<typeof VolumeFacts>;
 export interface Volume extends Readonly<VolumeFacts> {
   readonly key: string;
 }
-
-export function currentCopy({ copies }: Pick<Volume, "copies">): VolumeCopy | undefined {
-  return copies.find(({ role }) => role === "current");
-}

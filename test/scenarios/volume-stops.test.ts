@@ -6,6 +6,7 @@ import { describeStop } from "../../manager/orchestration/orchestrator/core/stop
 import { haveStopped } from "../../manager/orchestration/orchestrator/core/volume-stops.js";
 import { createRecord, removeRecord } from "../../manager/records/write-records.js";
 import type { Transaction } from "../../manager/store/store-access.js";
+import { currentCopy } from "../../manager/volumes/core/current-copy.js";
 import { allVolumes, findVolume } from "../../manager/volumes/core/read-volumes.js";
 import { holdsByNode } from "../../manager/volumes/core/stops.js";
 import { putVolume } from "../../manager/volumes/write-volumes.js";
@@ -14,7 +15,6 @@ import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { BACKUP_HELPER_LABEL } from "../../shared/model/backup.js";
 import { isTerminal } from "../../shared/model/task-state.js";
-import { currentCopy } from "../../shared/records/volume.js";
 import type { VolumeOperation } from "../../shared/records/volume-operation.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { sampleNode } from "../samples/objects.js";

@@ -4,8 +4,8 @@
  */
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
-import { currentCopy } from "../../../shared/records/volume.js";
 import type { Upload } from "../../backups/core/transfers.js";
+import { currentCopy } from "../../volumes/core/current-copy.js";
 import { backupLogOf, policyOf } from "../../volumes/core/read-volumes.js";
 import { stopLimitOf } from "./choose-node.js";
 import { copyOfPart, requireHome, volumeOf } from "./copies.js";

@@ -5,8 +5,9 @@
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { isJob } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
-import { currentCopy, type Volume, type VolumeCopy } from "../../../shared/records/volume.js";
+import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
+import { currentCopy } from "../../volumes/core/current-copy.js";
 import { slotName } from "../../volumes/core/mounts.js";
 import { operationOf } from "../../volumes/core/read-volumes.js";
 import { groupOf } from "../../volumes/core/volume-users.js";

@@ -1,9 +1,10 @@
 /** Chooses the backups to read. Those that one operation took of a group have one time: they are a moment. */
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { Snapshot } from "../../../shared/records/backups.js";
-import { currentCopy, type Volume } from "../../../shared/records/volume.js";
+import type { Volume } from "../../../shared/records/volume.js";
 import { describeSnapshot } from "../../backups/core/snapshots.js";
 import type { StoreView } from "../../store/core/view.js";
+import { currentCopy } from "../../volumes/core/current-copy.js";
 import { policyOf } from "../../volumes/core/read-volumes.js";
 import { firstKey, type Intent } from "./choose-node.js";
 import { homeOf, volumeOf } from "./copies.js";

@@ -9,9 +9,10 @@ import type { NodeId } from "../../../shared/model/ids.js";
 import { nodeAvailability, nodeHostname } from "../../../shared/model/node.js";
 import { isJob, serviceName } from "../../../shared/model/service.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
-import { currentCopy, type Volume } from "../../../shared/records/volume.js";
+import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../store/core/view.js";
+import { currentCopy } from "../../volumes/core/current-copy.js";
 import {
   backupLogOf,
   findVolume,

@@ -1,7 +1,8 @@
 /** Decides whether a copy that no operation has made becomes the current one. */
-import { currentCopy, type Volume, type VolumeCopy } from "../../../shared/records/volume.js";
+import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Claim } from "./claims.js";
+import { currentCopy } from "./current-copy.js";
 import { type Report, reportOf } from "./reports.js";
 import { currentNode, isSpare } from "./volume-state.js";
 

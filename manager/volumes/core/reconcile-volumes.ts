@@ -5,16 +5,12 @@
 import { hasOneCopy, volumesStay } from "../../../shared/model/local-volumes.js";
 import { nodeHostname } from "../../../shared/model/node.js";
 import type { Service } from "../../../shared/model/service.js";
-import {
-  currentCopy,
-  type Volume,
-  type VolumeCopy,
-  type VolumeFacts,
-} from "../../../shared/records/volume.js";
+import type { Volume, VolumeCopy, VolumeFacts } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type Arrival, chooseCurrent, isContested, withCurrent } from "./choose-current.js";
 import { type Claim, claimsOn } from "./claims.js";
 import { keptName, scratchName } from "./copy-names.js";
+import { currentCopy } from "./current-copy.js";
 import { followReport, inEpoch, matchReports } from "./follow-copies.js";
 import { Groups } from "./groups.js";
 import { isNumbered, parseSlot, userOfSlot } from "./mounts.js";

@@ -2,9 +2,10 @@
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { BackupLog } from "../../../shared/records/backups.js";
-import { currentCopy, type Volume, type VolumeCopy } from "../../../shared/records/volume.js";
+import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import { findRecord } from "../../records/core/read-records.js";
 import type { StoreView } from "../../store/core/view.js";
+import { currentCopy } from "./current-copy.js";
 
 export const NO_BACKUPS: BackupLog = { snapshots: [], incomplete: [], history: [] };
 

@@ -6,8 +6,9 @@ import type { Node } from "../../../shared/model/node.js";
 import { isGlobal, type Service } from "../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
-import { currentCopy, type Volume } from "../../../shared/records/volume.js";
+import type { Volume } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
+import { currentCopy } from "./current-copy.js";
 import {
   mountedName,
   namesOfTask,

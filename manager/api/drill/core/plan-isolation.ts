@@ -2,8 +2,6 @@
  * Decides whether a node may be isolated. A label of the node has the end of its isolation, so that
  * every leader refuses a second one until then, and nothing must be cleaned up after a crash.
  */
-import { currentCopy } from "../../../../shared/records/volume.js";
-import { allVolumes, policyOf } from "../../../volumes/core/read-volumes.js";
 import { MINUTE_MS, NS_PER_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import type { IsolationRequest } from "../../../../shared/docker-api/drill.js";
 import type { RaftMemberReport } from "../../../../shared/docker-api/raft-report.js";
@@ -15,6 +13,8 @@ import { ISOLATION_DELAY_MS, ISOLATION_MS } from "../../../../shared/model/isola
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { currentCopy } from "../../../volumes/core/current-copy.js";
+import { allVolumes, policyOf } from "../../../volumes/core/read-volumes.js";
 import { formatTime } from "../../core/format-time.js";
 import { quorumWithout } from "./predict-loss.js";
 

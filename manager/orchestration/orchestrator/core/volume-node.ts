@@ -7,8 +7,8 @@ import { hasOneCopy, localVolumes, volumesStay } from "../../../../shared/model/
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
-import { currentCopy } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { currentCopy } from "../../../volumes/core/current-copy.js";
 import { namesOfTask, slotName, sourcesOf, userOfTask } from "../../../volumes/core/mounts.js";
 import { namesakesOf, operationOf } from "../../../volumes/core/read-volumes.js";
 import { describeNodeState } from "../../scheduler/core/filter-failure.js";

@@ -1,7 +1,8 @@
 /** Why a task cannot start on its volumes, with the commands by which a user chooses. */
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
-import { currentCopy, type Volume, type VolumeCopy } from "../../../../shared/records/volume.js";
+import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { currentCopy } from "../../../volumes/core/current-copy.js";
 import { isNumbered } from "../../../volumes/core/mounts.js";
 import { volumesNamed } from "../../../volumes/core/read-volumes.js";
 import { reportOf } from "../../../volumes/core/reports.js";
