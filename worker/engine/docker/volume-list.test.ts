@@ -111,3 +111,18 @@ test("of too many volumes those of tasks are reported", async () => {
   expect(Object.keys(list.reported?.Volumes ?? {})).toHaveLength(1_000);
   expect(list.reported?.Volumes).toHaveProperty("data", "db.1");
 });
+
+test.each([
+  [5, 350_000],
+  [500, 4_000],
+])(
+  "%i volumes with labels of %i bytes leave a report that managers can store",
+  async (length, bytes) => {
+    const Labels = { "skep.slot": "web.1", note: "x".repeat(bytes) };
+    volumes.push(...Array.from({ length }, (_, i) => ({ Name: `a${i}`, Driver: "local", Labels })));
+    await list.refresh(NEVER);
+    expect(JSON.stringify(list.reported).length).toBeLessThan(2 ** 19);
+    expect(Object.keys(list.reported?.VolumeDetails ?? {})).toHaveLength(length + 1);
+    expect(list.reported?.VolumeDetails?.["data"]?.Labels).toEqual({ "skep.slot": "db.1" });
+  },
+);

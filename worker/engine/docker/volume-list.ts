@@ -27,6 +27,8 @@ export const UNFINISHED_VOLUME_LABEL = "skep.volume.unfinished";
 
 /** Each is in the state of the cluster, with its name, id and labels. */
 const VOLUMES_MAX = 1_000;
+/** Operators choose labels, and a node whose description does not fit into a command cannot register. */
+const LABEL_BYTES_MAX = { ofVolume: 16 * 1_024, ofNode: 384 * 1_024 };
 /** The engine's name for a volume without one, which is removed with its container. */
 const ANONYMOUS = /^[0-9a-f]{64}$/;
 
@@ -115,17 +117,25 @@ function reportedVolumes(local: readonly LocalCopy[]): ReportedVolumes {
     const time = Labels?.[VOLUME_RESTORED_LABEL];
     return time !== undefined && Object.hasOwn(Volumes, Name) ? [[Name, time] as const] : [];
   });
-  const details = local
-    .filter(({ Name }) => Object.hasOwn(Volumes, Name))
-    .map((copy) => [copy.Name, detailOf(copy)] as const);
   return {
     Volumes,
-    VolumeDetails: Object.fromEntries(details),
+    VolumeDetails: detailsOf(local.filter(({ Name }) => Object.hasOwn(Volumes, Name))),
     ...(restored.length > 0 && { RestoredVolumes: Object.fromEntries(restored) }),
   };
 }
 
-function detailOf({ id, Labels, Options }: LocalCopy): VolumeDetail {
-  const { [RENAMED_LABEL]: _renamed, ...labels } = Labels ?? {};
-  return { ID: id, Labels: labels, Options: Options ?? {} };
+/** The largest sets of labels are left out if they exceed the limits. */
+function detailsOf(copies: readonly LocalCopy[]): Record<string, VolumeDetail> {
+  const sized = copies
+    .map((copy) => ({ ...copy, bytes: Buffer.byteLength(JSON.stringify(copy.Labels ?? {})) }))
+    .sort((a, b) => a.bytes - b.bytes || (a.Name < b.Name ? -1 : 1));
+  const details = new Map<string, VolumeDetail>();
+  let totalBytes = 0;
+  for (const { bytes, id, Labels, Name, Options } of sized) {
+    const { [RENAMED_LABEL]: _renamed, ...labels } = Labels ?? {};
+    totalBytes += bytes;
+    const fits = bytes <= LABEL_BYTES_MAX.ofVolume && totalBytes <= LABEL_BYTES_MAX.ofNode;
+    details.set(Name, { ID: id, ...(fits && { Labels: labels }), Options: Options ?? {} });
+  }
+  return Object.fromEntries(details);
 }
