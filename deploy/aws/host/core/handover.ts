@@ -65,7 +65,12 @@ export function nextHandover(node: ClusterNode, situation: Situation): Handover 
 
 /** Whether it is a scratch copy, or all services that mount the volume start their tasks without it on another node. */
 export function isDisposable(
-  { Name, Role = "current", Slot }: Pick<ClusterVolume, "Name" | "Role" | "Slot">,
+  {
+    LastBackupAt,
+    Name,
+    Role = "current",
+    Slot,
+  }: Pick<ClusterVolume, "LastBackupAt" | "Name" | "Role" | "Slot">,
   services: readonly ServiceSpec[],
 ): boolean {
   if (Role !== "current") return Role === "scratch";
@@ -74,7 +79,8 @@ export function isDisposable(
       localVolumes(TaskTemplate).includes(Name) || Slot.replace(/\.\d+$/, "") === service,
   );
   const staysBehind = ({ Labels, Mode = {} }: ServiceSpec): boolean =>
-    (Mode.Global ?? Mode.GlobalJob) !== undefined || !volumesStay(Labels);
+    (Mode.Global ?? Mode.GlobalJob) !== undefined ||
+    (!volumesStay(Labels) && LastBackupAt === undefined);
   return users.length > 0 && users.every(staysBehind);
 }
 

@@ -143,6 +143,7 @@ test("a volume is disposable if none of its services follows it", () => {
   const services = [[], [db], [db, global], [global], [roaming]];
   expect(services.map((all) => isDisposable(data, all))).toEqual([false, false, false, true, true]);
   expect(isDisposable({ Name: "cache-2", Slot: "db.2" }, [roaming])).toBe(true);
+  expect(isDisposable({ ...data, LastBackupAt: "2026-01-01T00:00:00Z" }, [roaming])).toBe(false);
   expect(isDisposable({ ...data, Role: "kept" }, [global])).toBe(false);
   expect(isDisposable({ ...data, Role: "scratch" }, [db])).toBe(true);
 });
