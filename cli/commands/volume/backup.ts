@@ -2,6 +2,7 @@
 import { checkedArchive } from "../../../shared/tar/volume-archive.js";
 import { defineCommand } from "../../command.js";
 import { outputFile } from "../../file-streams.js";
+import { printLine } from "../../context.js";
 import { requireCopies } from "./require-copies.js";
 import { COPY_FLAG, NODE_FLAG, VOLUME_AND_FILE } from "./volume-arguments.js";
 
@@ -27,5 +28,9 @@ export const backupCommand = defineCommand({
       query: { copy: flags.copy, node: flags.node },
     });
     await output.write(checkedArchive(content));
+    printLine(
+      context.stderr,
+      "The archive lacks ACLs and most extended attributes. `skep volume move` and `skep backup` keep them.",
+    );
   },
 });

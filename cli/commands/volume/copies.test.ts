@@ -60,15 +60,24 @@ describe("rm", () => {
   );
 
   test.each(["data", "--node host1 data"])(
-    "%s is refused if it fits a kept copy too",
+    "%s removes the copy of that name after a restore, and never the kept one beside it",
     async (choice) => {
       await keep("former01", "host1");
-      expect(await refusal(`rm ${choice}`)).toContain(
-        "present1 (current, on host1), former01 (kept, on host1)",
-      );
-      expect(world.orders).toEqual([]);
+      expect((await world.skep(`volume rm ${choice}`)).status).toBe(0);
+      expect(await refusal(`rm ${choice}`)).toContain("only kept copies: data.kept-former01");
+      expect(world.copies).toEqual(["present2", "former01"]);
     },
   );
+
+  test("is refused while another node of the cluster has a kept copy", async () => {
+    await keep("former01", "host2");
+    expect(await refusal("rm data")).toContain(
+      "present1 (current, on host1), former01 (kept, on host2)",
+    );
+    await world.skep("node rm --force host2");
+    expect((await world.skep("volume rm data")).status).toBe(0);
+    expect(world.copies).toEqual(["present2", "former01"]);
+  });
 
   test.each(["--copy=", "--node="])(
     "%s, as from an unset variable, removes nothing",
@@ -111,6 +120,12 @@ test.each([
   expect((await world.api.get(`/skep/v1/volumes/data/content?node=host1${query}`)).text).toContain(
     place,
   );
+});
+
+test("a kept copy is not archived in place of a volume that was removed", async () => {
+  await keep("former01", "host2");
+  await world.skep("volume rm --copy present1 data");
+  expect(await refusal("backup data -")).toContain("only kept copies");
 });
 
 describe("revert", () => {

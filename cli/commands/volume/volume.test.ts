@@ -109,7 +109,8 @@ test("a backup goes to the standard output, through a link, and into a device", 
   await setVolume(ONE, "data", archive);
   expect(await skep("backup", "data", "-")).toEqual({
     ...{ status: 0, stdout: archive.toString() },
-    stderr: "standard output: 10KiB written.\n",
+    stderr:
+      "standard output: 10KiB written.\nThe archive lacks ACLs and most extended attributes. `skep volume move` and `skep backup` keep them.\n",
   });
   const options = { socketPath: api.socketPath, input: archive };
   await runSkep(["volume", "restore", "--node", "host2", "copy", "-"], options);

@@ -7,9 +7,9 @@ import {
 } from "../../../../shared/errors/cluster-error.js";
 import { shortCopyId } from "../../../../shared/model/volume-words.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { volumesNamed } from "../../../volumes/core/read-volumes.js";
+import { findVolume, volumesNamed } from "../../../volumes/core/read-volumes.js";
 import { findNode } from "../../core/find-object.js";
-import { listCopies } from "./list-volumes.js";
+import { isOnNoNode, listCopies } from "./list-volumes.js";
 import { unreportedCopy } from "./volume-checks.js";
 
 export interface CopyChoice {
@@ -87,5 +87,23 @@ export function copyToAccess(
   const all = matchingCopies(view, choice);
   if (all.length === 0 && choice.node !== undefined && choice.copy === undefined)
     return unreportedCopy(findNode(view, choice.node), choice.volume);
-  return onlyCopy(purpose === "read" ? preferCurrent(all) : all, choice);
+  const copy = onlyCopy(purpose === "read" ? preferCurrent(all) : preferNamed(all, choice), choice);
+  // Otherwise a repeated removal of the volume would take its last copy too.
+  const { copies = [], name } = findVolume(view, copy.Key ?? "") ?? {};
+  const isNamed = choice.copy !== undefined || [choice.volume, name].includes(copy.Name);
+  if (isNamed || copies.some(({ role }) => role === "current")) return copy;
+  throw new FailedPreconditionError(
+    `volume ${choice.volume} has only kept copies: ${copy.Name} is on ${copy.Hostname}. Give that name if you mean it`,
+  );
+}
+
+/** On one node, a name means the volume that has it in the engine. */
+function preferNamed(
+  copies: readonly ClusterVolume[],
+  { copy, volume }: CopyChoice,
+): readonly ClusterVolume[] {
+  const present = copies.filter((one) => !isOnNoNode(one));
+  const named = present.find(({ Name, Role }) => Name === volume && Role !== "kept");
+  const isClear = copy === undefined && present.every(({ NodeID }) => NodeID === named?.NodeID);
+  return named && isClear ? [named] : copies;
 }

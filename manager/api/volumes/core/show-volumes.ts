@@ -1,14 +1,16 @@
 /** The records of volumes as the API shows them, each with all its copies. */
-import type { VolumeStatus } from "../../../../shared/docker-api/volume.js";
+import type { ClusterVolume, VolumeStatus } from "../../../../shared/docker-api/volume.js";
 import { NotFoundError } from "../../../../shared/errors/cluster-error.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { Groups } from "../../../volumes/core/groups.js";
 import { allVolumes, operationOf } from "../../../volumes/core/read-volumes.js";
 import { groupOf } from "../../../volumes/core/volume-users.js";
 import { listCopies } from "./list-volumes.js";
 import { showEnded, showRunning, showSnapshot } from "./show-operations.js";
 
 export function showVolumes(view: StoreView): VolumeStatus[] {
-  const copies = listCopies(view);
+  const copies = new Groups<ClusterVolume>();
+  for (const copy of listCopies(view)) copies.add(copy.Key ?? "", copy);
   return allVolumes(view).map(({ backups, key, name, options, policy, slots }) => {
     const [running, [last]] = [operationOf(view, key), backups.snapshots];
     return {
@@ -16,7 +18,7 @@ export function showVolumes(view: StoreView): VolumeStatus[] {
       Name: name,
       Slots: slots,
       Group: groupOf(view, key).map((member) => member.key),
-      Copies: copies.filter(({ Key }) => Key === key),
+      Copies: copies.get(key),
       Options: options.driver,
       Labels: options.labels,
       ...(policy && { Policy: policy.settings }),
