@@ -12,6 +12,7 @@ import {
   operationOf,
   repositoryFacts,
 } from "../volumes/core/read-volumes.js";
+import { hasBackups } from "../volumes/core/volume-state.js";
 import { putRepository, putVolume } from "../volumes/write-volumes.js";
 import { firstKey, usesRepository } from "./core/choose-node.js";
 import { end } from "./core/ending.js";
@@ -57,5 +58,6 @@ export function disconnectRepository(tx: Transaction): void {
   removeRepository(tx, "repository");
   putRepository(tx, { backups: withListing(repositoryFacts(tx.view).backups, []) });
   for (const volume of allVolumes(tx.view))
-    putVolume(tx, { ...volume, backups: withListing(volume.backups, []) });
+    if (hasBackups(volume) || volume.backups.incomplete.length > 0)
+      putVolume(tx, { ...volume, backups: withListing(volume.backups, []) });
 }

@@ -3,14 +3,14 @@ import { SECOND_MS } from "../../../shared/core/time.js";
 import { gauge, type Metric } from "../../../shared/metrics/core/metric.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import type { StoreView } from "../../store/core/view.js";
-import { isOverdue } from "../../volume-operations/core/schedule.js";
-import { allVolumes, backupLogOf, policyOf } from "../../volumes/core/read-volumes.js";
+import { isOverdue, policyInEffect } from "../../volume-operations/core/schedule.js";
+import { allVolumes, backupLogOf } from "../../volumes/core/read-volumes.js";
 
 /** @param view undefined unless this manager leads: the metrics then have no samples */
 export function backupMetrics(view: StoreView | undefined, wallMs: number): readonly Metric[] {
   const all = view ? allVolumes(view) : [];
   const volumes = [CLUSTER_BACKUP, ...all.map(({ key }) => key)].flatMap((key) => {
-    const owned = view && policyOf(view, key);
+    const owned = view && policyInEffect(view, key);
     return owned
       ? [{ labels: { volume: key }, policy: owned.policy, log: backupLogOf(view, key) }]
       : [];

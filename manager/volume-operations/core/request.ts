@@ -23,7 +23,13 @@ import { chooseNode, type Intent, usesRepository } from "./choose-node.js";
 import { epochOf, homeOf, volumeOf } from "./copies.js";
 import { isVolumeKey } from "./listing.js";
 import { type Backup, backupWarnings, chooseBackups } from "./moments.js";
-import { checkMayStop, keptSources, lostWarnings, withRestOfGroup } from "./sources.js";
+import {
+  checkMayStop,
+  keptSources,
+  lostWarnings,
+  unfinishedWarnings,
+  withRestOfGroup,
+} from "./sources.js";
 import { fail, type Situation } from "./step.js";
 
 export interface OperationRequest extends Pick<
@@ -75,6 +81,7 @@ export function previewOperation(view: StoreView, request: OperationRequest): Pr
         );
   const warnings = [
     ...backupWarnings(backups),
+    ...unfinishedWarnings(view, sources),
     ...unchanged.map(
       (key) =>
         `volume ${key} has no ${kept ? "kept copy" : "backup"} of that time, and keeps its present content`,

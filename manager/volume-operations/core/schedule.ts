@@ -10,11 +10,13 @@ import type { StoreView } from "../../store/core/view.js";
 import {
   backupLogOf,
   operationOf,
+  type OwnedPolicy,
   policyOf,
   repositoryFacts,
+  volumesNamed,
 } from "../../volumes/core/read-volumes.js";
 import { resticObstacle, stopLimitOf } from "./choose-node.js";
-import { volumeOf } from "./copies.js";
+import { slotsOf, volumeOf } from "./copies.js";
 import { awaitsListing, inPresentEpoch } from "./listing.js";
 import { membersOf, newOperation } from "./request.js";
 import { change, type Situation, type Step } from "./step.js";
@@ -54,10 +56,20 @@ export function isOverdue(log: BackupLog, { schedule }: BackupPolicy, atMs: numb
   return atMs > dueMs + usualMs + OVERDUE_AFTER_MS;
 }
 
+/** The removed volume of a former replica has its policy only for a restore: each backup would fail. */
+export function policyInEffect(view: StoreView, key: string): OwnedPolicy | undefined {
+  const volume = volumeOf(view, key);
+  const isGivenUp =
+    volume.copies.every(({ role }) => role !== "current") &&
+    volumesNamed(view, volume.name).length > 1 &&
+    slotsOf(view, [volume]).every(({ slot }) => typeof slot !== "number" && !view.node(slot));
+  return isGivenUp ? undefined : policyOf(view, key);
+}
+
 export function planSchedule(now: Situation, key: string): Step | undefined {
   const { atMs, view } = now;
   const { plan: former, ...rest } = backupLogOf(view, key);
-  const { policy } = policyOf(view, key) ?? {};
+  const { policy } = policyInEffect(view, key) ?? {};
   if (policy === undefined) return former && change({ logs: [[key, rest]] });
   const log = { ...rest, plan: planOf(former, policy, atMs) };
   if (canonicalText(log.plan) !== canonicalText(former)) return change({ logs: [[key, log]] });

@@ -6,6 +6,7 @@ import { shouldRun } from "../../../shared/model/task-state.js";
 import type { VolumeCopy } from "../../../shared/records/volume.js";
 import { taskName } from "../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../store/core/view.js";
+import { scratchName } from "../../volumes/core/copy-names.js";
 import { currentCopy } from "../../volumes/core/current-copy.js";
 import { nodeOfCopy } from "../../volumes/core/read-volumes.js";
 import { tasksOfVolume } from "../../volumes/core/volume-users.js";
@@ -83,6 +84,17 @@ export function keptSources(
     return twin && !further ? { key: other, kept: twin } : [];
   });
   return { nodeId: node.id, sources: [{ key, kept }, ...others] };
+}
+
+/** A restored state keeps scratch copies, and does not know how far they had come. */
+export function unfinishedWarnings(view: StoreView, sources: readonly Source[]): string[] {
+  return sources.flatMap(({ kept, key }) =>
+    kept &&
+    kept.replacedAtMs === undefined &&
+    kept.name === scratchName(volumeOf(view, key).name, kept.id)
+      ? `the copy ${kept.name} is left from an interrupted operation, and may be incomplete`
+      : [],
+  );
 }
 
 /** Names the volumes of the group that get nothing, and that the services will wait for. */

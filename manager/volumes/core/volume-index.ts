@@ -46,6 +46,8 @@ export class VolumeIndex implements StateIndex {
   /** Release 0.3.0 has left copies whose names say nothing of their volumes. */
   readonly #recordsOfCopyName = new Groups<string>();
   readonly #operations = new Map<string, VolumeOperation>();
+  /** Thousands of backups can wait for their turn, and each reads this after every commit. */
+  #sortedOperations: readonly VolumeOperation[] | undefined;
   readonly #cache = new Map<string, Namesakes>();
 
   constructor(view: StoreView) {
@@ -126,7 +128,10 @@ export class VolumeIndex implements StateIndex {
 
   /** Ordered by id. */
   operations(): readonly VolumeOperation[] {
-    return [...this.#operations.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+    this.#sortedOperations ??= [...this.#operations.values()].sort((a, b) =>
+      a.id < b.id ? -1 : 1,
+    );
+    return this.#sortedOperations;
   }
 
   /** The services that mount the name now, without placeholders. */
@@ -234,6 +239,7 @@ export class VolumeIndex implements StateIndex {
     if (kind === "volume-operation") {
       if (how === "add") this.#operations.set(key, facts);
       else this.#operations.delete(key);
+      this.#sortedOperations = undefined;
     }
     if (kind !== "volume") return;
     this.#keysOfName[how](facts.name, key);

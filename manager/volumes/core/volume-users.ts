@@ -5,7 +5,7 @@ import { hasOneCopy } from "../../../shared/model/local-volumes.js";
 import type { Node } from "../../../shared/model/node.js";
 import { isGlobal, type Service } from "../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
-import { isTerminal } from "../../../shared/model/task-state.js";
+import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
 import { currentCopy } from "./current-copy.js";
@@ -80,6 +80,16 @@ export function volumesOfSlot(
   });
 }
 
+/** While an update is paused or holds at canaries, a task is replaced by one of its own, earlier revision. */
+function volumesOfUser(view: StoreView, { service, slot }: VolumeUser): readonly Volume[] {
+  const tasks = typeof slot === "number" ? view.tasksOfSlot(service.id, slot) : [];
+  const active = tasks.filter(
+    ({ desired, status }) => shouldRun(desired) && !isTerminal(status.state),
+  );
+  const revisions = new Set([service, ...active].map(({ revision }) => revision));
+  return [...revisions].flatMap((revision) => volumesOfSlot(view, service, slot, revision));
+}
+
 /** The slots whose services mount the volume now, including those that are scaled away. */
 export function usersOf(view: StoreView, volume: Volume): readonly VolumeUser[] {
   const services = view.index(VolumeIndex).servicesOf(volume.name);
@@ -90,9 +100,7 @@ export function usersOf(view: StoreView, volume: Volume): readonly VolumeUser[] 
   return [...slots]
     .flatMap((slot) => userOfSlot(view, slot) ?? [])
     .filter(({ service, slot }) => isGlobal(service) !== (typeof slot === "number"))
-    .filter(({ service, slot }) =>
-      volumesOfSlot(view, service, slot, service.revision).some(({ key }) => key === volume.key),
-    );
+    .filter((user) => volumesOfUser(view, user).some(({ key }) => key === volume.key));
 }
 
 /** The placed tasks that have not ended, and mount the current copy. Helpers of backups are left out. */
@@ -111,8 +119,7 @@ export function groupOf(view: StoreView, key: string): readonly Volume[] {
   const first = findVolume(view, key);
   const group = new Map(first && [[key, first]]);
   for (const volume of group.values())
-    for (const { service, slot } of usersOf(view, volume))
-      for (const other of volumesOfSlot(view, service, slot, service.revision))
-        group.set(other.key, other);
+    for (const user of usersOf(view, volume))
+      for (const other of volumesOfUser(view, user)) group.set(other.key, other);
   return [...group.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
 }

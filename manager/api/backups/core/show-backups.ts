@@ -9,7 +9,11 @@ import { serviceName } from "../../../../shared/model/service.js";
 import type { BackupLog } from "../../../../shared/records/backups.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { recoveryOf } from "../../../volume-operations/core/recovery.js";
-import { isOverdue, nextBackupMs } from "../../../volume-operations/core/schedule.js";
+import {
+  isOverdue,
+  nextBackupMs,
+  policyInEffect,
+} from "../../../volume-operations/core/schedule.js";
 import {
   allVolumes,
   backupLogOf,
@@ -48,7 +52,7 @@ function runningOn(view: StoreView, key: string): Parameters<typeof showRunning>
 
 function showStatus(view: StoreView, key: string, atMs: number): BackupStatus {
   const log = backupLogOf(view, key);
-  const { policy, service } = policyOf(view, key) ?? {};
+  const { policy, service } = policyInEffect(view, key) ?? {};
   const hasRepository = repositoryFacts(view).settings !== undefined;
   const nextMs = policy && hasRepository ? nextBackupMs(log, policy) : undefined;
   const Overdue = policy !== undefined && isOverdue(log, policy, atMs);
