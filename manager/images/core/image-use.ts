@@ -8,7 +8,7 @@ import {
   NotFoundError,
 } from "../../../shared/errors/cluster-error.js";
 import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
-import { type Node, nodeHostname, nodeRole } from "../../../shared/model/node.js";
+import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import { serviceName } from "../../../shared/model/service.js";
 import {
   parseStoreReference,
@@ -17,6 +17,7 @@ import {
   storeNameOf,
 } from "../../../shared/model/stored-image.js";
 import type { StoreView } from "../../store/core/view.js";
+import { hasOtherHolder } from "./kept-blobs.js";
 import { ownImages } from "./own-images.js";
 
 /** What nothing refers to stays for this long, because a push or a deployment may be about to. */
@@ -109,15 +110,6 @@ export function expiredImages(view: StoreView, nowMs: number): readonly StoredIm
 /** The holders that are still managers. */
 export function holdersOf(view: StoreView, { holders }: StoredImage): readonly NodeId[] {
   return holders.filter((id) => view.node(id)?.manager !== undefined);
-}
-
-/** Whether another manager has the image, is up, and stays a manager. */
-export function hasOtherHolder(view: StoreView, { holders }: StoredImage, nodeId: NodeId): boolean {
-  return holders.some((id) => {
-    const other = view.node(id);
-    if (id === nodeId || other?.manager === undefined) return false;
-    return nodeRole(other) === "manager" && other.status.state !== "down";
-  });
 }
 
 /**

@@ -1,8 +1,8 @@
 /** Decides which files of images a host keeps when it stops being a manager. */
 import type { NodeId } from "../../../shared/model/ids.js";
 import { nodeRole } from "../../../shared/model/node.js";
+import type { StoredImage } from "../../../shared/model/stored-image.js";
 import type { StoreView } from "../../store/core/view.js";
-import { hasOtherHolder } from "./image-use.js";
 
 /**
  * The list of holders counts only in a state that has the host's own demotion. Any other state is outdated:
@@ -21,4 +21,13 @@ export function blobsToKeep(
   const endangered = view.images().filter((image) => !hasOtherHolder(view, image, nodeId));
   const needed = new Set(endangered.flatMap(({ blobs }) => blobs.map(({ digest }) => digest)));
   return digests.filter((digest) => needed.has(digest));
+}
+
+/** Whether another manager has the image, is up, and stays a manager. */
+export function hasOtherHolder(view: StoreView, { holders }: StoredImage, nodeId: NodeId): boolean {
+  return holders.some((id) => {
+    const other = view.node(id);
+    if (id === nodeId || other?.manager === undefined) return false;
+    return nodeRole(other) === "manager" && other.status.state !== "down";
+  });
 }
