@@ -70,7 +70,11 @@ describe("services that share a volume", () => {
 
   test.each([
     [on("n1"), on("n2"), "their constraints allow no common node"],
-    ["replicas: 2", "", "only services with one replica are placed together"],
+    [
+      "replicas: 2, labels: [skep.volumes.stay=true]",
+      "",
+      "only services with one replica are placed together",
+    ],
     ["mode: global", "", "only services with one replica are placed together"],
   ])("get a warning: { %s } and { %s }", async (one, other, reason) => {
     await using swarm = await SimulatedSwarm.start();
