@@ -16,6 +16,7 @@ import {
   neededAt,
   unneededSnapshots,
 } from "./core/image-archives.js";
+import { CommandFailedError } from "./helper-commands.js";
 import type { Restic } from "./restic.js";
 import type { Work } from "./work.js";
 
@@ -27,7 +28,7 @@ type NewArchive = Pick<Archive, "digests" | "path">;
  * Uploads the blobs that the repository lacks, also those of images that are pushed meanwhile. An image that
  * no manager has is left out.
  * @param atMs the time of the state's backup
- * @returns why an image could not be stored; the others are stored all the same
+ * @returns why an image could not be stored
  */
 export async function uploadImages(
   work: ImageWork,
@@ -49,6 +50,8 @@ export async function uploadImages(
       if (!(error instanceof ClusterError) || signal.aborted) throw error;
       if (store.committed.image(image.id) !== undefined)
         failure ??= `${nameOf(image)}: ${error.message}`;
+      // restic would try each further image for minutes, too.
+      if (failure !== undefined && error instanceof CommandFailedError) break;
     }
   }
   const paths = new Set(archivesWith(archives, blobsOf(store.committed)).map(({ path }) => path));

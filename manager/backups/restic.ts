@@ -54,6 +54,7 @@ export class Restic {
   readonly repository: Repository;
   readonly #work: ResticWork;
   readonly #helper: ResticHelper;
+  #unlocked: Promise<void> | undefined;
 
   constructor(work: ResticWork, helper: ResticHelper) {
     this.repository = helper.repository;
@@ -144,6 +145,7 @@ export class Restic {
   async backUpImageFile({ atMs, content, path, tags }: ImageFile): Promise<void> {
     const names = [`--host=${IMAGES_HOST}`, timeFlag(atMs), ...tags.map((tag) => `--tag=${tag}`)];
     const source = ["--stdin", `--stdin-filename=${path}`];
+    await (this.#unlocked ??= this.unlock());
     await this.#run(["backup", "--quiet", "--retry-lock=5m", ...names, ...source], content);
   }
 
