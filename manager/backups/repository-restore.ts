@@ -47,6 +47,7 @@ export class RepositoryRestore implements AsyncDisposable {
   /** The backups of the state, newest first. */
   async list(): Promise<readonly Snapshot[]> {
     const restic = await this.#local.open();
+    await restic.open(); // its errors are plain text, unlike those of a listing
     return (await restic.snapshots()).get(CLUSTER_BACKUP) ?? [];
   }
 

@@ -202,8 +202,10 @@ export class Restic {
 
   async #read(args: readonly string[]): Promise<string> {
     const output = await this.#open([...args, "--no-lock"]).catch((error: unknown) => {
-      statusOf(error, STATUS.noRepository);
       const { repository } = this.repository.settings;
+      if (error instanceof CommandFailedError && error.exitCode === STATUS.wrongPassword)
+        throw new FailedPreconditionError(`wrong password or no key found for ${repository}`);
+      statusOf(error, STATUS.noRepository);
       const hint = repository.startsWith("/") ? "; every node must mount the same folder" : "";
       throw new FailedPreconditionError(`this node finds no repository at ${repository}${hint}`);
     });
