@@ -4,6 +4,8 @@ import { type AddressInfo, createServer } from "node:net";
 
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 
+import type { Transaction } from "../../manager/store/store-access.js";
+import type { SecretId } from "../../shared/model/ids.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { parseHostPort } from "../../shared/rpc/host-port.js";
 import { createRoot } from "../../test/certificates.js";
@@ -119,11 +121,16 @@ test("a restore waits for a join that is in progress and fails", async () => {
   expect(host.status()).toMatchObject({ state: "active", role: "manager" });
 });
 
-test("a restore whose images cannot be read leaves nothing", async () => {
-  const first = createTestHost(await temporaryFolder());
+test("a restore whose images cannot be read leaves nothing, and the next one can add a secret", async () => {
+  const [first, host] = [createTestHost(await temporaryFolder()), createHost()];
   await first.init({});
-  const steps = { complete: () => Promise.reject(new Error("cut off")), amend: () => undefined };
-  const restoring = createHost().restore(first.node!.manager!.backup().content, {}, steps);
-  await expect(restoring).rejects.toThrow("cut off");
+  const times = { version: 0, createdAtMs: 0, updatedAtMs: 0 };
+  const secret = { id: "added" as SecretId, ...times, spec: { Name: "added" }, data: "eA==" };
+  const amend = (tx: Transaction): void => tx.apply({ kind: "create-secret", secret });
+  const restore = (complete: () => Promise<void>) =>
+    host.restore(first.node!.manager!.backup().content, {}, { complete, amend });
+  await expect(restore(() => Promise.reject(new Error("cut off")))).rejects.toThrow("cut off");
   expect(await readdir(dataDir)).toEqual([]);
+  await restore(() => Promise.resolve());
+  expect(host.node!.manager!.store.committed.secretByName("added")).toBeDefined();
 });

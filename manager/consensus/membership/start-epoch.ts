@@ -35,29 +35,28 @@ export type NewRoot = Required<Pick<ChangeOf<"update-cluster">, "authority" | "j
 export async function startEpoch(store: StoreAccess, self: NewEpoch): Promise<void> {
   if ((store.committed.cluster()?.epoch ?? 0) >= epochOfMember(self.member)) return;
   await store.update((tx) => {
-    for (const change of epochChanges(tx.view, self)) tx.apply(change);
+    tx.apply({ kind: "update-cluster", epoch: epochOfMember(self.member), ...self.root });
+    for (const change of demoteOthers(tx.view, self)) tx.apply(change);
+    // A new node has not announced its release, so as a manager it would allow only the first format.
     self.amend?.(tx);
+    for (const change of becomeManager(tx.view, self)) tx.apply(change);
   });
 }
 
-function epochChanges(view: StoreView, { member, node, nodeId, root }: NewEpoch): Change[] {
+function demoteOthers(view: StoreView, { nodeId }: NewEpoch): Change[] {
+  const former = view.nodes().filter(({ id }) => id !== nodeId);
+  return former.flatMap((other): Change[] => [
+    ...role(other, "worker"),
+    ...(other.manager === undefined ? [] : [{ kind: "set-manager", nodeId: other.id } as const]),
+  ]);
+}
+
+function becomeManager(view: StoreView, { member, node, nodeId }: NewEpoch): Change[] {
   const manager = { memberId: member, address: "" };
   const known = view.node(nodeId);
-  const own: Change[] =
-    known !== undefined
-      ? [...role(known, "manager"), { kind: "set-manager", nodeId, manager }]
-      : node === undefined
-        ? []
-        : [{ kind: "create-node", node: { ...node, manager } }];
-  const former = view.nodes().filter(({ id }) => id !== nodeId);
-  return [
-    { kind: "update-cluster", epoch: epochOfMember(member), ...root },
-    ...former.flatMap((other): Change[] => [
-      ...role(other, "worker"),
-      ...(other.manager === undefined ? [] : [{ kind: "set-manager", nodeId: other.id } as const]),
-    ]),
-    ...own,
-  ];
+  if (known !== undefined)
+    return [...role(known, "manager"), { kind: "set-manager", nodeId, manager }];
+  return node === undefined ? [] : [{ kind: "create-node", node: { ...node, manager } }];
 }
 
 function role(node: Node, desired: "worker" | "manager"): Change[] {
