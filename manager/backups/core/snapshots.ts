@@ -30,6 +30,10 @@ export interface ListedSnapshot {
   readonly summary?: { readonly total_bytes_processed?: unknown } | null;
 }
 
+interface ListedGroup {
+  readonly remove?: readonly (ListedSnapshot | null)[] | null;
+}
+
 /** Backups displace only those with the same tags. */
 export function snapshotTags({
   isByOperator,
@@ -48,7 +52,7 @@ export function snapshotTags({
 /** @param json the output of `restic snapshots --json` @throws FailedPreconditionError */
 export function parseSnapshots(json: string): Snapshots {
   const snapshots = new Map<string, Snapshot[]>();
-  for (const listed of parseList<ListedSnapshot>(json)) {
+  for (const listed of parseList(json) as readonly (ListedSnapshot | null)[]) {
     const { hostname, id, paths, summary, tags, time } = listed ?? {};
     const content = CONTENTS.find((one) => JSON.stringify(paths) === `["${CONTENT_PATHS[one]}"]`);
     const atMs = typeof time === "string" ? Date.parse(time) : NaN;
@@ -77,8 +81,8 @@ function lineageIn(tags: unknown): Pick<Snapshot, "lineage"> {
 
 /** @param json the output of `restic forget --json`, which is empty without snapshots @returns the ids */
 export function parseExpired(json: string): readonly string[] {
-  return parseList<{ readonly remove?: unknown }>(json.trim() || "[]")
-    .flatMap((group) => group?.remove as readonly (ListedSnapshot | null)[] | null | undefined)
+  return (parseList(json.trim() || "[]") as readonly (ListedGroup | null)[])
+    .flatMap((group) => group?.remove)
     .map((listed) => listed?.id)
     .filter(isSnapshotId);
 }
@@ -87,10 +91,10 @@ export function isSnapshotId(id: unknown): id is string {
   return typeof id === "string" && /^[\da-f]{64}$/.test(id);
 }
 
-export function parseList<T>(json: string): readonly (T | null)[] {
+export function parseList(json: string): readonly unknown[] {
   try {
     const list: unknown = JSON.parse(json);
-    if (Array.isArray(list)) return list as (T | null)[];
+    if (Array.isArray(list)) return list;
   } catch {
     // The message below says enough.
   }

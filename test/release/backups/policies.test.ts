@@ -214,7 +214,7 @@ describeIf("policies of backups", condaObstacle(MINIO) ?? chromiumObstacle(), ()
       const message = await failure("backup", "restore", "picky");
       expect(message).toMatch(/is restored on host\d, but service picky fails/);
       expect(message).toContain("skep volume revert picky");
-      await client.skep("volume", "revert", "--yes", "picky");
+      await client.skep("volume", "revert", "picky");
       expect(await client.shell("picky", "cat text")).toBe("new");
       await client.skep("service", "rm", "picky");
     });
