@@ -72,6 +72,22 @@ describe("a restore", () => {
     expect(await world.run("restore", request)).toMatch(result);
   });
 
+  test("does not choose another host for a volume that each host has for itself", async () => {
+    const world = await OperationWorld.start({});
+    for (const node of [N1, N2])
+      world.ports.disks.push({
+        node,
+        id: node,
+        name: "a",
+        text: node,
+        labels: { "skep.slot": `agent.${node}` },
+      });
+    world.ports.onChange();
+    await world.pass(1);
+    await world.setState(N1, "down");
+    await expect(world.begin("restore")).rejects.toThrow("belongs to node n1: name the node");
+  });
+
   test("warns of a backup that has failed its check", async () => {
     const world = await backedUp();
     world.ports.stored[0]!.text = "bad";

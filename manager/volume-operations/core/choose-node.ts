@@ -5,6 +5,8 @@ import { isDown, type Node, nodeHostname, readableFormat } from "../../../shared
 import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../store/core/view.js";
+import { currentCopy } from "../../volumes/core/current-copy.js";
+import { isNumbered, parseSlot } from "../../volumes/core/mounts.js";
 import { operationOf, policyOf, volumesNamed } from "../../volumes/core/read-volumes.js";
 import { homeOf, reports, requireHome, volumeOf } from "./copies.js";
 import { constraintObstacle, imageObstacle, isBoundFor, roomObstacle } from "./service-fit.js";
@@ -53,7 +55,7 @@ export function chooseNode(view: StoreView, intent: Intent): NodeId {
     refuse(stops ? orderObstacle(home) : resticObstacle(home));
     return home.id;
   }
-  if (intent.nodeId === undefined) return chooseTarget(view, intent, view.nodes());
+  if (intent.nodeId === undefined) return chooseTarget(view, intent, candidates(view, intent));
   refuse(targetObstacle(view, intent, view.node(intent.nodeId) ?? fail("the node was removed")));
   return intent.nodeId;
 }
@@ -97,6 +99,29 @@ export function resticObstacle(node: Node): string | undefined {
   if (isDown(node)) return `${name} is down`;
   if (readableFormat(node) < BACKUPS_FORMAT) return `${name} needs a newer release of Skep`;
   return node.description?.Volumes === undefined ? `${name} has no Docker engine` : undefined;
+}
+
+/** In a global service, only a user gives the content of one host to the task of another. */
+function candidates(view: StoreView, intent: Intent): readonly Node[] {
+  const volume = volumeOf(view, firstKey(intent));
+  const { key, name, slots } = volume;
+  const isPerHost =
+    slots.length > 0 && !slots.some(isNumbered) && volumesNamed(view, name).length > 1;
+  if (intent.operation !== "restore" || !isPerHost) return view.nodes();
+  const { hostname } = currentCopy(volume) ?? {};
+  const own = view
+    .nodes()
+    .filter(
+      (node) =>
+        !isDown(node) &&
+        (nodeHostname(node) === hostname || slots.some((one) => parseSlot(one).slot === node.id)),
+    );
+  const owner = hostname === undefined ? "a node that is lost" : `node ${hostname}`;
+  return own.length > 0
+    ? own
+    : fail(
+        `volume ${key} of a global service belongs to ${owner}: name the node that gets it with --node`,
+      );
 }
 
 function targetObstacle(view: StoreView, intent: Intent, node: Node): string | undefined {
