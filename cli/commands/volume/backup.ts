@@ -1,8 +1,8 @@
 /** `skep volume backup VOLUME FILE`: writes the content of a volume to a file. */
 import { checkedArchive } from "../../../shared/tar/volume-archive.js";
 import { defineCommand } from "../../command.js";
-import { outputFile } from "../../file-streams.js";
 import { printLine } from "../../context.js";
+import { outputFile } from "../../file-streams.js";
 import { requireCopies } from "./require-copies.js";
 import { COPY_FLAG, NODE_FLAG, VOLUME_AND_FILE } from "./volume-arguments.js";
 
