@@ -1,4 +1,5 @@
 /** The copies of volumes: what their nodes report, what their records say, and the tasks that use them. */
+import type { NodeId } from "../../../../shared/model/ids.js";
 import { SECOND_MS } from "../../../../shared/core/time.js";
 import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
@@ -42,7 +43,11 @@ export function listCopies(view: StoreView): ClusterVolume[] {
       });
     }
   }
-  return [...copies, ...reported.values()].sort(
+  // The former node of a host that has joined again still has its last report.
+  const unrecorded = [...reported.values()].filter(
+    ({ NodeID }) => view.node(NodeID as NodeId)?.status.state !== "down",
+  );
+  return [...copies, ...unrecorded].sort(
     (a, b) => compare(a.Name, b.Name) || compare(a.Hostname, b.Hostname),
   );
 }
