@@ -301,6 +301,22 @@ describe("a recovery", () => {
     expect(world.disks).toEqual(["n1 a=new", "n1 b=new", "n2 a.kept=old", "n2 b.kept=old"]);
   });
 
+  test.each([
+    ["is reverted if only a reader has run on it", true, ["n1 a=new", "n2 a.kept=old"]],
+    ["stays if another service has written to it", false, ["n1 a.kept=new", "n2 a=old"]],
+  ])("%s", async (_title, ReadOnly, disks) => {
+    const world = await backedUp({ a: RECOVER });
+    const Mounts = [{ Type: "volume", Source: "a", Target: "/a", ReadOnly } as const];
+    await world.addService("web", { a: {} }, { ContainerSpec: { Mounts } });
+    await world.pass(1);
+    [world.crashesOn, world.survivor] = [N2, "web"];
+    await world.setState(N1, "down");
+    await world.pass(90);
+    await world.setState(N1, "ready");
+    await world.pass(20);
+    expect(world.disks).toEqual(disks);
+  });
+
   test("stays if the service fails only after it has run on it", async () => {
     const world = await backedUp({ a: RECOVER });
     await world.setState(N1, "down");

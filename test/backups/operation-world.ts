@@ -41,6 +41,8 @@ export class OperationWorld {
   readonly ports = new ScriptedPorts();
   /** Tasks that start on this node fail. */
   crashesOn: NodeId | undefined;
+  /** The service whose tasks run there all the same. */
+  survivor: string | undefined;
   readonly #random = seededRandom("operations");
   #term = new AbortController();
 
@@ -92,7 +94,7 @@ export class OperationWorld {
     const { revision, service } = sampleService({
       id: name,
       name,
-      template: { ...template, ContainerSpec: { ...template.ContainerSpec, Mounts } },
+      template: { ...template, ContainerSpec: { Mounts, ...template.ContainerSpec } },
     });
     for (const one of volumes.filter((volume) => !this.ports.find(N1, volume)))
       this.ports.disks.push({
@@ -195,11 +197,12 @@ export class OperationWorld {
   #act(tx: Transaction): void {
     for (const node of tx.view.nodes().filter(({ status }) => status.state === "ready")) {
       this.#report(tx, node);
-      for (const { desired, id: taskId, status } of tx.view
+      for (const { desired, id: taskId, serviceId, status } of tx.view
         .tasksOfNode(node.id)
         .filter(holdsResources)) {
         if (desired === "ready" || desired === status.state) continue;
-        const started = this.crashesOn === node.id ? "failed" : "running";
+        const started =
+          this.crashesOn === node.id && serviceId !== this.survivor ? "failed" : "running";
         const state = desired === "running" ? started : "shutdown";
         this.ports.calls.push(`task ${state} on ${node.id}`);
         tx.apply({ kind: "observe-task", taskId, status: { state, atMs: tx.atMs, message: "" } });

@@ -1,9 +1,11 @@
 /**
  * A recovery can fail for reasons that no scheduler knows, such as an image that only the lost host has.
  * If that host returns before a service has run on the recovered copies, the group returns to it, once.
+ * It stays if another service has written to them, because those writes may be the newer ones.
  */
+import { localVolumes } from "../../../shared/model/local-volumes.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
-import { isJob } from "../../../shared/model/service.js";
+import { isJob, type Service } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -53,22 +55,17 @@ export function planFailback(now: Situation, key: string): Step | undefined {
     )
     .map((user) => ({
       name: slotName(user),
+      writes: writesToVolumes(view, user.service),
       tasks: tasksOfUser(view, user).filter((task) => task.nodeId === nodeId),
     }));
   const waiting = slots.filter(({ tasks }) => !tasks.some(isRunning));
   if (waiting.length < unstarted.length) {
     const ids = slots.flatMap(({ tasks }) => tasks.filter(isRunning)).map(({ id }) => id);
-    return (
-      waitUpTo(now, `running ${ids.join()}`, STARTED_AFTER_MS) ??
-      change({
-        volumes: [
-          withUnstarted(
-            volume,
-            waiting.map(({ name }) => name),
-          ),
-        ],
-      })
-    );
+    const left = waiting.map(({ name }) => name);
+    const volumes = slots.some(({ tasks, writes }) => writes && tasks.some(isRunning))
+      ? groupOf(view, key).map((one) => withUnstarted(one, []))
+      : [withUnstarted(volume, left)];
+    return waitUpTo(now, `running ${ids.join()}`, STARTED_AFTER_MS) ?? change({ volumes });
   }
   const recovery = volume.backups.history.find(({ id }) => id === copy.origin.operationId);
   const hasFailed = recovery?.result === "failed" || waiting.some(({ tasks }) => isFailing(tasks));
@@ -100,6 +97,12 @@ function beginRevert(now: Situation, volume: Volume, recovered: VolumeCopy): Ste
     volumes: group.map((one) => withUnstarted(one, [])),
     operation: newOperation(now, { ...request, operation: "revert", by: "recovery" }),
   });
+}
+
+function writesToVolumes(view: StoreView, { id, revision }: Service): boolean {
+  const { Mounts = [] } = view.revision(id, revision)?.template.ContainerSpec ?? {};
+  const writable = Mounts.filter(({ ReadOnly }) => ReadOnly !== true);
+  return localVolumes({ ContainerSpec: { Mounts: writable } }).length > 0;
 }
 
 function isRunning({ status }: Task): boolean {
