@@ -49,7 +49,7 @@ function sizeTag(bytes: unknown): string {
 /** @param json the output of `restic snapshots --json` @throws FailedPreconditionError */
 export function parseImageSnapshots(json: string): ImageSnapshots {
   const [archives, indexes] = [[] as Archive[], [] as Index[]];
-  for (const listed of parseList<ListedSnapshot>(json)) {
+  for (const listed of parseList(json) as readonly (ListedSnapshot | null)[]) {
     const { id, paths, summary, time } = listed ?? {};
     const [atMs, path] = [Date.parse(String(time)), String(paths)];
     if (!isSnapshotId(id) || Number.isNaN(atMs)) continue;
