@@ -71,7 +71,7 @@ export async function followAdvice(
 export function createEmpty(world: World, advice: string): void {
   const { host: named, name, slot } = CREATE.exec(advice)?.groups ?? {};
   if (name === undefined) return;
-  const free = world.hosts.filter((one) => one.find(name) === undefined);
+  const free = world.hosts.filter((one) => one.worker.hasJoined && one.find(name) === undefined);
   const host = free.find((one) => one.name === named) ?? free[0];
   if (host === undefined) return;
   const copy = host.create(name, newId(world.cluster.random), {
