@@ -86,7 +86,10 @@ describe("a backup", () => {
     world.ports.hang("upload");
     const { operation } = await world.begin("backup");
     await world.pass(1);
-    expect((await world.begin("backup", { volumes: ["b"] })).operation.id).toBe(operation.id);
+    expect(await world.begin("backup", { volumes: ["b"] })).toMatchObject({
+      operation: { id: operation.id },
+      warnings: [expect.stringContaining("lacks what was written since")],
+    });
     await expect(world.begin("backup")).rejects.toThrow("a backup of a is running (uploading)");
   });
 

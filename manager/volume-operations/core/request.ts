@@ -56,8 +56,11 @@ export function previewOperation(view: StoreView, request: OperationRequest): Pr
   for (const key of [...request.volumes, ...volumes]) {
     const running = operationOf(view, key);
     if (running === undefined) continue;
-    if (canJoin(request, running))
-      return { volumes: running.volumes, warnings: [], joins: running };
+    if (canJoin(request, running)) {
+      const late = `the backup of ${key} began with that of its group, and lacks what was written since`;
+      const warnings = running.momentMs === undefined ? [] : [late];
+      return { volumes: running.volumes, warnings, joins: running };
+    }
     fail(
       `a ${running.operation} of ${key} is running (${running.step}): wait for it, or end it with \`skep backup cancel ${key}\``,
     );
