@@ -238,6 +238,7 @@ export class ClusterNode {
       probePort: (addresses.advertise ?? addresses.listen).port,
       ownPorts: ownPorts(addresses, this.#options),
       managers: this.#firstManagers,
+      ...(this.manager && { preferredManagers: this.#options.managers }),
       ...(advertised !== undefined && { address: advertised }),
       onRole: (role: NodeRole) => {
         this.#role.setDesiredRole(role);

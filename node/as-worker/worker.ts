@@ -74,6 +74,7 @@ export interface WorkerOptions {
   readonly client: ManagerClient;
   /** `host:port` of the managers to try first on a new node. */
   readonly managers: readonly string[];
+  readonly preferredManagers?: readonly string[];
   /** Address that other nodes use for this host, without a port. Absent: the managers detect it. */
   readonly address?: string;
   /** The port at which other nodes probe this one. */
@@ -338,6 +339,7 @@ export class Worker {
       ...(volumes && { volumes: () => volumes.reported }),
       holds,
       managers,
+      preferredManagers: options.preferredManagers,
       connect: dispatcherConnector({ kind: "member", identity }, clock),
       ...(address !== undefined && { address }),
       checkReachable: async (manager, until) => {

@@ -17,6 +17,7 @@ import type { Random } from "../../shared/ports/random.js";
 import type { StreamTarget } from "../../shared/rpc/stream-target.js";
 import { OutdatedManagerError } from "./agent-errors.js";
 import type { AssignmentHandler, RunningTasks } from "./assignment-handler.js";
+import { PreferredManagers } from "./core/preferred-managers.js";
 import type { EngineMonitor } from "./engine-monitor.js";
 import { type AttemptOutcome, ManagerFailover } from "./manager-failover.js";
 import { type ConnectionAttempt, ManagerSelector } from "./manager-selector.js";
@@ -38,6 +39,8 @@ export interface ManagerSessionsOptions {
    * stored and take precedence.
    */
   readonly managers: readonly string[];
+  /** See `PreferredManagers`. */
+  readonly preferredManagers?: readonly string[] | undefined;
   /** See `dispatcherConnector`. */
   readonly connect: (address: string) => ManagerStream;
   /**
@@ -120,9 +123,10 @@ export class ManagerSessions {
   /** Runs until `signal` aborts. @throws the signal's reason, NodeRemovedError, or on a bug */
   async run(context: SessionContext, signal: AbortSignal): Promise<void> {
     const { clock, random, managers, checkReachable, logger } = this.#options;
+    const preferred = new PreferredManagers(this.#options.preferredManagers ?? []);
     const selector = new ManagerSelector(
       random,
-      () => [...this.#assignments.managers, ...managers, ...this.#referrals],
+      () => preferred.candidates(this.#assignments.managers, [...managers, ...this.#referrals]),
       () => Math.max(this.managers.length, this.#referrals.length),
     );
     const failover = new ManagerFailover({
@@ -133,11 +137,15 @@ export class ManagerSessions {
         this.#runSession(attempt, callbacks, context, until),
       onSilent: (address) => (this.#silentManager = address),
       onEstablished: (address) => {
+        preferred.sessionEstablished();
         this.#silentManager = undefined;
         this.#setState({ kind: "connected", address });
         logger.info({ manager: address }, "session with manager established");
       },
-      onEnded: (address, cause, outcome) => this.#sessionEnded(address, cause, outcome),
+      onEnded: (address, cause, outcome) => {
+        preferred.attemptEnded(address, this.#referrals);
+        this.#sessionEnded(address, cause, outcome);
+      },
     });
     await failover.run(signal);
   }

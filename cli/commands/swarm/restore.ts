@@ -49,7 +49,10 @@ export const restoreCommand = defineCommand({
   arguments: ONE_ARGUMENT,
   flags: FLAGS,
   async run(context, { flags, args: [source = ""] }) {
-    if (flags.list === true) return await listStates(context, source, flags);
+    if (flags.list === true) {
+      await listStates(context, source, flags);
+      return;
+    }
     const { stdout } = context;
     const restore = isRepository(source, flags) ? restoreRepository : restoreFile;
     const query = { listenAddr: flags["listen-addr"], advertiseAddr: flags["advertise-addr"] };

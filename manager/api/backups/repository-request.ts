@@ -1,5 +1,4 @@
 /** Turns a request to set up the repository into its settings and credentials. No message quotes a credential. */
-import { clusterPolicy } from "../../volumes/core/read-volumes.js";
 import type { RepositoryRequest } from "../../../shared/docker-api/backups.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { DEFAULT_RESTIC_IMAGE } from "../../../shared/model/backup.js";
@@ -11,6 +10,7 @@ import type { Random } from "../../../shared/ports/random.js";
 import { readRepository, type Repository } from "../../backups/repository.js";
 import { withStoredImage } from "../../images/core/image-use.js";
 import type { StoreView } from "../../store/core/view.js";
+import { clusterPolicy } from "../../volumes/core/read-volumes.js";
 
 const DEFAULT_SCHEDULE = "@hourly";
 /** The search for a password in the address takes quadratic time. */

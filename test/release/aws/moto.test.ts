@@ -178,7 +178,7 @@ describeIf("moto", toolsObstacle, () => {
       await skepAws.output(["ready", "--role", "manager"]);
       await importResticImage(skepd.docker);
       const duties = skepAws.start(["run"]);
-      onTestFinished(() => void duties.kill("SIGKILL"));
+      onTestFinished(() => duties.kill("SIGKILL"));
       await eventuallyPasses(async () => {
         expect(await skepd.skep.output(["backup", "ls"])).toMatch(/@cluster.* ago .* ok$/m);
       });
