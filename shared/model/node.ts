@@ -39,7 +39,7 @@ export type NodeState = (typeof NODE_STATES)[number];
 
 export interface NodeStatus {
   readonly state: NodeState;
-  /** The reason if it is not ready, such as "heartbeat failure". */
+  /** The reason if it is not ready, such as "heartbeat failure". See also `isUnconfirmed`. */
   readonly message: string;
   /** Source address of the node's connection to a manager, without a port. */
   readonly address: string;
@@ -132,4 +132,9 @@ export function releaseOf({ Release }: NodeDescription): string {
 
 export function isDown(node: Node | undefined): boolean {
   return node?.status.state === "down";
+}
+
+/** Whether only a restored state says that the node is ready. Its first session clears the message. */
+export function isUnconfirmed(node: Node | undefined): boolean {
+  return node?.status.state === "ready" && node.status.message !== "";
 }

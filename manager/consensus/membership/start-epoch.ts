@@ -47,6 +47,7 @@ function demoteOthers(view: StoreView, { nodeId }: NewEpoch): Change[] {
   const former = view.nodes().filter(({ id }) => id !== nodeId);
   return former.flatMap((other): Change[] => [
     ...role(other, "worker"),
+    ...markUnconfirmed(other),
     ...(other.manager === undefined ? [] : [{ kind: "set-manager", nodeId: other.id } as const]),
   ]);
 }
@@ -57,6 +58,13 @@ function becomeManager(view: StoreView, { member, node, nodeId }: NewEpoch): Cha
   if (known !== undefined)
     return [...role(known, "manager"), { kind: "set-manager", nodeId, manager }];
   return node === undefined ? [] : [{ kind: "create-node", node: { ...node, manager } }];
+}
+
+/** The node may be lost, or have other volumes by now. It stays ready, so that a loss is noticed as fast as ever. */
+function markUnconfirmed({ description, id: nodeId, status }: Node): Change[] {
+  if (status.state !== "ready" || Object.keys(description?.Volumes ?? {}).length === 0) return [];
+  const message = "not connected since the cluster was restored";
+  return [{ kind: "observe-node", nodeId, status: { ...status, message } }];
 }
 
 function role(node: Node, desired: "worker" | "manager"): Change[] {

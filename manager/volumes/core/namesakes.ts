@@ -1,5 +1,6 @@
 /** The volumes of one name. A global service has one on each node, so they are indexed. */
 import type { NodeId } from "../../../shared/model/ids.js";
+import { isUnconfirmed } from "../../../shared/model/node.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -32,9 +33,10 @@ export class Namesakes {
     this.all = all;
     this.#view = view;
     for (const volume of all) this.#enter(volume);
-    this.lost = all.filter(
-      (one) => mayHaveBackups(view, one) && currentNode(view, one)?.status.state !== "ready",
-    );
+    this.lost = all.filter((one) => {
+      const node = currentNode(view, one);
+      return mayHaveBackups(view, one) && (node?.status.state !== "ready" || isUnconfirmed(node));
+    });
     const others = [...this.byNode.values()].filter(({ copy }) => copy.role !== "current");
     this.spares = others.filter(({ copy, volume }) => isSpare(volume, copy));
     this.outdated = others.filter(

@@ -2,9 +2,12 @@
  * A single log shared by all managers, as if replicated instantly; the test chooses the leader.
  * Uncommitted proposals are lost when the leader changes.
  */
+import { formatMemberId } from "../../../manager/consensus/membership/core/member-ids.js";
+import { startEpoch } from "../../../manager/consensus/membership/start-epoch.js";
 import type { Leadership } from "../../../manager/raft/replicated-log.js";
 import { createMemoryStore, type MemoryStore } from "../../../manager/store/memory-store.js";
 import type { Transaction } from "../../../manager/store/store-access.js";
+import type { NodeId } from "../../../shared/model/ids.js";
 import type { Consensus, ConsensusMember, ConsensusOptions, ManagerProcess } from "./consensus.js";
 import { NORMAL_COMMIT_MS, QUICK_MS } from "./consensus.js";
 import { ProcessStore } from "./process-access.js";
@@ -78,7 +81,7 @@ export class SharedLog implements Consensus {
     const { log, store } = this.#memory;
     await store.restore(chunks);
     log.lead();
-    const written = store.update((tx) => tx.apply({ kind: "update-cluster", epoch }));
+    const written = startEpoch(store, { member: formatMemberId(epoch, 0), nodeId: "m1" as NodeId });
     log.commit();
     await written;
   }

@@ -38,6 +38,12 @@ const BUGS: readonly Bug[] = [
     `${DECISION} if (place.wait && service.frame.Mode.Replicated === undefined) return ANYWHERE;`,
   ],
   [
+    "a global service starts empty while a restored state has lost nodes as ready",
+    "manager/consensus/membership/start-epoch.ts",
+    "...markUnconfirmed(other),",
+    "",
+  ],
+  [
     "the backup of an empty copy displaces those of the lost one",
     "manager/volume-operations/core/back-up.ts",
     'lineage: currentCopy(volume)?.lineage ?? "",',
@@ -45,7 +51,7 @@ const BUGS: readonly Bug[] = [
   ],
   [
     "retention removes the last verified backup",
-    "manager/volume-operations/core/listing.ts",
+    "manager/volume-operations/core/log-limits.ts",
     'snapshots.filter(({ check }) => check === "passed")',
     "[]",
   ],

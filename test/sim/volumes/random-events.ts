@@ -116,6 +116,8 @@ export async function loseAllHosts({ user, world }: Scene): Promise<void> {
   for (const host of world.hosts) host.destroy();
   await user.restoreState();
   for (const host of world.hosts) await user.joinAgain(host);
+  // The restored state still has the lost nodes as ready.
+  await world.advance(1_000);
   await user.removeFormerNodes();
 }
 

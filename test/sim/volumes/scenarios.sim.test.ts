@@ -4,7 +4,8 @@ import { describe, expect, test } from "vitest";
 import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
 import { allOperations, allVolumes } from "../../../manager/volumes/core/read-volumes.js";
 import { cutHost } from "../cluster/faults.js";
-import { createEmpty } from "./advice.js";
+import { createEmpty, followAdvice } from "./advice.js";
+import { servicesThatWait } from "./checks/deviations.js";
 import { loseAllHosts, switchOff } from "./random-events.js";
 import { closeScene, openScene, type Scene } from "./scene.js";
 import type { VolumeHost } from "./volume-host.js";
@@ -109,7 +110,19 @@ describe("no task starts empty while its volume has a backup", () => {
       await world.advance(OUTAGE_MS);
     }));
 
-  test.each(["standby", "shard", "agent", "import", "report"] as const)(
+  test("and the advice gives each host of a global service its own", () =>
+    play("agent", async (stage) => {
+      const { user, world } = stage;
+      const roots = (): string[] => world.copies.map(({ content }) => content.root);
+      const before = roots();
+      await user.backUpState();
+      await loseAllHosts(stage);
+      await world.advance(1_000);
+      for (const reason of servicesThatWait(world)) await followAdvice(world, user, reason);
+      expect(roots()).toEqual(before);
+    }));
+
+  test.each(["standby", "import", "report"] as const)(
     "after the loss of all hosts: %s",
     (workload) =>
       play(workload, async (stage) => {

@@ -67,10 +67,12 @@ export class SimStorage implements BackupStorage {
       const { backups, quality } = this.#repository;
       const bytes = content.writes.length;
       const snapshot = { id, atMs, content: source.content, bytes, ...(lineage && { lineage }) };
-      this.#repository.backups = [
-        ...backups,
-        { key, snapshot, content, quality, operationId: job.operationId },
-      ];
+      // The helper forgets an incomplete snapshot by itself, unless another upload has a lock.
+      if (quality !== "incomplete" || this.#uploads > 0)
+        this.#repository.backups = [
+          ...backups,
+          { key, snapshot, content, quality, operationId: job.operationId },
+        ];
       return quality === "incomplete" ? { id, incomplete: "simulated: unreadable file" } : { id };
     });
   }

@@ -83,8 +83,9 @@ export class World {
   }
 
   report(property: string, detail: string): void {
+    if (this.violation !== undefined) return;
     this.log(`VIOLATION: ${property}: ${detail}`);
-    this.violation ??= { property, detail };
+    this.violation = { property, detail };
   }
 
   /** @returns false if the limit or a violation came first */

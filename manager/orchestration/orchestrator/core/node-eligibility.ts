@@ -6,7 +6,7 @@ import type { Constraint } from "../../../../shared/model/constraint.js";
 import { matchesNode } from "../../../../shared/model/constraint.js";
 import { genericCapacity } from "../../../../shared/model/generic-resources.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
-import { type Node, nodeAvailability } from "../../../../shared/model/node.js";
+import { isUnconfirmed, type Node, nodeAvailability } from "../../../../shared/model/node.js";
 import {
   fits,
   holdsResources,
@@ -53,6 +53,7 @@ export function isOnDownNode(view: StoreView, task: Task): boolean {
 export function affectsEligibility(before: Node, after: Node): boolean {
   return (
     before.status.state !== after.status.state ||
+    isUnconfirmed(before) !== isUnconfirmed(after) ||
     before.spec !== after.spec ||
     before.description !== after.description ||
     before.status.address !== after.status.address

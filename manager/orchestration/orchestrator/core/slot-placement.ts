@@ -6,7 +6,12 @@ import {
 } from "../../../../shared/model/constraint.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { hasOneCopy, volumesStay } from "../../../../shared/model/local-volumes.js";
-import { type Node, nodeAvailability } from "../../../../shared/model/node.js";
+import {
+  isUnconfirmed,
+  type Node,
+  nodeAvailability,
+  nodeHostname,
+} from "../../../../shared/model/node.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -23,7 +28,13 @@ import {
   mayHaveBackups,
 } from "../../../volumes/core/volume-state.js";
 import { namesOfSlot } from "../../../volumes/core/volume-users.js";
-import { describeAbsent, describeApart, describeCopies, describeOutdated } from "./volume-waits.js";
+import {
+  describeAbsent,
+  describeApart,
+  describeCopies,
+  describeOutdated,
+  describeUnconfirmed,
+} from "./volume-waits.js";
 
 export interface VolumePlace {
   /** Absent if the slot's tasks may start on any node, or must wait. */
@@ -89,6 +100,11 @@ export class SlotPlacement {
     const { name } = volume;
     const [copy, node] = [currentCopy(volume), currentNode(view, volume)];
     if (copy !== undefined && node !== undefined) {
+      const rival = volume.copies.find(
+        (one) =>
+          one.nodeId !== node.id && one.name === name && isUnconfirmed(view.node(one.nodeId)),
+      );
+      if (rival !== undefined) return waitFor("backup", describeUnconfirmed(name, rival.hostname));
       const isThere =
         copy.name === name &&
         (node.description?.Volumes === undefined || reportOf(node, name) !== undefined);
@@ -178,7 +194,7 @@ export class SlotPlacement {
   /** A volume that the slot has never used, but that is probably meant. */
   #wanted(namesakes: Namesakes): Volume | undefined {
     const { service, slot } = this.#user;
-    if (typeof slot !== "number") return namesakes.lost[0];
+    if (typeof slot !== "number") return this.#lostFor(slot, namesakes);
     const foreign = namesakes.foreignTo(service);
     const lost = namesakes.lost.find((one) => foreign.includes(one));
     if (lost !== undefined || (slot !== 1 && !hasOneCopy(service))) return lost;
@@ -190,6 +206,21 @@ export class SlotPlacement {
         this.#hasSingleUser(volume) && this.#matches(currentNode(this.#view, volume));
       return hasOneCopy(service) && (hasBackups(volume) || isShared);
     });
+  }
+
+  /** In a global service, a lost volume is meant for the node that has its host's name now, or else for any. */
+  #lostFor(nodeId: NodeId, { lost }: Namesakes): Volume | undefined {
+    if (lost.length === 0) return undefined;
+    const nodes = this.#view.nodes();
+    const replaces = (node: Node | undefined, volume: Volume): boolean => {
+      const copy = currentCopy(volume);
+      if (node === undefined || nodeHostname(node) !== copy?.hostname) return false;
+      return node.id !== copy.nodeId && isAvailable(node) && this.#matches(node);
+    };
+    return (
+      lost.find((volume) => replaces(this.#view.node(nodeId), volume)) ??
+      lost.find((volume) => !nodes.some((node) => replaces(node, volume)))
+    );
   }
 
   #usersOf({ slots }: Volume): readonly VolumeUser[] {

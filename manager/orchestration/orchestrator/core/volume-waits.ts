@@ -1,5 +1,5 @@
 /** Why a task cannot start on its volumes, with the commands by which a user chooses. */
-import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { isUnconfirmed, type Node, nodeHostname } from "../../../../shared/model/node.js";
 import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { currentCopy } from "../../../volumes/core/current-copy.js";
@@ -15,6 +15,8 @@ const COPIES_SHOWN = 5;
 export function describeAbsent(view: StoreView, volume: Volume, target?: Node): string {
   const { copies, key, name, slots } = volume;
   const node = currentNode(view, volume);
+  if (node !== undefined && isUnconfirmed(node))
+    return describeUnconfirmed(name, nodeHostname(node));
   const host = target && nodeHostname(target);
   const slot =
     node === undefined && volumesNamed(view, name).length > 1 ? slots.find(isNumbered) : undefined;
@@ -38,6 +40,10 @@ export function describeAbsent(view: StoreView, volume: Volume, target?: Node): 
     ...(kept ? [`return to a kept copy with \`skep volume revert ${key}\``] : []),
   ];
   return `volume "${name}" is missing${hasBackups(volume) ? ", and has backups" : ""}: ${choices.join(", ")}, or ${empty}`;
+}
+
+export function describeUnconfirmed(name: string, hostname: string): string {
+  return `volume "${name}" may be on ${hostname}, which has not connected since the cluster was restored`;
 }
 
 export function describeApart(volumes: readonly Volume[]): string {

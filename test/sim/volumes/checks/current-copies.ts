@@ -44,10 +44,9 @@ export class CurrentCopies {
       if (operation === "restore" || operation === "revert") this.#choices.add(id);
       if (operation === "revert") this.#chooseKept(key, id);
     });
-    events.on(
-      "ended",
-      ({ id }, { result }) => void (result === "completed" && this.#completed.add(id)),
-    );
+    events.on("ended", ({ id }, { result }) => {
+      if (result === "completed") this.#completed.add(id);
+    });
     events.on("createdByHand", (copy) => this.#choose(copy));
     events.on("stateRestored", () => {
       this.#restoredMs = world.cluster.nowMs;
@@ -82,6 +81,7 @@ export class CurrentCopies {
         if (known?.readers.has(slot)) this.#check(known, copy, `${service}.${slot}`);
         continue;
       }
+      this.#handOver(copy, known);
       const data = known ?? {
         current: copy,
         mayBeEmpty: false,
@@ -92,6 +92,14 @@ export class CurrentCopies {
       this.#byOwner.set(owner, data);
       this.#byRoot.set(copy.content.root, data);
     }
+  }
+
+  /** A user can restore the volume of a global service on another host. The former one is then a new slot. */
+  #handOver({ content }: Copy, taker: Data | undefined): void {
+    const giver = this.#byRoot.get(content.root);
+    if (giver === taker || !this.#choices.has(content.chosenBy ?? "")) return;
+    for (const [owner, data] of this.#byOwner)
+      if (data === giver && workloadOf(owner).owner === "host") this.#byOwner.delete(owner);
   }
 
   /** A host that is cut off goes on with its tasks, also after the cluster has replaced them. */
