@@ -1,6 +1,4 @@
 // `skep drill` against the real API, and the refusals of an isolation. `test/release/drill` has live drills.
-import { putRepository, putVolume } from "../manager/volumes/write-volumes.js";
-import { findVolume } from "../manager/volumes/core/read-volumes.js";
 import { createServer, type RequestListener } from "node:http";
 import { duplexPair } from "node:stream";
 
@@ -8,6 +6,8 @@ import { Type } from "@sinclair/typebox";
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { planRouter } from "../manager/routes/router-service.js";
+import { findVolume } from "../manager/volumes/core/read-volumes.js";
+import { putRepository, putVolume } from "../manager/volumes/write-volumes.js";
 import { HOUR_MS } from "../shared/core/time.js";
 import { Loss } from "../shared/docker-api/drill.js";
 import { checkShape } from "../shared/docker-api/validate.js";

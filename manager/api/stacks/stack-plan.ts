@@ -2,7 +2,6 @@
  * `POST /skep/v1/stacks/plan`: makes all changes of a deployment on a copy of the state, with the
  * code of the routes that make them for real. A deployment asks first, and then does what it says.
  */
-import { policyWarnings } from "../services/core/policy-warnings.js";
 import { createHash } from "node:crypto";
 
 import type { FastifyInstance } from "fastify";
@@ -53,6 +52,7 @@ import { mapInSteps, runAtOnce, runInSlices, type Steps } from "../run-in-slices
 import { checkFileSpec } from "../secrets/core/file-changes.js";
 import { planNewVersion, usersOf } from "../secrets/core/rotation.js";
 import { checkIsCurrent } from "../secrets/rotate.js";
+import { policyWarnings } from "../services/core/policy-warnings.js";
 import { acceptSpec, createChange, updateChange } from "../services/service-request.js";
 import { hasFailedForGood, namedSpec } from "./core/stack-changes.js";
 

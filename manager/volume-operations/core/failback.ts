@@ -3,8 +3,8 @@
  * If that host returns before a service has run on the recovered copies, the group returns to it, once.
  * It stays if another service has written to them, because those writes may be the newer ones.
  */
-import { localVolumes } from "../../../shared/model/local-volumes.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
+import { localVolumes } from "../../../shared/model/local-volumes.js";
 import { isJob, type Service } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";

@@ -1,5 +1,4 @@
 /** What the loss of a node or a zone would do to tasks, volumes, routes and the quorum. */
-import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
 import type {
   Loss,
   LostRoute,
@@ -8,6 +7,7 @@ import type {
   Quorum,
 } from "../../../../shared/docker-api/drill.js";
 import type { RaftMemberReport } from "../../../../shared/docker-api/raft-report.js";
+import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
 import { isBackupHelper } from "../../../../shared/model/backup.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";

@@ -2,7 +2,6 @@
  * API representation of explanations: the state of a service or a task, its causes and its next
  * steps.
  */
-import { explainVolumes } from "./explain-volumes.js";
 import type {
   ExplainedTask,
   ServiceExplanation as ShownService,
@@ -20,6 +19,7 @@ import type { StoreView } from "../../../store/core/view.js";
 import { formatTime } from "../../core/format-time.js";
 import { showSchedule } from "../../core/show-schedule.js";
 import { ignoredLabels } from "../../services/core/service-warnings.js";
+import { explainVolumes } from "./explain-volumes.js";
 import { showSteps, showWaiting } from "./show-steps.js";
 
 type FromLeader = Pick<ShownService, "FromLeader">;

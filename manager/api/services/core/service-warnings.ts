@@ -1,5 +1,4 @@
 /** Settings of a service that are accepted, but do not have the effect that a user may expect. */
-import { policyWarnings } from "./policy-warnings.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { addedPorts } from "../../../../shared/model/added-ports.js";
 import { boundPorts } from "../../../../shared/model/bound-ports.js";
@@ -13,6 +12,7 @@ import { backupWarnings } from "../../../backups/core/check-policies.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { portsOfSkepd } from "./check-endpoint.js";
 import { scheduleWarnings } from "./check-schedule.js";
+import { policyWarnings } from "./policy-warnings.js";
 import { volumeWarnings } from "./volume-warnings.js";
 
 /** @param view with the service as it was just created or updated */

@@ -1,10 +1,4 @@
 /** Settings of a service that are accepted, but can lose or split the content of its volumes. */
-import { mountedName } from "../../../volumes/core/mounts.js";
-import { currentNode } from "../../../volumes/core/volume-state.js";
-import { volumesNamed } from "../../../volumes/core/read-volumes.js";
-import { STACK_LABEL } from "../../../../shared/model/stack.js";
-import { canonicalText } from "../../../../shared/model/stable-hash.js";
-import type { Volume } from "../../../../shared/records/volume.js";
 import type { Mount } from "../../../../shared/docker-api/mount.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
@@ -16,11 +10,17 @@ import {
 } from "../../../../shared/model/local-volumes.js";
 import type { Node } from "../../../../shared/model/node.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
+import { canonicalText } from "../../../../shared/model/stable-hash.js";
+import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import { isPlaced } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
+import type { Volume } from "../../../../shared/records/volume.js";
 import { volumePeers } from "../../../orchestration/orchestrator/core/shared-volumes.js";
 import { volumePlace } from "../../../orchestration/orchestrator/core/volume-node.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { mountedName } from "../../../volumes/core/mounts.js";
+import { volumesNamed } from "../../../volumes/core/read-volumes.js";
+import { currentNode } from "../../../volumes/core/volume-state.js";
 
 /** @param view with the service as it was just created or updated */
 export function volumeWarnings(view: StoreView, id: ServiceId): string[] {

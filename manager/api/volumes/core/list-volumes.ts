@@ -1,7 +1,7 @@
 /** The copies of volumes: what their nodes report, what their records say, and the tasks that use them. */
-import type { NodeId } from "../../../../shared/model/ids.js";
 import { SECOND_MS } from "../../../../shared/core/time.js";
 import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
+import type { NodeId } from "../../../../shared/model/ids.js";
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
