@@ -47,6 +47,14 @@ describe("a restore", () => {
     expect([world.disks, world.running]).toEqual([disks, [`db on ${nodeId}`]]);
   });
 
+  test("keeps the slot for which a shared volume was created", async () => {
+    const world = await backedUp();
+    await world.addService("cron", { a: {} });
+    await world.pass(1);
+    expect(await world.run("restore")).toMatch(/^completed/);
+    expect(world.ports.find(N1, "a")?.labels["skep.slot"]).toBe("db.1");
+  });
+
   test("names a lost volume without backups, and its advice starts the service", async () => {
     const world = await backedUp({ a: KEEP, cache: {} });
     await world.setState(N1, "down");

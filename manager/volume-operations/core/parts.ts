@@ -9,6 +9,7 @@ import type { Download } from "../../backups/core/transfers.js";
 import { scratchName } from "../../volumes/core/copy-names.js";
 import { currentCopy } from "../../volumes/core/current-copy.js";
 import { nodeOfCopy } from "../../volumes/core/read-volumes.js";
+import { reportOf } from "../../volumes/core/reports.js";
 import { copyOfPart, liveNodeOf, requireHome, untilConnected, volumeOf } from "./copies.js";
 import { listedSnapshots } from "./listing.js";
 import {
@@ -103,15 +104,20 @@ export function downloadParts(run: Run, kind: "download" | "verify"): Step | und
   if (downloads.length === 0) return undefined;
   const creation = firstStep(operation.parts ?? [], (part) => {
     if (part.source !== "backup") return undefined;
-    const {
-      options,
-      slots: [slot],
-    } = volumeOf(view, part.key);
-    const labels = { ...options.labels, ...(slot && { [VOLUME_SLOT_LABEL]: slot }) };
+    const volume = volumeOf(view, part.key);
+    const slot = creatorOf(run, volume);
+    const labels = { ...volume.options.labels, ...(slot && { [VOLUME_SLOT_LABEL]: slot }) };
     const copy = { name: copyOfPart(view, part).name, id: part.copyId };
     return perform(run, `create ${part.key}`, ordering(nodeId, { kind: "create", copy, labels }));
   });
   return creation ?? perform(run, kind, { kind, nodeId, downloads });
+}
+
+/** The slot that the current copy was created for, or another if that is unknown or has left the volume. */
+function creatorOf({ view }: Run, volume: Volume): string | undefined {
+  const copy = currentCopy(volume);
+  const report = copy && reportOf(nodeOfCopy(view, copy), copy.name);
+  return volume.slots.find((slot) => slot === report?.slot) ?? volume.slots[0];
 }
 
 export function downloadsOf(run: Run): readonly Download[] {
