@@ -117,7 +117,7 @@ export class VolumeApi {
     );
   }
 
-  end(result: "completed" | "failed", message: string): Promise<void> {
+  end(result: "completed" | "failed", message: Parameters<typeof end>[2]): Promise<void> {
     return this.api.store.update((tx) =>
       write(
         tx,

@@ -181,6 +181,23 @@ describe("move", () => {
     });
   });
 
+  test("says whose result is which, if they differ", async () => {
+    const steps = [
+      () => world.end("completed", (key) => (key === "log" ? "unchecked" : "checked")),
+    ];
+    expect(await world.skep("volume move --to host2 data", { steps })).toMatchObject({
+      stdout: "data, log: data: checked; log: unchecked\n",
+    });
+  });
+
+  test("names a cause once, although the result of another volume quotes it", async () => {
+    const resultOf = (key: string): string => (key === "log" ? "no room" : "log failed: no room");
+    const steps = [() => world.end("failed", resultOf)];
+    expect(await world.skep("volume move --to host2 data", { steps })).toMatchObject({
+      stderr: "data, log: the move failed: log failed: no room\n",
+    });
+  });
+
   test("says that the volume is there, unless its node is down", async () => {
     expect(await world.skep("volume move --to host1 data")).toMatchObject({
       status: 0,

@@ -6,6 +6,7 @@ import type {
   ShownSnapshot,
 } from "../../../../shared/docker-api/backups.js";
 import { NotFoundError } from "../../../../shared/errors/cluster-error.js";
+import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
 import type {
   EndedOperation,
@@ -25,13 +26,25 @@ type Running = Start & Pick<VolumeOperation, "nodeId" | "progress" | "step" | "v
 export function showOperation(view: StoreView, id: string): OperationStatus {
   const running = allOperations(view).find((one) => one.id === id);
   if (running !== undefined) return showRunning(running);
-  const results = [repositoryFacts(view), ...allVolumes(view)].flatMap(({ backups }) =>
-    backups.history.filter((one) => one.id === id),
-  );
+  const owners = [{ ...repositoryFacts(view), key: CLUSTER_BACKUP }, ...allVolumes(view)];
+  const results = owners.flatMap(({ backups, key }) => {
+    const result = backups.history.find((one) => one.id === id);
+    return result === undefined ? [] : { ...result, key };
+  });
   const ended = results.find(({ result }) => result === "failed") ?? results[0];
   if (ended === undefined) throw new NotFoundError("operation", id);
-  const messages = new Set(results.map(({ message }) => message));
-  return showEnded({ ...ended, message: [...messages].join("; ") });
+  return showEnded({ ...ended, message: joinMessages(results) });
+}
+
+/** Names the volumes if their messages differ. A failure that another message quotes is not repeated. */
+function joinMessages(results: readonly { key: string; message: string }[]): string {
+  const shown = results.filter(
+    ({ message }) => !results.some((other) => other.message.endsWith(`failed: ${message}`)),
+  );
+  const [first = "", ...others] = new Set(shown.map(({ message }) => message));
+  return others.length === 0
+    ? first
+    : shown.map(({ key, message }) => `${key}: ${message}`).join("; ");
 }
 
 export function showRunning({
