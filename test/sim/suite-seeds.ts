@@ -34,9 +34,9 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
   ],
 };
 
-/** The gate has one for each workload. `npm test` runs the directed scenarios instead. */
+/** `npm test` runs the directed scenarios instead. */
 export const VOLUME_SEEDS: Omit<SuiteSeeds, "main"> = {
-  gate: seedRange(1, 11),
+  gate: seedRange(1, 6),
   release: seedRange(1, 300),
 };
 

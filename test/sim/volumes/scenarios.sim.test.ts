@@ -30,14 +30,14 @@ const OUTAGE_MS = RECOVER_AFTER_MS + 20_000;
 async function play(workload: WorkloadName, steps: (stage: Stage) => Promise<void>): Promise<void> {
   const world = new World({ seed: workload, managers: 2, workers: 3 });
   const scene = await openScene(world, [workload]);
-  const [first] = allVolumes(world.view);
+  const volumes = allVolumes(world.view);
+  const first = volumes.find(({ slots }) => slots.includes(`${workload}.1`)) ?? volumes[0];
   const complete: Stage["complete"] = async (operation, flags) => {
     const ended = await scene.user.carryOut({ operation, volumes: [first!.key], ...flags });
     expect(world.violation).toBeUndefined();
     expect(ended?.result, ended?.message).toBe("completed");
   };
-  for (const { key, policy } of allVolumes(world.view))
-    if (policy) await complete("backup", { volumes: [key] });
+  for (const { key, policy } of volumes) if (policy) await complete("backup", { volumes: [key] });
   await world.advance(2_000);
   const home = world.host(first!.copies[0]!.hostname);
   const other = world.hosts.findLast((host) => host.copies.length === 0) ?? home;
@@ -108,6 +108,7 @@ describe("no task starts empty while its volume has a backup", () => {
       home.destroy();
       await user.removeFormerNodes();
       await world.advance(OUTAGE_MS);
+      expect(servicesThatWait(world).some((reason) => reason.startsWith("files:"))).toBe(true);
     }));
 
   test("and the advice gives each host of a global service its own", () =>
@@ -158,7 +159,10 @@ describe("a move", () => {
   test("is not undone by a state from the middle of it", () =>
     play("plain", async ({ other, user, world }) => {
       const id = await user.begin(moveTo(other, "plain"));
-      await world.until(() => other.copies.length > 0, OUTAGE_MS);
+      await world.until(
+        () => allOperations(world.view)[0]?.step === "copying the volume",
+        OUTAGE_MS,
+      );
       await user.backUpState();
       expect(await user.follow(id)).toMatchObject({ result: "completed" });
       await user.restoreState();
