@@ -157,6 +157,9 @@ describeIf("the loss of all hosts", condaObstacle(MINIO) ?? archivesObstacle(), 
         expect(STEPS).toHaveLength(2);
         await follow(STEPS[0]!);
         await joinAll(NEW);
+        await eventuallyPasses(async () => {
+          expect((await client.skep("node", "ls")).match(/Down/g)).toHaveLength(OLD.length);
+        });
         console.log(await follow(STEPS[1]!));
 
         expect(await client.skep("info", "--format={{.Swarm.Cluster.ID}}")).toBe(id);
