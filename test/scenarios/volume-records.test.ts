@@ -310,6 +310,14 @@ describe("in a restored state", () => {
   });
 });
 
+test("a scratch copy that is reported late stays one, also while the current copy has no node", async () => {
+  const cluster = await withDatabase();
+  await cluster.backUp();
+  await cluster.removeNode("n1");
+  await cluster.report("n2", { "data.scratch-b": { id: "b" } });
+  expect(await cluster.records()).toEqual(["data [db.1] n1 current, n2 scratch"]);
+});
+
 test("a policy outlasts its service while another uses the volume, but not the removal of its labels", async () => {
   const cluster = await withDatabase();
   const keep = (): unknown => policyOf(cluster.world.view, "data")?.policy.keep;

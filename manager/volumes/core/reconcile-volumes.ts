@@ -192,8 +192,8 @@ class Reconciliation {
     const copy = { ...copyOfReport(report), ...(isTakenOver && { lineage: "" }) };
     if (report.name !== name) {
       // A node can report a scratch copy after its operation has failed.
-      const isSettled =
-        currentCopy(volume)?.doubt === undefined && currentNode(this.#view, volume) !== undefined;
+      const current = currentCopy(volume);
+      const isSettled = current !== undefined && current.doubt === undefined;
       if (isSettled && report.name === scratchName(name, copy.id)) copy.role = "scratch";
       volume.copies = [...volume.copies, copy];
       return;
