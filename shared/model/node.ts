@@ -134,7 +134,10 @@ export function isDown(node: Node | undefined): boolean {
   return node?.status.state === "down";
 }
 
+/** The state stores it, so it never changes. */
+export const UNCONFIRMED = "not connected since the cluster was restored";
+
 /** Whether only a restored state says that the node is ready. Its first session clears the message. */
 export function isUnconfirmed(node: Node | undefined): boolean {
-  return node?.status.state === "ready" && node.status.message !== "";
+  return node?.status.state === "ready" && node.status.message === UNCONFIRMED;
 }

@@ -5,7 +5,7 @@
  */
 import { assert } from "../../../shared/errors/assert.js";
 import type { NodeId } from "../../../shared/model/ids.js";
-import { type Node, nodeRole } from "../../../shared/model/node.js";
+import { type Node, nodeRole, UNCONFIRMED } from "../../../shared/model/node.js";
 import type { MemberId } from "../../raft/core/member-id.js";
 import type { Change, ChangeOf } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -63,8 +63,7 @@ function becomeManager(view: StoreView, { member, node, nodeId }: NewEpoch): Cha
 /** The node may be lost, or have other volumes by now. It stays ready, so that a loss is noticed as fast as ever. */
 function markUnconfirmed({ description, id: nodeId, status }: Node): Change[] {
   if (status.state !== "ready" || Object.keys(description?.Volumes ?? {}).length === 0) return [];
-  const message = "not connected since the cluster was restored";
-  return [{ kind: "observe-node", nodeId, status: { ...status, message } }];
+  return [{ kind: "observe-node", nodeId, status: { ...status, message: UNCONFIRMED } }];
 }
 
 function role(node: Node, desired: "worker" | "manager"): Change[] {
