@@ -1,6 +1,6 @@
 /**
- * What the cluster knows of the backups of one volume, or of its own state: the operation that runs,
- * the past ones, and what is left to undo. A new leader continues from this record alone.
+ * The names and settings of backups. `BackupRecord` is what release 0.3.0 stores, and is only read:
+ * `shared/records/` has what takes its place.
  */
 import type { ServiceFrame } from "../docker-api/service-spec.js";
 import type { NodeId, ServiceId } from "./ids.js";
