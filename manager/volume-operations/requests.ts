@@ -1,5 +1,5 @@
 /** What users ask for. A request only stores or removes a record, and the leader does the rest. */
-import { NO_REPOSITORY } from "../../shared/model/backup.js";
+import { isBackupOperation, NO_REPOSITORY } from "../../shared/model/backup.js";
 import { newId } from "../../shared/model/ids.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { VolumeOperation } from "../../shared/records/volume-operation.js";
@@ -14,7 +14,7 @@ import {
 } from "../volumes/core/read-volumes.js";
 import { hasBackups } from "../volumes/core/volume-state.js";
 import { putRepository, putVolume } from "../volumes/write-volumes.js";
-import { firstKey, usesRepository } from "./core/choose-node.js";
+import { firstKey } from "./core/choose-node.js";
 import { end } from "./core/ending.js";
 import { withListing } from "./core/listing.js";
 import { newOperation, type OperationRequest, previewOperation } from "./core/request.js";
@@ -53,7 +53,7 @@ export function cancelOperation(tx: Transaction, key: string): void {
 /** The repository itself stays as it is. @throws FailedPreconditionError */
 export function disconnectRepository(tx: Transaction): void {
   if (repositoryFacts(tx.view).settings === undefined) fail(NO_REPOSITORY);
-  for (const operation of allOperations(tx.view).filter(usesRepository))
+  for (const operation of allOperations(tx.view).filter((one) => isBackupOperation(one.operation)))
     cancelOperation(tx, firstKey(operation));
   removeRepository(tx, "repository");
   putRepository(tx, { backups: withListing(repositoryFacts(tx.view).backups, []) });

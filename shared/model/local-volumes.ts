@@ -42,6 +42,11 @@ export function localVolumes({ ContainerSpec }: TaskSpec): readonly string[] {
   });
 }
 
+export function writableVolumes({ ContainerSpec }: TaskSpec = {}): readonly string[] {
+  const Mounts = (ContainerSpec?.Mounts ?? []).filter(({ ReadOnly }) => ReadOnly !== true);
+  return localVolumes({ ContainerSpec: { Mounts } });
+}
+
 /**
  * With the option `device` the local driver mounts something else: a share, a folder, a file system
  * in memory, or a disk of the host. Only the last one has content that stays on the node.

@@ -34,10 +34,6 @@ export function firstKey({ named, volumes }: Pick<Intent, "named" | "volumes">):
   return (named ?? volumes)[0] ?? "";
 }
 
-export function usesRepository({ operation }: Pick<Intent, "operation">): boolean {
-  return operation !== "move" && operation !== "revert";
-}
-
 /** @throws FailedPreconditionError */
 export function chooseNode(view: StoreView, intent: Intent): NodeId {
   const key = firstKey(intent);

@@ -13,10 +13,6 @@ import { findVolume, newVolume, nodeOfCopy } from "../../volumes/core/read-volum
 import { usersOf } from "../../volumes/core/volume-users.js";
 import { fail, type Situation, type Step, waitUpTo } from "./step.js";
 
-export function epochOf(view: StoreView): number {
-  return view.cluster()?.epoch ?? 0;
-}
-
 export function volumeOf(view: StoreView, key: string): Volume {
   return findVolume(view, key) ?? newVolume(view, key);
 }

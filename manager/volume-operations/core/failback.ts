@@ -4,7 +4,7 @@
  * It stays if another service has written to them, because those writes may be the newer ones.
  */
 import { SECOND_MS } from "../../../shared/core/time.js";
-import { localVolumes } from "../../../shared/model/local-volumes.js";
+import { writableVolumes } from "../../../shared/model/local-volumes.js";
 import { isJob, type Service } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
@@ -100,9 +100,7 @@ function beginRevert(now: Situation, volume: Volume, recovered: VolumeCopy): Ste
 }
 
 function writesToVolumes(view: StoreView, { id, revision }: Service): boolean {
-  const { Mounts = [] } = view.revision(id, revision)?.template.ContainerSpec ?? {};
-  const writable = Mounts.filter(({ ReadOnly }) => ReadOnly !== true);
-  return localVolumes({ ContainerSpec: { Mounts: writable } }).length > 0;
+  return writableVolumes(view.revision(id, revision)?.template).length > 0;
 }
 
 function isRunning({ status }: Task): boolean {

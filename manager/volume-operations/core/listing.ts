@@ -2,6 +2,7 @@
 import { CLUSTER_BACKUP, isVolumeName } from "../../../shared/model/backup.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
 import type { BackupLog, RepositoryFacts, Snapshot } from "../../../shared/records/backups.js";
+import { epochOf } from "../../store/core/epoch.js";
 import type { StoreView } from "../../store/core/view.js";
 import {
   allVolumes,
@@ -9,7 +10,6 @@ import {
   operationOf,
   repositoryFacts,
 } from "../../volumes/core/read-volumes.js";
-import { epochOf } from "./copies.js";
 import { end } from "./ending.js";
 import { VOLUMES_PER_COMMAND, withSnapshots } from "./log-limits.js";
 import type { SnapshotsOf } from "./moments.js";

@@ -3,17 +3,18 @@
  * subject. It is asked again after each step and each change. docs/design/volumes.md gives the reasons.
  */
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
-import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import { CLUSTER_BACKUP, isBackupOperation } from "../../../shared/model/backup.js";
 import { DEFAULT_BACKUP_TIMEOUT_MS } from "../../../shared/model/backup-policy.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import { findRecord } from "../../records/core/read-records.js";
 import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
+import { epochOf } from "../../store/core/epoch.js";
 import { isReadableByManagers } from "../../store/core/manager-formats.js";
 import { allOperations, policyOf } from "../../volumes/core/read-volumes.js";
 import { planBackup } from "./back-up.js";
-import { chooseNode, usesRepository } from "./choose-node.js";
+import { chooseNode } from "./choose-node.js";
 import { planCopies } from "./clean-up.js";
-import { epochOf, untilConnected } from "./copies.js";
+import { untilConnected } from "./copies.js";
 import { end } from "./ending.js";
 import { planFailback } from "./failback.js";
 import { planHandover } from "./handover.js";
@@ -116,7 +117,7 @@ function begin(now: Situation, stored: VolumeOperation): Step {
 }
 
 function limitOf({ operation, view }: Run): number {
-  if (!usesRepository(operation)) return Infinity;
+  if (!isBackupOperation(operation.operation)) return Infinity;
   const limits = operation.volumes.flatMap((key) => policyOf(view, key)?.policy.timeoutMs ?? []);
   return limits.length === 0 ? DEFAULT_BACKUP_TIMEOUT_MS : Math.max(...limits);
 }

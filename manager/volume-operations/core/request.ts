@@ -4,11 +4,12 @@ import {
   InvalidArgumentError,
   NotFoundError,
 } from "../../../shared/errors/cluster-error.js";
-import { CLUSTER_BACKUP, NO_REPOSITORY } from "../../../shared/model/backup.js";
+import { CLUSTER_BACKUP, isBackupOperation, NO_REPOSITORY } from "../../../shared/model/backup.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
+import { epochOf } from "../../store/core/epoch.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import {
@@ -19,8 +20,8 @@ import {
   repositoryFacts,
 } from "../../volumes/core/read-volumes.js";
 import { groupOf } from "../../volumes/core/volume-users.js";
-import { chooseNode, type Intent, usesRepository } from "./choose-node.js";
-import { epochOf, homeOf, volumeOf } from "./copies.js";
+import { chooseNode, type Intent } from "./choose-node.js";
+import { homeOf, volumeOf } from "./copies.js";
 import { isVolumeKey } from "./listing.js";
 import { type Backup, backupWarnings, chooseBackups } from "./moments.js";
 import {
@@ -125,7 +126,11 @@ export function membersOf(view: StoreView, { operation, volumes }: OperationRequ
 function checkRequest(view: StoreView, request: OperationRequest): void {
   const { nodeId, operation, volumes } = request;
   checkReadableByManagers(view, RECORDS_FORMAT);
-  if (usesRepository(request) && operation !== "set-up" && !repositoryFacts(view).settings)
+  if (
+    isBackupOperation(request.operation) &&
+    operation !== "set-up" &&
+    !repositoryFacts(view).settings
+  )
     fail(NO_REPOSITORY);
   if (volumes.length === 0) throw new InvalidArgumentError("name a volume");
   if (operation === "move" && nodeId === undefined)
@@ -137,7 +142,8 @@ function checkRequest(view: StoreView, request: OperationRequest): void {
       );
     if (key !== CLUSTER_BACKUP && !isVolumeKey(key))
       throw new InvalidArgumentError(`${JSON.stringify(key)} is not the name of a volume`);
-    if (!usesRepository(request) && !findVolume(view, key)) throw new NotFoundError("volume", key);
+    if (!isBackupOperation(request.operation) && !findVolume(view, key))
+      throw new NotFoundError("volume", key);
     if (operation === "backup" && policyOf(view, key) === undefined)
       fail(
         `volume ${key} has no backup policy: give it x-backup in the Compose file, or give its service the label skep.backup.${volumeOf(view, key).name}.schedule`,

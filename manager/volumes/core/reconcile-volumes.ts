@@ -6,6 +6,7 @@ import { hasOneCopy, volumesStay } from "../../../shared/model/local-volumes.js"
 import { nodeHostname } from "../../../shared/model/node.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { Volume, VolumeCopy, VolumeFacts } from "../../../shared/records/volume.js";
+import { epochOf } from "../../store/core/epoch.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type Arrival, chooseCurrent, isContested, withCurrent } from "./choose-current.js";
 import { type Claim, claimsOn } from "./claims.js";
@@ -60,7 +61,7 @@ class Reconciliation {
     this.#claims = claimsOn(view, input.name, input.reports);
     for (const claim of this.#claims.values()) this.#claimsOnNode.add(claim.report.node.id, claim);
     for (const stored of input.stored) {
-      const { copies, ...facts } = inEpoch(stored, view.cluster()?.epoch ?? 0);
+      const { copies, ...facts } = inEpoch(stored, epochOf(view));
       const volume = { ...facts, copies: copies.map((copy) => ({ ...copy })) };
       this.#volumes.set(volume.key, volume);
       for (const slot of volume.slots)

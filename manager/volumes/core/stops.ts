@@ -1,6 +1,7 @@
 /** The stops that operations have stored, and the nodes that have their holds. */
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
+import { epochOf } from "../../store/core/epoch.js";
 import type { StoreView } from "../../store/core/view.js";
 import { allOperations, findVolume } from "./read-volumes.js";
 
@@ -8,7 +9,7 @@ type Stopping = VolumeOperation & Required<Pick<VolumeOperation, "stop">>;
 
 /** A stop in a restored state has no effect, because its operation may have ended long ago. */
 export function operationsWithStop(view: StoreView): readonly Stopping[] {
-  const epoch = view.cluster()?.epoch ?? 0;
+  const epoch = epochOf(view);
   return allOperations(view).filter(
     (operation): operation is Stopping => operation.stop !== undefined && operation.epoch === epoch,
   );

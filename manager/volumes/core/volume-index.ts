@@ -17,6 +17,7 @@ import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import { findRecord } from "../../records/core/read-records.js";
 import type { StoreEvent } from "../../store/core/change.js";
+import { epochOf } from "../../store/core/epoch.js";
 import type { StateIndex } from "../../store/core/state-index.js";
 import type { StoreView } from "../../store/core/view.js";
 import { Groups } from "./groups.js";
@@ -99,7 +100,7 @@ export class VolumeIndex implements StateIndex {
     const earlier =
       name === CLUSTER_BACKUP || stored[0]?.key === name ? undefined : view.backup(name);
     if (earlier !== undefined) stored.unshift(takeOverVolume(view, earlier));
-    const present = this.operations().filter(({ epoch }) => epoch === (view.cluster()?.epoch ?? 0));
+    const present = this.operations().filter(({ epoch }) => epoch === epochOf(view));
     const services = this.servicesOf(name);
     const all = reconcileVolumes(view, {
       name,

@@ -4,6 +4,7 @@ import type { Node } from "../../../shared/model/node.js";
 import type { BackupLog } from "../../../shared/records/backups.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import { findRecord } from "../../records/core/read-records.js";
+import { epochOf } from "../../store/core/epoch.js";
 import type { StoreView } from "../../store/core/view.js";
 import { currentCopy } from "./current-copy.js";
 
@@ -15,7 +16,7 @@ export function nameOfKey(key: string): string {
 
 export function emptyVolume(view: StoreView, key: string): Volume {
   const facts = { slots: [], copies: [], options: { driver: {}, labels: {} }, backups: NO_BACKUPS };
-  return { key, name: nameOfKey(key), epoch: view.cluster()?.epoch ?? 0, ...facts };
+  return { key, name: nameOfKey(key), epoch: epochOf(view), ...facts };
 }
 
 export function hasBackups({ backups }: Pick<Volume, "backups">): boolean {

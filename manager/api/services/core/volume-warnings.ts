@@ -7,6 +7,7 @@ import {
   hasOneCopy,
   localVolumes,
   VOLUMES_STAY_LABEL,
+  writableVolumes,
 } from "../../../../shared/model/local-volumes.js";
 import type { Node } from "../../../../shared/model/node.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
@@ -28,8 +29,7 @@ export function volumeWarnings(view: StoreView, id: ServiceId): string[] {
   const template = service && view.revision(id, service.revision)?.template;
   if (service === undefined || template === undefined) return [];
   const name = serviceName(service.frame);
-  const Mounts = (template.ContainerSpec?.Mounts ?? []).filter(({ ReadOnly }) => ReadOnly !== true);
-  const written = startsFirst(service) ? localVolumes({ ContainerSpec: { Mounts } }) : [];
+  const written = startsFirst(service) ? writableVolumes(template) : [];
   const apart = volumePeers(view, { service, template }).flatMap((peer) => {
     const reason = whyApart(view, service, peer.service);
     const both = [name, serviceName(peer.service.frame)].sort().join(" and ");

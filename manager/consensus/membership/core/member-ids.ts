@@ -5,6 +5,7 @@
  */
 import type { MemberId } from "../../../raft/core/member-id.js";
 import { type Membership, membersOf } from "../../../raft/core/membership.js";
+import { epochOf } from "../../../store/core/epoch.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 /** The id for a node that the next command makes a manager. */
@@ -32,8 +33,4 @@ export function isRemovedMember(id: MemberId, view: StoreView, membership: Membe
 
 function belongsToNode(id: MemberId, view: StoreView): boolean {
   return view.nodes().some(({ manager }) => manager?.memberId === id);
-}
-
-function epochOf(view: StoreView): number {
-  return view.cluster()?.epoch ?? 0;
 }
