@@ -41,6 +41,7 @@ export function situationOf(hosts: readonly Host[]): Situation {
       ...state,
       takesTasks,
       isOutdated: false,
+      allowsArchives: false,
       labels: {},
       volumes: [],
       ...host,

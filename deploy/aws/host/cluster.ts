@@ -14,7 +14,7 @@ import { ROUTER_LABELS } from "../../../shared/model/settings/table/router.js";
 import { isTerminal, observedRank, type ObservedState } from "../../../shared/model/task-state.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { DRAIN_DEADLINE_MINUTES } from "../core/shared-settings.js";
-import { isDisposable, isReplaced } from "./core/handover.js";
+import { ARCHIVES_LABEL, isDisposable, isReplaced } from "./core/handover.js";
 import type { ClusterNode } from "./core/situation.js";
 
 /** The label of a leaving node with the name of the host that gets its other labels and its volumes. */
@@ -60,7 +60,11 @@ export class Cluster {
   async nodes(): Promise<readonly ClusterNode[]> {
     const nodes = await this.client.request("GET /nodes");
     return nodes.map((node) => {
-      const { [SUCCESSOR_LABEL]: successor, ...labels } = node.Spec.Labels ?? {};
+      const {
+        [SUCCESSOR_LABEL]: successor,
+        [ARCHIVES_LABEL]: archives,
+        ...labels
+      } = node.Spec.Labels ?? {};
       return {
         id: node.ID,
         hostname: node.Description.Hostname ?? "",
@@ -69,6 +73,7 @@ export class Cluster {
         isDown: node.Status.State === "down",
         takesTasks: node.Spec.Availability === "active" && node.Status.State === "ready",
         isOutdated: (node.Description.Release?.StateFormat ?? 1) < MOVES_FORMAT,
+        allowsArchives: archives === "true",
         labels,
         successor,
         volumes: [],

@@ -77,7 +77,7 @@ async function terminateOld(): Promise<void> {
 beforeEach(async () => {
   [nowMs, warnings, stored, transfer] = [0, [], new Map<NodeId, Buffer>(), Promise.resolve()];
   [api, aws] = [await ApiFixture.start({ volumes }), await AwsServices.start()];
-  await api.addNode(OLD, { Labels: { db: "1" } }, OLD);
+  await api.addNode(OLD, { Labels: { db: "1", "skep.aws.archives": "true" } }, OLD);
   await api.addNode(NEW, {}, NEW);
   await setVolume(NEW, undefined);
   aws.groups.set("workers", new Map([OLD, NEW].map((id) => [id, "InService"])));

@@ -21,7 +21,13 @@ export const MARKS: Readonly<Record<LabelPlace, readonly string[]>> = {
   config: FILE_MARKS,
   container: [...AGENT_MARKS.container, "skep.commit"],
   network: ["skep.import.subnets", "skep.network.id", "skep.network.name"],
-  node: ["skep.aws.successor", "skep.drill.until", "skep.network", "skep.network.encrypted"],
+  node: [
+    "skep.aws.archives",
+    "skep.aws.successor",
+    "skep.drill.until",
+    "skep.network",
+    "skep.network.encrypted",
+  ],
   secret: FILE_MARKS,
   service: [
     "skep.backup",

@@ -5,8 +5,8 @@
  *   appoint a successor → label it → move the volumes, while their services run
  * ```
  *
- * An upgrade replaces hosts of a release without such moves. They are drained first, and their volumes are then
- * transferred as archives.
+ * An upgrade replaces hosts of a release without such moves. They can only be drained and then pass on archives,
+ * which are no faithful copies, so that needs a user's consent.
  *
  * One host gets everything, because a task may need several volumes and labels at once. Its name is
  * stored with the leaving node, so that a new leader continues with the same host.
@@ -26,6 +26,8 @@ import {
 
 /** After this time without a replacement, a host that has volumes or labels of its own will do. */
 const REPLACEMENT_WAIT_MS = 10 * MINUTE_MS;
+
+export const ARCHIVES_LABEL = "skep.aws.archives";
 
 export type HandoverStep =
   | { readonly kind: "drain"; readonly node: ClusterNode }
@@ -55,7 +57,12 @@ export function nextHandover(node: ClusterNode, situation: Situation): Handover 
   if (node.isDown) return wait("its node is down, and has volumes");
   if (successor.isDown) return wait(`its successor ${successor.hostname} is down`);
   const involved = [node, successor, ...situation.nodes.filter(({ role }) => role !== "worker")];
-  if (!involved.some(({ isOutdated }) => isOutdated)) return { kind: "move", node, successor };
+  const outdated = involved.find(({ isOutdated }) => isOutdated);
+  if (outdated === undefined) return { kind: "move", node, successor };
+  if (!node.allowsArchives)
+    return wait(
+      `its volumes would lose their ACLs and extended attributes: upgrade Skep on ${outdated.hostname}, or agree with \`skep node update --label-add ${ARCHIVES_LABEL}=true ${node.hostname}\``,
+    );
   if (!node.isDrained) return { kind: "drain", node };
   const used = volumes.find(({ isUsed }) => isUsed);
   return used

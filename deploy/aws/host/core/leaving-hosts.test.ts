@@ -44,7 +44,8 @@ describe("a host whose instance is terminated", () => {
 describe("a host that hands over", () => {
   const used = { volumes: [volume("data", { isUsed: true })] };
   const down = { isDown: true };
-  const old = { isOutdated: true };
+  const archives = { allowsArchives: true };
+  const old = { isOutdated: true, ...archives };
   test.each<[state: string, fields: Host, successor: Host, steps: string]>([
     ["labels its successor before the drain", LABELLED, {}, "hold 0, label 0 1"],
     [
@@ -53,8 +54,15 @@ describe("a host that hands over", () => {
       LABELLED,
       "hold 0, move 0 1",
     ],
-    ["of an earlier release is drained first", old, {}, "hold 0, drain 0"],
-    ["to an earlier release is drained first", {}, old, "hold 0, drain 0"],
+    ["of an earlier release keeps its volumes and tasks", { isOutdated: true }, {}, "hold 0"],
+    [
+      "to an earlier release keeps its volumes, even if drained",
+      { isDrained: true },
+      old,
+      "hold 0",
+    ],
+    ["archives of an earlier release is drained first", old, {}, "hold 0, drain 0"],
+    ["archives to an earlier release is drained first", archives, old, "hold 0, drain 0"],
     ["then waits for the tasks of its volumes", { ...old, isDrained: true, ...used }, {}, "hold 0"],
     ["but not for other tasks", { ...old, isDrained: true, tasks: 2 }, {}, "hold 0, transfer 0 1"],
     ["continues an interrupted move", { isDrained: true }, DATA, "hold 0, move 0 1"],
@@ -77,7 +85,8 @@ describe("a host that hands over", () => {
   });
 
   test("transfers archives while a manager has an earlier release", () => {
-    const beside = (other: Host) => stepsFor({ ...HANDING_OVER, isDrained: true }, {}, other);
+    const beside = (other: Host) =>
+      stepsFor({ ...HANDING_OVER, ...archives, isDrained: true }, {}, other);
     expect(beside({ ...old, role: "manager" })).toBe("hold 0, transfer 0 1");
     expect(beside(old)).toBe("hold 0, move 0 1");
   });

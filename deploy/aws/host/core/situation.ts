@@ -47,6 +47,8 @@ export interface ClusterNode {
   readonly takesTasks: boolean;
   /** Its release cannot take part in the cluster's moves. */
   readonly isOutdated: boolean;
+  /** A user has agreed that its volumes may lose their ACLs and extended attributes. */
+  readonly allowsArchives: boolean;
   readonly labels: Readonly<Record<string, string>>;
   /** The name of the host that gets its labels and volumes. */
   readonly successor: string | undefined;
