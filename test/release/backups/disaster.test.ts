@@ -31,6 +31,8 @@ const OLD = ["host1", "host2", "host3"] as Host[];
 const NEW = ["host5", "host6", "host7"] as unknown as Host[];
 /** The laboratory reaches no registry. */
 const OFFLINE = { web: { build: { network: "none" } }, migrate: { build: { network: "none" } } };
+/** A scheduled operation would make the test depend on the time of day. */
+const UNSCHEDULED = { pgdata: { "x-backup": { schedule: "@yearly", verify: "@yearly" } } };
 const FILES = ["compose.yaml", "backups.yaml"].flatMap((name) => ["-c", join(SHOP_FOLDER, name)]);
 
 /** They must wait for their restore, too. */
@@ -89,7 +91,9 @@ describeIf("the loss of all hosts", condaObstacle(MINIO) ?? archivesObstacle(), 
         engine: cluster.manager,
         manager: cluster.manager,
       });
-      expectSuccess(await developer.run(line, JSON.stringify({ services: OFFLINE })));
+      expectSuccess(
+        await developer.run(line, JSON.stringify({ services: OFFLINE, volumes: UNSCHEDULED })),
+      );
     }
 
     test(
@@ -130,8 +134,7 @@ describeIf("the loss of all hosts", condaObstacle(MINIO) ?? archivesObstacle(), 
           }
         })();
         await eventually("some orders", () => Promise.resolve(acknowledged[10]));
-        // A scheduled one may be running.
-        await eventually("a backup", () => client.skep("backup", "run", "shop_pgdata"));
+        await client.skep("backup", "run", "shop_pgdata");
         const { StartedAt } = (await client.status("shop_pgdata")).History[0]!;
         await client.skep("backup", "run", "@cluster");
         backedUp.abort();
