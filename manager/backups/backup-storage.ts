@@ -1,6 +1,6 @@
 /** The port through which operations reach the repository. It decides nothing, and writes no record of a volume. */
+import type { Snapshots } from "./core/snapshots.js";
 import type { NodeId } from "../../shared/model/ids.js";
-import type { Snapshot } from "../../shared/records/backups.js";
 import type { Download, Upload, Uploaded } from "./core/transfers.js";
 
 export interface StorageJob {
@@ -20,7 +20,7 @@ export interface BackupStorage {
   /** Creates or opens the repository that `backup setup` has proposed, and makes it the cluster's. */
   setUp(job: StorageJob): Promise<void>;
   /** All snapshots by key, newest first. */
-  list(job: StorageJob): Promise<ReadonlyMap<string, readonly Snapshot[]>>;
+  list(job: StorageJob): Promise<Snapshots>;
   upload(job: StorageJob, upload: Upload): Promise<Uploaded>;
   /** Restores the files, or loads the dumps, and syncs the disk. No container mounts the volumes afterwards. */
   download(job: StorageJob, downloads: readonly Download[]): Promise<void>;

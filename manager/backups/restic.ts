@@ -121,12 +121,12 @@ export class Restic {
   async backUp(upload: Upload): Promise<Uploaded> {
     const tags = snapshotTags(upload).map((tag) => `--tag=${tag}`);
     const flags = ["--retry-lock=10s", `--host=${upload.key}`, timeFlag(upload.atMs), ...tags];
+    const backup = this.#command(["backup", ...flags, CONTENT_PATHS[upload.source.content]]);
+    const command = forgettingIncomplete(upload.key, backup.command);
     this.#work.onStep("uploading");
     for (;;) {
       try {
-        return {
-          id: savedId(await this.#run(["backup", ...flags, CONTENT_PATHS[upload.source.content]])),
-        };
+        return { id: savedId(await this.#run({ ...backup, command })) };
       } catch (error) {
         if (error instanceof CommandFailedError && error.exitCode === STATUS.incomplete)
           return { id: savedId(error.output), incomplete: error.message };
@@ -146,7 +146,8 @@ export class Restic {
     const names = [`--host=${IMAGES_HOST}`, timeFlag(atMs), ...tags.map((tag) => `--tag=${tag}`)];
     const source = ["--stdin", `--stdin-filename=${path}`];
     await (this.#unlocked ??= this.unlock());
-    await this.#run(["backup", "--quiet", "--retry-lock=5m", ...names, ...source], content);
+    const backup = this.#command(["backup", "--quiet", "--retry-lock=5m", ...names, ...source]);
+    await this.#run({ ...backup, input: content });
   }
 
   /** One file of a snapshot. It takes no lock, so the repository may be read-only. */
@@ -162,7 +163,7 @@ export class Restic {
   }
 
   async forget(ids: readonly string[]): Promise<void> {
-    const forget = ["forget", "--quiet", "--prune", ...ids];
+    const forget = this.#command(["forget", "--quiet", "--prune", ...ids]);
     try {
       await this.#run(forget);
     } catch (error) {
@@ -182,10 +183,10 @@ export class Restic {
     this.#work.onStep(`downloading ${describeSnapshot(snapshot)}`);
     const restore = ["restore", "--quiet", "--sparse", `--target=${folder}`, snapshot.id];
     try {
-      await this.#run([...restore, "--retry-lock=5s"]);
+      await this.#run(this.#command([...restore, "--retry-lock=5s"]));
     } catch (error) {
       statusOf(error, STATUS.locked);
-      await this.#run([...restore, "--no-lock"]);
+      await this.#run(this.#command([...restore, "--no-lock"]));
     }
   }
 
@@ -219,8 +220,7 @@ export class Restic {
     );
   }
 
-  async #run(args: readonly string[], input?: HelperCommand["input"]): Promise<string> {
-    const command = { ...this.#command(args), ...(input && { input }) };
+  async #run(command: HelperCommand): Promise<string> {
     this.#helper.mayHaveLock = true;
     const output = await run(this.#work, this.#helper.container, command).catch(
       (error: unknown) => {
@@ -239,7 +239,7 @@ export class Restic {
     const command = ["restic", `--option=sftp.args=${SSH_ARGS}`, ...args];
     return {
       title: `restic ${args[0] ?? ""}`,
-      command: args[0] === "backup" ? forgettingIncomplete(command) : command,
+      command,
       credentials: [...env.flatMap(credentialsIn), nodeKey],
       env: [
         ...env,

@@ -36,14 +36,22 @@ test("a silent command ends with its input, and that is no success", async () =>
 });
 
 test.each([
-  [0, "backup\n"],
-  [3, "backup\nforget 0123abcd\n"],
-])("with the status %i, restic is called for %j", (status, calls) => {
+  [0, 0, "backup\n"],
+  [3, 0, "backup\nforget 0123abcd\n"],
+  [
+    3,
+    11,
+    "backup\nforget 0123abcd\nbackup --retry-lock=1m --host=data --tag=skep --stdin --stdin-filename=/incomplete-0123abcd\n",
+  ],
+])("with the statuses %i and %i, restic is called for %j", (status, ofForget, calls) => {
   const stdout = "using parent snapshot 99999999\nsnapshot 0123abcd saved\n";
   const folder = mkdtempSync(join(tmpdir(), "restic-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  writeFileSync(join(folder, "restic"), `echo "$*" >> calls; printf '${stdout}'; exit ${status}`);
-  const [program = "", ...args] = forgettingIncomplete(["sh", "restic", "backup"]);
+  writeFileSync(
+    join(folder, "restic"),
+    `echo "$*" >> calls; [ $1 = forget ] && exit ${ofForget}; printf '${stdout}'; exit ${status}`,
+  );
+  const [program = "", ...args] = forgettingIncomplete("data", ["sh", "restic", "backup"]);
   expect(spawnSync(program, args, { cwd: folder, encoding: "utf8" })).toMatchObject({
     status,
     stdout,

@@ -145,6 +145,25 @@ describe("retention", () => {
     );
   });
 
+  test("removes an incomplete snapshot that only the repository knows, and restores none", async () => {
+    const world = await OperationWorld.start({ a: { keep: "2" } });
+    await world.run("backup");
+    const { atMs } = world.ports.stored[0]!.snapshot;
+    const snapshot = {
+      id: "half",
+      atMs: atMs + 1,
+      bytes: 1,
+      content: "files",
+      isIncomplete: true,
+    } as const;
+    world.ports.stored.unshift({ key: "a", text: "half", snapshot });
+    await world.run("restore");
+    expect(world.disks).toContain("n1 a=old");
+    world.write("new");
+    await world.run("backup");
+    expect(stored(world)).toEqual(["a=new", "a=old"]);
+  });
+
   test("keeps a whole moment of a group", async () => {
     const world = await OperationWorld.start({ a: { keep: "1" }, b: { keep: "1" } });
     await world.run("backup");

@@ -1,4 +1,5 @@
 /** Commands for the shell of any image. */
+import { INCOMPLETE_PATH, SNAPSHOT_TAG } from "./snapshots.js";
 
 /**
  * A command that fails before a `| gzip` must be a failure, which needs `pipefail`. The `sh` of Debian 12
@@ -42,15 +43,19 @@ export function whileInputIsOpen(command: readonly string[]): readonly string[] 
 }
 
 const FORGET_INCOMPLETE = `output=$("$@"); status=$?
-id=\${output##*snapshot }
-[ $status != 3 ] || "$1" "$2" forget "\${id%% *}" >/dev/null 2>&1
+id=\${output##*snapshot }; id=\${id%% *}
+{
+  [ $status != 3 ] || "$1" "$2" forget "$id" ||
+    echo | "$1" "$2" backup --retry-lock=1m "--host=$0" --tag=${SNAPSHOT_TAG} --stdin "--stdin-filename=${INCOMPLETE_PATH}$id"
+} >/dev/null 2>&1
 printf '%s\\n' "$output"; exit $status`;
 
 /**
  * restic stores a snapshot even if it could not read every file, and only its status says so. The leader
- * may be lost before it learns that, so the helper removes such a snapshot unless the repository is locked.
+ * may be lost before it learns that, so the helper removes such a snapshot. The lock of another upload
+ * prevents that, but not a further snapshot that marks it.
  * @param backup the program, one flag for all of its commands, and the arguments of a backup
  */
-export function forgettingIncomplete(backup: readonly string[]): readonly string[] {
-  return ["sh", "-c", FORGET_INCOMPLETE, "sh", ...backup];
+export function forgettingIncomplete(key: string, backup: readonly string[]): readonly string[] {
+  return ["sh", "-c", FORGET_INCOMPLETE, key, ...backup];
 }

@@ -17,6 +17,17 @@ test("Skep's snapshots are listed with their lineages, newest first", () => {
   ]);
 });
 
+test("a mark is incomplete, and so is the snapshot that it names", () => {
+  const listed = [
+    { id: idOf("a"), paths: ["/volume"] },
+    { id: idOf("b"), paths: ["/volume"] },
+    { id: idOf("c"), paths: ["/incomplete-bbbbbbbb"] },
+    { id: idOf("d"), paths: ["/incomplete-"] },
+  ].map((one) => ({ ...one, hostname: "data", time: "2026-01-01T00:00:00Z" }));
+  const snapshots = parseSnapshots(JSON.stringify(listed)).get("data")!;
+  expect(snapshots.map(({ isIncomplete }) => isIncomplete)).toEqual([undefined, true, true]);
+});
+
 test("the expired snapshots are those that any group removes", () => {
   const groups = [
     { keep: [{ id: idOf("a") }], remove: null },

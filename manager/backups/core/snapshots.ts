@@ -18,8 +18,15 @@ export const CONTENT_PATHS = {
 
 const CONTENTS = ["files", "dump", "state"] as const;
 
+/** With the beginning of an id after it, the path of a snapshot that marks that one as incomplete. */
+export const INCOMPLETE_PATH = "/incomplete-";
+const MARK = new RegExp(`^${INCOMPLETE_PATH}([\\da-f]{8,})$`);
+
+/** A mark is incomplete too, so that it is removed with the snapshot that it names. */
+export type StoredSnapshot = Snapshot & { readonly isIncomplete?: true };
+
 /** By volume, newest first. */
-export type Snapshots = ReadonlyMap<string, readonly Snapshot[]>;
+export type Snapshots = ReadonlyMap<string, readonly StoredSnapshot[]>;
 
 export interface ListedSnapshot {
   readonly id?: unknown;
@@ -51,25 +58,35 @@ export function snapshotTags({
 
 /** @param json the output of `restic snapshots --json` @throws FailedPreconditionError */
 export function parseSnapshots(json: string): Snapshots {
-  const snapshots = new Map<string, Snapshot[]>();
-  for (const listed of parseList(json) as readonly (ListedSnapshot | null)[]) {
+  const snapshots = new Map<string, StoredSnapshot[]>();
+  const all = parseList(json) as readonly (ListedSnapshot | null)[];
+  const marked = all.flatMap((listed) => markedId(listed?.paths) ?? []);
+  for (const listed of all) {
     const { hostname, id, paths, summary, tags, time } = listed ?? {};
-    const content = CONTENTS.find((one) => JSON.stringify(paths) === `["${CONTENT_PATHS[one]}"]`);
+    const isMark = markedId(paths) !== undefined;
+    const content = isMark
+      ? "files"
+      : CONTENTS.find((one) => JSON.stringify(paths) === `["${CONTENT_PATHS[one]}"]`);
     const atMs = typeof time === "string" ? Date.parse(time) : NaN;
     const isKnown = isSnapshotId(id) && Number.isFinite(atMs);
     if (!isKnown || typeof hostname !== "string" || content === undefined) continue;
     const size = summary?.total_bytes_processed;
-    const snapshot = {
+    const snapshot: StoredSnapshot = {
       id,
       atMs,
       content,
       bytes: typeof size === "number" ? size : 0,
       ...lineageIn(tags),
+      ...((isMark || marked.some((start) => id.startsWith(start))) && { isIncomplete: true }),
     };
     if (snapshots.get(hostname)?.push(snapshot) === undefined) snapshots.set(hostname, [snapshot]);
   }
   for (const list of snapshots.values()) list.sort((a, b) => b.atMs - a.atMs);
   return snapshots;
+}
+
+function markedId(paths: unknown): string | undefined {
+  return Array.isArray(paths) ? MARK.exec(paths.join())?.[1] : undefined;
 }
 
 function lineageIn(tags: unknown): Pick<Snapshot, "lineage"> {

@@ -1,4 +1,5 @@
 /** Reads the repository, which is the truth: the state may be older than it, or the repository another one. */
+import type { Snapshots, StoredSnapshot } from "../../backups/core/snapshots.js";
 import { CLUSTER_BACKUP, isVolumeName } from "../../../shared/model/backup.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
 import type { BackupLog, RepositoryFacts, Snapshot } from "../../../shared/records/backups.js";
@@ -13,18 +14,11 @@ import {
 import { end } from "./ending.js";
 import { VOLUMES_PER_COMMAND, withSnapshots } from "./log-limits.js";
 import type { SnapshotsOf } from "./moments.js";
-import {
-  change,
-  changeOnce,
-  type Listing,
-  perform,
-  type Run,
-  type Situation,
-  type Step,
-} from "./step.js";
+import { change, changeOnce, perform, type Run, type Situation, type Step } from "./step.js";
 
 /** Whoever can write to the repository must not be able to fill the state. */
 const VOLUMES_MAX = 1_000;
+const INCOMPLETE_MAX = 100;
 
 /** The operations `set-up` and `list`. */
 export function planListing(run: Run): Step {
@@ -95,8 +89,14 @@ export function listedSnapshots(run: Run, name: string): SnapshotsOf {
   return (key) => goodSnapshots(backupLogOf(run.view, key), listingOf(run, name).get(key) ?? []);
 }
 
-export function withListing(log: BackupLog, stored: readonly Snapshot[] = []): BackupLog {
-  const incomplete = log.incomplete.filter((one) => stored.some(({ id }) => id.startsWith(one)));
+export function withListing(log: BackupLog, stored: readonly StoredSnapshot[] = []): BackupLog {
+  const known = log.incomplete.filter((one) => stored.some(({ id }) => id.startsWith(one)));
+  const marked = stored
+    .filter((one) => one.isIncomplete && !isRejected(log, one))
+    // A mark is newer than the snapshot that it names, and must not be removed before it.
+    .toReversed()
+    .slice(0, Math.max(0, INCOMPLETE_MAX - known.length));
+  const incomplete = [...known, ...marked.map(({ id }) => id)];
   return withSnapshots({ ...log, incomplete }, goodSnapshots(log, stored));
 }
 
@@ -105,14 +105,18 @@ export function isVolumeKey(key: string): boolean {
   return parts.length <= 2 && parts.every(isVolumeName);
 }
 
-function listingOf({ results }: Run, name: string): Listing {
+function listingOf({ results }: Run, name: string): Snapshots {
   return results.get(name)?.listing ?? new Map();
 }
 
-function goodSnapshots(log: BackupLog, stored: readonly Snapshot[]): readonly Snapshot[] {
+function isRejected({ incomplete }: BackupLog, { id }: Snapshot): boolean {
+  return incomplete.some((start) => id.startsWith(start));
+}
+
+function goodSnapshots(log: BackupLog, stored: readonly StoredSnapshot[]): readonly Snapshot[] {
   const checks = new Map(log.snapshots.map(({ check, id }) => [id, check]));
   return stored
-    .filter(({ id }) => !log.incomplete.some((start) => id.startsWith(start)))
+    .filter((one) => !one.isIncomplete && !isRejected(log, one))
     .map((snapshot) => {
       const check = checks.get(snapshot.id);
       return check === undefined ? snapshot : { ...snapshot, check };

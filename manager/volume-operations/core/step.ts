@@ -1,11 +1,12 @@
 /** What the planner reads, and the steps that it answers with. */
+import type { Snapshots } from "../../backups/core/snapshots.js";
 import { backOffMs } from "../../../shared/core/back-off.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import type { NodeOrder } from "../../../shared/model/volume-orders.js";
-import type { BackupLog, RepositoryFacts, Snapshot } from "../../../shared/records/backups.js";
+import type { BackupLog, RepositoryFacts } from "../../../shared/records/backups.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import type { Download, Upload, Uploaded } from "../../backups/core/transfers.js";
@@ -65,12 +66,11 @@ export type Call =
   | { readonly kind: "forget"; readonly ids: readonly string[] };
 
 /** The snapshots of the repository by key, newest first. */
-export type Listing = ReadonlyMap<string, readonly Snapshot[]>;
 
 /** What an effect has returned or thrown. */
 export interface Answer {
   readonly error?: { readonly message: string; readonly isUnavailable: boolean };
-  readonly listing?: Listing;
+  readonly listing?: Snapshots;
   readonly uploaded?: Uploaded;
   readonly failedChecks?: ReadonlyMap<string, string>;
   readonly expired?: readonly string[];
