@@ -18,6 +18,8 @@ import type { ProgressRow } from "../../output/progress/core/rows.js";
 import { createDisplay, NO_DISPLAY } from "../../output/progress/display.js";
 import { Poller } from "../../output/progress/poller.js";
 
+const NOUNS: Readonly<Record<string, string>> = { verify: "verification", list: "listing" };
+
 export const DETACH_FLAG = {
   detach: toggle("Do not wait for the result", { short: "d" }),
 } satisfies FlagSet;
@@ -70,7 +72,9 @@ export async function follow(
       if ("Result" in status) {
         if (status.Result === "failed")
           throw new PartialFailureError([
-            printable(`${names}: the ${status.Operation} failed: ${status.Message}`),
+            printable(
+              `${names}: the ${NOUNS[status.Operation] ?? status.Operation} failed: ${status.Message}`,
+            ),
           ]);
         if (output === "shown") printLine(stdout, printable(`${names}: ${status.Message}`));
         return;

@@ -1,8 +1,9 @@
-/** `skep volume rm VOLUME`: removes one copy of a volume with its content. */
-import { defineCommand, ONE_ARGUMENT } from "../../command.js";
+/** `skep volume rm VOLUME...`: removes one copy of each volume with its content. */
+import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
+import { forEachReference } from "../../operations/for-each.js";
 import { requireCopies } from "./require-copies.js";
 import { COPY_FLAG, NODE_FLAG } from "./volume-arguments.js";
 
@@ -10,19 +11,23 @@ export const removeCommand = defineCommand({
   name: "rm",
   aliases: ["remove"],
   summary: "Remove an unused copy of a volume with its content, or forget one whose node is gone",
-  synopsis: "[OPTIONS] VOLUME",
-  arguments: ONE_ARGUMENT,
+  synopsis: "[OPTIONS] VOLUME [VOLUME...]",
+  arguments: AT_LEAST_ONE_ARGUMENT,
   completion: namesOf("volume"),
   flags: { ...COPY_FLAG, ...NODE_FLAG },
-  async run({ client, stdout }, { flags: { copy, node }, args: [name = ""] }) {
+  async run({ client, stdout }, { flags: { copy, node }, args }) {
     if (copy === "") throw new UsageError("--copy needs the id of a copy");
-    const volume = { id: name, query: { node } };
-    if (copy === undefined) await client.request("DELETE /skep/v1/volumes/:id", volume);
-    else
-      await requireCopies(
-        "remove a copy by its id",
-        client.request("DELETE /skep/v1/volumes/:id/copies/:copy", { ...volume, copy }),
-      );
-    printLine(stdout, name);
+    if (copy !== undefined && args.length > 1)
+      throw new UsageError("--copy can be used with only one volume");
+    await forEachReference(args, async (name) => {
+      const volume = { id: name, query: { node } };
+      if (copy === undefined) await client.request("DELETE /skep/v1/volumes/:id", volume);
+      else
+        await requireCopies(
+          "remove a copy by its id",
+          client.request("DELETE /skep/v1/volumes/:id/copies/:copy", { ...volume, copy }),
+        );
+      printLine(stdout, name);
+    });
   },
 });

@@ -13,7 +13,7 @@ import { type ApiContext, readCommitted } from "../api-context.js";
 import { idempotent } from "../request-input.js";
 import { type CopyChoice, copyToAccess } from "./core/choose-copy.js";
 import { isOnNoNode } from "./core/list-volumes.js";
-import { checkIdle, reachableNode } from "./core/volume-checks.js";
+import { checkIdle, checkUnused, reachableNode } from "./core/volume-checks.js";
 import { untilReported } from "./until-reported.js";
 
 /** @throws NotFoundError, FailedPreconditionError, UnavailableError */
@@ -34,6 +34,7 @@ export async function removeCopy(
   const { store, volumes } = context.host.manager();
   const { CopyID: id, Name: name } = copy;
   const node = reachableNode(store.committed, copy);
+  checkUnused(store.committed, copy);
   const key = copy.Key ?? "";
   if (copy.Role === "current" && isInDoubt(findVolume(store.committed, key)))
     await writerFor(request, context).update((tx) => expectRemoval(tx, key));

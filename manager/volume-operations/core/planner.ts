@@ -10,6 +10,7 @@ import { findRecord } from "../../records/core/read-records.js";
 import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { epochOf } from "../../store/core/epoch.js";
 import { isReadableByManagers } from "../../store/core/manager-formats.js";
+import { operationNoun } from "../../volumes/core/operation-noun.js";
 import { allOperations, policyOf } from "../../volumes/core/read-volumes.js";
 import { planBackup } from "./back-up.js";
 import { chooseNode } from "./choose-node.js";
@@ -74,7 +75,7 @@ function advance(now: Situation, operation: VolumeOperation): Step {
   if (committed && nodeId) return planHandover({ ...now, operation, nodeId }, committed);
   if (nodeId === undefined || !now.results.has("begin")) return begin(now, operation);
   const run = { ...now, operation, nodeId };
-  const limit = { from: "begin", limitMs: limitOf(run), what: `the ${kind}` };
+  const limit = { from: "begin", limitMs: limitOf(run), what: `the ${operationNoun(kind)}` };
   return within(run, limit, () => untilConnected(run, nodeId) ?? planKind(run));
 }
 

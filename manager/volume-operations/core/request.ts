@@ -12,6 +12,7 @@ import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { epochOf } from "../../store/core/epoch.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
+import { operationNoun } from "../../volumes/core/operation-noun.js";
 import {
   backupLogOf,
   findVolume,
@@ -63,7 +64,7 @@ export function previewOperation(view: StoreView, request: OperationRequest): Pr
       return { volumes: running.volumes, warnings, joins: running };
     }
     fail(
-      `a ${running.operation} of ${key} is running (${running.step}): wait for it, or end it with \`skep backup cancel ${key}\``,
+      `a ${operationNoun(running.operation)} of ${key} is running (${running.step}): wait for it, or end it with \`skep backup cancel ${key}\``,
     );
   }
   if (kind === "backup" || volumes.includes(CLUSTER_BACKUP)) return { volumes, warnings: [] };

@@ -14,6 +14,7 @@ import {
   nextBackupMs,
   policyInEffect,
 } from "../../../volume-operations/core/schedule.js";
+import { operationNoun } from "../../../volumes/core/operation-noun.js";
 import {
   allVolumes,
   backupLogOf,
@@ -85,6 +86,6 @@ function failuresOf({ history }: BackupLog): string[] {
     const last = history.find((one) => one.operation === operation);
     // A failed restore has lost nothing, and matters only until something else has worked.
     const matters = last?.result === "failed" && (operation !== "restore" || last === history[0]);
-    return matters ? `the last ${operation} failed: ${last.message}` : [];
+    return matters ? `the last ${operationNoun(operation)} failed: ${last.message}` : [];
   });
 }

@@ -6,6 +6,7 @@ import { slotKey } from "../../../orchestration/orchestrator/core/slot.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { homeOf } from "../../../volume-operations/core/copies.js";
 import { recoveryOf } from "../../../volume-operations/core/recovery.js";
+import { operationNoun } from "../../../volumes/core/operation-noun.js";
 import { operationOf } from "../../../volumes/core/read-volumes.js";
 import { volumesOfSlot } from "../../../volumes/core/volume-users.js";
 
@@ -17,12 +18,13 @@ export function explainVolumes(view: StoreView, service: Service, atMs: number):
   return [...volumes].flatMap((volume) => {
     const { backups, copies, key } = volume;
     const running = operationOf(view, key);
-    if (running) return `a ${running.operation} of volume "${key}" is running: ${running.step}`;
+    if (running)
+      return `a ${operationNoun(running.operation)} of volume "${key}" is running: ${running.step}`;
     const [last] = backups.history;
     const kept = new Set(copies.flatMap(({ hostname, role }) => (role === "kept" ? hostname : [])));
     return [
       ...(last?.result === "failed"
-        ? [`the last ${last.operation} of volume "${key}" failed: ${last.message}`]
+        ? [`the last ${operationNoun(last.operation)} of volume "${key}" failed: ${last.message}`]
         : []),
       ...(kept.size > 0
         ? [`volume "${key}" has kept copies on ${[...kept].join(", ")}: see \`skep volume ls\``]

@@ -6,7 +6,11 @@ import {
 } from "../../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { shouldRun } from "../../../../shared/model/task-state.js";
+import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { namesOfTask } from "../../../volumes/core/mounts.js";
+import { operationNoun } from "../../../volumes/core/operation-noun.js";
 import { operationOf } from "../../../volumes/core/read-volumes.js";
 
 /** @throws UnavailableError, FailedPreconditionError the node cannot act on its volumes */
@@ -30,11 +34,26 @@ export function unreportedCopy(node: Node, Name: string): ClusterVolume {
   return { Name, NodeID: node.id, Hostname: nodeHostname(node), Slot: "", Tasks: [] };
 }
 
+/** The node waits for tasks that are stopping, so these do not count. @throws FailedPreconditionError */
+export function checkUnused(view: StoreView, { Hostname, Name, NodeID }: ClusterVolume): void {
+  const users = view
+    .tasksOfNode(NodeID as NodeId)
+    .filter(
+      ({ desired, status }) => shouldRun(desired) && ["starting", "running"].includes(status.state),
+    )
+    .filter((task) => view.service(task.serviceId) && namesOfTask(view, task).includes(Name))
+    .map((task) => taskName(view, task));
+  if (users.length > 0)
+    throw new FailedPreconditionError(
+      `volume ${Name} on ${Hostname} is in use by ${users.join(", ")}`,
+    );
+}
+
 /** @throws FailedPreconditionError the volume is in an operation */
 export function checkIdle(view: StoreView, key: string): void {
   const running = operationOf(view, key);
   if (running === undefined) return;
   throw new FailedPreconditionError(
-    `a ${running.operation} of ${key} is running (${running.step}): wait for it, or end it with \`skep volume cancel ${key}\``,
+    `a ${operationNoun(running.operation)} of ${key} is running (${running.step}): wait for it, or end it with \`skep volume cancel ${key}\``,
   );
 }
