@@ -2,13 +2,15 @@
 import { BACKUPS_FORMAT, CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { isDown, type Node, nodeHostname, readableFormat } from "../../../shared/model/node.js";
+import { holdsResources } from "../../../shared/model/resources.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../store/core/view.js";
 import { currentCopy } from "../../volumes/core/current-copy.js";
-import { isNumbered, parseSlot } from "../../volumes/core/mounts.js";
+import { isNumbered, namesOfTask, parseSlot } from "../../volumes/core/mounts.js";
 import { operationOf, policyOf, volumesNamed } from "../../volumes/core/read-volumes.js";
-import { homeOf, reports, requireHome, volumeOf } from "./copies.js";
+import { usersOf } from "../../volumes/core/volume-users.js";
+import { homeOf, reports, requireHome, tasksOfUser, volumeOf } from "./copies.js";
 import { constraintObstacle, imageObstacle, isBoundFor, roomObstacle } from "./service-fit.js";
 import { fail } from "./step.js";
 
@@ -141,16 +143,29 @@ function targetObstacle(view: StoreView, intent: Intent, node: Node): string | u
 
 /** A copy of the same volume makes way, but that of another slot cannot. */
 function nameObstacle(view: StoreView, volumes: readonly Volume[], node: Node): string | undefined {
-  const taken = volumes.find(({ copies, key, name }) => {
+  const taken = volumes.find((volume) => {
+    const { copies, key, name } = volume;
     const isOwn = copies.some(({ id }) => reports(node, { id, name }));
     if (Object.hasOwn(node.description?.Volumes ?? {}, name)) return !isOwn;
-    return volumesNamed(view, name).some(
-      (other) =>
-        other.key !== key &&
-        (homeOf(view, other)?.id === node.id || isBoundFor(operationOf(view, other.key), node)),
+    return (
+      isBeingCreated(view, volume, node) ||
+      volumesNamed(view, name).some(
+        (other) =>
+          other.key !== key &&
+          (homeOf(view, other)?.id === node.id || isBoundFor(operationOf(view, other.key), node)),
+      )
     );
   });
   return taken && `node ${nodeHostname(node)} has the volume ${taken.name} of another slot`;
+}
+
+/** A new task creates its volumes only after it has pulled its image. */
+function isBeingCreated(view: StoreView, volume: Volume, node: Node): boolean {
+  const own = usersOf(view, volume).flatMap((user) => tasksOfUser(view, user));
+  return view
+    .tasksOfNode(node.id)
+    .filter((task) => holdsResources(task) && !own.includes(task))
+    .some((task) => namesOfTask(view, task).includes(volume.name));
 }
 
 function ranked(nodes: readonly Node[], rankOf: (node: Node) => number): readonly Node[] {

@@ -7,6 +7,7 @@ import {
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { hasOneCopy, volumesStay } from "../../../../shared/model/local-volumes.js";
 import {
+  isDown,
   isUnconfirmed,
   type Node,
   nodeAvailability,
@@ -180,7 +181,11 @@ export class SlotPlacement {
       (present.copy.role === "current" || isSpare(present.volume, present.copy))
     )
       return undefined;
-    const arriving = node && namesakes.arriving.get(node.id);
+    // A task that created the volume there would take the name from the copy.
+    const [, arriving] =
+      [...namesakes.arriving].find(([id]) =>
+        node ? id === node.id : isAvailable(view.node(id)) && this.#matches(view.node(id)),
+      ) ?? [];
     if (arriving !== undefined) return this.#placeOf(arriving);
     const outdated =
       node === undefined
@@ -208,8 +213,11 @@ export class SlotPlacement {
     });
   }
 
-  /** In a global service, a lost volume is meant for the node that has its host's name now, or else for any. */
-  #lostFor(nodeId: NodeId, { lost }: Namesakes): Volume | undefined {
+  /**
+   * In a global service, a lost volume is meant for the node that has its host's name now. Without one it is
+   * meant for any node, unless the service has survived the loss.
+   */
+  #lostFor(nodeId: NodeId, { all, lost }: Namesakes): Volume | undefined {
     if (lost.length === 0) return undefined;
     const nodes = this.#view.nodes();
     const replaces = (node: Node | undefined, volume: Volume): boolean => {
@@ -217,9 +225,29 @@ export class SlotPlacement {
       if (node === undefined || nodeHostname(node) !== copy?.hostname) return false;
       return node.id !== copy.nodeId && isAvailable(node) && this.#matches(node);
     };
+    const own = this.#view.node(nodeId);
+    const hasSurvived = all.some((volume) => this.#isIntactSince(volume, own?.createdAtMs ?? 0));
+    // Hosts that were replaced long ago have left backups too.
+    const newestFirst = lost.toSorted(
+      (a, b) => (b.backups.lastGoodMs ?? 0) - (a.backups.lastGoodMs ?? 0),
+    );
     return (
-      lost.find((volume) => replaces(this.#view.node(nodeId), volume)) ??
-      lost.find((volume) => !nodes.some((node) => replaces(node, volume)))
+      newestFirst.find((volume) => replaces(own, volume)) ??
+      newestFirst
+        .filter(({ slots }) => !hasSurvived || slots.some(isNumbered))
+        .find((volume) => !nodes.some((node) => replaces(node, volume)))
+    );
+  }
+
+  /** A restored or a later copy does not count: after a disaster, the choice for one node is none for the others. */
+  #isIntactSince(volume: Volume, sinceMs: number): boolean {
+    const [copy, node] = [currentCopy(volume), currentNode(this.#view, volume)];
+    if (copy === undefined || node === undefined || isDown(node) || isUnconfirmed(node))
+      return false;
+    return (
+      ["empty", "found"].includes(copy.origin.kind) &&
+      copy.origin.atMs < sinceMs &&
+      volume.slots.includes(slotName({ ...this.#user, slot: node.id }))
     );
   }
 
