@@ -6,6 +6,7 @@ import type { NodeId } from "../../../../shared/model/ids.js";
 import type { ServiceContext } from "./service-context.js";
 import { compareSlots, isHeld, latestTask, type Slot } from "./slot.js";
 import { removeSlot, type SlotPlan, vacantNumbers } from "./slot-plan.js";
+import { isInterrupted } from "./stop-slot.js";
 import { isOutdated } from "./updater/slot-progress.js";
 
 /** @param slots all slots of the service, ordered by number */
@@ -46,14 +47,16 @@ function byPriority(held: readonly Slot[], context: ServiceContext): Slot[] {
     const outdated = isOutdated(slot, context);
     const { revision = 0 } = latestTask(slot) ?? {};
     const takenBack = outdated && revision > restored ? revision : 0;
-    return { slot, takenBack, grade: (isRunning(slot) ? 0 : 2) + Number(outdated), copy: 0 };
+    const serves = isRunning(slot) || isInterrupted(slot, context);
+    return { slot, takenBack, serves, grade: (serves ? 0 : 2) + Number(outdated), copy: 0 };
   });
   type Graded = (typeof graded)[number];
   const byGrade = (a: Graded, b: Graded): number => a.takenBack - b.takenBack || a.grade - b.grade;
   const copiesOn = new Map<NodeId, number>();
   for (const one of graded.sort(byGrade)) {
     const nodeId = latestTask(one.slot)?.nodeId;
-    one.copy = nodeId === undefined ? Number.MAX_SAFE_INTEGER : (copiesOn.get(nodeId) ?? 0) + 1;
+    const withoutNode = one.serves ? 1 : Number.MAX_SAFE_INTEGER;
+    one.copy = nodeId === undefined ? withoutNode : (copiesOn.get(nodeId) ?? 0) + 1;
     if (nodeId !== undefined) copiesOn.set(nodeId, one.copy);
   }
   return graded

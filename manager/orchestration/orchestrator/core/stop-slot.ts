@@ -7,6 +7,8 @@
  */
 import { isPlaced, type Task, waitsForHold } from "../../../../shared/model/task.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { operationOf } from "../../../volumes/core/read-volumes.js";
+import { volumesOfSlot } from "../../../volumes/core/volume-users.js";
 import type { Action, NewTask } from "./action.js";
 import type { ServiceContext } from "./service-context.js";
 import { type Slot, slotKey } from "./slot.js";
@@ -15,6 +17,17 @@ import { volumePlace } from "./volume-node.js";
 /** No update or rebalance changes such a slot. */
 export function isStopped({ active }: Slot, context: ServiceContext): boolean {
   return active.some((task) => context.holdOf(task) !== undefined);
+}
+
+/** Whether a slot that does not run is stopped for an operation on its volumes, or is starting after it. */
+export function isInterrupted({ active, key }: Slot, { service, view }: ServiceContext): boolean {
+  return active.some(
+    ({ holdId, revision }) =>
+      holdId !== undefined ||
+      volumesOfSlot(view, service, key, revision).some(
+        (volume) => operationOf(view, volume.key)?.committed,
+      ),
+  );
 }
 
 /** Why the successor of a stopped task does not start yet; undefined for other tasks. */
