@@ -43,6 +43,7 @@ export class VolumeIndex implements StateIndex {
   readonly #revisionsOfName = new Groups<string>();
   readonly #keysOfNode = new Groups<string>();
   readonly #keysOfOwner = new Groups<string>();
+  readonly #keysOfSlot = new Groups<string>();
   readonly #nodesOfLabel = new Groups<NodeId>();
   /** Release 0.3.0 has left copies whose names say nothing of their volumes. */
   readonly #recordsOfCopyName = new Groups<string>();
@@ -149,6 +150,11 @@ export class VolumeIndex implements StateIndex {
     return names.length === 0 ? [] : this.#serviceIds([...names, ""]);
   }
 
+  /** The stored volumes that the slot has used. */
+  keysOfSlot(slot: string): readonly string[] {
+    return this.#keysOfSlot.get(slot);
+  }
+
   /** The nodes with a copy that was created for the slot. */
   nodesOfLabel(slot: string): readonly NodeId[] {
     return this.#nodesOfLabel.get(slot).sort();
@@ -244,7 +250,10 @@ export class VolumeIndex implements StateIndex {
     }
     if (kind !== "volume") return;
     this.#keysOfName[how](facts.name, key);
-    for (const slot of facts.slots) this.#keysOfOwner[how](parseSlot(slot).owner, key);
+    for (const slot of facts.slots) {
+      this.#keysOfOwner[how](parseSlot(slot).owner, key);
+      this.#keysOfSlot[how](slot, key);
+    }
     for (const { name, nodeId } of facts.copies) {
       this.#keysOfNode[how](nodeId, key);
       if (name !== facts.name) this.#recordsOfCopyName[how](name, key);

@@ -114,12 +114,27 @@ export function tasksOfVolume(view: StoreView, volume: Volume): readonly Task[] 
   );
 }
 
+/** The unused volumes that removed services have left on the same node. A new deployment needs them together. */
+function leftWith(view: StoreView, volume: Volume): readonly Volume[] {
+  const nodeId = currentCopy(volume)?.nodeId;
+  return volume.slots
+    .filter((slot) => userOfSlot(view, slot) === undefined)
+    .flatMap((slot) => view.index(VolumeIndex).keysOfSlot(slot))
+    .flatMap((key) => findVolume(view, key) ?? [])
+    .filter((other) => currentCopy(other)?.nodeId === nodeId && usersOf(view, other).length === 0);
+}
+
 /** The volume and all that slots use together with it, ordered by key. Empty for an unknown key. */
 export function groupOf(view: StoreView, key: string): readonly Volume[] {
   const first = findVolume(view, key);
   const group = new Map(first && [[key, first]]);
-  for (const volume of group.values())
-    for (const user of usersOf(view, volume))
-      for (const other of volumesOfUser(view, user)) group.set(other.key, other);
+  for (const volume of group.values()) {
+    const users = usersOf(view, volume);
+    const others =
+      users.length > 0
+        ? users.flatMap((user) => volumesOfUser(view, user))
+        : leftWith(view, volume);
+    for (const other of others) group.set(other.key, other);
+  }
   return [...group.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
 }
