@@ -7,6 +7,7 @@ import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Action } from "../../orchestrator/core/action.js";
+import { isOnDownNode } from "../../orchestrator/core/node-eligibility.js";
 import type { ServiceContext } from "../../orchestrator/core/service-context.js";
 import { slotKey } from "../../orchestrator/core/slot.js";
 import { actionReason } from "./action-reason.js";
@@ -69,10 +70,14 @@ export class PlanRecorder {
         if (old !== undefined) this.#recordReplacement(old, action, newTaskId, reason);
         return;
       }
-      case "start-task":
+      case "start-task": {
+        const task = context.view.task(action.taskId);
+        // Only its desired state changes, until the node returns.
+        if (task !== undefined && isOnDownNode(context.view, task)) return;
         if (this.#createdAtMs.get(action.taskId) === this.#current.afterMs) return;
-        this.#recordTaskChange(context.view.task(action.taskId), "start", reason);
+        this.#recordTaskChange(task, "start", reason);
         return;
+      }
       case "stop-task":
       case "remove-task":
         if (this.#replaced.has(action.taskId)) return;
