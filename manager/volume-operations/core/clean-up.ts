@@ -6,7 +6,7 @@ import { SECOND_MS } from "../../../shared/core/time.js";
 import { VOLUME_RESTORED_LABEL } from "../../../shared/model/local-volumes.js";
 import type { Node } from "../../../shared/model/node.js";
 import { holdsResources } from "../../../shared/model/resources.js";
-import { isHeldBack } from "../../../shared/model/task.js";
+import { isHeldBack, waitsForHold } from "../../../shared/model/task.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import { epochOf } from "../../store/core/epoch.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -92,13 +92,16 @@ function newestStamp({ atMs, view }: Situation, { copies }: Volume): string {
   return new Date(Math.max(atMs, ...earlierMs.map((ms) => ms + 1))).toISOString();
 }
 
-/** Whether the node still has tasks of slots whose volume is elsewhere now. */
+/** Whether the node still has tasks of slots whose volume is elsewhere now. One that waits has no container. */
 function hasStrayTasks(view: StoreView, volume: Volume, node: Node): boolean {
   const current = currentCopy(volume);
   if (current === undefined || nodeOfCopy(view, current)?.id === node.id) return false;
   return usersOf(view, volume)
     .flatMap((user) => tasksOfUser(view, user))
-    .some((task) => task.nodeId === node.id && holdsResources(task) && !isHeldBack(task));
+    .some(
+      (task) =>
+        task.nodeId === node.id && holdsResources(task) && !isHeldBack(task) && !waitsForHold(task),
+    );
 }
 
 function takesOrders(node: Node): boolean {

@@ -26,10 +26,7 @@ const LATER: Step = { kind: "wait", name: "failback", wakeInMs: 2 * SECOND_MS };
 /** A slot that was failing before the loss says nothing about a recovery. */
 export function workingSlots(view: StoreView, volume: Volume): string[] {
   return slotsOf(view, [volume])
-    .filter(
-      (user) =>
-        !isJob(user.service.frame) && !user.service.schedule && !isFailing(tasksOfUser(view, user)),
-    )
+    .filter((user) => keepsRunning(user.service) && !isFailing(tasksOfUser(view, user)))
     .map(slotName);
 }
 
@@ -50,7 +47,7 @@ export function planFailback(now: Situation, key: string): Step | undefined {
   const slots = slotsOf(view, [volume])
     .filter(
       (user) =>
-        unstarted.includes(slotName(user)) &&
+        keepsRunning(user.service) &&
         tasksOfUser(view, user).some(({ status }) => status.state !== "complete"),
     )
     .map((user) => ({
@@ -58,11 +55,14 @@ export function planFailback(now: Situation, key: string): Step | undefined {
       writes: writesToVolumes(view, user.service),
       tasks: tasksOfUser(view, user).filter((task) => task.nodeId === nodeId),
     }));
-  const waiting = slots.filter(({ tasks }) => !tasks.some(isRunning));
-  if (waiting.length < unstarted.length) {
+  const waiting = slots.filter(
+    ({ name, tasks }) => unstarted.includes(name) && !tasks.some(isRunning),
+  );
+  const isWritten = slots.some(({ tasks, writes }) => writes && tasks.some(isRunning));
+  if (isWritten || waiting.length < unstarted.length) {
     const ids = slots.flatMap(({ tasks }) => tasks.filter(isRunning)).map(({ id }) => id);
     const left = waiting.map(({ name }) => name);
-    const volumes = slots.some(({ tasks, writes }) => writes && tasks.some(isRunning))
+    const volumes = isWritten
       ? groupOf(view, key).map((one) => withUnstarted(one, []))
       : [withUnstarted(volume, left)];
     return waitUpTo(now, `running ${ids.join()}`, STARTED_AFTER_MS) ?? change({ volumes });
@@ -72,12 +72,30 @@ export function planFailback(now: Situation, key: string): Step | undefined {
   return (hasFailed ? beginRevert(now, volume, copy) : undefined) ?? LATER;
 }
 
+/** A move that has failed keeps its originals. A recovery prefers them to backups that are older. */
+export function returnToOriginals(now: Situation, volume: Volume): Step | undefined {
+  const copy = currentCopy(volume);
+  const isUnchanged = (one: Volume): boolean => {
+    const { doubt, origin } = currentCopy(one) ?? {};
+    const last = one.backups.history.find(({ operation }) =>
+      ["move", "restore", "revert"].includes(operation),
+    );
+    return (
+      doubt === undefined &&
+      last?.operation === "move" &&
+      last.id === origin?.operationId &&
+      (one.backups.lastGoodMs ?? 0) < origin.atMs
+    );
+  };
+  return copy && groupOf(now.view, volume.key).every(isUnchanged)
+    ? beginRevert(now, volume, copy)
+    : undefined;
+}
+
 /** Undefined unless the former host is back with all copies, and can run the services. */
-function beginRevert(now: Situation, volume: Volume, recovered: VolumeCopy): Step | undefined {
+function beginRevert(now: Situation, volume: Volume, current: VolumeCopy): Step | undefined {
   const { view } = now;
-  const former = volume.copies.find(
-    ({ replacedAtMs = 0 }) => replacedAtMs >= recovered.origin.atMs,
-  );
+  const former = volume.copies.find(({ replacedAtMs = 0 }) => replacedAtMs >= current.origin.atMs);
   const node = liveNodeOf(view, former);
   if (former === undefined || node?.status.state !== "ready") return undefined;
   const group = groupOf(view, volume.key);
@@ -97,6 +115,10 @@ function beginRevert(now: Situation, volume: Volume, recovered: VolumeCopy): Ste
     volumes: group.map((one) => withUnstarted(one, [])),
     operation: newOperation(now, { ...request, operation: "revert", by: "recovery" }),
   });
+}
+
+function keepsRunning({ frame, schedule }: Service): boolean {
+  return !isJob(frame) && schedule === undefined;
 }
 
 function writesToVolumes(view: StoreView, { id, revision }: Service): boolean {

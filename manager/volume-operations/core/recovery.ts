@@ -25,6 +25,7 @@ import {
 import { groupOf } from "../../volumes/core/volume-users.js";
 import { chooseTarget, firstKey, type Intent, refuse } from "./choose-node.js";
 import { hasOptions, homeOf, slotsOf, tasksOfUser } from "./copies.js";
+import { returnToOriginals } from "./failback.js";
 import { awaitsListing } from "./listing.js";
 import { type Backup, usableBackups } from "./moments.js";
 import { newOperation } from "./request.js";
@@ -83,7 +84,10 @@ export function planRecovery(now: Situation, key: string): Step | undefined {
     !awaitsListing(view) && group.every((one) => !homeOf(view, one) && !operationOf(view, one.key));
   const recovery = isReady ? recoveryOf(view, key) : undefined;
   if (recovery?.kind !== "recovers") return { kind: "wait", name: "lost", wakeInMs: RECHECK_MS };
-  return change({ operation: newOperation(now, { ...intentOf(group), nodeId: recovery.nodeId }) });
+  return (
+    returnToOriginals(now, volume) ??
+    change({ operation: newOperation(now, { ...intentOf(group), nodeId: recovery.nodeId }) })
+  );
 }
 
 /** @throws FailedPreconditionError the recovery is abandoned */

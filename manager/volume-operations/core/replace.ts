@@ -171,6 +171,6 @@ function describeParts(run: Run): string {
     return `volume ${part.key} moved from ${origin.from ?? ""} to ${hostname}: ${Number(size.toPrecision(SIZE_DIGITS))}${unit}, compared`;
   });
   if (operation.by === "recovery" && operation.operation === "revert")
-    done.push("a service had not started on the recovered content, which is kept");
+    done.push("a service could not run on the replaced content, which is kept");
   return [...done, ...backupWarnings(backups).map((one) => `warning: ${one}`)].join("; ");
 }
