@@ -1,4 +1,5 @@
 // Where a deployment puts the volumes of a stack, and what it announces about them.
+import { CANARY_LABELS } from "../../../shared/model/canary.js";
 import { describe, expect, test } from "vitest";
 
 import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
@@ -44,6 +45,16 @@ test.each([
   const compose = `{ services: { web: { image: web, volumes: ["a:/a"], ${keys} } }, volumes: { a: } }`;
   const { stderr } = await swarm.deploy(compose, "--plan");
   expect(stderr).toMatch(warns ? /^shop_web: replicas .* do not share volume "shop_a"/ : /^$/);
+});
+
+test("canaries with a volume that has a backup policy get a warning", async () => {
+  await using swarm = await SimulatedSwarm.start();
+  const labels = `[skep.volumes.stay=false, ${CANARY_LABELS.count}=1]`;
+  const web = `{ image: web, volumes: ["a:/a"], deploy: { labels: ${labels} } }`;
+  const compose = `{ services: { web: ${web} }, volumes: { a: { x-backup: { keep: "1" } } } }`;
+  expect((await swarm.deploy(compose, "--plan")).stderr).toContain(
+    'a promoted canary may start without the content of volume "shop_a"',
+  );
 });
 
 function stack(volume: string): string {

@@ -47,11 +47,6 @@ test.each<[string, Record<string, string>, ServiceSpec]>([
   ["global services and jobs", ROUTED, { Mode: { Global: {} } }],
   ["global services and jobs", ROUTED, { Mode: { ReplicatedJob: {} } }],
   ["stay with their volume data", ROUTED, VOLUME],
-  [
-    "volume data has a backup policy",
-    { ...ROUTED, "skep.volumes.stay": "false", "skep.backup.data.keep": "1" },
-    VOLUME,
-  ],
 ])("refused, because of: %s", (words, labels, rest) => {
   expect(check(labels, rest)).toThrow(words);
 });

@@ -1,7 +1,6 @@
 /** Checks that a service with settings of canaries can have any. */
 import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
-import { backupSettingsOf } from "../../../../shared/model/backup-policy.js";
 import { CANARY_LABELS, canarySettings } from "../../../../shared/model/canary.js";
 import {
   localVolumes,
@@ -26,12 +25,6 @@ export function checkCanaries(spec: ServiceSpec): void {
   if (canarySettings(spec).count === 0) return;
   if (mode?.Replicated === undefined)
     refuse(count, "canaries are additional tasks, which global services and jobs cannot have");
-  const [saved] = backupSettingsOf(labels).keys();
-  if (saved !== undefined)
-    refuse(
-      count,
-      `volume ${saved} has a backup policy, and a promoted canary would not have its content`,
-    );
   const [volume] = volumesStay(labels) ? localVolumes(template) : [];
   if (volume !== undefined)
     refuse(

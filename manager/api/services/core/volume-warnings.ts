@@ -1,4 +1,6 @@
 /** Settings of a service that are accepted, but can lose or split the content of its volumes. */
+import { backupSettingsOf } from "../../../../shared/model/backup-policy.js";
+import { canarySettings } from "../../../../shared/model/canary.js";
 import type { Mount } from "../../../../shared/docker-api/mount.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
@@ -43,6 +45,7 @@ export function volumeWarnings(view: StoreView, id: ServiceId): string[] {
           `with the order start-first, the old and the new task write to ${quoted(written)} at the same time, which can corrupt a database. Use stop-first for updates and rollbacks, or mount it read-only.`,
         ]),
     ...(apart.length === 0 ? replicaWarnings(view, service, template) : []),
+    ...canaryWarnings(service),
     ...optionWarnings(view, service, template),
   ];
   return [...own.map((text) => `${name}: ${text}`), ...apart];
@@ -60,6 +63,15 @@ function replicaWarnings(view: StoreView, service: Service, template: TaskSpec):
   if (isMeant || possibleNodes(view, service).length <= 1) return [];
   return [
     `replicas on different hosts do not share ${quoted(names)}: each host has its own. Use one replica, one host or shared storage. If this is meant, give the service the label ${VOLUMES_STAY_LABEL}=true.`,
+  ];
+}
+
+/** A canary has a slot of its own, and its promotion removes another. */
+function canaryWarnings({ frame }: Service): string[] {
+  const saved = [...backupSettingsOf(frame.Labels).keys()];
+  if (saved.length === 0 || canarySettings(frame).count === 0) return [];
+  return [
+    `a promoted canary may start without the content of ${quoted(saved)}, which stays on its host. If the content matters, update without canaries.`,
   ];
 }
 
