@@ -23,6 +23,14 @@ const minutesOf = ({ view }: OperationWorld) =>
     .reverse();
 
 describe("a backup", () => {
+  test("stores no live files of a volume whose policy has just come to need a stop", async () => {
+    const world = await OperationWorld.start({ a: DUMP, b: DUMP });
+    world.ports.during("upload dump a", () => world.setPolicies({ a: DUMP, b: STOP }));
+    await world.run("backup");
+    expect(world.result()).toBe("failed: its policy has changed");
+    expect(stored(world)).toEqual(["a=old"]);
+  });
+
   test("takes a group under one stop and with one time, and its dumps outside the stop", async () => {
     const world = await OperationWorld.start({ a: STOP, b: STOP, c: DUMP, cache: {} });
     let whileUploading: string[] = [];

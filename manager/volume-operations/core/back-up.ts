@@ -110,6 +110,7 @@ function contentOf(
     const { lineage, name } = copyOfPart(view, part);
     return { source: { content: "files", name }, lineage };
   }
+  if (stopLimitOf(view, key) !== undefined) fail("its policy has changed");
   const volume = volumeOf(view, key);
   if (requireHome(view, volume).id !== nodeId)
     fail(`volume ${key} is on another node than its group`);
