@@ -1,4 +1,5 @@
 /** Reads the list of backups, and follows an operation on volumes. */
+import { operationNoun } from "../../../shared/model/operation-noun.js";
 import type {
   BackupList,
   BegunOperation,
@@ -17,8 +18,6 @@ import { humanSize } from "../../output/human.js";
 import type { ProgressRow } from "../../output/progress/core/rows.js";
 import { createDisplay, NO_DISPLAY } from "../../output/progress/display.js";
 import { Poller } from "../../output/progress/poller.js";
-
-const NOUNS: Readonly<Record<string, string>> = { verify: "verification", list: "listing" };
 
 export const DETACH_FLAG = {
   detach: toggle("Do not wait for the result", { short: "d" }),
@@ -72,9 +71,7 @@ export async function follow(
       if ("Result" in status) {
         if (status.Result === "failed")
           throw new PartialFailureError([
-            printable(
-              `${names}: the ${NOUNS[status.Operation] ?? status.Operation} failed: ${status.Message}`,
-            ),
+            printable(`${names}: the ${operationNoun(status.Operation)} failed: ${status.Message}`),
           ]);
         if (output === "shown") printLine(stdout, printable(`${names}: ${status.Message}`));
         return;

@@ -1,4 +1,5 @@
 /** The cluster of this host, through the API of its `skepd`. */
+import { operationNoun } from "../../../shared/model/operation-noun.js";
 import { API_VERSION, Client } from "../../../cli/daemon/client.js";
 import { chooseAddress, parseAddress } from "../../../cli/daemon/endpoint.js";
 import { DaemonResponseError } from "../../../cli/errors.js";
@@ -125,7 +126,10 @@ export class Cluster {
       const status = await this.client.request("GET /skep/v1/volume-operations/:id", { id });
       if (!("Result" in status)) await systemClock.sleep(OPERATION_POLL_MS, this.#signal);
       else if (status.Result === "completed") return;
-      else throw new FailedPreconditionError(`the ${status.Operation} failed: ${status.Message}`);
+      else
+        throw new FailedPreconditionError(
+          `the ${operationNoun(status.Operation)} failed: ${status.Message}`,
+        );
     }
   }
 

@@ -1,4 +1,5 @@
 /** Checks the backup policies in the labels of a service, in the state after a client's change. */
+import { operationNoun } from "../../../shared/model/operation-noun.js";
 import {
   FailedPreconditionError,
   InvalidArgumentError,
@@ -39,7 +40,7 @@ export function checkBackupPolicies(view: StoreView, service: Service, before?: 
   const busy = key === undefined ? undefined : operationOf(view, key);
   if (busy !== undefined)
     throw new FailedPreconditionError(
-      `service ${serviceName(service.frame)} belongs to the ${busy.operation} of ${busy.volumes.join(", ")}, and cannot be changed: try again when that has ended`,
+      `service ${serviceName(service.frame)} belongs to the ${operationNoun(busy.operation)} of ${busy.volumes.join(", ")}, and cannot be changed: try again when that has ended`,
     );
   if (isBackupHelper(service.frame))
     throw new InvalidArgumentError(

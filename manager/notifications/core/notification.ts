@@ -1,4 +1,5 @@
 /** Decides which events of the cluster are notifications, and puts them into words. */
+import { operationNoun } from "../../../shared/model/operation-noun.js";
 import type { ServiceId, TaskId } from "../../../shared/model/ids.js";
 import { wasRequestedByUser } from "../../../shared/model/rollback.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
@@ -55,8 +56,7 @@ export function notificationOf(source: ClusterEvent, view: StoreView): Notificat
       return of("job.failed", `Job ${name} failed${because}`);
     case "backup failed": {
       const { operation = "backup" } = attributes;
-      const what = operation === "verify" ? "verification" : operation;
-      return of("backup.failed", `The ${what} of ${name} failed${because}`);
+      return of("backup.failed", `The ${operationNoun(operation)} of ${name} failed${because}`);
     }
     case "volume moved":
     case "volume reverted":

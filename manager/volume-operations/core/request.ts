@@ -1,4 +1,5 @@
 /** Checks a user's request, and extends it to the group of its volumes. */
+import { operationNoun } from "../../../shared/model/operation-noun.js";
 import {
   FailedPreconditionError,
   InvalidArgumentError,
@@ -12,7 +13,6 @@ import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { epochOf } from "../../store/core/epoch.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
-import { operationNoun } from "../../volumes/core/operation-noun.js";
 import {
   backupLogOf,
   findVolume,

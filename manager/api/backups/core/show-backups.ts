@@ -1,4 +1,5 @@
 /** The backups of volumes and of the cluster's state, as the API shows them. */
+import { operationNoun } from "../../../../shared/model/operation-noun.js";
 import type { BackupList, BackupStatus } from "../../../../shared/docker-api/backups.js";
 import {
   CLUSTER_BACKUP,
@@ -14,7 +15,6 @@ import {
   nextBackupMs,
   policyInEffect,
 } from "../../../volume-operations/core/schedule.js";
-import { operationNoun } from "../../../volumes/core/operation-noun.js";
 import {
   allVolumes,
   backupLogOf,

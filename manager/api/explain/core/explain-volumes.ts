@@ -1,4 +1,5 @@
 /** What the records of its volumes mean for a service, above all while their node is down. */
+import { operationNoun } from "../../../../shared/model/operation-noun.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import { formatDuration } from "../../../orchestration/explain/core/format-duration.js";
@@ -6,7 +7,6 @@ import { slotKey } from "../../../orchestration/orchestrator/core/slot.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { homeOf } from "../../../volume-operations/core/copies.js";
 import { recoveryOf } from "../../../volume-operations/core/recovery.js";
-import { operationNoun } from "../../../volumes/core/operation-noun.js";
 import { operationOf } from "../../../volumes/core/read-volumes.js";
 import { volumesOfSlot } from "../../../volumes/core/volume-users.js";
 

@@ -1,4 +1,5 @@
 /** What must hold before a request reads or changes a copy directly on its node. */
+import { operationNoun } from "../../../../shared/model/operation-noun.js";
 import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
 import {
   FailedPreconditionError,
@@ -10,7 +11,6 @@ import { shouldRun } from "../../../../shared/model/task-state.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { namesOfTask } from "../../../volumes/core/mounts.js";
-import { operationNoun } from "../../../volumes/core/operation-noun.js";
 import { operationOf } from "../../../volumes/core/read-volumes.js";
 
 /** @throws UnavailableError, FailedPreconditionError the node cannot act on its volumes */
