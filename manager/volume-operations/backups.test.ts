@@ -117,8 +117,9 @@ describe("a backup", () => {
 
   test("is given up after three leaders", async () => {
     const world = await OperationWorld.start({ a: STOP });
+    let leaders = 0;
     const depose = (): void => {
-      world.ports.during("last pass", depose);
+      if (++leaders < 3) world.ports.during("last pass", depose);
       world.elect();
     };
     world.ports.during("last pass", depose);
@@ -151,6 +152,7 @@ describe("retention", () => {
     expect(backupLogOf(world.view, "a").snapshots).toMatchObject(
       good.map(({ snapshot }) => snapshot),
     );
+    expect(backupLogOf(world.view, "a").incomplete).toHaveLength(left.length - good.length);
   });
 
   test("removes an incomplete snapshot that only the repository knows, and restores none", async () => {

@@ -80,6 +80,36 @@ describe("a restore", () => {
     expect(await world.run("restore", request)).toMatch(result);
   });
 
+  test("chooses a backup by the time that is shown for it, in whole seconds", async () => {
+    const world = await backedUp();
+    const stored = world.ports.stored[0]!;
+    const untilMs = stored.snapshot.atMs;
+    stored.snapshot = { ...stored.snapshot, atMs: untilMs + 900 };
+    expect(await world.run("restore", { untilMs })).toMatch(/^completed/);
+  });
+
+  test("does not choose an incomplete backup, not even by its id", async () => {
+    const world = await backedUp();
+    world.write("unreadable");
+    await world.run("backup");
+    expect(world.ports.stored).toHaveLength(2);
+    expect(await world.run("restore", { snapshotId: "00000002" })).toContain("no backup of a with");
+    await world.run("restore");
+    expect(world.disks).toEqual(["n1 a.kept=unreadable", "n1 a=old"]);
+  });
+
+  test("does not fail because a task has failed on the former copy", async () => {
+    const world = await backedUp();
+    const taskId = world.view.tasksOfNode(N1)[0]!.id;
+    const status = { state: "failed", atMs: 0, message: "" } as const;
+    await world.apply({ kind: "observe-task", taskId, status });
+    expect(await world.run("restore")).toMatch(/^completed: .* is restored on n1/);
+    expect([world.view.task(taskId)?.status.state, world.running]).toEqual([
+      "failed",
+      ["db on n1"],
+    ]);
+  });
+
   test("does not choose another host for a volume that each host has for itself", async () => {
     const world = await OperationWorld.start({});
     for (const node of [N1, N2])
@@ -133,6 +163,7 @@ describe("a move", () => {
     expect(world.result()).toBe("completed: volume a moved from n1 to n2: 6B, compared");
     expect(await world.run("move", { nodeId: N2 })).toBe("completed: volume a is on n2 already");
     expect(world.disks).toEqual(["n2 a=latest"]);
+    expect(world.ports.find(N2, "a")?.labels["skep.slot"]).toBe("db.1");
   });
 
   test("takes a group from a drained node, without leave to stop", async () => {
@@ -221,7 +252,8 @@ describe.each([
     const world = await backedUp({ a: { stop: "true" } });
     world.ports.during(call, () => world.elect());
     expect(await world.run(kind, request)).toMatch(/^completed/);
-    expect([world.disks, world.running.length]).toEqual([disks, 1]);
+    expect([world.disks, world.running.length, world.ports.unclosed()]).toEqual([disks, 1, []]);
+    expect(world.ports.stored[0]?.text).toBe(kind === "backup" ? "new" : "old");
   });
 });
 

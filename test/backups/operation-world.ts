@@ -1,5 +1,5 @@
 /** The leader's real loops for tasks and volumes, with the nodes n1 and n2, whose agents act at once. */
-import { onTestFinished } from "vitest";
+import { expect, onTestFinished } from "vitest";
 
 import { Orchestrator } from "../../manager/orchestration/orchestrator/orchestrator.js";
 import { Scheduler } from "../../manager/orchestration/scheduler/scheduler.js";
@@ -22,11 +22,11 @@ import type { NodeId, ServiceId } from "../../shared/model/ids.js";
 import type { Availability, Node, NodeState } from "../../shared/model/node.js";
 import { holdsResources } from "../../shared/model/resources.js";
 import { canonicalText } from "../../shared/model/stable-hash.js";
-import { silentLogger } from "../../shared/ports/logger.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { sampleCluster, sampleNode, sampleService, sampleTask } from "../samples/objects.js";
+import { testLogger } from "../setup/bug-watch.js";
 import { ScriptedPorts, withoutIds } from "./scripted-ports.js";
 
 export const [N1, N2] = ["n1", "n2"] as [NodeId, NodeId];
@@ -61,7 +61,10 @@ export class OperationWorld {
     store.watch(ports.onChange);
     await world.addService("db", policies, template);
     world.elect();
-    onTestFinished(() => world.#term.abort());
+    onTestFinished(() => {
+      world.#term.abort();
+      expect(ports.awaitedCalls, "calls that the test expected").toEqual([]);
+    });
     await world.pass(0);
     return world;
   }
@@ -133,7 +136,7 @@ export class OperationWorld {
       clock,
       store,
       random: this.#random,
-      logger: silentLogger,
+      logger: testLogger,
       nodes: ports,
       storage: ports,
     };

@@ -26,6 +26,11 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
   readonly #open = new Set<string>();
   #uploads = 0;
 
+  /** Those for which a test has scripted something that has not happened yet. */
+  get awaitedCalls(): string[] {
+    return [...this.#hooks.keys()];
+  }
+
   /** Acts once, before the next call that begins with the text takes effect. */
   during(call: string, act: () => unknown): void {
     this.#hooks.set(call, act);
