@@ -17,7 +17,7 @@ import {
 import { VolumeKeeper } from "../../manager/volumes/volume-keeper.js";
 import { putRepository } from "../../manager/volumes/write-volumes.js";
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
-import { backupLabel, type BackupSettings } from "../../shared/model/backup-policy.js";
+import type { BackupSettings } from "../../shared/model/backup-policy.js";
 import type { NodeId, ServiceId } from "../../shared/model/ids.js";
 import type { Availability, Node, NodeState } from "../../shared/model/node.js";
 import { holdsResources } from "../../shared/model/resources.js";
@@ -27,6 +27,7 @@ import { seededRandom } from "../../shared/ports/random.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { sampleCluster, sampleNode, sampleService, sampleTask } from "../samples/objects.js";
 import { testLogger } from "../setup/bug-watch.js";
+import { labelsOf, volumeMount } from "./policy-store.js";
 import { ScriptedPorts, withoutIds } from "./scripted-ports.js";
 
 export const [N1, N2] = ["n1", "n2"] as [NodeId, NodeId];
@@ -91,9 +92,7 @@ export class OperationWorld {
 
   async addService(name: string, policies: Policies, template: TaskSpec = {}): Promise<void> {
     const volumes = Object.keys(policies);
-    const Mounts = volumes.map(
-      (Source) => ({ Type: "volume", Source, Target: `/${Source}` }) as const,
-    );
+    const Mounts = volumes.map(volumeMount);
     const { revision, service } = sampleService({
       id: name,
       name,
@@ -233,12 +232,4 @@ export class OperationWorld {
     if (canonicalText(description) !== canonicalText(before))
       tx.apply({ kind: "observe-node", nodeId, status, description });
   }
-}
-
-function labelsOf(policies: Policies): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(policies).flatMap(([volume, settings]) =>
-      Object.entries(settings).map(([key, value]) => [backupLabel(volume, key), value]),
-    ),
-  );
 }

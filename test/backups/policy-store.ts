@@ -16,6 +16,16 @@ export function volumeMount(Source: string): Mount {
   return { Type: "volume", Source, Target: `/${Source}` };
 }
 
+export function labelsOf(
+  policies: Readonly<Record<string, BackupSettings>>,
+): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(policies).flatMap(([volume, settings]) =>
+      Object.entries(settings).map(([key, value]) => [backupLabel(volume, key), value]),
+    ),
+  );
+}
+
 export class PolicyStore {
   readonly store = createMemoryStore({ clock: patientClock }).store;
 
@@ -40,13 +50,8 @@ export class PolicyStore {
       name,
       template: { ContainerSpec: { Mounts } },
     });
-    const Labels = Object.fromEntries(
-      Object.entries(policies).flatMap(([source, settings]) =>
-        Object.entries(settings).map(([setting, text]) => [backupLabel(source, setting), text]),
-      ),
-    );
     return this.store.update((tx) => {
-      const frame = { ...service.frame, Labels };
+      const frame = { ...service.frame, Labels: labelsOf(policies) };
       tx.apply({ kind: "create-service", service: { ...service, frame }, revision });
       for (const { Source = "" } of Mounts.filter(({ Type }) => Type === "volume")) {
         const key = Source.replace("{{.Task.Slot}}", "1");
