@@ -59,10 +59,13 @@ export interface Happenings {
   /** Skep has removed or overwritten this content of the copy. */
   destroyed: [Copy, Content];
   diskLost: [host: string, readonly Copy[]];
+  downloaded: [Backup, operationId: string];
   verified: [Backup, operationId: string];
   forgotten: [Backup];
   /** Only an operation of a user has a request. */
   began: [VolumeOperation, OperationRequest | undefined];
+  /** The new copies have become the current ones. */
+  committed: [VolumeOperation];
   ended: [VolumeOperation, EndedOperation];
   /** The user has confirmed a request in spite of this warning. */
   warned: [key: string, warning: string];

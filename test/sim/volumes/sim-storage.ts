@@ -78,7 +78,8 @@ export class SimStorage implements BackupStorage {
   }
 
   async download(job: StorageJob, downloads: readonly Download[]): Promise<void> {
-    await this.#fetch(job, downloads);
+    for (const backup of await this.#fetch(job, downloads))
+      this.#repository.events.emit("downloaded", backup, job.operationId);
   }
 
   async verify(

@@ -116,7 +116,10 @@ export class World {
     const { after, before } = recordChange(event) ?? {};
     if (after?.kind === "volume-operation" && before === undefined)
       this.events.emit("began", after.facts, this.requests.get(after.key));
-    if (before?.kind !== "volume-operation" || after !== undefined) return;
+    if (before?.kind !== "volume-operation") return;
+    if (after?.kind === "volume-operation" && after.facts.committed && !before.facts.committed)
+      this.events.emit("committed", after.facts);
+    if (after !== undefined) return;
     const history = before.facts.volumes.flatMap((key) => backupLogOf(this.view, key).history);
     const ended = history.find(({ id }) => id === before.key);
     if (ended === undefined) {

@@ -24,7 +24,7 @@ export class CurrentCopies {
   readonly #world: World;
   readonly #byOwner = new Map<string, Data>();
   readonly #byRoot = new Map<string, Data>();
-  /** The ids of the operations that may give up writes. */
+  /** The ids of the operations that may give up writes. One that fails before its commit may not. */
   readonly #choices = new Set<string>();
   /** The ids of the backups that were reported as taken. */
   readonly #completed = new Set<string>();
@@ -40,7 +40,7 @@ export class CurrentCopies {
       const data = this.#byRoot.get(copy.content.root);
       if (data !== undefined && !copy.name.includes(".")) this.#replace(data, copy, "the volume");
     });
-    events.on("began", ({ id, operation, volumes: [key = ""] }) => {
+    events.on("committed", ({ id, operation, volumes: [key = ""] }) => {
       if (operation === "restore" || operation === "revert") this.#choices.add(id);
       if (operation === "revert") this.#chooseKept(key, id);
     });

@@ -1,4 +1,5 @@
-/** A recovery begins only for a host that is lost, and only if it can start the services. */
+/** A recovery begins and commits only for a host that is lost, and only if it can start the services. */
+import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { allHave, workloadOf } from "../workloads.js";
 import type { World } from "../world.js";
 import type { CurrentCopies } from "./current-copies.js";
@@ -15,11 +16,12 @@ export function checkRecoveries(world: World, current: CurrentCopies): void {
     const isBack = node?.status.state === "ready" && host.connectedMs > 0;
     return isBack ? `${host.name} is ready, and has the volume` : undefined;
   };
-  world.events.on("began", ({ by, operation, volumes }) => {
+  const check = ({ by, operation, volumes }: VolumeOperation): void => {
     for (const key of by === "recovery" && operation === "restore" ? volumes : []) {
       const reason = objection(key);
       if (reason !== undefined)
         world.report("a recovery is no worse than waiting", `${key} is recovered, but ${reason}`);
     }
-  });
+  };
+  world.events.on("began", check).on("committed", check);
 }

@@ -1,5 +1,5 @@
 /** Skep destroys no acknowledged write, and each is in a copy that it lists. */
-import { allVolumes } from "../../../../manager/volumes/core/read-volumes.js";
+import { allOperations, allVolumes } from "../../../../manager/volumes/core/read-volumes.js";
 import { type Copy, describeCopy, type Write } from "../facts.js";
 import type { World } from "../world.js";
 
@@ -15,9 +15,10 @@ export function checkWrites(world: World): void {
   events.on("started", ({ copies }) =>
     writesOf(copies).forEach((write) => acknowledged.add(write)),
   );
-  events.on("diskLost", (_host, copies) =>
-    writesOf(copies).forEach((write) => acknowledged.delete(write)),
-  );
+  events.on("diskLost", (host, copies) => {
+    const lasting = world.copies.filter((copy) => !mayBeRemoved(world, copy, host));
+    for (const write of missing(writesOf(copies), lasting)) acknowledged.delete(write);
+  });
   events.on("destroyed", (copy, { writes }) => {
     const { length } = missing(writes, world.copies);
     if (length > 0)
@@ -37,6 +38,18 @@ export function checkWrites(world: World): void {
       `one is only in ${places.map(describeCopy).join(", ")}`,
     );
   });
+}
+
+/** The leader may remove the original of a move before it learns that the target is lost. */
+function mayBeRemoved(world: World, { name }: Copy, lostHost: string): boolean {
+  const target = world.host(lostHost).worker.nodeId;
+  return (
+    name.includes(".scratch-") ||
+    allOperations(world.view).some(
+      ({ committed, nodeId, operation }) =>
+        operation === "move" && committed !== undefined && nodeId === target,
+    )
+  );
 }
 
 function writesOf(copies: readonly Copy[]): readonly Write[] {
