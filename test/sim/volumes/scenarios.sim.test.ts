@@ -54,6 +54,16 @@ function moveTo({ worker: { nodeId } }: VolumeHost, key: string): OperationReque
   return { operation: "move", volumes: [key], nodeId, mayStop: true };
 }
 
+/** The checks allow a user who follows the advice to end with an empty volume. This does not. */
+function expectSameDataInTheEnd({ current, world }: Scene): void {
+  const before = current.all.map(({ content }) => content.root);
+  world.events.on("settled", () => {
+    expect(world.violation).toBeUndefined();
+    const present = current.all.filter((copy) => world.copies.includes(copy));
+    expect(present.map(({ content }) => content.root)).toEqual(before);
+  });
+}
+
 async function outage(world: World, host: VolumeHost): Promise<void> {
   const switchOn = switchOff(world, host);
   await world.advance(OUTAGE_MS);
@@ -75,6 +85,8 @@ describe("a recovery", () => {
 
   test("is undone when the host returns, if the service cannot start elsewhere", () =>
     play("db", async ({ home, world }) => {
+      const originals = home.copies;
+      world.events.on("settled", () => expect(home.running()[0]?.copies).toEqual(originals));
       for (const host of world.hosts) if (host !== home) host.worker.engine.disk = "full";
       await outage(world, home);
       expect(recoveries(world)).toEqual(["failed"]);
@@ -104,17 +116,20 @@ describe("a recovery", () => {
 
 describe("no task starts empty while its volume has a backup", () => {
   test("if a neighbour has two replicas", () =>
-    play("files", async ({ home, user, world }) => {
+    play("files", async (stage) => {
+      const { home, user, world } = stage;
+      expectSameDataInTheEnd(stage);
       home.destroy();
       await user.removeFormerNodes();
       await world.advance(OUTAGE_MS);
       expect(servicesThatWait(world).some((reason) => reason.startsWith("files:"))).toBe(true);
     }));
 
-  test("and the advice gives each host of a global service its own", () =>
+  test("and the advice gives each host of a global service or job its own", () =>
     play("agent", async (stage) => {
       const { user, world } = stage;
-      const roots = (): string[] => world.copies.map(({ content }) => content.root);
+      const roots = (): string[] =>
+        world.copies.map(({ content, host, name }) => `${host} ${name} ${content.root}`).sort();
       const before = roots();
       await user.backUpState();
       await loseAllHosts(stage);
@@ -127,6 +142,7 @@ describe("no task starts empty while its volume has a backup", () => {
     "after the loss of all hosts: %s",
     (workload) =>
       play(workload, async (stage) => {
+        expectSameDataInTheEnd(stage);
         await stage.user.backUpState();
         await loseAllHosts(stage);
         await stage.user.forceUpdate(workload);
@@ -152,6 +168,7 @@ describe("a move", () => {
           reconnects.push(cutHost(world.cluster, home.name));
       });
       await world.advance(16 * 60_000);
+      expect(home.connectedMs).toBe(0);
       expect([home.running().length, other.running().length]).toEqual([0, 1]);
       for (const reconnect of reconnects) reconnect();
     }));
@@ -159,10 +176,8 @@ describe("a move", () => {
   test("is not undone by a state from the middle of it", () =>
     play("plain", async ({ other, user, world }) => {
       const id = await user.begin(moveTo(other, "plain"));
-      await world.until(
-        () => allOperations(world.view)[0]?.step === "copying the volume",
-        OUTAGE_MS,
-      );
+      const isCopying = (): boolean => allOperations(world.view)[0]?.step === "copying the volume";
+      expect(await world.until(isCopying, OUTAGE_MS)).toBe(true);
       await user.backUpState();
       expect(await user.follow(id)).toMatchObject({ result: "completed" });
       await user.restoreState();
@@ -183,7 +198,7 @@ describe("a backup", () => {
   test("is not prolonged by the hold of a move that was cancelled", () =>
     play("db", async ({ complete, home, other, user, world }) => {
       await user.begin(moveTo(other, "db-data"));
-      await world.until(() => home.holds.heldNames().length > 0, OUTAGE_MS, 1);
+      expect(await world.until(() => home.holds.heldNames().length > 0, OUTAGE_MS, 1)).toBe(true);
       await user.cancel("db-data");
       await complete("backup");
     }));

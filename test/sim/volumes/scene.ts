@@ -52,20 +52,28 @@ export async function closeScene(scene: Scene): Promise<void> {
     await user.setAvailability(host, "active");
   }
   await world.advance(RECONNECT_MS);
-  await converge(scene);
+  await converge(scene, new Set());
   // A new task shows whether a volume can still be used, also that of a job that has completed.
+  const unstarted = new Set<string>(world.view.services().map(({ id }) => id));
+  world.events.on("started", ({ service }) => unstarted.delete(service));
   for (const { id } of world.view.services()) await user.forceUpdate(id);
   await world.advance(RECONNECT_MS);
-  await converge(scene);
+  await converge(scene, unstarted);
   world.events.emit("settled");
 }
 
 /** Schedules go on, so the report describes the moment with the fewest deviations. */
-async function converge({ needingUser, user, world }: Scene): Promise<void> {
+async function converge(
+  { needingUser, user, world }: Scene,
+  unstarted: ReadonlySet<string>,
+): Promise<void> {
   const endMs = world.cluster.nowMs + CONVERGENCE_MS;
   let best = { count: Infinity, property: "", detail: "" };
   const isDone = (): boolean => {
-    const waiting = servicesThatWait(world);
+    const waiting = [
+      ...servicesThatWait(world),
+      ...[...unstarted].map((id) => `${id}: no new task has started`),
+    ];
     const all = [...waiting, ...leftovers(world)];
     const property =
       waiting.length > 0 ? "with all hosts back, everything runs" : "nothing is left over";

@@ -2,7 +2,7 @@
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 
 export interface Workload {
-  /** Its first service has the policies. */
+  /** Its first service has the policies of the volumes that it mounts. */
   readonly services: readonly ServiceSpec[];
   /** What has volumes of its own. Absent: all tasks share them. */
   readonly owner?: "slot" | "host";
@@ -42,7 +42,13 @@ export const WORKLOADS = {
   },
   standby: { owner: "slot", services: [service("standby", { standby: STOPPED }, APART)] },
   shard: { owner: "slot", services: [service("shard", { "shard-{{.Task.Slot}}": STOPPED }, TWO)] },
-  agent: { owner: "host", services: [service("agent", { agent: LIVE }, { Mode: { Global: {} } })] },
+  agent: {
+    owner: "host",
+    services: [
+      service("agent", { agent: LIVE }, { Mode: { Global: {} } }),
+      service("agent-scan", { "agent-scan": LIVE }, { Mode: { GlobalJob: {} } }),
+    ],
+  },
   import: { services: [service("import", { import: LIVE }, JOB)] },
   report: { services: [service("report", { report: LIVE }, SCHEDULED)] },
 } as const satisfies Record<string, Workload>;
@@ -76,7 +82,7 @@ function service(
   const Mounts = Object.keys(volumes).map(
     (Source, i) => ({ Type: "volume", Source, Target: `/${i}`, ReadOnly }) as const,
   );
-  const Image = more.Mode?.ReplicatedJob === undefined ? "server" : "job";
+  const Image = (more.Mode?.ReplicatedJob ?? more.Mode?.GlobalJob) === undefined ? "server" : "job";
   return {
     Name,
     ...more,

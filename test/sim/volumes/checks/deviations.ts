@@ -1,4 +1,5 @@
 /** What distinguishes a cluster from one in which everything runs and nothing is left over. */
+import { describeAbsence } from "../../../../manager/orchestration/orchestrator/core/volume-node.js";
 import { allOperations, allVolumes } from "../../../../manager/volumes/core/read-volumes.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
@@ -9,13 +10,14 @@ export function servicesThatWait(world: World): readonly string[] {
   return world.view.services().flatMap((service) => {
     const waiting = world.view
       .tasksOfService(service.id)
-      .filter(
-        ({ desired, status: { state } }) =>
-          shouldRun(desired) && state !== "running" && !isTerminal(state),
-      );
+      .filter(({ desired, status }) => shouldRun(desired) && !isTerminal(status.state))
+      .flatMap((task) => {
+        const { error, state } = task.status;
+        return state === "running" ? (describeAbsence(world.view, task) ?? []) : (error ?? state);
+      });
     if (waiting.length === 0 && hasItsContainers(world, service)) return [];
     if (waiting.length === 0) return `${service.id}: it has another number of containers`;
-    return waiting.map(({ status }) => `${service.id}: ${status.error ?? status.state}`);
+    return waiting.map((reason) => `${service.id}: ${reason}`);
   });
 }
 
@@ -46,7 +48,7 @@ export function leftovers({ copies, hosts, repository, view }: World): readonly 
 }
 
 function hasItsContainers({ hosts }: World, { frame: { Mode }, id }: Service): boolean {
-  if (Mode?.ReplicatedJob !== undefined) return true;
+  if ((Mode?.ReplicatedJob ?? Mode?.GlobalJob) !== undefined) return true;
   const running = hosts.flatMap((host) => host.running()).filter(({ service }) => service === id);
   return running.length === (Mode?.Replicated?.Replicas ?? hosts.length);
 }
