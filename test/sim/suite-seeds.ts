@@ -36,7 +36,8 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
 
 /** `npm test` runs the directed scenarios instead. */
 export const VOLUME_SEEDS: Omit<SuiteSeeds, "main"> = {
-  gate: seedRange(1, 6),
+  // Only the last one has a maintenance, and restores the state while the hosts keep their disks.
+  gate: [1, 2, 3, 4, 5, 36],
   release: seedRange(1, 300),
 };
 
