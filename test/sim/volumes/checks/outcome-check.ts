@@ -10,6 +10,11 @@ interface Attempt {
   readonly request: OperationRequest | undefined;
   /** That of each current copy when the operation began. */
   readonly contents: readonly Content[];
+  /** Those of all copies at that time. Content with another root comes from an empty volume. */
+  readonly roots: readonly string[];
+  /** Those of the operations that had completed by then, and whose backups were all good. */
+  readonly usable: readonly Backup[];
+  readonly downloaded: Backup[];
   readonly verified: Backup[];
   /** Those that were lost with a disk meanwhile, which the leader may not know yet. */
   readonly lost: Copy[];
@@ -22,10 +27,14 @@ export function checkOutcomes(world: World, current: CurrentCopies): void {
     attempts.set(id, {
       request,
       contents: current.all.map(({ content }) => content),
+      roots: world.copies.map(({ content }) => content.root),
+      usable: usableBackups(world),
+      downloaded: [],
       verified: [],
       lost: [],
     });
   });
+  events.on("downloaded", (backup, id) => attempts.get(id)?.downloaded.push(backup));
   events.on("verified", (backup, id) => attempts.get(id)?.verified.push(backup));
   events.on("diskLost", (_host, copies) => attempts.forEach(({ lost }) => lost.push(...copies)));
   events.on("ended", (operation, { message, result }) => {
@@ -45,7 +54,7 @@ function hasHappened(
   world: World,
   operation: VolumeOperation,
   key: string,
-  { contents, lost, request, verified }: Attempt,
+  { contents, downloaded, lost, request, roots, usable, verified }: Attempt,
 ): boolean {
   const { id } = operation;
   const [name] = key.split("@");
@@ -55,6 +64,7 @@ function hasHappened(
   );
   const backups = world.repository.backups.filter((backup) => backup.key === key);
   const isUpToDate = ({ content }: Backup | Copy): boolean =>
+    roots.includes(content.root) &&
     contents.every(
       (before) => before.root !== content.root || missingFrom(content, before).length === 0,
     );
@@ -66,10 +76,11 @@ function hasHappened(
     case "verify":
       return verified.some((backup) => backup.key === key && backup.quality === "good");
     case "restore": {
-      const chosen = backups.find(({ snapshot }) => snapshot.id === request?.snapshotId);
+      const chosen = downloaded.findLast((one) => one.key === key);
+      if (chosen === undefined || !isRightChoice(chosen, request, usable)) return false;
       return copies.some(
         ({ content }) =>
-          content.chosenBy === id && missingFrom(content, chosen?.content ?? content).length === 0,
+          content.chosenBy === id && missingFrom(content, chosen.content).length === 0,
       );
     }
     case "move":
@@ -80,4 +91,24 @@ function hasHappened(
     case "set-up":
       return true;
   }
+}
+
+function usableBackups({ ended, repository: { backups } }: World): readonly Backup[] {
+  return ended.flatMap(({ id, result }) => {
+    const own = backups.filter(({ operationId }) => operationId === id);
+    return result === "completed" && own.every(({ quality }) => quality === "good") ? own : [];
+  });
+}
+
+/** It is the backup that the user has named, or else none of the same data is usable and newer. */
+function isRightChoice(
+  { content, key, snapshot }: Backup,
+  request: OperationRequest | undefined,
+  usable: readonly Backup[],
+): boolean {
+  if (request?.snapshotId !== undefined) return snapshot.id === request.snapshotId;
+  return !usable.some(
+    (one) =>
+      one.key === key && one.content.root === content.root && one.snapshot.atMs > snapshot.atMs,
+  );
 }
