@@ -78,13 +78,13 @@ async function measure(
   const volumesOf = (host: string): string => join(lab.host(host).dockerData, "volumes");
   const source = join(volumesOf(HOSTS.source), name, "_data");
   const target = join(volumesOf(HOSTS.target), name, "_data");
-  const write = async (files: readonly string[]): Promise<void> => {
+  /** @returns the checksums of the files */
+  const write = (files: readonly string[]): Promise<readonly string[]> => {
     const size = `${Math.ceil((sizeMib * KIB) / FILES.length)}K`;
-    const script = `cd "$0"; for file; do head -c ${size} /dev/urandom >$file; done`;
-    await runProgram(["sh", "-ec", script, source, ...files]);
+    return forEachFile(source, files, `head -c ${size} /dev/urandom >$file; cksum $file`);
   };
   await startService(lab, name, source);
-  await write(FILES);
+  const written = await write(FILES);
   const rsyncS = await rsyncOverSsh(lab, dir, source);
 
   await runProgram(["sync", "-f", source]);
@@ -102,15 +102,27 @@ async function measure(
     assert(pid !== undefined, "skepd runs");
     return memoryGrowthMb(pid, () => moving);
   });
-  const [moveS, growthMb] = await Promise.all([moving, Promise.all(growths), changing]);
+  const [moveS, growthMb, changed] = await Promise.all([moving, Promise.all(growths), changing]);
 
   const uptimeS = (file: string): number =>
     Number.parseFloat(readFileSync(join(target, file), "utf8"));
   await until(() => uptimeS("started") > uptimeS("stopped"));
   const downtimeS = uptimeS("started") - uptimeS("stopped");
-  for (const file of FILES) rmSync(join(target, file));
+  const moved = await forEachFile(target, FILES, "cksum $file; rm $file");
+  const isEqual = written.every((sum, at) => moved[at] === (changed[at] ?? sum));
+  assert(isEqual, "the moved files are those that were written last");
   await on(lab, HOSTS.manager, `skep service rm ${name}`);
   return { rsyncS, moveS, downtimeS, growthMb };
+}
+
+/** @returns the lines of the output */
+async function forEachFile(
+  folder: string,
+  files: readonly string[],
+  command: string,
+): Promise<readonly string[]> {
+  const script = `cd "$0"; for file; do ${command}; done`;
+  return (await runProgram(["sh", "-ec", script, folder, ...files])).trim().split("\n");
 }
 
 /** A pause of the target puts the task on the source. A constraint to it would prevent the move. */
