@@ -1,9 +1,10 @@
 // The leader's rounds against the real API, with volumes in memory and a stand-in for AWS on loopback.
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { execFileSync } from "node:child_process";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 
 import { HOUR_MS, MINUTE_MS } from "../../../shared/core/time.js";
 import type { NodeId } from "../../../shared/model/ids.js";
@@ -151,6 +152,16 @@ test("a move that was interrupted after the copy is completed", async () => {
   await terminateOld();
   await setVolume(NEW, CONTENT);
   transfer = new Promise(() => undefined);
+  await attendUntil(() => stateOfOld() === undefined);
+  expect([...stored]).toEqual([[NEW, CONTENT]]);
+});
+
+test("if the original cannot be removed, the copy stays for the next attempt", async () => {
+  vi.spyOn(volumes, "remove").mockRejectedValueOnce(new FailedPreconditionError("it is busy"));
+  await terminateOld();
+  await attendUntil(() => warnings.length > 0);
+  expect(Object.fromEntries(stored)).toEqual({ [OLD]: CONTENT, [NEW]: CONTENT });
+  nowMs += MINUTE_MS;
   await attendUntil(() => stateOfOld() === undefined);
   expect([...stored]).toEqual([[NEW, CONTENT]]);
 });

@@ -123,6 +123,8 @@ describeIf("WordPress", condaObstacle(MINIO), () => {
             const copies = await copiesOf(`${stack}_uploads`);
             const found = (await Promise.all(copies.map(uploadsIn))).flat();
             expect(written.filter((name) => !found.includes(name))).toEqual([]);
+            const current = await uploadsIn(copies.find(({ Role }) => Role === "current")!);
+            expect(current).toEqual(expect.arrayContaining(saved));
             if (stack !== "all") expect(copies).toMatchObject([{ Hostname: home }]);
           });
           expect(await author.posts()).toEqual(

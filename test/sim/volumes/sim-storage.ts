@@ -67,7 +67,7 @@ export class SimStorage implements BackupStorage {
       const { backups, quality } = this.#repository;
       const bytes = content.writes.length;
       const snapshot = { id, atMs, content: source.content, bytes, ...(lineage && { lineage }) };
-      // The helper forgets an incomplete snapshot by itself, unless another upload has a lock.
+      // The helper forgets an incomplete snapshot by itself, or marks it if another upload has a lock.
       if (quality !== "incomplete" || this.#uploads > 0)
         this.#repository.backups = [
           ...backups,
@@ -146,7 +146,11 @@ export class SimStorage implements BackupStorage {
   /** Newest first. */
   #snapshotsOf(key: string): readonly Snapshot[] {
     const own = this.#repository.backups.filter((backup) => backup.key === key).reverse();
-    return own.map(({ snapshot }) => snapshot).sort((a, b) => b.atMs - a.atMs);
+    return own
+      .map(({ quality, snapshot }) =>
+        quality === "incomplete" ? { ...snapshot, isIncomplete: true } : snapshot,
+      )
+      .sort((a, b) => b.atMs - a.atMs);
   }
 
   async #run<T>(job: StorageJob, what: string, work: (call: Call) => Promise<T> | T): Promise<T> {

@@ -102,10 +102,11 @@ function usableBackups({ ended, repository: { backups } }: World): readonly Back
 
 /** It is the backup that the user has named, or else none of the same data is usable and newer. */
 function isRightChoice(
-  { content, key, snapshot }: Backup,
+  { content, key, quality, snapshot }: Backup,
   request: OperationRequest | undefined,
   usable: readonly Backup[],
 ): boolean {
+  if (quality === "incomplete") return false;
   if (request?.snapshotId !== undefined) return snapshot.id === request.snapshotId;
   return !usable.some(
     (one) =>
