@@ -16,6 +16,9 @@ export const VOLUME_SLOT_LABEL = "skep.slot";
 /** Label of volumes that were restored to replace all earlier copies: the time, in RFC 3339. */
 export const VOLUME_RESTORED_LABEL = "skep.restored";
 
+/** Label of volumes that continue the content of another copy or of a backup: its lineage, which may be empty. */
+export const VOLUME_LINEAGE_LABEL = "skep.lineage";
+
 /** Label of volumes with the id of the copy, which outlasts a change of its name and of the node's id. */
 export const VOLUME_COPY_LABEL = "skep.copy";
 

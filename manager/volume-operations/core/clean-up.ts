@@ -3,7 +3,10 @@
  * that no operation names. It needs no operation, so it also reaches a node that returns much later.
  */
 import { SECOND_MS } from "../../../shared/core/time.js";
-import { VOLUME_RESTORED_LABEL } from "../../../shared/model/local-volumes.js";
+import {
+  VOLUME_LINEAGE_LABEL,
+  VOLUME_RESTORED_LABEL,
+} from "../../../shared/model/local-volumes.js";
 import type { Node } from "../../../shared/model/node.js";
 import { holdsResources } from "../../../shared/model/resources.js";
 import { isHeldBack, waitsForHold } from "../../../shared/model/task.js";
@@ -70,7 +73,10 @@ function rename(now: Situation, volume: Volume, copy: VolumeCopy): Step | undefi
       one.renameTo && reports(node, { id: one.id, name: to }) && !hasSucceeded(now, renaming(one)),
   );
   if (isTaken || hasStrayTasks(view, volume, node)) return WAIT;
-  const labels = role === "current" ? { [VOLUME_RESTORED_LABEL]: newestStamp(now, volume) } : {};
+  const labels =
+    role === "current"
+      ? { [VOLUME_RESTORED_LABEL]: newestStamp(now, volume), [VOLUME_LINEAGE_LABEL]: copy.lineage }
+      : {};
   return insist(
     now,
     renaming(copy),

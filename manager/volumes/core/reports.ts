@@ -1,4 +1,5 @@
 /** The copies that nodes report. */
+import { VOLUME_LINEAGE_LABEL } from "../../../shared/model/local-volumes.js";
 import type { NodeDescription } from "../../../shared/docker-api/node-spec.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import { AGENT_MARKS } from "../../../shared/model/settings/marks.js";
@@ -50,8 +51,9 @@ export function copyNamesOn(node: Node | undefined): ReadonlyMap<string, readonl
   return names;
 }
 
-/** The entry of a copy that no record has yet. Nothing is known of its content, so it begins a lineage. */
+/** The entry of a copy that no record has yet. It begins a lineage, unless its disk names one. */
 export function copyOfReport({ id, name, node, restoredMs }: Report): VolumeCopy {
+  const continued = node.description?.VolumeDetails?.[name]?.Labels?.[VOLUME_LINEAGE_LABEL];
   return {
     id,
     name,
@@ -63,7 +65,7 @@ export function copyOfReport({ id, name, node, restoredMs }: Report): VolumeCopy
       restoredMs > 0
         ? { kind: "archive", atMs: restoredMs }
         : { kind: "found", atMs: node.updatedAtMs },
-    lineage: isProvisional(id) ? formatHash(stableHash([id, node.updatedAtMs])) : id,
+    lineage: continued ?? (isProvisional(id) ? formatHash(stableHash([id, node.updatedAtMs])) : id),
   };
 }
 

@@ -11,7 +11,14 @@ export const AGENT_MARKS = {
     "skep.task.id",
     "skep.volume.node",
   ],
-  volume: ["skep.copy", "skep.renamed", "skep.restored", "skep.slot", "skep.volume.unfinished"],
+  volume: [
+    "skep.copy",
+    "skep.lineage",
+    "skep.renamed",
+    "skep.restored",
+    "skep.slot",
+    "skep.volume.unfinished",
+  ],
 } as const;
 
 const FILE_MARKS = ["skep.shipped", "skep.version-of"];

@@ -173,6 +173,19 @@ describe("a move", () => {
       for (const reconnect of reconnects) reconnect();
     }));
 
+  test("that a restored state does not know leaves the volume with its backups", () =>
+    play("db", async ({ complete, other, user, world }) => {
+      const lineage = () =>
+        world.repository.backups.findLast(({ key }) => key === "db-data")!.snapshot.lineage;
+      const before = lineage();
+      await user.backUpState();
+      await complete("move", moveTo(other, "db-data"));
+      await user.restoreState();
+      await world.advance(OUTAGE_MS);
+      await complete("backup");
+      expect(lineage()).toBe(before);
+    }));
+
   test("is not undone by a state from the middle of it", () =>
     play("plain", async ({ other, user, world }) => {
       const id = await user.begin(moveTo(other, "plain"));
