@@ -1,6 +1,6 @@
 /** The port through which operations reach the repository. It decides nothing, and writes no record of a volume. */
-import type { Snapshots } from "./core/snapshots.js";
 import type { NodeId } from "../../shared/model/ids.js";
+import type { Snapshots } from "./core/snapshots.js";
 import type { Download, Upload, Uploaded } from "./core/transfers.js";
 
 export interface StorageJob {

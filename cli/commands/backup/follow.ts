@@ -1,5 +1,4 @@
 /** Reads the list of backups, and follows an operation on volumes. */
-import { operationNoun } from "../../../shared/model/operation-noun.js";
 import type {
   BackupList,
   BegunOperation,
@@ -7,6 +6,7 @@ import type {
   RunningOperation,
 } from "../../../shared/docker-api/backups.js";
 import { isBackupOperation } from "../../../shared/model/backup.js";
+import { operationNoun } from "../../../shared/model/operation-noun.js";
 import { printable } from "../../../shared/printable-text.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";

@@ -1,7 +1,7 @@
 // Where a deployment puts the volumes of a stack, and what it announces about them.
-import { CANARY_LABELS } from "../../../shared/model/canary.js";
 import { describe, expect, test } from "vitest";
 
+import { CANARY_LABELS } from "../../../shared/model/canary.js";
 import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
 
 describe("the single volumes of a new stack", () => {

@@ -1,5 +1,4 @@
 /** The cluster of this host, through the API of its `skepd`. */
-import { operationNoun } from "../../../shared/model/operation-noun.js";
 import { API_VERSION, Client } from "../../../cli/daemon/client.js";
 import { chooseAddress, parseAddress } from "../../../cli/daemon/endpoint.js";
 import { DaemonResponseError } from "../../../cli/errors.js";
@@ -11,6 +10,7 @@ import type { RegistryLogin } from "../../../shared/docker-api/registry.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import { operationNoun } from "../../../shared/model/operation-noun.js";
 import { ROUTER_LABELS } from "../../../shared/model/settings/table/router.js";
 import { isTerminal, observedRank, type ObservedState } from "../../../shared/model/task-state.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";

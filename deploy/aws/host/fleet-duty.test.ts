@@ -1,5 +1,4 @@
 // The leader's rounds against the real API, with volumes in memory and a stand-in for AWS on loopback.
-import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { execFileSync } from "node:child_process";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
@@ -7,6 +6,7 @@ import { buffer } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 
 import { HOUR_MS, MINUTE_MS } from "../../../shared/core/time.js";
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
 import { silentLogger } from "../../../shared/ports/logger.js";

@@ -1,5 +1,4 @@
 /** Checks the backup policies in the labels of a service, in the state after a client's change. */
-import { operationNoun } from "../../../shared/model/operation-noun.js";
 import {
   FailedPreconditionError,
   InvalidArgumentError,
@@ -18,6 +17,7 @@ import {
   parseBackupPolicy,
 } from "../../../shared/model/backup-policy.js";
 import { volumesStay } from "../../../shared/model/local-volumes.js";
+import { operationNoun } from "../../../shared/model/operation-noun.js";
 import { isScheduled } from "../../../shared/model/schedule.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
 import { WARNINGS_MAX } from "../../../shared/model/settings/check-labels.js";

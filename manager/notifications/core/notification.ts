@@ -1,6 +1,6 @@
 /** Decides which events of the cluster are notifications, and puts them into words. */
-import { operationNoun } from "../../../shared/model/operation-noun.js";
 import type { ServiceId, TaskId } from "../../../shared/model/ids.js";
+import { operationNoun } from "../../../shared/model/operation-noun.js";
 import { wasRequestedByUser } from "../../../shared/model/rollback.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
 import { formatHash, stableHash } from "../../../shared/model/stable-hash.js";

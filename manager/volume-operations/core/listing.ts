@@ -1,8 +1,8 @@
 /** Reads the repository, which is the truth: the state may be older than it, or the repository another one. */
-import type { Snapshots, StoredSnapshot } from "../../backups/core/snapshots.js";
 import { CLUSTER_BACKUP, isVolumeName } from "../../../shared/model/backup.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
 import type { BackupLog, RepositoryFacts, Snapshot } from "../../../shared/records/backups.js";
+import type { Snapshots, StoredSnapshot } from "../../backups/core/snapshots.js";
 import { epochOf } from "../../store/core/epoch.js";
 import type { StoreView } from "../../store/core/view.js";
 import {

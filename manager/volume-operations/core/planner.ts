@@ -2,10 +2,10 @@
  * The planner: from the state, the time and what this leader has done, it derives the next step for a
  * subject. It is asked again after each step and each change. docs/design/volumes.md gives the reasons.
  */
-import { operationNoun } from "../../../shared/model/operation-noun.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import { CLUSTER_BACKUP, isBackupOperation } from "../../../shared/model/backup.js";
 import { DEFAULT_BACKUP_TIMEOUT_MS } from "../../../shared/model/backup-policy.js";
+import { operationNoun } from "../../../shared/model/operation-noun.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import { findRecord } from "../../records/core/read-records.js";
 import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";

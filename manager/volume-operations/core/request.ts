@@ -1,5 +1,4 @@
 /** Checks a user's request, and extends it to the group of its volumes. */
-import { operationNoun } from "../../../shared/model/operation-noun.js";
 import {
   FailedPreconditionError,
   InvalidArgumentError,
@@ -7,6 +6,7 @@ import {
 } from "../../../shared/errors/cluster-error.js";
 import { CLUSTER_BACKUP, isBackupOperation, NO_REPOSITORY } from "../../../shared/model/backup.js";
 import type { NodeId } from "../../../shared/model/ids.js";
+import { operationNoun } from "../../../shared/model/operation-noun.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";

@@ -1,5 +1,4 @@
 /** What the planner reads, and the steps that it answers with. */
-import type { Snapshots } from "../../backups/core/snapshots.js";
 import { backOffMs } from "../../../shared/core/back-off.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
@@ -9,6 +8,7 @@ import type { NodeOrder } from "../../../shared/model/volume-orders.js";
 import type { BackupLog, RepositoryFacts } from "../../../shared/records/backups.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
+import type { Snapshots } from "../../backups/core/snapshots.js";
 import type { Download, Upload, Uploaded } from "../../backups/core/transfers.js";
 import { formatDuration } from "../../orchestration/explain/core/format-duration.js";
 import type { StoreView } from "../../store/core/view.js";

@@ -1,6 +1,6 @@
 /** The copies that nodes report. */
-import { VOLUME_LINEAGE_LABEL } from "../../../shared/model/local-volumes.js";
 import type { NodeDescription } from "../../../shared/docker-api/node-spec.js";
+import { VOLUME_LINEAGE_LABEL } from "../../../shared/model/local-volumes.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import { AGENT_MARKS } from "../../../shared/model/settings/marks.js";
 import { formatHash, stableHash } from "../../../shared/model/stable-hash.js";

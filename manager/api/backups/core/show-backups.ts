@@ -1,11 +1,11 @@
 /** The backups of volumes and of the cluster's state, as the API shows them. */
-import { operationNoun } from "../../../../shared/model/operation-noun.js";
 import type { BackupList, BackupStatus } from "../../../../shared/docker-api/backups.js";
 import {
   CLUSTER_BACKUP,
   isBackupOperation,
   NO_REPOSITORY,
 } from "../../../../shared/model/backup.js";
+import { operationNoun } from "../../../../shared/model/operation-noun.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import type { BackupLog } from "../../../../shared/records/backups.js";
 import type { StoreView } from "../../../store/core/view.js";

@@ -1,8 +1,8 @@
 /** Settings of a service that are accepted, but can lose or split the content of its volumes. */
-import { backupSettingsOf } from "../../../../shared/model/backup-policy.js";
-import { canarySettings } from "../../../../shared/model/canary.js";
 import type { Mount } from "../../../../shared/docker-api/mount.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { backupSettingsOf } from "../../../../shared/model/backup-policy.js";
+import { canarySettings } from "../../../../shared/model/canary.js";
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import {

@@ -1,5 +1,4 @@
 /** What must hold before a request reads or changes a copy directly on its node. */
-import { operationNoun } from "../../../../shared/model/operation-noun.js";
 import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
 import {
   FailedPreconditionError,
@@ -7,6 +6,7 @@ import {
 } from "../../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { operationNoun } from "../../../../shared/model/operation-noun.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
