@@ -223,9 +223,7 @@ describeIf("skep cluster", obstacle, () => {
           /the volume orders exists only on host2: move it/,
         );
         await hosts.skep.output(["volume", "move", "--to", "host3", "orders"]);
-        await eventuallyPasses(async () => {
-          expect(await hosts.skep.output(["volume", "ls"])).not.toContain("host2");
-        });
+        expect(await hosts.skep.output(["volume", "ls"])).toMatch(/^VOLUME.*\norders +host3 .*$/);
         expectSuccess(await hosts.cluster("remove", "host2", "admin@host5"));
         expect(await nodes()).toMatch(/^host1 Ready \w+\nhost3 Ready \w+\nhost4 Ready$/);
         for (const name of ["host2", "host5"]) {
