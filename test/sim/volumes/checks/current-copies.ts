@@ -31,6 +31,8 @@ export class CurrentCopies {
   /** The current copies that are newer than a restored state, until their hosts have connected to it. */
   #unheardOf: readonly Copy[] = [];
   #restoredMs = 0;
+  /** The ids of the copies that moves have made current. */
+  readonly #moved = new Set<string>();
 
   constructor(world: World) {
     const { events } = world;
@@ -40,7 +42,8 @@ export class CurrentCopies {
       const data = this.#byRoot.get(copy.content.root);
       if (data !== undefined && !copy.name.includes(".")) this.#replace(data, copy, "the volume");
     });
-    events.on("committed", ({ id, operation, volumes: [key = ""] }) => {
+    events.on("committed", ({ id, operation, parts = [], volumes: [key = ""] }) => {
+      if (operation === "move") for (const { copyId } of parts) this.#moved.add(copyId);
       if (operation === "restore" || operation === "revert") this.#choices.add(id);
       if (operation === "revert") this.#chooseKept(key, id);
     });
@@ -75,6 +78,7 @@ export class CurrentCopies {
     if (this.#isUnaware(container)) return;
     for (const copy of copies) {
       const owner = workloadOf(service).owner === undefined ? copy.name : `${copy.name}@${slot}`;
+      if (this.#isMovedInPlaceOfLost(copy, owner)) this.#choose(copy);
       const known = this.#byOwner.get(owner);
       if (isReader) {
         if (known?.current === copy) known.readers.add(slot);
@@ -92,6 +96,14 @@ export class CurrentCopies {
       this.#byOwner.set(owner, data);
       this.#byRoot.set(copy.content.root, data);
     }
+  }
+
+  /** A user can move the volume of a global service to a host that has lost its own. */
+  #isMovedInPlaceOfLost({ content, id }: Copy, owner: string): boolean {
+    const own = this.#byOwner.get(owner)?.current;
+    if (own === undefined || own.content.root === content.root) return false;
+    const isLost = !this.#world.copies.includes(own);
+    return isLost && this.#moved.has(id) && workloadOf(owner).owner === "host";
   }
 
   /** A user can restore the volume of a global service on another host. The former one is then a new slot. */
