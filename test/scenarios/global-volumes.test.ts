@@ -36,6 +36,15 @@ test("a host with the lost one's name waits", async () => {
   expect(await cluster.tasks()).toEqual(["n2", WAITS]);
 });
 
+test("it still waits after its agent has restarted", async () => {
+  const cluster = await afterLossOf("n1");
+  await cluster.join("n3", {}, "n1");
+  for (const state of ["disconnected", "ready"] as const) {
+    await cluster.setState("n3", state);
+    expect(await cluster.tasks()).toEqual(["n2", WAITS]);
+  }
+});
+
 test("after the loss of all hosts, an empty start on one is no choice for another", async () => {
   const cluster = await afterLossOf("n1", "n2");
   for (const id of ["n3", "n4"]) await cluster.join(id, {});

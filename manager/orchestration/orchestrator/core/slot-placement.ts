@@ -222,8 +222,7 @@ export class SlotPlacement {
     const nodes = this.#view.nodes();
     const replaces = (node: Node | undefined, volume: Volume): boolean => {
       const copy = currentCopy(volume);
-      if (node === undefined || nodeHostname(node) !== copy?.hostname) return false;
-      return node.id !== copy.nodeId && isAvailable(node) && this.#matches(node);
+      return node !== undefined && nodeHostname(node) === copy?.hostname && node.id !== copy.nodeId;
     };
     const own = this.#view.node(nodeId);
     const hasSurvived = all.some((volume) => this.#isIntactSince(volume, own?.createdAtMs ?? 0));
@@ -235,7 +234,12 @@ export class SlotPlacement {
       newestFirst.find((volume) => replaces(own, volume)) ??
       newestFirst
         .filter(({ slots }) => !hasSurvived || slots.some(isNumbered))
-        .find((volume) => !nodes.some((node) => replaces(node, volume)))
+        .find(
+          (volume) =>
+            !nodes.some(
+              (node) => replaces(node, volume) && isAvailable(node) && this.#matches(node),
+            ),
+        )
     );
   }
 
