@@ -15,16 +15,9 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 
 import { NodeLifecycle, type NodeLifecycleOptions } from "../node/lifecycle/node-lifecycle.js";
-import type { SwarmInitRequest } from "../shared/docker-api/swarm-spec.js";
 import { systemRandom } from "../shared/ports/system-random.js";
-import { RELAXED_DISPATCHER, RELAXED_ELECTION_TICKS } from "./e2e/failure-detection.js";
 import { testLogger } from "./setup/bug-watch.js";
 import { patientClock } from "./setup/patient-clock.js";
-
-/** For `init`: no manager loses the lead and no node is down because the machine is busy. */
-export const RELAXED: SwarmInitRequest = {
-  Spec: { Dispatcher: RELAXED_DISPATCHER, Raft: { ElectionTick: RELAXED_ELECTION_TICKS } },
-};
 
 /** A new folder, removed after the test. */
 export async function temporaryFolder(): Promise<string> {

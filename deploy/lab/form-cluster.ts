@@ -1,6 +1,6 @@
 /** Joins the hosts into one cluster through the API that `swarm init` and `swarm join` use. */
 import { Client } from "../../cli/daemon/client.js";
-import type { SwarmJoinRequest } from "../../shared/docker-api/swarm-spec.js";
+import type { SwarmInitRequest, SwarmJoinRequest } from "../../shared/docker-api/swarm-spec.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { CLUSTER_PORT } from "../../shared/rpc/host-port.js";
 import { LabError } from "./lab-error.js";
@@ -24,12 +24,13 @@ export async function formCluster(
   hosts: readonly LabHost[],
   managers: number,
   wait: WaitOptions,
+  settings: SwarmInitRequest = {},
 ): Promise<void> {
   const [first, ...others] = hosts;
   if (first === undefined) return;
   const api = apiOf(first, wait.signal);
   await withContext(`${first.name} could not create a cluster`, () =>
-    api.request("POST /swarm/init", { body: addressesOf(first) }),
+    api.request("POST /swarm/init", { body: { ...settings, ...addressesOf(first) } }),
   );
   const { JoinTokens } = await api.request("GET /swarm");
   const join = (host: LabHost, role: "manager" | "worker"): Promise<void> => {

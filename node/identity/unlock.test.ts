@@ -6,8 +6,9 @@ import { expect, test } from "vitest";
 
 import { createUnlockKey } from "../../shared/encryption/unlock-key.js";
 import { systemRandom } from "../../shared/ports/system-random.js";
+import { RELAXED } from "../../test/e2e/failure-detection.js";
 import { waitFor } from "../../test/setup/wait-for.js";
-import { createHost, joinRequest, RELAXED, temporaryFolder } from "../../test/test-host.js";
+import { createHost, joinRequest, temporaryFolder } from "../../test/test-host.js";
 import type { NodeLifecycle } from "../lifecycle/node-lifecycle.js";
 
 const OTHER_KEY = createUnlockKey(systemRandom());

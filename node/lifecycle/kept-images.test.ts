@@ -8,9 +8,10 @@ import { buffer } from "node:stream/consumers";
 
 import { expect, test } from "vitest";
 
+import { RELAXED } from "../../test/e2e/failure-detection.js";
 import { pushSample, type SampleImage, sampleImage } from "../../test/samples/images.js";
 import { waitFor } from "../../test/setup/wait-for.js";
-import { createHost, RELAXED, temporaryFolder } from "../../test/test-host.js";
+import { createHost, temporaryFolder } from "../../test/test-host.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";
 
 const [before, after] = [sampleImage(), sampleImage()];

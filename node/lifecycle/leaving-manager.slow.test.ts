@@ -8,8 +8,9 @@ import { OutcomeUnknownError } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { LEAVE } from "../../shared/rpc/dispatcher-rpc.js";
 import { RpcClient } from "../../shared/rpc/rpc-client.js";
+import { RELAXED } from "../../test/e2e/failure-detection.js";
 import { waitFor } from "../../test/setup/wait-for.js";
-import { createHost, joinRequest, RELAXED, temporaryFolder } from "../../test/test-host.js";
+import { createHost, joinRequest, temporaryFolder } from "../../test/test-host.js";
 import { LocalManager } from "../as-manager/local-manager.js";
 import { ManagerRole } from "../as-manager/manager-role.js";
 

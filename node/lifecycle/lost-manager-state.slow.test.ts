@@ -7,8 +7,9 @@ import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
+import { RELAXED } from "../../test/e2e/failure-detection.js";
 import { waitFor } from "../../test/setup/wait-for.js";
-import { createHost, joinRequest, RELAXED, temporaryFolder } from "../../test/test-host.js";
+import { createHost, joinRequest, temporaryFolder } from "../../test/test-host.js";
 import { managerFolder } from "../data-folder/manager-folder.js";
 
 test.each([

@@ -4,8 +4,9 @@ import { expect, test } from "vitest";
 
 import type { NodeId } from "../../shared/model/ids.js";
 import type { NodeRole } from "../../shared/model/node.js";
+import { RELAXED } from "../../test/e2e/failure-detection.js";
 import { waitFor } from "../../test/setup/wait-for.js";
-import { createHost, joinRequest, RELAXED, temporaryFolder } from "../../test/test-host.js";
+import { createHost, joinRequest, temporaryFolder } from "../../test/test-host.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";
 
 test("every manager can be demoted and promoted, including the one that created the cluster", async () => {

@@ -6,8 +6,9 @@ import { expect, onTestFinished, test } from "vitest";
 import type { CAConfig } from "../../shared/docker-api/swarm-spec.js";
 import type { Cluster } from "../../shared/model/cluster.js";
 import type { NodeId } from "../../shared/model/ids.js";
+import { RELAXED } from "../../test/e2e/failure-detection.js";
 import { waitFor } from "../../test/setup/wait-for.js";
-import { createHost, joinRequest, RELAXED, temporaryFolder } from "../../test/test-host.js";
+import { createHost, joinRequest, temporaryFolder } from "../../test/test-host.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";
 
 const clusterOf = (host: NodeLifecycle): Cluster => host.node!.manager!.store.committed.cluster()!;

@@ -19,9 +19,10 @@ import { readProtoFiles } from "../../shared/rpc/proto-files.mjs";
 import { RpcClient } from "../../shared/rpc/rpc-client.js";
 import { fromServiceError } from "../../shared/rpc/rpc-error.js";
 import { fixedIdentity } from "../../shared/rpc/tls-identity.js";
+import { RELAXED } from "../../test/e2e/failure-detection.js";
 import { patientClock as clock } from "../../test/setup/patient-clock.js";
 import { waitFor } from "../../test/setup/wait-for.js";
-import { createHost, joinRequest, RELAXED, temporaryFolder } from "../../test/test-host.js";
+import { createHost, joinRequest, temporaryFolder } from "../../test/test-host.js";
 import type { NodeLifecycle } from "./node-lifecycle.js";
 
 const OPEN = ["CertificateAuthority/GetRoot", "CertificateAuthority/ReportLocked"];

@@ -16,7 +16,9 @@ import type {} from "../../matrix/host-sets.js";
 import { requestApi } from "../../setup/api-client.js";
 import { watchLog } from "../../setup/bug-watch.js";
 import type { SharedLab } from "../../setup/provide-labs.js";
+import { byTier } from "../../setup/tier.js";
 import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../eventually.js";
+import { RELAXED } from "../failure-detection.js";
 import { labFolder } from "../lab-traces.js";
 import {
   clusterInventory,
@@ -166,8 +168,8 @@ async function formCalmCluster(cluster: TestCluster): Promise<void> {
 async function form(cluster: TestCluster, size: { managers: number; hosts?: number }) {
   const { signal } = new AbortController();
   const wait = { clock: systemClock, signal, timeoutMs: WAIT_TIMEOUT_MS };
-  await formCluster(cluster.lab.hosts.slice(0, size.hosts), size.managers, wait);
-  await cluster.relaxFailureDetection();
+  const settings = byTier({ gate: RELAXED, release: {} });
+  await formCluster(cluster.lab.hosts.slice(0, size.hosts), size.managers, wait, settings);
 }
 
 /** Undoes all faults. */
