@@ -181,7 +181,7 @@ export class Manager implements ApiManager {
   serveOn(server: RpcServer): void {
     serveCalls(server, {
       consensus: this.#consensus,
-      forwarder: new CallForwarder(this.#leaderClient, () => this.#leader === "here"),
+      forwarder: new CallForwarder(this.#leaderClient),
       ofLeader: [this.#keyConfirmation, this.issuer, this.#attachmentService],
       images: this.images,
       dispatcher: this.#dispatcher,

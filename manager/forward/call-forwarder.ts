@@ -1,6 +1,7 @@
 /**
  * RPC calls that only the leader can answer, but every manager accepts: a follower forwards them
- * together with the identity of the caller.
+ * together with the identity of the caller. A call that an election interrupts is repeated with the
+ * next leader, so its handler must be safe to run again.
  */
 import { UnimplementedError } from "../../shared/errors/cluster-error.js";
 import type { Caller } from "../../shared/rpc/caller.js";
@@ -13,15 +14,13 @@ type Server = Pick<RpcServer, "unary">;
 
 export class CallForwarder {
   readonly #link: LeaderClient;
-  readonly #leads: () => boolean;
   readonly #handlers = new Map<
     string,
     (request: Uint8Array, caller: Caller) => Promise<Uint8Array>
   >();
 
-  constructor(link: LeaderClient, leads: () => boolean) {
+  constructor(link: LeaderClient) {
     this.#link = link;
-    this.#leads = leads;
   }
 
   /** Registers the call by which other managers forward. */
@@ -51,7 +50,6 @@ export class CallForwarder {
     request: Request,
     caller: Caller,
   ): Promise<Response> {
-    if (this.#leads()) return await handler(request, caller);
     const { path } = method;
     const bytes = method.request.encode(request);
     const { response } = await this.#link.call({
@@ -60,7 +58,7 @@ export class CallForwarder {
       handleLocally: async () => ({
         response: method.response.encode(await handler(request, caller)),
       }),
-      idempotent: "no",
+      idempotent: "yes",
     });
     return method.response.decode(response);
   }

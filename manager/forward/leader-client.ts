@@ -14,6 +14,7 @@ import {
 } from "../../shared/errors/cluster-error.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { RpcClient } from "../../shared/rpc/rpc-client.js";
+import { RemoteError } from "../../shared/rpc/rpc-error.js";
 import type { UnaryMethod } from "../../shared/rpc/rpc-method.js";
 import type { IdentitySource } from "../../shared/rpc/tls-identity.js";
 import { LEADER_TIMEOUT_MS, SLOW_LEADER_MS } from "./leader-timeout.js";
@@ -75,6 +76,9 @@ export class LeaderClient {
           return await this.#attempt(request, location, endMs);
         } catch (error) {
           if (!(error instanceof ClusterError) || !retryable.includes(error.code)) throw error;
+          // In an answer, it is not the leader that is unavailable but, for example, an external CA.
+          const isAnswer = location === "here" || (error instanceof RemoteError && error.isAnswer);
+          if (isAnswer && error.code === "unavailable") throw error;
           if (MAYBE_EXECUTED.includes(error.code)) outcome = "unknown";
         }
       }

@@ -13,11 +13,18 @@ export class RemoteError extends ClusterError {
   readonly code: ErrorCode;
   /** `host:port` of the remote host. */
   readonly address: string;
+  /** Whether the handler of a call has returned it, in contrast to a failure of the connection. */
+  readonly isAnswer: boolean;
 
-  constructor(code: ErrorCode, message: string, from: { address: string; cause?: unknown }) {
+  constructor(
+    code: ErrorCode,
+    message: string,
+    from: { address: string; cause?: unknown; isAnswer?: boolean },
+  ) {
     super(message, { cause: from.cause });
     this.code = code;
     this.address = from.address;
+    this.isAnswer = from.isAnswer ?? false;
   }
 }
 
@@ -55,7 +62,8 @@ function statusText(text: string): string {
 export function fromServiceError(error: ServiceError, address: string): RemoteError {
   const named = error.metadata.get(CODE_KEY)[0];
   const code = ERROR_CODES.find((known) => known === named);
-  if (code !== undefined) return new RemoteError(code, error.details, { address, cause: error });
+  if (code !== undefined)
+    return new RemoteError(code, error.details, { address, cause: error, isAnswer: true });
   const message = `${address}: ${describeConnectionError(error.details)}`;
   return new RemoteError(codeOfStatus(error.code), message, { address, cause: error });
 }

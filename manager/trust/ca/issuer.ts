@@ -3,6 +3,8 @@
  * tokens, and renews them. Hosts that join have no certificate yet, so its methods are open to all
  * callers; every request is authenticated here, and each rejection has its own message.
  */
+import { createHash } from "node:crypto";
+
 import { NS_PER_MS } from "../../../shared/core/time.js";
 import type { CAConfig } from "../../../shared/docker-api/swarm-spec.js";
 import type { TLSInfo } from "../../../shared/docker-api/tls-info.js";
@@ -33,7 +35,7 @@ import {
 import type { Caller } from "../../../shared/rpc/caller.js";
 import type { RpcServer } from "../../../shared/rpc/rpc-server.js";
 import type { CertifiedNode, TlsIdentity } from "../../../shared/rpc/tls-identity.js";
-import type { StoreReader, StoreWriter } from "../../store/store-access.js";
+import type { StoreReader, StoreWriter, UpdateOptions } from "../../store/store-access.js";
 import {
   type ClientSubject,
   issueClientCertificate,
@@ -130,30 +132,38 @@ export class Issuer {
     );
   }
 
+  /** A request that is repeated after an election gets the node that it has created before. */
   async #join(request: IssueRequest, token: string, address: string): Promise<IssueResponse> {
     const cluster = this.#cluster();
     const role = roleOfToken(cluster, token);
-    const nodeId = newId<NodeId>(this.#random);
-    const subject = { nodeId, role, clusterId: cluster.id };
-    const certificatePem = await this.#certify(cluster, request.csrPem, subject);
-    await this.#store.update((tx) => {
-      // Checked again on the speculative head: the token may have been rotated while the
-      // certificate was created, and so may the root.
-      const present = requireCluster(tx.view.cluster());
-      roleOfToken(present, token);
-      if (issuingRoot(present).certificatePem !== issuingRoot(cluster).certificatePem)
-        throw new UnavailableError("the root certificate is being replaced; try again");
-      const spec = {
-        Name: "",
-        Labels: request.replaces ? { [REPLACES_LABEL]: request.replaces } : {},
-        Role: role,
-        Availability: request.availability ?? "active",
-      };
-      const status = { state: "unknown", message: "", address } as const;
-      const [createdAtMs, updatedAtMs] = [tx.atMs, tx.atMs];
-      const node: Node = { id: nodeId, version: 0, createdAtMs, updatedAtMs, spec, status };
-      tx.apply({ kind: "create-node", node });
-    });
+    const certify = (nodeId: NodeId): Promise<string> =>
+      this.#certify(cluster, request.csrPem, { nodeId, role, clusterId: cluster.id });
+    const id = newId<NodeId>(this.#random);
+    // Before the write, so that a request that cannot be certified leaves no node behind.
+    let certificatePem = await certify(id);
+    const nodeId = await this.#store.update(
+      (tx) => {
+        // Checked again on the speculative head: the token may have been rotated while the
+        // certificate was created, and so may the root.
+        const present = requireCluster(tx.view.cluster());
+        roleOfToken(present, token);
+        if (issuingRoot(present).certificatePem !== issuingRoot(cluster).certificatePem)
+          throw new UnavailableError("the root certificate is being replaced; try again");
+        const spec = {
+          Name: "",
+          Labels: request.replaces ? { [REPLACES_LABEL]: request.replaces } : {},
+          Role: role,
+          Availability: request.availability ?? "active",
+        };
+        const status = { state: "unknown", message: "", address } as const;
+        const [createdAtMs, updatedAtMs] = [tx.atMs, tx.atMs];
+        const node: Node = { id, version: 0, createdAtMs, updatedAtMs, spec, status };
+        tx.apply({ kind: "create-node", node });
+        return id;
+      },
+      oncePerKey(request, role),
+    );
+    if (nodeId !== id) certificatePem = await certify(nodeId);
     this.#logger.info({ nodeId, role, address }, "node joined");
     return { nodeId, role, certificatePem, ...unlockKeyFor(role, cluster) };
   }
@@ -174,6 +184,12 @@ export class Issuer {
   #cluster(): Cluster {
     return requireCluster(this.#store.committed.cluster());
   }
+}
+
+/** A host creates a new key for each join, so its certificate request identifies the join. */
+function oncePerKey({ csrPem }: IssueRequest, role: NodeRole): UpdateOptions<NodeId> {
+  const digest = createHash("sha256").update(csrPem).digest("hex");
+  return { requestId: `join-${role}/${digest}`, replay: ({ objectId }) => objectId as NodeId };
 }
 
 /** Only managers lock their files. */
