@@ -16,10 +16,14 @@ const times = <T>(count: number, make: (at: number) => T): T[] =>
 const labels = (count: number, name: (at: number) => string, text = ""): Labels =>
   Object.fromEntries(times(count, (at) => [name(at), text]));
 
-const Mounts = times(3_000, (at) => ({ Type: "volume", Source: `v${at}`, Target: `/${at}` }));
+const mounts = (Type: string, source: string) =>
+  times(3_000, (at) => ({ Type, Source: `${source}${at}`, Target: `/${at}` }));
 
 /** Of creating a service. CPU time does not depend on other processes. */
-async function cost(Labels: Labels): Promise<{ cpuMs: number; text: string }> {
+async function cost(
+  Labels: Labels,
+  Mounts = mounts("volume", "v"),
+): Promise<{ cpuMs: number; text: string }> {
   const TaskTemplate = { ContainerSpec: { Image: "a", Mounts } };
   const spec = { Name: "a", Labels, TaskTemplate };
   const before = process.cpuUsage();
@@ -28,6 +32,14 @@ async function cost(Labels: Labels): Promise<{ cpuMs: number; text: string }> {
   await api.callAs("admin", { method: "DELETE", path: "/services/a" });
   return { cpuMs, text };
 }
+
+// Otherwise their cost would hide that of the labels.
+test("many volumes cost about as much as bind mounts", async () => {
+  const binds = await cost({}, mounts("bind", "/v"));
+  const { cpuMs, text } = await cost({});
+  expect(text).toContain('"ID"');
+  expect(cpuMs).toBeLessThan(500 + 2 * binds.cpuMs);
+});
 
 test.each<[string, Labels, string]>([
   ["unknown settings of a backup", labels(5_000, (at) => `skep.backup.v1.s${at}`), "v1.s0"],

@@ -17,7 +17,7 @@ import {
   operationOf,
   volumesNamed,
 } from "../../volumes/core/read-volumes.js";
-import { groupOf } from "../../volumes/core/volume-users.js";
+import { groupOf } from "../../volumes/core/volume-group.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { findNode } from "../core/find-object.js";

@@ -7,7 +7,7 @@ import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../store/core/view.js";
 import { currentCopy } from "../../volumes/core/current-copy.js";
-import { isNumbered, namesOfTask, parseSlot } from "../../volumes/core/mounts.js";
+import { isNumbered, parseSlot, taskMounts } from "../../volumes/core/mounts.js";
 import { operationOf, policyOf, volumesNamed } from "../../volumes/core/read-volumes.js";
 import { usersOf } from "../../volumes/core/volume-users.js";
 import { homeOf, reports, requireHome, tasksOfUser, volumeOf } from "./copies.js";
@@ -165,7 +165,7 @@ function isBeingCreated(view: StoreView, volume: Volume, node: Node): boolean {
   return view
     .tasksOfNode(node.id)
     .filter((task) => holdsResources(task) && !own.includes(task))
-    .some((task) => namesOfTask(view, task).includes(volume.name));
+    .some((task) => taskMounts(view, task, volume.name));
 }
 
 function ranked(nodes: readonly Node[], rankOf: (node: Node) => number): readonly Node[] {

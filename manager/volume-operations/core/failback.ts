@@ -12,7 +12,7 @@ import type { StoreView } from "../../store/core/view.js";
 import { currentCopy } from "../../volumes/core/current-copy.js";
 import { slotName } from "../../volumes/core/mounts.js";
 import { operationOf } from "../../volumes/core/read-volumes.js";
-import { groupOf } from "../../volumes/core/volume-users.js";
+import { groupOf } from "../../volumes/core/volume-group.js";
 import { liveNodeOf, reports, slotsOf, tasksOfUser, volumeOf } from "./copies.js";
 import { newOperation } from "./request.js";
 import { roomObstacle } from "./service-fit.js";

@@ -22,7 +22,7 @@ import {
   policyOf,
   repositoryFacts,
 } from "../../volumes/core/read-volumes.js";
-import { groupOf } from "../../volumes/core/volume-users.js";
+import { groupOf } from "../../volumes/core/volume-group.js";
 import { chooseTarget, firstKey, type Intent, refuse } from "./choose-node.js";
 import { hasOptions, homeOf, slotsOf, tasksOfUser } from "./copies.js";
 import { returnToOriginals } from "./failback.js";

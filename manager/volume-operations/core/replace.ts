@@ -9,7 +9,7 @@ import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import { describeSnapshot } from "../../backups/core/snapshots.js";
 import { keptName } from "../../volumes/core/copy-names.js";
-import { groupOf } from "../../volumes/core/volume-users.js";
+import { groupOf } from "../../volumes/core/volume-group.js";
 import { chooseNode, firstKey } from "./choose-node.js";
 import { copyOfPart, homeOf, liveNodeOf, requireHome, slotsOf, volumeOf } from "./copies.js";
 import { end } from "./ending.js";

@@ -20,7 +20,7 @@ import {
   policyOf,
   repositoryFacts,
 } from "../../volumes/core/read-volumes.js";
-import { groupOf } from "../../volumes/core/volume-users.js";
+import { groupOf } from "../../volumes/core/volume-group.js";
 import { chooseNode, type Intent } from "./choose-node.js";
 import { homeOf, volumeOf } from "./copies.js";
 import { isVolumeKey } from "./listing.js";

@@ -9,7 +9,7 @@ import {
   operationOf,
   policyOf,
 } from "../../volumes/core/read-volumes.js";
-import { groupOf } from "../../volumes/core/volume-users.js";
+import { groupOf } from "../../volumes/core/volume-group.js";
 import { inPresentEpoch } from "./listing.js";
 import { lastVerified, withSnapshots } from "./log-limits.js";
 import { newestMoment, ofLineage } from "./moments.js";

@@ -2,7 +2,7 @@
 import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import type { StoreView } from "../../store/core/view.js";
-import { namesOfTask, slotName, userOfTask, type VolumeUser } from "./mounts.js";
+import { slotName, taskMounts, userOfTask, type VolumeUser } from "./mounts.js";
 import type { Report } from "./reports.js";
 
 export interface Claim {
@@ -23,8 +23,7 @@ export function claimsOn(
   const claims = new Map<string, Claim>();
   for (const report of reports.filter((one) => one.name === name)) {
     for (const task of view.tasksOfNode(report.node.id)) {
-      const user =
-        isPlaced(task) && namesOfTask(view, task).includes(name) && userOfTask(view, task);
+      const user = isPlaced(task) && taskMounts(view, task, name) && userOfTask(view, task);
       if (user === false || user === undefined) continue;
       const claim = { slot: slotName(user), user, task, report, usedMs: usedMs(task, report) };
       const other = claims.get(claim.slot);

@@ -1,4 +1,5 @@
 /** Which local volumes a slot mounts, and how records name that slot. */
+import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { isBackupHelper } from "../../../shared/model/backup.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
@@ -9,6 +10,7 @@ import type { Task } from "../../../shared/model/task.js";
 import { fillPlaceholders, placeholderValues } from "../../../shared/template/core/placeholders.js";
 import { NO_SLOT } from "../../store/core/slot-index.js";
 import type { StoreView } from "../../store/core/view.js";
+import { Groups } from "./groups.js";
 
 export interface VolumeUser {
   readonly service: Service;
@@ -63,6 +65,32 @@ export function sourcesOf(
     : localVolumes(view.revision(service.id, revision)?.template ?? {});
 }
 
+/** Those of `sourcesOf` that can result in the name. */
+export function sourcesOfName(
+  view: StoreView,
+  name: string,
+  service: Service,
+  revision = service.revision,
+): readonly string[] {
+  return isBackupHelper(service.frame)
+    ? []
+    : findSources(name, view.revision(service.id, revision)?.template);
+}
+
+/** A service can mount hundreds of volumes, each of which looks for itself there. */
+const sourcesOfTemplate = new WeakMap<TaskSpec, Groups<string>>();
+
+function findSources(name: string, template: TaskSpec = {}): readonly string[] {
+  let sources = sourcesOfTemplate.get(template);
+  if (sources === undefined) {
+    sources = new Groups();
+    for (const source of localVolumes(template))
+      sources.add(hasPlaceholders(source) ? "" : source, source);
+    sourcesOfTemplate.set(template, sources);
+  }
+  return [...sources.get(name), ...sources.get("")];
+}
+
 export function hasPlaceholders(source: string): boolean {
   return source.includes("{{");
 }
@@ -102,6 +130,15 @@ export function mountedName(
 /** The task of a removed service has only its names without placeholders. */
 export function namesOfTask(view: StoreView, task: Task): readonly string[] {
   const sources = localVolumes(view.revision(task.serviceId, task.revision)?.template ?? {});
+  return namesInTask(view, task, sources);
+}
+
+export function taskMounts(view: StoreView, task: Task, name: string): boolean {
+  const sources = findSources(name, view.revision(task.serviceId, task.revision)?.template);
+  return namesInTask(view, task, sources).includes(name);
+}
+
+function namesInTask(view: StoreView, task: Task, sources: readonly string[]): readonly string[] {
   const user = sources.length === 0 ? undefined : userOfTask(view, task);
   if (user === undefined) return sources;
   if (isBackupHelper(user.service.frame)) return [];

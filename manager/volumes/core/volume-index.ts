@@ -21,7 +21,7 @@ import { epochOf } from "../../store/core/epoch.js";
 import type { StateIndex } from "../../store/core/state-index.js";
 import type { StoreView } from "../../store/core/view.js";
 import { Groups } from "./groups.js";
-import { hasPlaceholders, namesOfTask, parseSlot, sourcesOf } from "./mounts.js";
+import { hasPlaceholders, namesOfTask, parseSlot, sourcesOfName } from "./mounts.js";
 import { Namesakes } from "./namesakes.js";
 import { reconcileVolumes } from "./reconcile-volumes.js";
 import { copyNamesOn, type Report, reportOf } from "./reports.js";
@@ -140,7 +140,7 @@ export class VolumeIndex implements StateIndex {
   servicesOf(name: string): readonly Service[] {
     return this.#serviceIds([name])
       .flatMap((id) => this.#view.service(id) ?? [])
-      .filter((service) => sourcesOf(this.#view, service).includes(name));
+      .filter((service) => sourcesOfName(this.#view, name, service).includes(name));
   }
 
   /** The services of which any revision may mount one of the names. */

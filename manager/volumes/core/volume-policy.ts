@@ -3,7 +3,7 @@ import { backupPolicyOf, backupSettingsOf } from "../../../shared/model/backup-p
 import type { Service } from "../../../shared/model/service.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
-import { mountedName, sourcesOf, userOfSlot } from "./mounts.js";
+import { mountedName, sourcesOfName, userOfSlot } from "./mounts.js";
 import { currentNode, hasBackups } from "./volume-state.js";
 
 type Policy = NonNullable<Volume["policy"]>;
@@ -30,7 +30,7 @@ export function withPolicy(
   const mounts = volume.slots
     .flatMap((slot) => userOfSlot(view, slot) ?? [])
     .flatMap((user) =>
-      sourcesOf(view, user.service)
+      sourcesOfName(view, volume.name, user.service)
         .filter(
           (source) =>
             (mountedName(source, user, node) ?? (node ? "" : volume.name)) === volume.name,

@@ -11,13 +11,14 @@ import type { StoreView } from "../../store/core/view.js";
 import { currentCopy } from "./current-copy.js";
 import {
   mountedName,
-  namesOfTask,
   slotName,
   sourcesOf,
+  sourcesOfName,
+  taskMounts,
   userOfSlot,
   type VolumeUser,
 } from "./mounts.js";
-import { findVolume, namesakesOf } from "./read-volumes.js";
+import { namesakesOf } from "./read-volumes.js";
 import { VolumeIndex } from "./volume-index.js";
 import { currentNode } from "./volume-state.js";
 
@@ -26,9 +27,10 @@ export function namesOfSlot(
   view: StoreView,
   user: VolumeUser,
   revision: number,
+  sources = sourcesOf(view, user.service, revision),
 ): readonly string[] {
   const node = typeof user.slot === "number" ? undefined : view.node(user.slot);
-  const names = sourcesOf(view, user.service, revision).flatMap(
+  const names = sources.flatMap(
     (source) => mountedName(source, user, node) ?? nameOnOwnNode(view, user, source) ?? [],
   );
   return [...new Set(names)];
@@ -59,9 +61,10 @@ export function volumesOfSlot(
   service: Service,
   slot: number | NodeId,
   revision: number,
+  sources = sourcesOf(view, service, revision),
 ): readonly Volume[] {
   const user = { service, slot };
-  return namesOfSlot(view, user, revision).flatMap((name) => {
+  return namesOfSlot(view, user, revision, sources).flatMap((name) => {
     const namesakes = namesakesOf(view, name);
     const own = namesakes.bySlot.get(slotName(user));
     if (typeof slot !== "number") {
@@ -80,14 +83,27 @@ export function volumesOfSlot(
   });
 }
 
+export function volumesOfUser(view: StoreView, user: VolumeUser): readonly Volume[] {
+  return revisionsOf(view, user).flatMap((revision) =>
+    volumesOfSlot(view, user.service, user.slot, revision),
+  );
+}
+
+function uses(view: StoreView, user: VolumeUser, { key, name }: Volume): boolean {
+  const { service, slot } = user;
+  return revisionsOf(view, user).some((revision) => {
+    const sources = sourcesOfName(view, name, service, revision);
+    return volumesOfSlot(view, service, slot, revision, sources).some((one) => one.key === key);
+  });
+}
+
 /** While an update is paused or holds at canaries, a task is replaced by one of its own, earlier revision. */
-function volumesOfUser(view: StoreView, { service, slot }: VolumeUser): readonly Volume[] {
+function revisionsOf(view: StoreView, { service, slot }: VolumeUser): readonly number[] {
   const tasks = typeof slot === "number" ? view.tasksOfSlot(service.id, slot) : [];
   const active = tasks.filter(
     ({ desired, status }) => shouldRun(desired) && !isTerminal(status.state),
   );
-  const revisions = new Set([service, ...active].map(({ revision }) => revision));
-  return [...revisions].flatMap((revision) => volumesOfSlot(view, service, slot, revision));
+  return [...new Set([service, ...active].map(({ revision }) => revision))];
 }
 
 /** The slots whose services mount the volume now, including those that are scaled away. */
@@ -100,7 +116,7 @@ export function usersOf(view: StoreView, volume: Volume): readonly VolumeUser[] 
   return [...slots]
     .flatMap((slot) => userOfSlot(view, slot) ?? [])
     .filter(({ service, slot }) => isGlobal(service) !== (typeof slot === "number"))
-    .filter((user) => volumesOfUser(view, user).some(({ key }) => key === volume.key));
+    .filter((user) => uses(view, user, volume));
 }
 
 /** The placed tasks that have not ended, and mount the current copy. Helpers of backups are left out. */
@@ -108,33 +124,6 @@ export function tasksOfVolume(view: StoreView, volume: Volume): readonly Task[] 
   const copy = currentCopy(volume);
   return (copy === undefined ? [] : view.tasksOfNode(copy.nodeId)).filter(
     (task) =>
-      isPlaced(task) &&
-      !isTerminal(task.status.state) &&
-      namesOfTask(view, task).includes(volume.name),
+      isPlaced(task) && !isTerminal(task.status.state) && taskMounts(view, task, volume.name),
   );
-}
-
-/** The unused volumes that removed services have left on the same node. A new deployment needs them together. */
-function leftWith(view: StoreView, volume: Volume): readonly Volume[] {
-  const nodeId = currentCopy(volume)?.nodeId;
-  return volume.slots
-    .filter((slot) => userOfSlot(view, slot) === undefined)
-    .flatMap((slot) => view.index(VolumeIndex).keysOfSlot(slot))
-    .flatMap((key) => findVolume(view, key) ?? [])
-    .filter((other) => currentCopy(other)?.nodeId === nodeId && usersOf(view, other).length === 0);
-}
-
-/** The volume and all that slots use together with it, ordered by key. Empty for an unknown key. */
-export function groupOf(view: StoreView, key: string): readonly Volume[] {
-  const first = findVolume(view, key);
-  const group = new Map(first && [[key, first]]);
-  for (const volume of group.values()) {
-    const users = usersOf(view, volume);
-    const others =
-      users.length > 0
-        ? users.flatMap((user) => volumesOfUser(view, user))
-        : leftWith(view, volume);
-    for (const other of others) group.set(other.key, other);
-  }
-  return [...group.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
 }

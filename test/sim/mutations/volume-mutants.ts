@@ -15,7 +15,7 @@ const BUGS: readonly Bug[] = [
   ],
   [
     "one volume of a service that needs two is recovered",
-    "manager/volumes/core/volume-users.ts",
+    "manager/volumes/core/volume-group.ts",
     "group.set(other.key, other);",
     "if (other.policy) group.set(other.key, other);",
   ],

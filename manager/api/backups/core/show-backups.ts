@@ -22,7 +22,7 @@ import {
   policyOf,
   repositoryFacts,
 } from "../../../volumes/core/read-volumes.js";
-import { groupOf } from "../../../volumes/core/volume-users.js";
+import { groupOf } from "../../../volumes/core/volume-group.js";
 import { formatTime } from "../../core/format-time.js";
 import { showEnded, showRunning, showSnapshot } from "../../volumes/core/show-operations.js";
 

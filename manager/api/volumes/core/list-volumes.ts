@@ -14,7 +14,7 @@ import { volumeNamesOn } from "../../../orchestration/scheduler/core/slot-volume
 import type { StoreView } from "../../../store/core/view.js";
 import { recoveryOf } from "../../../volume-operations/core/recovery.js";
 import { allVolumes, nodeOfCopy } from "../../../volumes/core/read-volumes.js";
-import { groupOf } from "../../../volumes/core/volume-users.js";
+import { groupOf } from "../../../volumes/core/volume-group.js";
 import { formatTime } from "../../core/format-time.js";
 
 /** The copies that nodes of the cluster have, ordered by name and then by host. */

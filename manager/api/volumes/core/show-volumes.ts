@@ -4,7 +4,7 @@ import { NotFoundError } from "../../../../shared/errors/cluster-error.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { Groups } from "../../../volumes/core/groups.js";
 import { allVolumes, operationOf } from "../../../volumes/core/read-volumes.js";
-import { groupOf } from "../../../volumes/core/volume-users.js";
+import { groupOf } from "../../../volumes/core/volume-group.js";
 import { listCopies } from "./list-volumes.js";
 import { showEnded, showRunning, showSnapshot } from "./show-operations.js";
 

@@ -10,7 +10,7 @@ import { operationNoun } from "../../../../shared/model/operation-noun.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { namesOfTask } from "../../../volumes/core/mounts.js";
+import { taskMounts } from "../../../volumes/core/mounts.js";
 import { operationOf } from "../../../volumes/core/read-volumes.js";
 
 /** @throws UnavailableError, FailedPreconditionError the node cannot act on its volumes */
@@ -41,7 +41,7 @@ export function checkUnused(view: StoreView, { Hostname, Name, NodeID }: Cluster
     .filter(
       ({ desired, status }) => shouldRun(desired) && ["starting", "running"].includes(status.state),
     )
-    .filter((task) => view.service(task.serviceId) && namesOfTask(view, task).includes(Name))
+    .filter((task) => view.service(task.serviceId) && taskMounts(view, task, Name))
     .map((task) => taskName(view, task));
   if (users.length > 0)
     throw new FailedPreconditionError(
