@@ -28,7 +28,7 @@ import { composeFile, include } from "./schema/compose-file.js";
 import { service } from "./schema/service.js";
 
 const STDIN = "-";
-const PROJECT_NAME = "COMPOSE_PROJECT_NAME";
+export const PROJECT_NAME = "COMPOSE_PROJECT_NAME";
 
 export interface FileSource {
   /** The paths as given by the user; `-` is the standard input. */
@@ -84,14 +84,17 @@ export function loadFiles(source: FileSource, profiles: readonly string[]): Load
 }
 
 /** Compose derives the same name, so both tools agree on the names of volumes. */
-function nameOfFolder(folder: string): string {
+export function nameOfFolder(folder: string): string {
   return basename(folder)
     .toLowerCase()
     .replaceAll(/[^a-z0-9_-]/g, "")
     .replace(/^[_-]+/, "");
 }
 
-function environmentOf({ env, stackName }: FileSource): Variables {
+export function environmentOf({
+  env,
+  stackName,
+}: Pick<FileSource, "env" | "stackName">): Variables {
   const variables = new Map<string, string>();
   for (const [name, value] of Object.entries(env)) {
     if (value !== undefined) variables.set(name, value);

@@ -32,7 +32,7 @@ export function readProject(
 
 /** Compose would add the override file, which usually has settings for development. */
 function defaultFile(context: CommandContext): string {
-  const file = DEFAULT_FILES.find((path) => exists(context, path));
+  const file = findDefaultFile(context);
   if (file === undefined)
     throw new UsageError("this folder has no compose.yaml: specify a Compose file with -c");
   const override = file.replace(".", ".override.");
@@ -41,8 +41,12 @@ function defaultFile(context: CommandContext): string {
   return file;
 }
 
+export function findDefaultFile(context: Pick<CommandContext, "readFile">): string | undefined {
+  return DEFAULT_FILES.find((path) => exists(context, path));
+}
+
 /** One that cannot be read exists: its error follows when it is read. */
-function exists(context: CommandContext, path: string): boolean {
+function exists(context: Pick<CommandContext, "readFile">, path: string): boolean {
   try {
     context.readFile(path);
     return true;
