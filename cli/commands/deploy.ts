@@ -19,6 +19,10 @@ export const deployCommand = defineCommand({
   async run(context, { flags, args: [stackName] }) {
     // Help and completion start faster without what reads Compose files.
     const { deploy } = await import("../stack/deploy.js");
-    await deploy(context, { stackName, flags, dialect: "compose" });
+    const { readProject } = await import("../stack/read-project.js");
+    const { fullReport } = await import("../stack/reports.js");
+    const reading = { stackName, dialect: "compose", interpolation: "replace-variables" } as const;
+    const project = readProject(context, flags, reading);
+    await deploy(context, { project, flags, report: fullReport(context, flags) });
   },
 });

@@ -4,18 +4,16 @@ import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.
 import { type CommandContext, printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { idsIn } from "../operations/resolve-references.js";
-import { waitForRoutes } from "../operations/routes.js";
-import { printAddresses, printRoutes } from "./addresses.js";
-import { commitOf, withCommit, withFormerCommit } from "./builds/commits.js";
+import { commitIn, commitOf, withCommit, withFormerCommit } from "./builds/commits.js";
 import { planBuilds, type PlannedBuild } from "./builds/plan-builds.js";
 import type { BuiltImages } from "./builds/ship-builds.js";
 import { removeUnusedFiles } from "./compose/unused-files.js";
-import type { Dialect } from "./core/shape.js";
 import type { DeployFlags } from "./deploy-flags.js";
 import { createNetworks, deployFiles, missingNetworks, unusedServices } from "./deploy-objects.js";
-import { planStack, stackPlanPage, stackPlanSummary } from "./plan-stack.js";
-import { readProject } from "./read-project.js";
+import { planStack, stackPlanPage } from "./plan-stack.js";
+import type { Project } from "./project.js";
 import { removeObjects } from "./remove-objects.js";
+import type { DeployReport } from "./reports.js";
 import { resolveServices } from "./resolve-services.js";
 import { type DeployedService, rollOut } from "./roll-out.js";
 import { createsRevision } from "./service-changes.js";
@@ -27,18 +25,16 @@ import { ofStack } from "./stack-objects.js";
 const TIMEOUT_MS = 600_000;
 
 interface Deployment {
-  /** Undefined takes the name of the project. */
-  readonly stackName: string | undefined;
+  readonly project: Project;
   readonly flags: DeployFlags & { readonly "build-on"?: string | undefined };
-  readonly dialect: Dialect;
+  readonly report: DeployReport;
 }
 
 export async function deploy(
   context: CommandContext,
-  { stackName, flags, dialect }: Deployment,
+  { project: loaded, flags, report }: Deployment,
 ): Promise<void> {
-  const reading = { stackName, dialect, interpolation: "replace-variables" } as const;
-  const { builds, project } = planBuilds(readProject(context, flags, reading));
+  const { builds, project } = planBuilds(loaded);
   const name = project.name.trim();
   if (name === "") throw new UsageError("name the stack, or set `name` in the Compose file");
   const stack = stackSpec(name, project, {
@@ -47,19 +43,12 @@ export async function deploy(
   });
   await checkManager(context);
   const images = await provideImages(context, builds, flags);
-  const commit = dialect === "compose" ? await commitOf(context, project.folder) : undefined;
-  await deployStack(context, stack, { flags, dialect, images, commit });
+  const commit = await commitOf(context, project.workTree);
+  await deployStack(context, stack, { project, flags, report, images, commit });
   if (flags.plan === true) return;
-  if (dialect === "compose") {
-    await removeUnusedFiles(context, name);
-    await printAddresses(context, name);
-  }
+  await removeUnusedFiles(context, name);
   const specs = stack.services.map(({ spec }) => spec);
-  const services = specs.map(({ Name }) => Name);
-  // Like its addresses, the URLs of `skep deploy` are a result and not progress.
-  const isQuiet = flags.quiet === true && dialect !== "compose";
-  if (flags.detach !== true) await waitForRoutes(context, { specs, services, isQuiet });
-  else if (dialect === "compose") printRoutes(context, specs);
+  await report.deployed(name, specs);
 }
 
 async function provideImages(
@@ -83,24 +72,19 @@ async function checkManager({ client }: CommandContext): Promise<void> {
   );
 }
 
-interface Source extends Pick<Deployment, "dialect" | "flags"> {
+interface Source extends Deployment {
   readonly images: BuiltImages;
   readonly commit: string | undefined;
 }
 
 /** Gives the services their built images, and leaves them the commits that they have. */
-function withSource(
-  stack: StackSpec,
-  { dialect, images }: Source,
-  existing: readonly Service[],
-): StackSpec {
+function withSource(stack: StackSpec, { images }: Source, existing: readonly Service[]): StackSpec {
   const complete = (spec: ServiceSpec): ServiceSpec => {
     const { TaskTemplate: task = {} } = spec;
     const Image = images.get(task.ContainerSpec?.Image ?? "");
     const ContainerSpec = { ...task.ContainerSpec, ...(Image !== undefined && { Image }) };
     return withFormerCommit({ ...spec, TaskTemplate: { ...task, ContainerSpec } }, existing);
   };
-  if (dialect !== "compose") return stack;
   return {
     ...stack,
     services: stack.services.map((one) => ({ ...one, spec: complete(one.spec) })),
@@ -113,12 +97,12 @@ async function deployStack(
   source: Source,
 ): Promise<void> {
   const { client, stderr, stdout } = context;
-  const { commit, dialect, flags, images } = source;
+  const { commit, flags, images, project, report } = source;
   const existing = await client.request("GET /services", ofStack(read.name));
   const stack = withSource(read, source, existing);
   const deployer = new ServiceDeployer(context, {
     existing,
-    dialect,
+    localImages: project.localImages ?? [],
     unbuilt: [...images.values()].filter((image) => !image.includes("@")),
     resolveImage: flags["resolve-image"] ?? "always",
     registryAuth: flags["with-registry-auth"] === true ? "sent" : "omitted",
@@ -131,8 +115,7 @@ async function deployStack(
     stdout.write(stackPlanPage({ stack, unused, networks }, plan));
     return;
   }
-  if (dialect === "compose" && flags.quiet !== true)
-    stdout.write(stackPlanSummary({ stack, unused, networks }, plan));
+  report.planned({ stack, unused, networks }, plan);
   const removed = unused.map(({ ID: id, Spec: spec }) => ({ id, name: spec.Name ?? id }));
   for (const failure of await removeObjects(context, "service", removed))
     printLine(stderr, failure);
@@ -142,9 +125,10 @@ async function deployStack(
   const services = await resolveServices(idsIn(client), stack.services);
   const deployService = ({ spec }: ServiceRequest): Promise<DeployedService> => {
     const step = plan.Services.find(({ Plan }) => Plan.Name === spec.Name);
-    const isNew = dialect === "compose" && step !== undefined && createsRevision(step);
+    const given = commitIn(read.services.find((one) => one.spec.Name === spec.Name)?.spec);
+    const isNew = step !== undefined && createsRevision(step);
     return deployer.deploy(
-      isNew ? withCommit(spec, commit) : spec,
+      isNew ? withCommit(spec, given ?? commit) : spec,
       step ?? { Do: "update", Forced: false },
     );
   };
@@ -155,7 +139,6 @@ async function deployStack(
   await rollOut(context, {
     stack: stack.name,
     services,
-    dialect,
     progress: flags.quiet === true ? "quiet" : "shown",
     timeoutMs: flags.timeout === undefined ? TIMEOUT_MS : flags.timeout / NS_PER_MS,
     deploy: deployService,

@@ -1,4 +1,5 @@
 /** Loads a stack from its Compose files, up to what `skep stack config` prints. */
+import { withAppliedKeys } from "./core/applied-keys.js";
 import type { Variables } from "./core/interpolate.js";
 import { enabledServices } from "./core/services.js";
 import type { Dialect } from "./core/shape.js";
@@ -9,13 +10,20 @@ import { type ComposeFile, composeFile } from "./schema/compose-file.js";
 export interface Project {
   /** Empty if the stack has none. */
   readonly name: string;
-  readonly dialect: Dialect;
+  /** For the record only: what follows from it is in the other fields. */
+  readonly readAs: Dialect;
   /** That of the first file; relative paths start here. */
   readonly folder: string;
   /** The merged files in canonical form, for its positions and for printing. */
   readonly root: MapNode;
   readonly model: ComposeFile;
   readonly variables: Variables;
+  /** New tasks are labelled with the Git commit of this folder. */
+  readonly workTree?: string;
+  /** The images that the cluster's copy replaces if no registry gives them. */
+  readonly localImages?: readonly string[];
+  /** The services that have failed if they exit with 0 again and again. */
+  readonly longRunning?: readonly string[];
   /** Each warning comes with file and line. */
   readonly warnings: readonly string[];
 }
@@ -31,10 +39,10 @@ export function loadProject(source: FileSource, profiles: readonly string[]): Pr
   const { name, folder, problems, variables } = loaded;
   const root = enabledServices(loaded.root, loaded.profiles, { dialect: source.dialect, problems });
   problems.throwErrors();
-  const model = composeFile.valueOf(root);
+  const model = withAppliedKeys(composeFile.valueOf(root), composeFile, source.dialect);
   return {
     name,
-    dialect: source.dialect,
+    readAs: source.dialect,
     folder,
     root,
     model,

@@ -22,7 +22,6 @@ import {
   type ServiceState,
   withoutCrashing,
 } from "./core/rollout.js";
-import type { Dialect } from "./core/shape.js";
 import type { ServiceRequest } from "./specs/stack-spec.js";
 import { stackQuery } from "./stack-objects.js";
 
@@ -36,7 +35,6 @@ export interface RolloutOptions {
   /** Undefined if the services belong to several stacks, or to none. */
   readonly stack: string | undefined;
   readonly services: readonly ServiceRequest[];
-  readonly dialect?: Dialect;
   readonly progress: "shown" | "quiet";
   /** Without progress for this time, the deployment has failed. */
   readonly timeoutMs: number;
@@ -107,7 +105,7 @@ class Rollout {
     for (const service of services) {
       const { id, before } = await this.#options.deploy(service);
       this.#ids.set(service.name, id);
-      this.#states.set(service.name, justDeployed(before, this.#options.dialect));
+      this.#states.set(service.name, justDeployed(before, service));
     }
   }
 

@@ -8,7 +8,6 @@ import { inspectService, updateRequest } from "../operations/apply-update.js";
 import { checkLeaderKnowsSchedules } from "../operations/check-schedule.js";
 import { registryAuthFor } from "../operations/registry-auth.js";
 import { pinImage, prefersLocalImage, withFormerDigest } from "../operations/resolve-image.js";
-import type { Dialect } from "./core/shape.js";
 import type { ImageResolution } from "./deploy-flags.js";
 import type { DeployedService } from "./roll-out.js";
 import { requestedImage } from "./specs/image-name.js";
@@ -20,7 +19,8 @@ export interface DeployerOptions {
   readonly existing: readonly Service[];
   readonly resolveImage: ImageResolution;
   readonly registryAuth: "sent" | "omitted";
-  readonly dialect: Dialect;
+  /** The images that the cluster's copy replaces if no registry gives them. */
+  readonly localImages: readonly string[];
   /** Images that a plan names, but that are not built yet. */
   readonly unbuilt: readonly string[];
 }
@@ -97,12 +97,14 @@ export class ServiceDeployer {
     const task = { ContainerSpec: { Image: requestedImage(named) } };
     const isLocal = containerOptions(spec.TaskTemplate?.ContainerSpec).pull === "never";
     const other =
-      isLocal && !named.includes("@") && (await this.#findElsewhere(task.ContainerSpec.Image));
+      isLocal &&
+      !named.includes("@") &&
+      (await this.#findElsewhere(task.ContainerSpec.Image, named));
     if (other) return { ContainerSpec: { Image: other } };
     if (prefersLocalImage(spec.TaskTemplate)) return task;
     const lookUp = (): Promise<TaskSpec> =>
       pinImage(this.#context, task, this.#registryAuth(spec), former, (image) =>
-        this.#findElsewhere(image),
+        this.#findElsewhere(image, named),
       );
     if (this.#options.unbuilt.includes(named)) return task;
     if (resolveImage === "always") return await lookUp();
@@ -114,10 +116,10 @@ export class ServiceDeployer {
   }
 
   /**
-   * Only `skep deploy` takes the cluster's copy by itself, and only an administrator's. Otherwise an operator
+   * Only an administrator's copy is taken without being named. Otherwise an operator
    * could choose what a privileged service runs while its registry is away.
    */
-  async #findElsewhere(image: string): Promise<string | undefined> {
+  async #findElsewhere(image: string, named: string): Promise<string | undefined> {
     const { client, stderr } = this.#context;
     const copy = await storedCopyOf(client, image);
     if (copy === undefined) {
@@ -125,7 +127,7 @@ export class ServiceDeployer {
       if (warning !== undefined) printLine(stderr, warning);
       return warning && image;
     }
-    const isTaken = copy.isOfAdmin && this.#options.dialect === "compose";
+    const isTaken = copy.isOfAdmin && this.#options.localImages.includes(named);
     const result = isTaken
       ? `so the cluster's ${copy.name} is used`
       : `but the cluster has ${copy.name}: name that to use it`;

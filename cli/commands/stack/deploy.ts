@@ -14,6 +14,10 @@ export const deployCommand = defineCommand({
   async run(context, { flags, args: [stackName] }) {
     // The other commands for stacks start faster without what reads Compose files.
     const { deploy } = await import("../../stack/deploy.js");
-    await deploy(context, { stackName, flags, dialect: "stack" });
+    const { readProject } = await import("../../stack/read-project.js");
+    const { dockerReport } = await import("../../stack/reports.js");
+    const reading = { stackName, dialect: "stack", interpolation: "replace-variables" } as const;
+    const project = readProject(context, flags, reading);
+    await deploy(context, { project, flags, report: dockerReport(context, flags) });
   },
 });

@@ -10,8 +10,9 @@ import { askProgram } from "../../images/programs.js";
 /** @returns undefined outside a repository */
 export async function commitOf(
   context: CommandContext,
-  folder: string,
+  folder: string | undefined,
 ): Promise<string | undefined> {
+  if (folder === undefined) return undefined;
   const [commit, changes] = await Promise.all([
     askProgram(context, ["git", "-C", folder, "rev-parse", "--verify", "HEAD"]),
     askProgram(context, ["git", "-C", folder, "--no-optional-locks", "status", "--porcelain", "."]),
@@ -22,7 +23,12 @@ export async function commitOf(
 /** For the plan, which then shows only the other changes. */
 export function withFormerCommit(spec: ServiceSpec, existing: readonly Service[]): ServiceSpec {
   const former = existing.find(({ Spec }) => Spec.Name === spec.Name)?.Spec;
-  return withCommit(spec, former?.TaskTemplate?.ContainerSpec?.Labels?.[COMMIT_LABEL]);
+  return withCommit(spec, commitIn(spec) ?? commitIn(former));
+}
+
+/** A file may set the label itself, as an exported one does. */
+export function commitIn(spec: ServiceSpec | undefined): string | undefined {
+  return spec?.TaskTemplate?.ContainerSpec?.Labels?.[COMMIT_LABEL];
 }
 
 export function withCommit(spec: ServiceSpec, commit: string | undefined): ServiceSpec {

@@ -27,7 +27,7 @@ export function planBuilds(project: Project): { project: Project; builds: Planne
   const services = [...(model.services ?? [])];
   const problems = new Problems();
   const builds = new Map<string, PlannedBuild>();
-  for (const [key, service] of project.dialect === "compose" ? services : []) {
+  for (const [key, service] of services) {
     try {
       const planned = service.build && planBuild(project, key, service);
       const other = planned && builds.get(planned.name);

@@ -12,5 +12,14 @@ export function asStack(project: Project): Project {
   const stored = { ...project, model: withDataVolumes(connected, problems) };
   const model = withShippedFiles(stored, problems);
   problems.throwErrors();
-  return { ...project, model, warnings: [...project.warnings, ...problems.warnings] };
+  const services = [...(model.services ?? [])];
+  return {
+    ...project,
+    model,
+    workTree: project.folder,
+    // Compose runs an image that only its host has, and does not restart a program by default.
+    localImages: services.flatMap(([, { image }]) => image ?? []),
+    longRunning: services.map(([name]) => name),
+    warnings: [...project.warnings, ...problems.warnings],
+  };
 }

@@ -12,6 +12,8 @@ export async function removeUnusedFiles(context: CommandContext, stack: string):
     secret: await client.request("GET /secrets", ofStack(stack)),
     config: await client.request("GET /configs", ofStack(stack)),
   };
+  const all = [...stored.secret, ...stored.config];
+  if (all.every(({ Spec }) => Spec.Labels?.[SHIPPED_LABEL] === undefined)) return;
   for (const { ID } of await client.request("GET /services", ofStack(stack))) {
     const revisions = await client.request("GET /skep/v1/services/:id/history", { id: ID });
     for (const {

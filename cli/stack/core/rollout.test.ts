@@ -43,9 +43,9 @@ describe("a service whose tasks end by themselves", () => {
   });
 
   test.each([
-    ["compose", { reason: expect.stringContaining('write restart: "no"') as string }],
-    [undefined, { kind: "deployed" }],
-  ] as const)("that completes again and again, in the dialect %s", (dialect, expected) => {
+    [true, { reason: expect.stringContaining('write restart: "no"') as string }],
+    [false, { kind: "deployed" }],
+  ] as const)("that completes again and again, long-running: %s", (isLongRunning, expected) => {
     const service = {
       ID: "s",
       Version: { Index: 1 },
@@ -53,7 +53,7 @@ describe("a service whose tasks end by themselves", () => {
     } as Service;
     const tasks = [1, 2, 3].map((second) => taskOf("complete", second));
     const state = observed(
-      justDeployed(undefined, dialect),
+      justDeployed(undefined, { isLongRunning }),
       { service, tasks, liveNodes: new Set() },
       0,
     );

@@ -15,7 +15,6 @@ import {
 import { countTasks, type Observation } from "../../output/progress/core/count-tasks.js";
 import type { ProgressRow } from "../../output/progress/core/rows.js";
 import type { Condition, Dependency, Dependent } from "./dependencies.js";
-import type { Dialect } from "./shape.js";
 
 export type ServiceState =
   | { readonly kind: "waiting" }
@@ -35,7 +34,7 @@ export type ServiceState =
       readonly crashes: number;
       /** Its tasks exit with 0 and are restarted, which also counts as a crash. */
       readonly isRepeating: boolean;
-      readonly dialect: Dialect | undefined;
+      readonly isLongRunning: boolean;
     }
   | {
       readonly kind: "converged";
@@ -56,7 +55,10 @@ const FAILURES: readonly TaskState[] = ["failed", "rejected"];
 const REPEATED = 'it exits with 0, and is restarted; write restart: "no" if it should run once';
 
 /** @param before the service before its update; undefined for a new one */
-export function justDeployed(before: Service | undefined, dialect?: Dialect): ServiceState {
+export function justDeployed(
+  before: Service | undefined,
+  { isLongRunning = false } = {},
+): ServiceState {
   return {
     kind: "deployed",
     convergence: startConvergence("forward", before),
@@ -67,7 +69,7 @@ export function justDeployed(before: Service | undefined, dialect?: Dialect): Se
     earlierFailures: before === undefined ? new Set() : undefined,
     crashes: 0,
     isRepeating: false,
-    dialect,
+    isLongRunning,
   };
 }
 
@@ -91,7 +93,7 @@ export function observed(
   const runningMax = Math.max(state.runningMax, observation.tasks.filter(isRunning).length);
   if (verdict.kind !== "failed" && hasFinalResult(observation, "complete"))
     return { kind: "converged", met, progress: "completed", runningMax };
-  const repeated = state.dialect === "compose" ? repeatedTasks(observation) : [];
+  const repeated = state.isLongRunning ? repeatedTasks(observation) : [];
   const error = errorOf(observation) ?? rollbackCause(observation);
   const isRepeating = error === undefined && (repeated.length > 0 || state.isRepeating);
   const lastError = error ?? (isRepeating ? REPEATED : state.lastError);
@@ -116,7 +118,7 @@ export function observed(
         runningMax,
         lastError,
         isRepeating,
-        dialect: state.dialect,
+        isLongRunning: state.isLongRunning,
         ...countCrashes(observation, repeated, state.earlierFailures),
       };
   }

@@ -245,7 +245,7 @@ export const APPLIED_BY_DEPLOY = "`skep deploy` applies it";
 
 /**
  * A key that only `skep deploy` applies.
- * @param inStack how `skep stack deploy` reads it; the model then has a value that must not be used
+ * @param inStack how `skep stack deploy` reads it; its model does not have the key
  */
 export function composeOnly<T>(shape: Shape<T>, inStack: Shape<unknown> = anything): Shape<T> {
   return {

@@ -17,13 +17,20 @@ export function withComposeOptions(
     ...plainOptions(service, "key"),
     gpus,
     tmpfs: service.tmpfs,
-    devices: [...(service.devices ?? []), ...devices],
+    devices: ifAny([...(service.devices ?? []), ...devices]),
     pull: pullOf(service),
     "security-opt": service.security_opt?.map((option) => withSeccompProfile(option, readText)),
-    selinux: service.volumes?.flatMap(({ bind, target = "" }) =>
-      bind?.selinux === undefined ? [] : `${target}:${bind.selinux}`,
+    selinux: ifAny(
+      service.volumes?.flatMap(({ bind, target = "" }) =>
+        bind?.selinux === undefined ? [] : `${target}:${bind.selinux}`,
+      ),
     ),
   });
+}
+
+/** An empty list would remove an option that the file gives as a label. */
+function ifAny(values: string[] = []): string[] | undefined {
+  return values.length === 0 ? undefined : values;
 }
 
 /**

@@ -19,7 +19,6 @@ import { parseDuration, parseNanoCpus } from "../../flags/amounts.js";
 import { capabilities } from "../../flags/container-values.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
 import { ComposeFileError } from "../core/problems.js";
-import type { Dialect } from "../core/shape.js";
 import type { ComposeFile } from "../schema/compose-file.js";
 import type { ComposeService } from "../schema/service.js";
 import { type Lifetime, serviceMode, updateConfig } from "./deploy-settings.js";
@@ -37,7 +36,6 @@ export interface ServiceContext {
   readonly stack: string;
   readonly model: ComposeFile;
   readonly lifetime: Lifetime;
-  readonly dialect: Dialect;
   /** @throws BadValueError */
   readonly readText: (path: string) => string;
 }
@@ -67,8 +65,7 @@ export function serviceSpec(
       ...addressLabel(service.ports ?? [], labels[BOUND_PORTS_LABEL]),
       [IMAGE_LABEL]: image,
     },
-    TaskTemplate:
-      context.dialect === "compose" ? withComposeOptions(task, service, context.readText) : task,
+    TaskTemplate: withComposeOptions(task, service, context.readText),
     Mode: serviceMode(service, context.lifetime),
     UpdateConfig: deploy.update_config && updateConfig(deploy.update_config),
     // The daemon refuses a rollback that would roll back.

@@ -22,6 +22,8 @@ import { serviceSpec } from "./service-spec.js";
 
 export interface ServiceRequest extends Dependent {
   readonly spec: ServiceSpec;
+  /** It has failed if it exits with 0 again and again. */
+  readonly isLongRunning?: boolean;
 }
 
 /** The ids of secrets and configs are known once these exist. */
@@ -78,7 +80,7 @@ type Report = <T>(path: readonly string[], build: () => T) => T[];
 
 function stackServices(
   stack: string,
-  { dialect, root, model }: Project,
+  { longRunning, root, model }: Project,
   sources: DataSources,
   report: Report,
 ): StackService[] {
@@ -96,7 +98,7 @@ function stackServices(
     const isJob = ending.has(name) || "x-schedule" in service;
     const lifetime = isJob ? "until-complete" : "unlimited";
     const specs = report(path, () =>
-      serviceSpec(name, service, { stack, model, lifetime, dialect, readText }),
+      serviceSpec(name, service, { stack, model, lifetime, readText }),
     );
     const references = (["secrets", "configs"] as const).map((section) =>
       report([...path, section], () => fileReferences(stack, service[section], model[section])),
@@ -118,6 +120,7 @@ function stackServices(
       secrets,
       configs,
       credentials: credentials[0],
+      isLongRunning: longRunning?.includes(name),
       dependencies,
       at,
     });

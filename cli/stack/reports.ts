@@ -1,0 +1,43 @@
+/** What the two commands print around a deployment. */
+import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import type { StackPlan } from "../../shared/docker-api/stack-plan.js";
+import type { CommandContext } from "../context.js";
+import { waitForRoutes } from "../operations/routes.js";
+import { printAddresses, printRoutes } from "./addresses.js";
+import type { DeployFlags } from "./deploy-flags.js";
+import { type StackChanges, stackPlanSummary } from "./plan-stack.js";
+
+type Flags = Pick<DeployFlags, "detach" | "quiet">;
+
+export interface DeployReport {
+  planned(changes: StackChanges, plan: StackPlan): void;
+  /** @throws PartialFailureError if the routes do not work */
+  deployed(stack: string, specs: readonly ServiceSpec[]): Promise<void>;
+}
+
+/** Addresses and URLs are a result and not progress, so `--quiet` prints them too. */
+export function fullReport(context: CommandContext, flags: Flags): DeployReport {
+  return {
+    planned(changes, plan) {
+      if (flags.quiet !== true) context.stdout.write(stackPlanSummary(changes, plan));
+    },
+    async deployed(stack, specs) {
+      await printAddresses(context, stack);
+      const services = specs.map(({ Name }) => Name);
+      if (flags.detach === true) printRoutes(context, specs);
+      else await waitForRoutes(context, { specs, services, isQuiet: false });
+    },
+  };
+}
+
+/** Programs read the standard output of `stack deploy`, so it stays close to Docker's. */
+export function dockerReport(context: CommandContext, flags: Flags): DeployReport {
+  return {
+    planned: () => undefined,
+    async deployed(_stack, specs) {
+      if (flags.detach === true) return;
+      const services = specs.map(({ Name }) => Name);
+      await waitForRoutes(context, { specs, services, isQuiet: flags.quiet === true });
+    },
+  };
+}
