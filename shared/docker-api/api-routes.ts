@@ -65,6 +65,16 @@ import type {
   ServiceSpec,
   ServiceUpdateResponse,
 } from "./service-spec.js";
+import type {
+  DeploymentBegin,
+  DeploymentEnd,
+  DeploymentLease,
+  DeploymentResult,
+  Release,
+  ObjectRestore,
+  RollbackPlan,
+  RollbackRequest,
+} from "./release.js";
 import type { StackPlan, StackPlanRequest } from "./stack-plan.js";
 import type { ClusterImage, ImageHosts } from "./stored-images.js";
 import type { RepositoryRestoreRequest, RestoredSwarm } from "./swarm-restore.js";
@@ -153,6 +163,24 @@ export interface ServedRoutes {
   "POST /skep/v1/services/:id/rollback": { response: ServiceUpdateResponse };
   "POST /skep/v1/services/:id/rollback/plan": { response: ServicePlan };
   "POST /skep/v1/stacks/plan": { body: StackPlanRequest; response: StackPlan };
+  /** Oldest first. */
+  "GET /skep/v1/stacks/:id/releases": { response: readonly Release[] };
+  "DELETE /skep/v1/stacks/:id/releases": { response: undefined };
+  "POST /skep/v1/stacks/:id/rollback/plan": { body: RollbackRequest; response: RollbackPlan };
+  /** The client chooses the id of its deployment, and may repeat each of these. */
+  "POST /skep/v1/stacks/:id/deployments/:deployment/begin": {
+    body: DeploymentBegin;
+    response: DeploymentLease;
+  };
+  "POST /skep/v1/stacks/:id/deployments/:deployment/renew": { response: undefined };
+  "POST /skep/v1/stacks/:id/deployments/:deployment/restore": {
+    body: ObjectRestore;
+    response: undefined;
+  };
+  "POST /skep/v1/stacks/:id/deployments/:deployment/end": {
+    body: DeploymentEnd;
+    response: DeploymentResult;
+  };
   "GET /skep/v1/routes": { response: RouteList };
 
   "GET /tasks": { response: readonly Task[] };

@@ -1,0 +1,140 @@
+/** `/skep/v1/stacks/{name}/…`: the releases of a stack, and its one running deployment. An extension to Docker's API. */
+import { type Static, Type } from "@sinclair/typebox";
+
+import { choice, Flag, reply, struct, Text, TextList, Timestamp, Uint64 } from "./schema.js";
+
+const ReleaseDependency = Type.Object({
+  Name: Text,
+  Condition: choice("service_started", "service_healthy", "service_completed_successfully"),
+  Restarts: Flag,
+});
+export type ReleaseDependency = Static<typeof ReleaseDependency>;
+
+/** What only the client knows. Managers cannot check it, so it never becomes a part of a spec. */
+const ReleaseSource = reply(
+  {
+    /** `compose` for `skep deploy`, and `stack` for `skep stack deploy`. */
+    Dialect: choice("compose", "stack"),
+    /** The Compose files, relative to the folder of the first. */
+    Files: TextList,
+    Profiles: TextList,
+    /** In start order, with their full names. `Replicas` is absent unless the file sets it. */
+    Services: Type.Array(
+      reply({ Name: Text, DependsOn: Type.Array(ReleaseDependency) }, { Replicas: Uint64 }),
+    ),
+  },
+  { Commit: Text },
+);
+export type ReleaseSource = Static<typeof ReleaseSource>;
+
+const ReleasedService = reply(
+  /** `Digest` is the same for specs that differ at most in their replicas, restarts and commit. */
+  { Name: Text, Revision: Uint64, Image: Text, Digest: Text },
+  /** A job without a schedule, or a service whose tasks have completed for good. */
+  { RunsOnce: Flag, HasRegistryAuth: Flag },
+);
+export type ReleasedService = Static<typeof ReleasedService>;
+
+/** A version of one of the stack's own secrets and configs. */
+const ReleasedFile = reply(
+  /** `IsCurrent`: the name stood for this version. */
+  { Kind: choice("secret", "config"), Name: Text, ID: Text, IsCurrent: Flag },
+  /** The path of a shipped file in the project. */
+  { Path: Text },
+);
+export type ReleasedFile = Static<typeof ReleasedFile>;
+
+export const Release = reply(
+  {
+    Stack: Text,
+    Number: Uint64,
+    /**
+     * `detached`: the client did not wait. `canaries`: an update held at its canaries. `found`: the
+     * stack as a deployment found it, after changes by other commands.
+     */
+    Outcome: choice(
+      ...(["running", "succeeded", "failed", "interrupted"] as const),
+      ...(["detached", "canaries", "found"] as const),
+    ),
+    StartedAt: Timestamp,
+    /** The stack at the end, as the managers had it. Both are empty while the deployment runs. */
+    Services: Type.Array(ReleasedService),
+    Files: Type.Array(ReleasedFile),
+  },
+  {
+    /** The authenticated client. Only `Agent`, its `User-Agent`, is its own claim. */
+    By: Type.Object({ User: Text, Role: Text, Address: Text, Agent: Text }),
+    EndedAt: Timestamp,
+    /** Why it failed or was interrupted. */
+    Message: Text,
+    /** A rollback has that of its target, and a found release that of its predecessor without the commit. */
+    Source: ReleaseSource,
+    RollbackOf: Uint64,
+    /** No client saw it succeed, but its services ran when the next deployment began. */
+    WasRunning: Flag,
+    /** Its services and files are not stored, so no rollback can return to it. */
+    IsTooLarge: Flag,
+  },
+);
+export type Release = Static<typeof Release>;
+
+/** Without `To`, the manager chooses the release. */
+export const RollbackRequest = struct({ To: Uint64 });
+export type RollbackRequest = Static<typeof RollbackRequest>;
+
+/** It has one of the two. */
+export const DeploymentBegin = struct({ Source: ReleaseSource, Rollback: RollbackRequest });
+export type DeploymentBegin = Static<typeof DeploymentBegin>;
+
+export interface DeploymentLease {
+  /** If not, `Release` is the running deployment of another client. */
+  readonly IsGranted: boolean;
+  readonly Release: Release;
+}
+
+export const DeploymentEnd = reply(
+  /** `refused`: it ended before its first change, and is not stored. */
+  { Outcome: choice("succeeded", "failed", "interrupted", "detached", "refused") },
+  /** After a failure, the lease passes to a rollback with the id `RollbackID`, if it has a target. */
+  { Message: Text, RollbackID: Text },
+);
+export type DeploymentEnd = Static<typeof DeploymentEnd>;
+
+export interface DeploymentResult {
+  /** If not, `Release` is the newest earlier one. */
+  readonly IsStored: boolean;
+  readonly Release?: Release;
+  /** The release that undoes a deployment that has failed or was interrupted. */
+  readonly RollbackTo?: number;
+}
+
+/** Returns one object to the target of the running rollback. */
+export const ObjectRestore = reply(
+  { Kind: choice("service", "secret", "config"), Name: Text },
+  /** It restarts a service that follows another. */
+  { ForceUpdate: Uint64 },
+);
+export type ObjectRestore = Static<typeof ObjectRestore>;
+
+export interface RollbackStep {
+  readonly Name: string;
+  readonly Do: "create" | "update" | "keep";
+  /** One line per changed field. */
+  readonly Changes: readonly string[];
+  /** Only earlier steps. */
+  readonly DependsOn: readonly ReleaseDependency[];
+  readonly ForceUpdate?: number;
+}
+
+export interface RollbackPlan {
+  readonly Target: Release;
+  readonly Files: readonly ReleasedFile[];
+  readonly Services: readonly RollbackStep[];
+  /** The services that the target does not have. */
+  readonly Remove: readonly { readonly ID: string; readonly Name: string }[];
+  /** They go first if they have a port or a route that another service needs, and otherwise last. */
+  readonly RemovesFirst: boolean;
+  /** The services that run once. They stay as they are. */
+  readonly Jobs: readonly string[];
+  readonly Warnings: readonly string[];
+}
