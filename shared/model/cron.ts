@@ -12,6 +12,8 @@ export interface Cron {
 }
 
 const EVERY = /^@every\s+(.*)$/s;
+/** Not after croner's `+`, which already asks for both day fields. */
+const UNRESTRICTED = /^(?:[^+]*,[*?](?:\/0*1)?|[*?]\/0*1)(?:,|$)/;
 const NAMES = ["@hourly", "@daily", "@midnight", "@weekly", "@monthly", "@yearly", "@annually"];
 const MAX_INTERVAL_MS = 366 * DAY_MS;
 /** Without a field for the year, an expression that has a time after one date has one after any. */
@@ -38,8 +40,20 @@ export function nextTimeMs(cron: Cron, afterMs: number): number | undefined {
   if (intervalMs !== undefined) return (Math.floor(afterMs / intervalMs) + 1) * intervalMs;
   const zone = cron.timeZone === undefined ? { utcOffset: 0 } : { timezone: cron.timeZone };
   // `sloppyRanges` allows `5/15`, which swarm-cronjob accepts.
-  const times = new Croner(expression, { ...zone, sloppyRanges: true });
+  const times = new Croner(withOpenDays(expression), { ...zone, sloppyRanges: true });
   return times.nextRun(new Date(afterMs))?.getTime();
+}
+
+/**
+ * Either day field is enough, unless one of them is unrestricted. For swarm-cronjob that is a field with a star
+ * anywhere in its list, also with the step 1. croner knows only a plain star at the start, so such a field gets one.
+ */
+function withOpenDays(expression: string): string {
+  const fields = expression.split(/\s+/);
+  const days = [fields.length - 3, fields.length - 1];
+  return fields
+    .map((field, at) => (days.includes(at) && UNRESTRICTED.test(field) ? `*,${field}` : field))
+    .join(" ");
 }
 
 function expressionProblem(expression: string): string | undefined {
