@@ -13,7 +13,8 @@ import {
 import type { Blob, StoredImage } from "../../shared/model/stored-image.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { BlobFolder } from "./blob-folder.js";
-import { parseManifest, platformOf } from "./core/manifest.js";
+import type { ByteRange } from "./core/byte-range.js";
+import { type Manifest, parseManifest, platformOf } from "./core/manifest.js";
 import type { Replicator } from "./replicator.js";
 
 /** The limit that the Distribution Specification recommends for manifests. It holds for configurations too. */
@@ -37,16 +38,16 @@ export class ImageContent {
   }
 
   /**
-   * A blob that is read from its start is verified, and its last chunk is only given if it is intact.
+   * A blob that is read as a whole is verified, and its last chunk is only given if it is intact.
    * @throws UnavailableError
    */
-  async *read(digest: string, start = 0): AsyncIterable<Buffer> {
+  async *read(digest: string, part?: ByteRange): AsyncIterable<Buffer> {
     const { folder, logger, onDamage } = this.#options;
     const hash = createHash("sha256");
     let last: Buffer | undefined;
     let error: unknown;
     try {
-      const file = createReadStream(folder.pathOf(digest), { start, highWaterMark: MIB / 2 });
+      const file = createReadStream(folder.pathOf(digest), { ...part, highWaterMark: MIB / 2 });
       for await (const chunk of file as AsyncIterable<Buffer>) {
         if (last !== undefined) yield last;
         hash.update((last = chunk));
@@ -55,7 +56,7 @@ export class ImageContent {
       if (!["ENOENT", "EIO"].includes((cause as NodeJS.ErrnoException).code ?? "")) throw cause;
       error = cause;
     }
-    if (error === undefined && (start > 0 || digest.endsWith(hash.digest("hex")))) {
+    if (error === undefined && (part !== undefined || digest.endsWith(hash.digest("hex")))) {
       if (last !== undefined) yield last;
       return;
     }
@@ -72,6 +73,19 @@ export class ImageContent {
     if (bytes > DOCUMENT_BYTES_MAX)
       throw new TooLargeError(digest, { bytes, limitBytes: DOCUMENT_BYTES_MAX });
     return await buffer(this.read(digest));
+  }
+
+  /** These manifests and those of their indexes, each once. @throws ClusterError */
+  async *manifestsOf(roots: readonly string[]): AsyncIterable<Manifest & Blob> {
+    const { folder, replicator } = this.#options;
+    const digests = new Set(roots);
+    for (const digest of digests) {
+      if (folder.sizeOf(digest) === undefined) await replicator.fetch(digest);
+      const bytes = await this.readDocument(digest);
+      const manifest = parseManifest(String(bytes));
+      for (const child of manifest.children) digests.add(child.digest);
+      yield { ...manifest, digest, size: bytes.length };
+    }
   }
 
   /**

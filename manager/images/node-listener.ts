@@ -69,11 +69,12 @@ export class NodeListener {
     const view = this.#options.store.committed;
     const { action, reference, repository } = route;
     const isManager = view.node(nodeId)?.manager !== undefined;
-    const isRead = action === "read-blob" || action === "read-manifest";
+    const isRead = ["read-blob", "read-manifest", "list-referrers"].includes(action);
     if (action === "copy") return isManager ? { nodeId } : undefined;
     if (isManager && repository === PEER_REPOSITORY && action.endsWith("-upload"))
       return { nodeId };
     if (isRead && (isManager || mayRead(view, nodeId, reference))) return { nodeId };
+    if (action === "list-referrers" || action === "list-tags") return undefined;
     const isTagged = action === "write-manifest" && !isDigest(reference);
     const covers = ({ name }: PushGrant): boolean =>
       isTagged ? name === `${repository}:${reference}` : name.startsWith(`${repository}:`);

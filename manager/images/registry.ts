@@ -4,12 +4,10 @@
  */
 import { createHash } from "node:crypto";
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
-import { pipeline } from "node:stream/promises";
 
 import { SECOND_MS } from "../../shared/core/time.js";
 import {
   ClusterError,
-  NotFoundError,
   PermissionDeniedError,
   TooLargeError,
 } from "../../shared/errors/cluster-error.js";
@@ -20,13 +18,16 @@ import { type Blob, IMAGES_FORMAT } from "../../shared/model/stored-image.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { checkReadableByManagers } from "../store/core/manager-formats.js";
-import type { StoreReader } from "../store/store-access.js";
-import type { BlobFolder } from "./blob-folder.js";
-import { imageNamed } from "./core/image-use.js";
 import { isDigest, parseManifest } from "./core/manifest.js";
+import { referrerTag } from "./core/referrers.js";
 import { checkedDigest, parseRegistryRoute, type RegistryRoute } from "./core/registry-route.js";
-import { DOCUMENT_BYTES_MAX, type ImageContent } from "./image-content.js";
+import { DOCUMENT_BYTES_MAX } from "./image-content.js";
 import type { ImageRecords } from "./image-records.js";
+import {
+  type RegistryExchange,
+  RegistryReader,
+  type RegistryReaderOptions,
+} from "./registry-reader.js";
 import type { Replicator } from "./replicator.js";
 import type { Uploads } from "./uploads.js";
 
@@ -44,12 +45,7 @@ export interface RegistryCaller {
 /** @throws PermissionDeniedError */
 export type Authorize = (route: RegistryRoute) => RegistryCaller | Promise<RegistryCaller>;
 
-export interface RegistryOptions {
-  readonly store: StoreReader;
-  /** Applies everything that was committed before the call. */
-  readonly catchUp: () => Promise<void>;
-  readonly folder: BlobFolder;
-  readonly content: ImageContent;
+export interface RegistryOptions extends RegistryReaderOptions {
   readonly uploads: Uploads;
   readonly replicator: Replicator;
   readonly records: ImageRecords;
@@ -57,17 +53,15 @@ export interface RegistryOptions {
   readonly logger: Logger;
 }
 
-interface Exchange extends RegistryRoute, RegistryCaller {
-  readonly request: IncomingMessage;
-  readonly response: ServerResponse;
-  readonly query: URLSearchParams;
-}
+type Exchange = RegistryExchange & RegistryCaller;
 
 export class Registry {
   readonly #options: RegistryOptions;
+  readonly #reader: RegistryReader;
 
   constructor(options: RegistryOptions) {
     this.#options = options;
+    this.#reader = new RegistryReader(options);
   }
 
   /** @param url begins with `/v2/` */
@@ -104,11 +98,19 @@ export class Registry {
     const { action, nodeId, query, reference, request, response } = exchange;
     switch (action) {
       case "read-blob": {
-        await this.#readBlob(exchange);
+        await this.#reader.readBlob(exchange);
         return;
       }
       case "read-manifest": {
-        await this.#readManifest(exchange);
+        await this.#reader.readManifest(exchange);
+        return;
+      }
+      case "list-referrers": {
+        await this.#reader.listReferrers(exchange);
+        return;
+      }
+      case "list-tags": {
+        await this.#reader.listTags(exchange);
         return;
       }
       case "write-manifest": {
@@ -139,58 +141,21 @@ export class Registry {
     }
   }
 
-  /** Engines continue an interrupted download with an open range. */
-  async #readBlob({ reference: digest, request, response }: Exchange): Promise<void> {
-    const { content, folder } = this.#options;
-    const size = folder.sizeOf(digest);
-    if (request.method === "HEAD") folder.claim(digest);
-    if (size === undefined) throw new NotFoundError("image", `content ${digest}`);
-    const asked = Number(/^bytes=(\d+)-$/.exec(request.headers.range ?? "")?.[1] ?? 0);
-    const start = asked < size ? asked : 0;
-    response.writeHead(start > 0 ? 206 : 200, {
-      "content-type": "application/octet-stream",
-      "content-length": size - start,
-      "docker-content-digest": digest,
-      ...(start > 0 && { "content-range": `bytes ${start}-${size - 1}/${size}` }),
-    });
-    if (request.method === "HEAD") response.end();
-    else await pipeline(content.read(digest, start), response);
-  }
-
-  async #readManifest({ reference, repository, response }: Exchange): Promise<void> {
-    const { catchUp, content, folder, store } = this.#options;
-    if (!isDigest(reference)) await catchUp();
-    const name = `${repository}:${reference}`;
-    const image = isDigest(reference)
-      ? store.committed.image(reference)
-      : imageNamed(store.committed, name);
-    // An engine pushes the blobs of an image only if it does not find the manifest.
-    const isPartial = image?.blobs.every((blob) => folder.has(blob)) === false;
-    const digest = image?.id ?? reference;
-    if (isPartial || !isDigest(digest)) throw new NotFoundError("image", name);
-    const bytes = await content.readDocument(digest);
-    response.writeHead(200, {
-      "content-type": parseManifest(String(bytes)).mediaType,
-      "content-length": bytes.length,
-      "docker-content-digest": digest,
-    });
-    response.end(bytes);
-  }
-
-  /** A manifest without a tag is only a blob, to which an index can refer. */
+  /** A manifest without a tag or a subject is only a blob, to which an index can refer. */
   async #writeManifest(exchange: Exchange): Promise<void> {
-    const { client, reference, repository, request, response } = exchange;
+    const { client, nodeId, reference, repository, request, response } = exchange;
     const bytes = await documentOf(request);
-    parseManifest(String(bytes));
+    const parsed = parseManifest(String(bytes));
     const actual = `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
     await using writer = await this.#options.folder.begin("push");
     await writer.append([bytes]);
     const manifest = await writer.commit(isDigest(reference) ? reference : actual);
-    if (!isDigest(reference) && client !== undefined)
-      await this.#whileWorking(
-        exchange,
-        this.#publish(manifest, `${repository}:${reference}`, client),
-      );
+    // The grant of a node is for one name.
+    const asReferrer = nodeId === undefined ? referrerTag(parsed, actual) : undefined;
+    for (const tag of [asReferrer, isDigest(reference) ? undefined : reference])
+      if (tag !== undefined && client !== undefined)
+        await this.#whileWorking(exchange, this.#publish(manifest, `${repository}:${tag}`, client));
+    if (parsed.subject !== undefined) response.setHeader("oci-subject", parsed.subject);
     const location = `/v2/${repository}/manifests/${actual}`;
     reply(response, 201, { location, "docker-content-digest": actual });
   }

@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 
 import type { ClusterError, ErrorCode } from "../errors/cluster-error.js";
+import { RegistryError } from "../errors/registry-error.js";
 import { STATUS_OF } from "../errors/status-codes.js";
 import { sendJson } from "../http-proxy.js";
 
@@ -21,9 +22,13 @@ const FINAL: Partial<Record<ErrorCode, readonly [status: number, code: string]>>
 export function sendRegistryError(
   request: IncomingMessage,
   response: ServerResponse,
-  { code: kind, message }: Pick<ClusterError, "code" | "message">,
+  error: Pick<ClusterError, "code" | "message">,
 ): void {
-  const [status, code] = FINAL[kind] ?? [STATUS_OF[kind].http, "UNAVAILABLE"];
+  const { code: kind, message } = error;
+  const [status, code] =
+    error instanceof RegistryError
+      ? [error.httpStatus, error.registryCode]
+      : (FINAL[kind] ?? [STATUS_OF[kind].http, "UNAVAILABLE"]);
   // Clients of Docker's API read the second form.
   const send = (): void => sendJson(response, status, { errors: [{ code, message }], message });
   if (response.headersSent) response.destroy();

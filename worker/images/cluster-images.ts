@@ -7,6 +7,13 @@ import { refusalOf, sendRegistryError } from "../../shared/images/registry-error
 import type { Random } from "../../shared/ports/random.js";
 import type { IdentitySource } from "../../shared/rpc/tls-identity.js";
 
+/**
+ * The list of referrers, and its fallback tag. No task needs them, and managers before release 0.4.0 refuse both,
+ * but Docker 29 gives up the pull after any refusal other than 404.
+ */
+const REFERRERS = /\/(?:referrers\/sha256:|manifests\/sha256-)\w+(?:\?|$)/;
+const RANGE_NOT_SATISFIABLE = 416;
+
 export interface ClusterImagesOptions {
   readonly identity: IdentitySource;
   /** `host:port` of each manager. */
@@ -51,7 +58,8 @@ export class ClusterImages {
       const demote = (): number => order.push(...order.splice(order.indexOf(address), 1));
       try {
         const answer = await askManager({ address, identity }, relayed(request));
-        if ((answer.statusCode ?? 500) < 300) {
+        const { statusCode = 500 } = answer;
+        if (statusCode < 300 || statusCode === RANGE_NOT_SATISFIABLE) {
           relayAnswer(answer.on("error", demote), response);
           return;
         }
@@ -62,6 +70,7 @@ export class ClusterImages {
       demote();
     }
     const message = `no manager gives the image: ${reasons.join("; ")}`;
-    sendRegistryError(request, response, { code: "failed-precondition", message });
+    const code = REFERRERS.test(request.url ?? "") ? "not-found" : "failed-precondition";
+    sendRegistryError(request, response, { code, message });
   }
 }

@@ -46,6 +46,14 @@ test("an image expires an hour after its last change, unless it has a name or a 
   expect(expiredImages(view, GRACE_MS).map(({ id }) => id)).toEqual(["unused"]);
 });
 
+test("a referrer expires once its subject is gone", () => {
+  const hex = "a".repeat(64);
+  const signature = imageOf("signature", { names: [`a:sha256-${hex}.${"b".repeat(32)}`] });
+  const signed = imageOf("new", { blobs: [{ digest: `sha256:${hex}`, size: 1 }] });
+  expect(expiredImages(viewOf([signature, signed]), GRACE_MS)).toEqual([]);
+  expect(expiredImages(viewOf([signature]), GRACE_MS)).toEqual([signature]);
+});
+
 test.each([
   ["w", "new", true],
   ["w", "old", true],

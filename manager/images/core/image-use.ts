@@ -19,12 +19,22 @@ import {
 import type { StoreView } from "../../store/core/view.js";
 import { hasOtherHolder } from "./kept-blobs.js";
 import { ownImages } from "./own-images.js";
+import { subjectOf } from "./referrers.js";
 
 /** What nothing refers to stays for this long, because a push or a deployment may be about to. */
 export const GRACE_MS = HOUR_MS;
 
 export function imageNamed(view: StoreView, name: string): StoredImage | undefined {
   return view.images().find(({ names }) => names.includes(name));
+}
+
+/** In the order of their characters' codes. */
+export function tagsOf(view: StoreView, repository: string): readonly string[] {
+  return view
+    .images()
+    .flatMap(({ names }) => names.filter((name) => name.startsWith(`${repository}:`)))
+    .map((name) => name.slice(repository.length + 1))
+    .sort();
 }
 
 /**
@@ -91,18 +101,27 @@ export function usersOfImages(view: StoreView): ReadonlyMap<string, readonly str
 }
 
 /** A worker reads only the images of services of which it has a task. */
-export function mayRead(view: StoreView, nodeId: NodeId, digest: string): boolean {
+export function imagesOfNode(view: StoreView, nodeId: NodeId): readonly StoredImage[] {
   const services = new Set(view.tasksOfNode(nodeId).map(({ serviceId }) => serviceId));
   return [...services]
     .flatMap((id) => [...digestsOf(view, id)])
-    .some((id) => view.image(id)?.blobs.some((blob) => blob.digest === digest));
+    .flatMap((id) => view.image(id) ?? []);
 }
 
-/** Images without a name that no stored revision has. */
+export function mayRead(view: StoreView, nodeId: NodeId, digest: string): boolean {
+  return hasBlob(imagesOfNode(view, nodeId), digest);
+}
+
+/** Images without a name that no stored revision has. A referrer's name counts while its subject is stored. */
 export function expiredImages(view: StoreView, nowMs: number): readonly StoredImage[] {
-  const old = view
-    .images()
-    .filter(({ names, updatedAtMs }) => names.length === 0 && nowMs - updatedAtMs >= GRACE_MS);
+  const images = view.images();
+  const counts = (name: string): boolean => {
+    const subject = subjectOf(name);
+    return subject === undefined || view.image(subject) !== undefined || hasBlob(images, subject);
+  };
+  const old = images.filter(
+    ({ names, updatedAtMs }) => nowMs - updatedAtMs >= GRACE_MS && !names.some(counts),
+  );
   const users = old.length === 0 ? undefined : usersOfImages(view);
   return old.filter(({ id }) => users?.has(id) !== true);
 }
@@ -125,6 +144,10 @@ export function checkCopiesRemain(view: StoreView, node: Node): void {
   throw new FailedPreconditionError(
     `${nodeHostname(node)} has the only copy of the image ${last.names[0] ?? last.id}: try again when skep image ls shows a further copy`,
   );
+}
+
+function hasBlob(images: readonly StoredImage[], digest: string): boolean {
+  return images.some(({ blobs }) => blobs.some((blob) => blob.digest === digest));
 }
 
 function digestsOf(view: StoreView, id: ServiceId): ReadonlySet<string> {

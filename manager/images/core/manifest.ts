@@ -2,7 +2,7 @@
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { Blob } from "../../../shared/model/stored-image.js";
 
-const OCI_INDEX = "application/vnd.oci.image.index.v1+json";
+export const OCI_INDEX = "application/vnd.oci.image.index.v1+json";
 const OCI_MANIFEST = "application/vnd.oci.image.manifest.v1+json";
 
 export interface Manifest {
@@ -12,6 +12,11 @@ export interface Manifest {
   /** Absent in an index. */
   readonly config: Blob | undefined;
   readonly layers: readonly Blob[];
+  /** The digest of the manifest that this one is about. */
+  readonly subject: string | undefined;
+  /** The default is the media type of the configuration. */
+  readonly artifactType: string | undefined;
+  readonly annotations: Readonly<Record<string, unknown>> | undefined;
 }
 
 export function isDigest(text: string): boolean {
@@ -20,16 +25,23 @@ export function isDigest(text: string): boolean {
 
 /** @throws InvalidArgumentError */
 export function parseManifest(text: string): Manifest {
-  const { config, layers, manifests, mediaType, schemaVersion } = fieldsOf(text);
+  const { config, layers, manifests, mediaType, schemaVersion, ...optional } = fieldsOf(text);
   const isIndex = Array.isArray(manifests);
   if (schemaVersion !== 2 || !(isIndex || Array.isArray(layers)))
     throw new InvalidArgumentError("this is no manifest or index of version 2");
   const isNamed = typeof mediaType === "string" && /^application\/[\w.+-]+$/.test(mediaType);
+  const subject = textOf(optional["subject"], "digest") ?? "";
+  const annotations = Object.entries(Object(optional["annotations"]) as object).filter(
+    ([, value]) => typeof value === "string",
+  );
   return {
     mediaType: isNamed ? mediaType : isIndex ? OCI_INDEX : OCI_MANIFEST,
     children: isIndex ? manifests.map(blobOf) : [],
     config: isIndex ? undefined : blobOf(config),
     layers: isIndex ? [] : (layers as unknown[]).map(blobOf),
+    subject: isDigest(subject) ? subject : undefined,
+    artifactType: textOf(optional, "artifactType") ?? textOf(config, "mediaType"),
+    annotations: annotations.length > 0 ? Object.fromEntries(annotations) : undefined,
   };
 }
 
@@ -48,6 +60,11 @@ function blobOf(descriptor: unknown): Blob {
   throw new InvalidArgumentError(
     "a manifest must name each blob by its size and its SHA-256 digest",
   );
+}
+
+function textOf(object: unknown, field: string): string | undefined {
+  const value = (Object(object) as Record<string, unknown>)[field];
+  return typeof value === "string" && value !== "" ? value : undefined;
 }
 
 /** Text that is no JSON has no fields. */

@@ -1,12 +1,13 @@
 /** The requests of the OCI Distribution Specification that the cluster's registry answers. */
-import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import { RegistryError } from "../../../shared/errors/registry-error.js";
 import { isDigest } from "./manifest.js";
 
 const PART = "[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*";
 const REPOSITORY = new RegExp(`^${PART}(?:/${PART})*$`);
 const REPOSITORY_LENGTH_MAX = 200;
 const TAG = /^\w[\w.-]{0,127}$/;
-const ROUTE = /^\/v2\/(.+)\/(blobs\/uploads|blobs|manifests|copies)\/([^/]*)$/;
+const ROUTE =
+  /^\/v2\/(.+)\/(blobs\/uploads|blobs|manifests|referrers|tags(?=\/list$)|copies)\/([^/]*)$/;
 
 /** In the paths of the requests between managers. */
 export const PEER_REPOSITORY = "skep";
@@ -15,6 +16,8 @@ export const PEER_REPOSITORY = "skep";
 const ACTIONS = {
   "GET blobs": "read-blob",
   "GET manifests": "read-manifest",
+  "GET referrers": "list-referrers",
+  "GET tags": "list-tags",
   "PUT manifests": "write-manifest",
   "POST blobs/uploads": "begin-upload",
   "PATCH blobs/uploads": "continue-upload",
@@ -30,31 +33,37 @@ export interface RegistryRoute {
   readonly reference: string;
 }
 
-/** @param path without its query @throws InvalidArgumentError */
+/** @param path without its query @throws RegistryError */
 export function parseRegistryRoute(method: string, path: string): RegistryRoute {
-  const [, start = "", kind = "", reference = ""] = ROUTE.exec(path) ?? [];
+  const [, repository = "", kind = "", last = ""] = ROUTE.exec(path) ?? [];
   const key = `${method === "HEAD" ? "GET" : method} ${kind}`;
-  if (!Object.hasOwn(ACTIONS, key))
-    throw new InvalidArgumentError(`the registry of the cluster does not answer ${method} ${path}`);
+  if (!Object.hasOwn(ACTIONS, key)) {
+    const message = `the registry of the cluster does not answer ${method} ${path}`;
+    throw new RegistryError("UNSUPPORTED", message, kind === "" ? 404 : 405);
+  }
   const action = ACTIONS[key as keyof typeof ACTIONS];
-  if (kind === "manifests" && !isDigest(reference)) checkImageName(`${start}:${reference}`);
-  else checkImageName(`${start}:latest`);
-  if (kind === "blobs" || kind === "copies") checkedDigest(reference);
-  return { action, repository: start, reference };
+  const reference = last.replace(/%3A/i, ":");
+  const hasDigest = ["blobs", "copies", "referrers"].includes(kind) || reference.includes(":");
+  if (hasDigest) checkedDigest(reference);
+  // For a read, an invalid tag is only one that does not exist.
+  const tag = action === "write-manifest" && !hasDigest ? reference : "latest";
+  checkImageName(`${repository}:${tag}`);
+  return { action, repository, reference };
 }
 
-/** @param name `repository:tag` @throws InvalidArgumentError */
+/** @param name `repository:tag` @throws RegistryError */
 export function checkImageName(name: string): void {
   const [repository = "", tag = "", ...rest] = name.split(":");
   const isShort = repository.length <= REPOSITORY_LENGTH_MAX;
   if (isShort && REPOSITORY.test(repository) && TAG.test(tag) && rest.length === 0) return;
-  throw new InvalidArgumentError(
+  throw new RegistryError(
+    "NAME_INVALID",
     `${name} is no valid name of an image: use up to ${REPOSITORY_LENGTH_MAX} lowercase letters, digits and separators, and a tag`,
   );
 }
 
-/** @throws InvalidArgumentError */
+/** @throws RegistryError */
 export function checkedDigest(text: string | null): string {
   if (text !== null && isDigest(text)) return text;
-  throw new InvalidArgumentError(`"${text ?? ""}" is no SHA-256 digest`);
+  throw new RegistryError("DIGEST_INVALID", `"${text ?? ""}" is no SHA-256 digest`);
 }
