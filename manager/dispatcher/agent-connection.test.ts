@@ -30,6 +30,7 @@ async function sessionAfter(otherSets: number) {
         drained: () => Promise.resolve(),
         ended: new AbortController().signal,
       },
+      draining: () => [],
       currentState: () => ({ view: new Tables(), fence: LOWEST_FENCE, networks: undefined }),
       nodeState: () => "up",
     },

@@ -41,6 +41,8 @@ export interface AgentConnectionOptions {
     readonly fence: Fence;
     readonly networks: NodeNetworks | undefined;
   };
+  /** See `AssignmentSet.draining`. */
+  readonly draining: () => readonly TaskId[];
   /** Whether the node currently counts as down. */
   readonly nodeState: () => "down" | "up";
 }
@@ -193,7 +195,8 @@ export class AgentConnection {
     const { view, fence, networks } = this.#options.currentState();
     const next = this.#session.next(view, fence, networks);
     if (next === undefined) return;
-    const { ahead, set } = splitDependencies(next);
+    const draining = next.kind === "complete" ? this.#options.draining() : [];
+    const { ahead, set } = splitDependencies(draining.length > 0 ? { ...next, draining } : next);
     for (const dependencies of ahead) this.send({ kind: "dependencies", dependencies });
     const wasDown = this.#initialState === "down" || this.#options.nodeState() === "down";
     this.#initialState = "up";

@@ -150,6 +150,7 @@ export class DispatcherTerm {
           clock,
           pace: this.#pace,
           currentState: () => ({ ...this.#current(), networks: this.#networkState.of(nodeId) }),
+          draining: () => this.#networkState.drainingOn(nodeId),
           nodeState: () => this.#monitor.stateOf(nodeId),
         },
         controller,

@@ -88,7 +88,7 @@ function handleMessage(
       liveness.engineReported(nodeId, message.health, clock.nowMs());
       return undefined;
     case "networks-applied":
-      networkState.applied(nodeId, message.sequence);
+      networkState.applied(nodeId, message.sequence, message.busyTaskIds);
       return undefined;
     case "router-report":
       handlers.routes.reported(nodeId, message.report);

@@ -2,6 +2,7 @@
  * Creates the component that attaches users' containers to cluster networks, on hosts that support
  * these.
  */
+import type { RequestDrain } from "../../worker/router/request-drain.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
@@ -48,11 +49,11 @@ export function createAttachments({
 export function networkStateHandler(
   network: HostNetwork,
   attachments: AttachmentReconciler | undefined,
-  afterDrain: (applied: () => void) => void,
+  drain: RequestDrain | undefined,
 ): NetworkReconciler {
   return {
     update: async (state, applied) => {
-      await network.update(state, () => afterDrain(applied));
+      await network.update(state, () => (drain ? drain.follow(applied) : applied()));
       attachments?.networksChanged(state);
     },
   };

@@ -271,6 +271,7 @@ export class Worker {
       (until) => this.#disk.run(until),
       async (until) => await this.#listening?.run(until),
       async (until) => await this.#router?.run(until),
+      async (until) => await this.#router?.drain.run(until),
     ]);
   }
 
@@ -322,8 +323,6 @@ export class Worker {
     const { address, clock, genericResources, hostname, identity } = options;
     const { logger, managers, onRole, onRoots, random, storage } = options;
     const router = this.#router;
-    const afterDrain = (applied: () => void): void =>
-      router ? router.afterDrain(applied) : applied();
     return new Agent({
       engine: router === undefined ? engine : withRouter(engine, router, clock),
       onRoutes: (table) => router?.setTable(table),
@@ -357,7 +356,7 @@ export class Worker {
       onConnectTunnel: (target) => this.#tunnels.connect(target),
       ...(this.#volumes && { onConnectVolume: (target) => this.#volumes?.connect(target) }),
       ...(this.#network && {
-        networks: networkStateHandler(this.#network, this.attachments, afterDrain),
+        networks: networkStateHandler(this.#network, this.attachments, router?.drain),
       }),
       storage,
       clock,

@@ -56,4 +56,9 @@ export interface AssignmentSet {
   readonly registryCredentials?: readonly RegistryCredential[];
   /** The ids of all holds on volumes that the node may keep, also in an increment; absent if none. */
   readonly holds?: readonly string[];
+  /**
+   * In a complete set: tasks that keep the desired state that the node knows, because routers may have
+   * requests under way to them. An increment brings their order to stop.
+   */
+  readonly draining?: readonly TaskId[];
 }

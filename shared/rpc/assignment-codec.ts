@@ -57,7 +57,7 @@ export const assignmentSetConverter = objectConverter<AssignmentSet>(
       },
     },
     "skep.dispatcher.v1.AssignmentSet": {
-      optionalLists: ["secrets", "configs", "registryCredentials", "holds"],
+      optionalLists: ["secrets", "configs", "registryCredentials", "holds", "draining"],
       fields: {
         complete: flag("kind", "complete", "incremental"),
         networks: {

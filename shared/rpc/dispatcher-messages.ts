@@ -61,7 +61,12 @@ export type AgentMessage =
   /** The availability of the host's engine changed. */
   | { readonly kind: "engine"; readonly health: EngineHealth }
   /** The node has applied the network state of the assignments with this sequence number. */
-  | { readonly kind: "networks-applied"; readonly sequence: number }
+  | {
+      readonly kind: "networks-applied";
+      readonly sequence: number;
+      /** Tasks that get no new requests, but still have some from the node's router. */
+      readonly busyTaskIds: readonly TaskId[];
+    }
   /** Only sent to a manager that has sent `routes`. */
   | { readonly kind: "router-report"; readonly report: RouterReport }
   /** The agent missed an increment: send a complete set. */

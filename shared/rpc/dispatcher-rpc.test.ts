@@ -75,7 +75,7 @@ const UP: {
     { kind: "engine", health: { kind: "answers" } },
     { kind: "engine", health: { kind: "away", reason: "gone" } },
   ],
-  "networks-applied": [{ kind: "networks-applied", sequence: 7 }],
+  "networks-applied": [{ kind: "networks-applied", sequence: 7, busyTaskIds: ["task1" as TaskId] }],
   "resend-assignments": [{ kind: "resend-assignments" }],
 };
 
@@ -174,6 +174,7 @@ const DOWN: {
         removed: ["task1" as TaskId],
         stopWithinMs: 7_000,
         holds: ["hold"],
+        draining: ["task2" as TaskId],
         networks,
       },
     },

@@ -4,6 +4,7 @@
  */
 import { isIP } from "node:net";
 
+import type { TaskId } from "../model/ids.js";
 import { NodeDescription } from "../docker-api/node-spec.js";
 import { checkShape } from "../docker-api/validate.js";
 import { InvalidArgumentError } from "../errors/cluster-error.js";
@@ -84,7 +85,7 @@ function agentMessageToWire(message: AgentMessage): Encodable<"skep.dispatcher.v
     case "engine":
       return { engine: engineToWire(message.health) };
     case "networks-applied":
-      return { networksApplied: { sequence: message.sequence } };
+      return { networksApplied: { sequence: message.sequence, busyTaskIds: message.busyTaskIds } };
     case "router-report":
       return { routerReport: message.report };
     case "resend-assignments":
@@ -124,7 +125,8 @@ function agentMessageFromWire(wire: Decoded<"skep.dispatcher.v1.AgentMessage">):
   }
   if (isSet(wire.engine)) return { kind: "engine", health: engineFromWire(wire.engine) };
   if (isSet(wire.networksApplied)) {
-    return { kind: "networks-applied", sequence: wire.networksApplied.sequence };
+    const { busyTaskIds, sequence } = wire.networksApplied;
+    return { kind: "networks-applied", sequence, busyTaskIds: busyTaskIds as TaskId[] };
   }
   if (isSet(wire.probeResult)) {
     const { daemonAnswers, hostAnswers, nodeId, probeId } = wire.probeResult;

@@ -96,7 +96,7 @@ export class Agent {
       storage,
       holds,
       ...(networks && { networks }),
-      onNetworksApplied: (fence) => this.#sessions.sendApplied(fence),
+      onNetworksApplied: (fence, busy) => this.#sessions.sendApplied(fence, busy),
       logger,
     });
     this.#sessions = new ManagerSessions({ ...options, logger }, this.#assignments);

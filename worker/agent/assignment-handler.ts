@@ -7,6 +7,7 @@
  *   never stored.
  * - A message with a fence below the highest one seen is rejected as a whole.
  */
+import type { TaskId } from "../../shared/model/ids.js";
 import type { AssignmentSet, TaskDependencies } from "../../shared/model/assignment.js";
 import type { Fence } from "../../shared/model/fence.js";
 import type { NodeNetworks } from "../../shared/model/node-networks.js";
@@ -29,9 +30,10 @@ import { restoreAssignments, toStoredAssignments } from "./stored-assignments.js
 export interface NetworkReconciler {
   /**
    * Resolves once the state is accepted: tasks on these networks can then be prepared.
-   * @param applied called once the host matches this state, unless a newer one arrived before that
+   * @param applied called once the host matches this state, unless a newer one arrived before that;
+   * and again whenever `busy` changes: the tasks that serve no longer, but have requests under way
    */
-  update(networks: NodeNetworks, applied: () => void): Promise<void>;
+  update(networks: NodeNetworks, applied: (busy?: readonly TaskId[]) => void): Promise<void>;
 }
 
 export interface AssignmentHandlerOptions {
@@ -40,7 +42,7 @@ export interface AssignmentHandlerOptions {
   readonly networks?: NetworkReconciler;
   readonly holds?: VolumeHolds | undefined;
   /** Called once this host's network matches the message with this fence. */
-  readonly onNetworksApplied: (fence: Fence) => void;
+  readonly onNetworksApplied: (fence: Fence, busy: readonly TaskId[]) => void;
   readonly logger: Logger;
 }
 
@@ -154,7 +156,7 @@ export class AssignmentHandler {
     if (hasSameTasks) this.#assignments = result.assignments;
     else await this.#save(result.assignments);
     if (set.networks !== undefined)
-      await networks?.update(set.networks, () => onNetworksApplied(set.fence));
+      await networks?.update(set.networks, (busy = []) => onNetworksApplied(set.fence, busy));
     this.#memory = "kept";
     for (const taskId of result.removed) runners.unassign(taskId, set.stopWithinMs);
     for (const taskId of result.changed) {

@@ -3,6 +3,7 @@
  * this host's state, and passes received messages to the assignment handler. The end of a session
  * never stops a task.
  */
+import type { TaskId } from "../../shared/model/ids.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import type { Fence } from "../../shared/model/fence.js";
@@ -172,8 +173,8 @@ export class ManagerSessions {
   }
 
   /** This host's network matches the message with this fence. */
-  sendApplied(fence: Fence): void {
-    for (const session of this.#sessions) session.sendApplied(fence);
+  sendApplied(fence: Fence, busy: readonly TaskId[]): void {
+    for (const session of this.#sessions) session.sendApplied(fence, busy);
   }
 
   sendRouterReport(report: RouterReport): void {

@@ -3,6 +3,7 @@
  * its fence is lower than one already seen. `run` always ends by throwing the reason, which is
  * logged.
  */
+import type { TaskId } from "../../shared/model/ids.js";
 import { onAbort } from "../../shared/async/signals.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
@@ -171,9 +172,9 @@ export class Session {
   }
 
   /** Reports that the networks match the state that was sent with this fence. */
-  sendApplied({ sequence }: Fence): void {
+  sendApplied({ sequence }: Fence, busyTaskIds: readonly TaskId[]): void {
     if (this.#stage !== "established") return;
-    this.#options.stream.send({ kind: "networks-applied", sequence });
+    this.#options.stream.send({ kind: "networks-applied", sequence, busyTaskIds });
   }
 
   sendRouterReport(report: RouterReport): void {

@@ -35,12 +35,21 @@ export const SERVED = "directives.json";
 const HANDSHAKE_MS = 300;
 const JSON_TYPE = "application/json";
 const REQUEST_LIMIT_MS = 30_000;
+/** A Caddy that hangs delays the confirmation of each network state by this time. */
+const COUNT_LIMIT_MS = 2_000;
 const PROBLEM_LENGTH_MAX = 500;
 const NEVER = new AbortController().signal;
 
 interface Directives {
   readonly text: string;
   readonly handler: Json;
+}
+
+interface AdminRequest {
+  readonly method?: "GET" | "POST";
+  readonly path: string;
+  readonly type?: string;
+  readonly body?: string;
 }
 
 export class Caddy {
@@ -106,6 +115,14 @@ export class Caddy {
         await this.#removeFlag();
       }
     });
+  }
+
+  /** The addresses of the tasks to which requests are under way, also from before a reload. */
+  async busyAddresses(): Promise<string[]> {
+    const answer = await this.#request({ path: "/reverse_proxy/upstreams" }, COUNT_LIMIT_MS);
+    return (JSON.parse(answer) as { address: string; num_requests: number }[])
+      .filter(({ num_requests }) => num_requests > 0)
+      .map(({ address }) => address.replace(/:\d+$/, ""));
   }
 
   get #flag(): string {
@@ -187,11 +204,18 @@ export class Caddy {
   }
 
   async #post(path: string, type: string, body: string): Promise<string> {
+    return await this.#request({ method: "POST", path, type, body }, REQUEST_LIMIT_MS);
+  }
+
+  async #request(
+    { body, method = "GET", path, type = JSON_TYPE }: AdminRequest,
+    limitMs: number,
+  ): Promise<string> {
     const socketPath = join(this.#folder, MOUNTED, ADMIN_SOCKET);
     const headers = { "content-type": type, host: "127.0.0.1" };
-    const signal = AbortSignal.timeout(REQUEST_LIMIT_MS);
+    const signal = AbortSignal.timeout(limitMs);
     const [status, answer] = await new Promise<[number, string]>((resolve, reject) => {
-      request({ socketPath, path, method: "POST", headers, agent: false, signal }, (response) => {
+      request({ socketPath, path, method, headers, agent: false, signal }, (response) => {
         text(response).then((all) => resolve([response.statusCode ?? 500, all]), reject);
       })
         .on("error", reject)

@@ -8,6 +8,7 @@
 import { copyFile, lstat, mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 
+import { RequestDrain } from "./request-drain.js";
 import { Limiter } from "../../shared/async/limiter.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
 import { backOffMs } from "../../shared/core/back-off.js";
@@ -20,7 +21,6 @@ import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Kernel } from "../network/kernel/kernel.js";
 import { Caddy, MOUNTED, SERVED } from "./caddy.js";
-import { REFRESH_MS } from "./core/caddy-config.js";
 import { TrafficCounter } from "./core/traffic-counter.js";
 import { RouterPorts } from "./router-ports.js";
 
@@ -39,16 +39,16 @@ const RETRY = { firstMs: 500, limitMs: 30_000 };
 const COUNT_PERIOD_MS = 1_000;
 /** After its stop signal, Caddy closes its ports within this time. */
 const CLOSE_MS = 300;
-/** For the DNS server to read its new state, and for requests that have just chosen their task. */
-const DRAIN_MARGIN_MS = 100;
 const NEVER = new AbortController().signal;
 
 export class Router {
+  readonly drain: RequestDrain;
   readonly #options: RouterOptions;
   readonly #ports: RouterPorts;
   readonly #prefix: string;
   /** Those that were started and are not stopping. */
   readonly #caddies = new Map<TaskId, Caddy>();
+  readonly #stopping = new Map<TaskId, Caddy>();
   readonly #counter = new TrafficCounter();
   /** One reload or stop at a time. */
   readonly #changes = new Limiter(1);
@@ -56,9 +56,6 @@ export class Router {
   #table: RouteTable | undefined;
   #problem = "";
   #failures = 0;
-  /** The tasks to which requests go, and the time from which none goes to a former one. */
-  #reached: ReadonlySet<TaskId> = new Set();
-  #drainedMs = 0;
   /** When the Caddies have to be given the table next (monotonic clock). */
   #dueMs = Infinity;
 
@@ -66,22 +63,8 @@ export class Router {
     this.#options = options;
     this.#ports = new RouterPorts(options.kernel, options.clock, options.logger);
     this.#prefix = `skep.router.${options.nodeId}.`;
-  }
-
-  /** Calls `applied` once no router here sends requests to a task that the networks have lost. */
-  afterDrain(applied: () => void): void {
-    const { clock, networks } = this.#options;
-    const endpoints = networks().flatMap((one) => one.endpoints);
-    const reached = new Set(
-      endpoints.flatMap(({ routed, state, taskId }) =>
-        routed && state === "serving" ? taskId : [],
-      ),
-    );
-    if (this.#caddies.size > 0 && [...this.#reached].some((taskId) => !reached.has(taskId)))
-      this.#drainedMs = clock.nowMs() + REFRESH_MS + DRAIN_MARGIN_MS;
-    this.#reached = reached;
-    if (this.#drainedMs > clock.nowMs()) clock.after(this.#drainedMs - clock.nowMs(), applied);
-    else applied();
+    const caddies = (): Caddy[] => [...this.#caddies.values(), ...this.#stopping.values()];
+    this.drain = new RequestDrain({ ...options, caddies });
   }
 
   setTable(table: RouteTable): void {
@@ -168,6 +151,7 @@ export class Router {
       return { stopped };
     };
     this.#caddies.delete(taskId);
+    this.#stopping.set(taskId, caddy);
     await caddy.log.close();
     return await (
       await this.#changes.run(() => caddy.whileQuiet(begin), NEVER)
@@ -177,6 +161,7 @@ export class Router {
   async remove(taskId: TaskId): Promise<void> {
     await this.#caddies.get(taskId)?.log.close();
     this.#caddies.delete(taskId);
+    this.#stopping.delete(taskId);
     await rm(this.#folderOf(taskId), { recursive: true, force: true }).catch((error: unknown) => {
       this.#options.logger.warn({ taskId, error }, "cannot delete the folder of a router");
     });

@@ -3,13 +3,20 @@
  * affected nodes, and holds back orders to stop until the endpoints of the tasks are drained.
  * Changes in quick succession are combined.
  */
+import { isDown } from "../../../shared/model/node.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
 import type { NodeNetworks } from "../../../shared/model/node-networks.js";
-import type { Clock } from "../../../shared/ports/clock.js";
+import type { Clock, Timer } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreReader, StoreWatcher, Watch } from "../../store/store-access.js";
-import { DRAIN_TIMEOUT_MS, EndpointDrains, taskToDrain } from "./core/endpoint-drains.js";
+import {
+  drainTimeouts,
+  EndpointDrains,
+  hasRoutes,
+  taskToDrain,
+  unfinishedDrains,
+} from "./core/endpoint-drains.js";
 import { NodeNetworksIndex } from "./core/node-networks.js";
 
 /** Combines the commands of one decision. */
@@ -37,6 +44,7 @@ export class NetworkStatePublisher {
   readonly #drains = new EndpointDrains();
   readonly #watch: Watch;
   #update: "idle" | "scheduled" = "idle";
+  #timeout: Timer | undefined;
   #ended = false;
 
   /** Must be created before the dispatcher watches the store, which asks `isDraining`. */
@@ -47,10 +55,14 @@ export class NetworkStatePublisher {
     this.#watch = store.watch(({ events }) => {
       for (const event of events) this.#observe(event);
     });
+    const { routers, taskIds } = unfinishedDrains(store.committed);
+    for (const taskId of taskIds) this.#drains.start(taskId);
+    this.#awaitNodes(routers);
   }
 
   close(): void {
     this.#ended = true;
+    this.#timeout?.cancel();
     this.#watch.close();
   }
 
@@ -65,9 +77,18 @@ export class NetworkStatePublisher {
     return this.#drains.isDraining(taskId);
   }
 
-  /** The node has applied the network state of `sequence`. */
-  applied(nodeId: NodeId, sequence: number): void {
-    this.#releaseStops(this.#drains.applied(nodeId, sequence));
+  /** The tasks of the node whose order to stop waits for routers. */
+  drainingOn(nodeId: NodeId): readonly TaskId[] {
+    if (this.#drains.isIdle) return [];
+    const view = this.#options.store.committed;
+    return view
+      .tasksOfNode(nodeId)
+      .flatMap((task) => (this.isDraining(task.id) && hasRoutes(view, task) ? task.id : []));
+  }
+
+  /** The node has applied the network state of `sequence`; its router still has requests to `busy`. */
+  applied(nodeId: NodeId, sequence: number, busy?: readonly TaskId[]): void {
+    this.#releaseStops(this.#drains.applied(nodeId, sequence, busy));
   }
 
   nodeDisconnected(nodeId: NodeId): void {
@@ -80,6 +101,8 @@ export class NetworkStatePublisher {
     if (draining !== undefined) this.#drains.start(draining);
     if (event.type === "task" && event.before !== undefined && event.after === undefined)
       this.#drains.taskRemoved(event.before.id);
+    if (event.type === "node" && event.after !== undefined && isDown(event.after))
+      this.nodeDisconnected(event.after.id);
     if (this.#update === "scheduled" || !this.#index.isDirty) return;
     this.#update = "scheduled";
     this.#options.clock.after(BATCH_DELAY_MS, () => {
@@ -90,27 +113,44 @@ export class NetworkStatePublisher {
 
   #publish(): void {
     if (!this.#index.isDirty) return;
-    const { clock, sessions, store } = this.#options;
+    const { sessions, store } = this.#options;
     const changed = this.#index.update(store.committed);
     const recipients = [...changed].filter((nodeId) => sessions.has(nodeId));
     for (const nodeId of recipients) sessions.get(nodeId)?.networksChanged();
+    this.#awaitNodes(recipients);
+  }
+
+  #awaitNodes(nodeIds: readonly NodeId[]): void {
+    const { clock, store } = this.#options;
+    const [nowMs, timeoutMsOf] = [clock.nowMs(), drainTimeouts(store.committed)];
     const { sequence } = store.committed;
-    const released = this.#drains.published(sequence, recipients, clock.nowMs());
-    this.#releaseStops(released);
-    if (this.#drains.isIdle) return;
-    clock.after(DRAIN_TIMEOUT_MS, () => {
-      if (!this.#ended) this.#releaseOverdue();
+    this.#releaseStops(this.#drains.published(sequence, nodeIds, (id) => nowMs + timeoutMsOf(id)));
+    this.#scheduleTimeout();
+  }
+
+  #scheduleTimeout(): void {
+    const { clock } = this.#options;
+    const { dueMs } = this.#drains;
+    this.#timeout?.cancel();
+    if (this.#ended || dueMs === Infinity) return;
+    this.#timeout = clock.after(Math.max(0, dueMs - clock.nowMs()), () => {
+      this.#releaseOverdue(dueMs);
+      this.#scheduleTimeout();
     });
   }
 
-  #releaseOverdue(): void {
-    const { clock, logger } = this.#options;
-    const { taskIds, late } = this.#drains.timedOut(clock.nowMs());
-    if (taskIds.length === 0) return;
-    logger.warn(
-      { tasks: taskIds.length, nodes: late, afterMs: DRAIN_TIMEOUT_MS },
-      "stopping tasks that some nodes may still route connections to",
-    );
+  #releaseOverdue(dueMs: number): void {
+    const { logger } = this.#options;
+    const { taskIds, late } = this.#drains.timedOut(dueMs);
+    const tasks = taskIds.length;
+    if (tasks === 0) return;
+    if (late.length === 0)
+      logger.info({ tasks }, "stopping tasks that still have requests under way");
+    else
+      logger.warn(
+        { tasks, nodes: late },
+        "stopping tasks that some nodes may still route connections to",
+      );
     this.#releaseStops(taskIds);
   }
 

@@ -211,3 +211,24 @@ describe("secrets and configs", () => {
     expect(applyAssignments({ ...assignments, dependencies: received }, set).kind).toBe("applied");
   });
 });
+
+test("a complete set does not stop a draining task, and starts none again", () => {
+  const ids = ["draining", "stopping", "unknown", "other"];
+  const sets = [
+    complete([task("draining"), task("stopping", "shutdown"), task("other")]),
+    complete(
+      ids.map((id) => task(id, "shutdown")),
+      { draining: ids.slice(0, -1) as TaskId[] },
+    ),
+  ];
+  const { tasks } = sets.reduce((known, set) => {
+    const result = applyAssignments(known, set);
+    return result.kind === "applied" ? result.assignments : NO_ASSIGNMENTS;
+  }, NO_ASSIGNMENTS);
+  expect([...tasks.values()].map((one) => one.task.desired)).toEqual([
+    "running",
+    "shutdown",
+    "shutdown",
+    "shutdown",
+  ]);
+});

@@ -98,7 +98,9 @@ export function applyAssignments(known: Assignments, set: AssignmentSet): ApplyR
   const templates = withTemplates(known.templates, set.templates);
   const received = addDependencies(known.dependencies, set);
   const tasks = new Map(set.kind === "complete" ? [] : known.tasks);
-  for (const task of set.tasks) {
+  for (const sent of set.tasks) {
+    const kept = set.draining?.includes(sent.id) ? known.tasks.get(sent.id) : undefined;
+    const task = kept === undefined ? sent : { ...sent, desired: kept.task.desired };
     const key = templateKey(task.serviceId, task.revision);
     const template = templates.get(key) ?? known.tasks.get(task.id)?.template;
     if (template === undefined && set.kind === "incremental") {

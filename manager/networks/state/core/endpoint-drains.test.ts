@@ -12,7 +12,7 @@ describe("an order to stop", () => {
   test("is held until no node routes to the task", () => {
     const drains = new EndpointDrains();
     drains.start(T1);
-    expect(drains.published(7, [A, B], 0)).toEqual([]);
+    expect(drains.published(7, [A, B], () => DRAIN_TIMEOUT_MS)).toEqual([]);
     expect(drains.isDraining(T1)).toBe(true);
     expect(drains.applied(A, 6)).toEqual([]); // an earlier network state
     expect(drains.applied(A, 7)).toEqual([]);
@@ -23,16 +23,16 @@ describe("an order to stop", () => {
   test("is not held if no node routes to the task", () => {
     const drains = new EndpointDrains();
     drains.start(T1);
-    expect(drains.published(7, [], 0)).toEqual([T1]);
+    expect(drains.published(7, [], () => DRAIN_TIMEOUT_MS)).toEqual([T1]);
     expect(drains.isIdle).toBe(true);
   });
 
   test("is held by a slow node only until the timeout, and not by a disconnected one", () => {
     const drains = new EndpointDrains();
     drains.start(T1);
-    drains.published(7, [A, B], 0);
+    drains.published(7, [A, B], () => DRAIN_TIMEOUT_MS);
     drains.start(T2);
-    drains.published(8, [B], 100);
+    drains.published(8, [B], () => DRAIN_TIMEOUT_MS + 100);
     drains.applied(A, 8);
     expect(drains.timedOut(DRAIN_TIMEOUT_MS - 1).taskIds).toEqual([]);
     expect(drains.timedOut(DRAIN_TIMEOUT_MS)).toEqual({ taskIds: [T1], late: [B] });
@@ -43,7 +43,7 @@ describe("an order to stop", () => {
   test("is not held for a task that was removed", () => {
     const drains = new EndpointDrains();
     drains.start(T1);
-    drains.published(7, [A], 0);
+    drains.published(7, [A], () => DRAIN_TIMEOUT_MS);
     drains.taskRemoved(T1);
     expect(drains.isDraining(T1)).toBe(false);
     expect(drains.applied(A, 7)).toEqual([]);

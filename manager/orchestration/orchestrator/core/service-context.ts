@@ -2,6 +2,8 @@
  * The input of a plan for one service: the store view, the service, the time, and the times that
  * this leader has observed. Templates are parsed once per revision, not once per task.
  */
+import { isRouted } from "../../../../shared/model/route.js";
+import { requestsLimitMs } from "../../../../shared/model/request-drain.js";
 import { NS_PER_MS } from "../../../../shared/core/time.js";
 import type { Platform } from "../../../../shared/docker-api/platform.js";
 import type { UpdateConfig } from "../../../../shared/docker-api/service-spec.js";
@@ -188,8 +190,13 @@ export class ServiceContext {
     return deadlineMs === undefined ? undefined : deadlineMs - this.time.atMs;
   }
 
+  /** This includes the wait for the requests of a routed task. */
   stopGraceMs(task: Task): number {
-    return this.#factsOf(task.revision).stopGraceMs;
+    const { stopGraceMs } = this.#factsOf(task.revision);
+    if (!isRouted(this.service.frame)) return stopGraceMs;
+    return (
+      stopGraceMs + requestsLimitMs(this.view.revision(task.serviceId, task.revision)?.template)
+    );
   }
 
   /** How long this leader has seen the task wait (ms). */

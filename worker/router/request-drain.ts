@@ -1,0 +1,99 @@
+/**
+ * Finds out when this host's routers have finished with the tasks that serve no longer. The leader holds
+ * back the stop of these tasks until then.
+ */
+import { Wakeup } from "../../shared/async/wakeup.js";
+import type { TaskId } from "../../shared/model/ids.js";
+import type { Endpoint, OverlayNetwork } from "../../shared/model/node-networks.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import type { Logger } from "../../shared/ports/logger.js";
+import type { Caddy } from "./caddy.js";
+import { REFRESH_MS } from "./core/caddy-config.js";
+
+interface RequestDrainOptions {
+  readonly networks: () => readonly Pick<OverlayNetwork, "endpoints">[];
+  /** Also those that are stopping, because they finish their requests. */
+  readonly caddies: () => readonly Pick<Caddy, "busyAddresses">[];
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Confirms a network state, with the tasks that still have requests under way. */
+type Confirm = (busy: readonly TaskId[]) => void;
+
+/** For the DNS server to read its new state, and for requests that have just chosen their task. */
+const MARGIN_MS = 100;
+const POLL_MS = 200;
+
+export class RequestDrain {
+  readonly #options: RequestDrainOptions;
+  readonly #wakeup = new Wakeup();
+  /** The tasks to which requests go, and the time from which none goes to a former one. */
+  #reached: ReadonlySet<TaskId> = new Set();
+  #leftMs = 0;
+  /** Network states that are not confirmed yet, oldest first. */
+  #waiting: { readonly confirm: Confirm; readonly dueMs: number }[] = [];
+
+  constructor(options: RequestDrainOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Calls `confirm` once no router here sends new requests to a task that the networks have lost, and
+   * again when the busy tasks change, until a later state is confirmed.
+   */
+  follow(confirm: Confirm): void {
+    const { caddies, clock } = this.#options;
+    const serving = this.#routed().filter(({ state }) => state === "serving");
+    const reached = new Set(serving.map(({ taskId }) => taskId));
+    if (caddies().length > 0 && [...this.#reached].some((taskId) => !reached.has(taskId)))
+      this.#leftMs = clock.nowMs() + REFRESH_MS + MARGIN_MS;
+    this.#reached = reached;
+    this.#waiting.push({ confirm, dueMs: this.#leftMs });
+    this.#wakeup.wake();
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#options;
+    let confirm: Confirm | undefined;
+    let reported = "";
+    while (!signal.aborted) {
+      const nowMs = clock.nowMs();
+      const due = this.#waiting.findLast(({ dueMs }) => dueMs <= nowMs);
+      this.#waiting = this.#waiting.filter(({ dueMs }) => dueMs > nowMs);
+      confirm = due?.confirm ?? confirm;
+      const busy = due !== undefined || reported !== "" ? await this.#busyTasks() : [];
+      if (due !== undefined || busy.join() !== reported) confirm?.(busy);
+      reported = busy.join();
+      const waitMs = Math.min(
+        (this.#waiting[0]?.dueMs ?? Infinity) - clock.nowMs(),
+        busy.length > 0 ? POLL_MS : Infinity,
+      );
+      if (waitMs === Infinity) await this.#wakeup.wait(signal);
+      else if (waitMs > 0) await this.#wakeup.waitAtMost(clock, waitMs, signal);
+    }
+  }
+
+  async #busyTasks(): Promise<TaskId[]> {
+    const { caddies, logger } = this.#options;
+    const left = this.#routed().filter(({ state }) => state !== "serving");
+    if (left.length === 0) return [];
+    const asked = caddies().map((caddy) =>
+      caddy.busyAddresses().catch((error: unknown) => {
+        // A Caddy that starts or has ended has no requests.
+        logger.debug({ error }, "cannot read the requests of the router");
+        return [];
+      }),
+    );
+    const busy = new Set((await Promise.all(asked)).flat());
+    return left.flatMap(({ addresses, taskId }) =>
+      addresses.some((one) => busy.has(one)) ? taskId : [],
+    );
+  }
+
+  #routed(): Endpoint[] {
+    return this.#options
+      .networks()
+      .flatMap(({ endpoints }) => endpoints.filter(({ routed }) => routed));
+  }
+}
