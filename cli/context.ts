@@ -8,11 +8,12 @@ import type { Clock } from "../shared/ports/clock.js";
 import type { Client } from "./daemon/client.js";
 import type { DaemonChoice } from "./daemon/contexts.js";
 import type { Environment } from "./daemon/endpoint.js";
+import { OutputClosedError } from "./errors.js";
 
 export interface OutputStream {
   /** Bytes, such as those of a task's log, are written unchanged. */
   write(text: string | Uint8Array): void;
-  /** Resolves once the reader has taken most of what was written. */
+  /** Resolves once the reader has taken most of what was written. @throws OutputClosedError */
   drained(): Promise<void>;
   readonly isTerminal: boolean;
   /** Width in characters; only valid if `isTerminal`. */
@@ -69,6 +70,17 @@ export interface CommandContext {
    * @throws BadValueError if it cannot be read, InvalidArgumentError if it cannot be decoded
    */
   readText(path: string): string;
+}
+
+/** Waits like `drained`, for output of which a reader may want only the beginning, such as a log. */
+export async function isStillRead(stream: OutputStream): Promise<boolean> {
+  try {
+    await stream.drained();
+    return true;
+  } catch (error) {
+    if (error instanceof OutputClosedError) return false;
+    throw error;
+  }
 }
 
 export function printLine(stream: OutputStream, line: string): void {

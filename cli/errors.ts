@@ -11,7 +11,7 @@ import {
 } from "../shared/errors/cluster-error.js";
 import { earlierErrorCode } from "../shared/model/earlier-releases.js";
 
-const EXIT_FAILED = 1;
+export const EXIT_FAILED = 1;
 /** Docker's exit code for an invalid flag, and for failures that are not those of a container. */
 const EXIT_NOT_RUN = 125;
 
@@ -49,9 +49,12 @@ export class TlsError extends UnavailableError {
 export class SshError extends UnavailableError {
   /** `skep system dial-stdio` ran and failed. `ssh` itself fails with 255, and a shell with 126 or 127. */
   readonly isDaemonUnreachable: boolean;
+  /** What `ssh` has printed, if anything. */
+  readonly reason: string;
 
   constructor(message: string, exitStatus: number | null) {
     super(`ssh: ${message === "" ? "the connection was closed" : message}`);
+    this.reason = message;
     this.isDaemonUnreachable = exitStatus === EXIT_FAILED;
   }
 }
@@ -104,6 +107,15 @@ export class CommandStatusError extends ClusterError {
 /** `skep` itself failed where the status could also be that of the command in a container. */
 export class CommandLostError extends ClusterError {
   readonly code = "unavailable";
+}
+
+/** The reader of a pipe has exited, as `head` does. */
+export class OutputClosedError extends ClusterError {
+  readonly code = "failed-precondition";
+
+  constructor() {
+    super("the output was closed before its end");
+  }
 }
 
 export function exitStatusOf(error: unknown): number {

@@ -10,7 +10,7 @@ import { isatty } from "node:tty";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { askAtTerminal } from "./ask.js";
 import type { OutputStream, WindowSize } from "./context.js";
-import { BadValueError, UsageError } from "./errors.js";
+import { BadValueError, EXIT_FAILED, OutputClosedError, UsageError } from "./errors.js";
 import { runProgram } from "./program.js";
 
 const COLUMNS_WITHOUT_TERMINAL = 80;
@@ -32,6 +32,10 @@ process.once("SIGINT", () => {
   interruption.abort(new Error("interrupted"));
 });
 
+// Node exits once nothing is left to wait for, also if a promise is still pending.
+process.exitCode = EXIT_FAILED;
+process.once("beforeExit", reportUnfinished);
+
 void runProgram(process.argv.slice(2), {
   stdout: outputOf(process.stdout),
   stderr: outputOf(process.stderr),
@@ -52,19 +56,30 @@ void runProgram(process.argv.slice(2), {
   readFile,
   readInput,
 }).then((status) => {
+  process.off("beforeExit", reportUnfinished);
   process.exitCode = status;
 });
 
+function reportUnfinished(): void {
+  process.stderr.write(
+    "skep has ended before the command was complete, which is a bug: check the current state, then retry\n",
+  );
+}
+
+/** A command outlives the reader of its pipe (`skep deploy | head -1`), so no change is left half done. */
 function outputOf(stream: NodeJS.WriteStream): OutputStream {
+  let isClosed = false;
   stream.on("error", (error: NodeJS.ErrnoException) => {
-    // The reader of the pipe has exited (`skep service ls | head -1`).
-    if (error.code === "EPIPE") process.exit(0);
-    throw error;
+    if (error.code !== "EPIPE" && error.code !== "ECONNRESET") throw error;
+    isClosed = true;
   });
   return {
-    write: (text) => void stream.write(text),
+    write: (text) => void (isClosed || stream.write(text)),
     drained: async () => {
-      if (stream.writableNeedDrain) await once(stream, "drain");
+      // A write that has failed reports it in a later turn.
+      if (!isClosed && (stream.writableNeedDrain || stream.errored !== null))
+        await once(stream, "drain").catch(() => undefined);
+      if (isClosed) throw new OutputClosedError();
     },
     isTerminal: stream.isTTY,
     get columns() {

@@ -60,7 +60,8 @@ export async function runProgram(
   };
   try {
     await dispatch(words, surroundings);
-    return 0;
+    // A command that stops waiting has not seen its change succeed.
+    return surroundings.interrupted.aborted ? EXIT_INTERRUPTED : 0;
   } catch (error) {
     if (surroundings.interrupted.aborted && error === surroundings.interrupted.reason) {
       return EXIT_INTERRUPTED;

@@ -1,6 +1,6 @@
 /** `skep events`: the events of the swarm and of this host. */
 import { defineCommand, NO_ARGUMENTS } from "../command.js";
-import { printLine } from "../context.js";
+import { isStillRead, printLine } from "../context.js";
 import { words } from "../flags/completion-sources.js";
 import { filter, filterQuery } from "../flags/filter.js";
 import { type FlagSet, text } from "../flags/flag.js";
@@ -51,7 +51,9 @@ export const eventsCommand = defineCommand({
       return value === "" ? undefined : unixTime(name, value, clock.wallMs());
     });
     const query = { since, until, filters: filterQuery(flags.filter ?? {}) };
-    for await (const json of await client.lines("GET /events", { query }))
+    for await (const json of await client.lines("GET /events", { query })) {
       printLine(stdout, lineOf(json));
+      if (!(await isStillRead(stdout))) return;
+    }
   },
 });

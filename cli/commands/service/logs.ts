@@ -2,7 +2,7 @@
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { logFrames } from "../../../shared/docker-api/stream-frame.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import type { CommandContext } from "../../context.js";
+import { type CommandContext, isStillRead } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError, PartialFailureError, UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
@@ -63,7 +63,10 @@ export async function printLogs(
   };
   const { content } = await client.download(`GET /${kind}s/:id/logs`, { id, query });
   if (hasTerminal) {
-    for await (const chunk of content) stdout.write(chunk);
+    for await (const chunk of content) {
+      stdout.write(chunk);
+      if (!(await isStillRead(stdout))) break;
+    }
     return;
   }
   const formatter = new LogLineFormatter({
@@ -77,7 +80,9 @@ export async function printLogs(
   for await (const { stream, text: line } of logFrames(content)) {
     if (stream === "error")
       throw new PartialFailureError([`error from daemon in stream: ${line.toString().trim()}`]);
-    (stream === "stdout" ? stdout : stderr).write(raw ? line : await formatter.format(line));
+    const output = stream === "stdout" ? stdout : stderr;
+    output.write(raw ? line : await formatter.format(line));
+    if (!(await isStillRead(output))) return;
   }
 }
 

@@ -124,7 +124,7 @@ test("the error of a pending task is shown, and Ctrl-C continues in the backgrou
   await service.pass(300);
   service.interruption.abort(new Error("interrupted"));
   const { status, stdout } = await running;
-  expect(status).toBe(0);
+  expect(status).toBe(130);
   expect(stdout.split("\n").slice(-4)).toEqual([
     "1/1: no suitable node (insufficient resources on 1 node)",
     "Operation continuing in background.",
