@@ -146,7 +146,7 @@ async function runCommand(
     : line.choice;
   const endpoint = chooseEndpoint(choice, surroundings.env);
   if (
-    endpoint.target.kind === "stream" &&
+    endpoint.target.kind === "link" &&
     FOR_ONE_HOST.test(line.path) &&
     !line.words.includes("--help")
   )
@@ -210,6 +210,7 @@ function clientFor(
     endpoint,
     apiVersion: env["DOCKER_API_VERSION"] ?? API_VERSION,
     signal: interrupted,
+    clock,
     connection: { env, readFile },
     ...(whenAbsent === "wait-for-socket" && {
       waitForSocket: (path) => waitForSocket(path, { clock, signal: interrupted, onDelay }),

@@ -12,15 +12,16 @@ import { text } from "node:stream/consumers";
 
 import { abortable } from "../../shared/async/signals.js";
 import { FailedPreconditionError, UnavailableError } from "../../shared/errors/cluster-error.js";
+import { ChannelSocket } from "../daemon/channel.js";
 import { API_VERSION, Client } from "../daemon/client.js";
 import { DEFAULT_ADDRESS, type Environment, parseSshAddress } from "../daemon/endpoint.js";
 import {
+  channelOf,
   loginArguments,
   SESSION_OPTIONS,
   type SshProcess,
-  SshSocket,
   startSsh,
-} from "../daemon/ssh-socket.js";
+} from "../daemon/ssh-process.js";
 
 const GREETING = "skep-connected";
 /** Its messages are read. With `-k`, a recent `sudo` does not count, so each one behaves alike. */
@@ -59,7 +60,7 @@ export class SshHost {
     this.#env = env;
     this.#signal = signal;
     const dial = `exec skep --host ${DEFAULT_ADDRESS} system dial-stdio`;
-    const open = (): SshSocket => new SshSocket(() => this.start(dial));
+    const open = (): ChannelSocket => new ChannelSocket(channelOf(this.start(dial)));
     const endpoint = { address, target: { kind: "stream", open } } as const;
     this.client = new Client({ endpoint, apiVersion: API_VERSION, signal });
   }

@@ -1,30 +1,31 @@
 /**
  * Connections to a cluster through whichever of its hosts answers as a manager. The hosts are asked in
- * their order, and the next one as soon as one fails or is slow, so a lost host costs a second.
+ * their order, and the next one as soon as one fails or is slow.
+ *
+ * Where `ssh` can prompt, a slow login may be a user who types, so logins take turns, and a short timeout
+ * for connecting skips a lost host. Trying without prompts first would be a failed login, for which
+ * servers block the client.
  */
-import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { childController, onAbort } from "../../shared/async/signals.js";
+import { whenAborted } from "../../shared/async/signals.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import { ERROR_CODE_HEADER } from "../../shared/errors/status-codes.js";
-import { daemonCodeOf } from "../errors.js";
-import { type Environment, parseSshAddress, type Target } from "./endpoint.js";
-import {
-  SESSION_OPTIONS,
-  sshArguments,
-  type SshProcess,
-  SshSocket,
-  startSsh,
-} from "./ssh-socket.js";
+import { daemonCodeOf, SshError } from "../errors.js";
+import { type Environment, type Link, parseSshAddress } from "./endpoint.js";
+import { type Choice, type LoginTo, SshLink } from "./ssh-link.js";
+import type { SshLogin } from "./ssh-login.js";
+import { canPrompt, hasProxy } from "./ssh-process.js";
 
-const HEAD_START_MS = 1_000;
+/** Enough for a login to another continent, or for an election. */
+const HEAD_START_MS = 2_000;
+/** For connecting, while logins take turns. The second one is for a slow network. */
+const CONNECT_TIMEOUTS_S = [2, 10];
 /** `ssh` gives up after 30 s by itself, but a daemon that hangs would be awaited for ever. */
 const ANSWER_LIMIT_MS = 40_000;
-/** With these messages, `ssh` may have wanted to ask for a passphrase, a code or a host's key. */
-const NEEDS_USER = /Permission denied|Host key verification/;
-/** Only a manager with a leader answers it, and the answer has the id of its cluster. */
-const QUESTION = "GET /swarm HTTP/1.1\r\nHost: skepd\r\n\r\n";
+/** sshd gives a user as long. */
+const PROMPT_LIMIT_MS = 120_000;
+const HTTP_OK = 200;
 
 interface Cluster {
   readonly name: string;
@@ -32,106 +33,119 @@ interface Cluster {
   readonly hosts: readonly { readonly address: string }[];
 }
 
-interface Question {
-  readonly address: string;
-  readonly clusterId: string;
-  readonly env: Environment;
-  readonly prompts: "allowed" | "never";
-}
+type Answer = Choice | { readonly kind: "failed"; readonly reason: string };
 
-/** `impaired`: a manager that is locked or has no leader, which some commands are there to repair. */
-type Attempt =
-  | { readonly kind: "manager" | "impaired"; readonly address: string; readonly ssh: SshProcess }
-  | { readonly kind: "failed"; readonly address: string; readonly reason: string };
+export function anyManager({ clusterId, hosts, name }: Cluster, env: Environment): Link {
+  let former: { readonly address: string; readonly login: SshLogin } | undefined;
+  return new SshLink(env, async (loginTo) => {
+    const addresses = hosts.map(({ address }) => address).filter((one) => one !== former?.address);
+    if (former?.login.hasEnded === false) addresses.unshift(former.address);
+    else if (former !== undefined) addresses.push(former.address);
 
-export function anyManager({ clusterId, hosts, name }: Cluster, env: Environment): Target {
-  let addresses = hosts.map(({ address }) => address);
-  const connect = async (closed: AbortSignal): Promise<SshProcess> => {
-    const attempts = await askInTurn(addresses, closed, (address, signal) =>
-      ask({ address, clusterId, env, prompts: "never" }, signal),
+    const answers = await new Search(clusterId, env, loginTo).run(addresses);
+    for (const kind of ["manager", "impaired"] as const)
+      for (const [address, answer] of answers)
+        if (answer.kind === kind) return (former = { ...answer, address });
+    const reasons = [...answers].map(([address, answer]) =>
+      answer.kind === "failed" ? `\n  ${address}: ${answer.reason}` : "",
     );
-    // Several prompts at once would share one terminal.
-    for (const [index, { address, ...attempt }] of attempts.entries()) {
-      if (attempts.some(({ kind }) => kind === "manager")) break;
-      if (attempt.kind === "failed" && NEEDS_USER.test(attempt.reason))
-        attempts[index] = await ask({ address, clusterId, env, prompts: "allowed" }, closed);
-    }
-    const answered = attempts.filter((attempt) => attempt.kind !== "failed");
-    const chosen = answered.find(({ kind }) => kind === "manager") ?? answered[0];
-    for (const other of answered) if (other !== chosen) other.ssh.child.kill();
-    if (chosen === undefined) {
-      const reasons = attempts.map((one) =>
-        "reason" in one ? `\n  ${one.address}: ${one.reason}` : "",
-      );
-      throw new UnavailableError(`No manager of context ${name} answers:${reasons.join("")}`);
-    }
-    addresses = [...new Set([chosen.address, ...addresses])];
-    return chosen.ssh;
-  };
-  return { kind: "stream", open: () => new SshSocket(connect) };
+    throw new UnavailableError(`No manager of context ${name} answers:${reasons.join("")}`);
+  });
 }
 
-/** Ends with the first manager that answers, or when all hosts have been asked. */
-async function askInTurn(
-  addresses: readonly string[],
-  closed: AbortSignal,
-  askOne: (address: string, signal: AbortSignal) => Promise<Attempt>,
-): Promise<Attempt[]> {
-  using decided = childController(closed);
-  const attempts: Promise<Attempt>[] = [];
-  for (const address of addresses) {
-    if (decided.signal.aborted) break;
-    const attempt = askOne(address, decided.signal).then((result) => {
-      if (result.kind === "manager") decided.abort();
-      return result;
-    });
-    attempts.push(attempt);
-    await Promise.race([attempt, sleep(HEAD_START_MS, undefined, { ref: false })]);
+/** It leaves the logins that answer open: the link closes the others once the choice is made. */
+class Search {
+  readonly #clusterId: string;
+  readonly #env: Environment;
+  readonly #loginTo: LoginTo;
+  readonly #canPrompt: boolean;
+  readonly #answers = new Map<string, Answer>();
+  readonly #found = new AbortController();
+
+  constructor(clusterId: string, env: Environment, loginTo: LoginTo) {
+    this.#clusterId = clusterId;
+    this.#env = env;
+    this.#loginTo = loginTo;
+    this.#canPrompt = canPrompt(env);
   }
-  return await Promise.all(attempts);
-}
 
-async function ask(
-  { address, clusterId, env, prompts }: Question,
-  signal: AbortSignal,
-): Promise<Attempt> {
-  const options = [...SESSION_OPTIONS, ...(prompts === "never" ? ["-o", "BatchMode=yes"] : [])];
-  const ssh = startSsh([...options, ...sshArguments(parseSshAddress(address))], env);
-  const unlisten = onAbort(signal, () => ssh.child.kill());
-  const timer =
-    prompts === "never" ? setTimeout(() => ssh.child.kill(), ANSWER_LIMIT_MS) : undefined;
-  ssh.child.stdin.write(QUESTION);
-  const answer = await Promise.race([readResponse(ssh), ssh.failure]);
-  unlisten();
-  clearTimeout(timer);
-  const failed = (reason: string): Attempt => {
-    ssh.child.kill();
-    return { kind: "failed", address, reason };
-  };
-  if (typeof answer !== "object") return failed(answer || "it does not answer");
-  if (answer.isSuccess)
-    return answer.body.includes(`"${clusterId}"`)
-      ? { kind: "manager", address, ssh }
-      : failed("it is in another cluster now");
-  if (daemonCodeOf(headerOf(answer.head, ERROR_CODE_HEADER), answer.body) === "not-a-manager")
-    return failed("it is no manager");
-  return { kind: "impaired", address, ssh };
-}
+  /** Ends with the first manager that answers, or when all hosts have been asked. */
+  async run(addresses: readonly string[]): Promise<ReadonlyMap<string, Answer>> {
+    await Promise.race([whenAborted(this.#found.signal), this.#askAll(addresses)]);
+    return this.#answers;
+  }
 
-/** Reads one response, and leaves the connection ready for the next request. */
-async function readResponse({
-  child: { stdout },
-}: SshProcess): Promise<{ isSuccess: boolean; head: string; body: string }> {
-  for (let text = ""; ; await once(stdout, "readable")) {
-    text += (stdout.read() as Buffer | null)?.toString("latin1") ?? "";
-    const end = text.indexOf("\r\n\r\n");
-    const [head, body] = [text.slice(0, end), text.slice(end + 4)];
-    const length = Number(headerOf(head, "content-length") ?? 0);
-    if (end >= 0 && body.length >= length)
-      return { isSuccess: head.startsWith("HTTP/1.1 200"), head, body };
+  async #askAll(addresses: readonly string[]): Promise<void> {
+    if (!this.#canPrompt || addresses.length === 1) {
+      await this.#askInTurn(addresses, undefined);
+      return;
+    }
+    let left = addresses;
+    for (const timeoutS of CONNECT_TIMEOUTS_S) {
+      await this.#askInTurn(left, timeoutS);
+      if ([...this.#answers.values()].some(({ kind }) => kind !== "failed")) return;
+      left = left.filter((address) => hasTimedOut(this.#answers.get(address)));
+    }
+  }
+
+  async #askInTurn(addresses: readonly string[], timeoutS: number | undefined): Promise<void> {
+    const asked: Promise<void>[] = [];
+    for (const address of addresses) {
+      if (this.#isFound()) return;
+      // The timeout would include the prompts of a jump host.
+      const isHurried =
+        timeoutS !== undefined && !(await hasProxy(parseSshAddress(address), this.#env));
+      if (this.#isFound()) return;
+      const login = this.#loginTo(address, isHurried ? ["-o", `ConnectTimeout=${timeoutS}`] : []);
+      if (this.#canPrompt)
+        await Promise.allSettled([within(PROMPT_LIMIT_MS, login, login.established)]);
+      const asking = this.#ask(address, login);
+      asked.push(asking);
+      await Promise.race([asking, sleep(HEAD_START_MS, undefined, { ref: false })]);
+    }
+    await Promise.all(asked);
+  }
+
+  #isFound(): boolean {
+    return this.#found.signal.aborted;
+  }
+
+  async #ask(address: string, login: SshLogin): Promise<void> {
+    this.#answers.set(address, failed("it does not answer"));
+    const answer = await within(ANSWER_LIMIT_MS, login, this.#answerOf(login)).catch(
+      (error: unknown) => failed(reasonOf(error)),
+    );
+    this.#answers.set(address, answer);
+    if (answer.kind === "manager") this.#found.abort();
+  }
+
+  /** Only a manager with a leader shows the swarm. */
+  async #answerOf(login: SshLogin): Promise<Answer> {
+    const { body, header, status } = await login.get("/swarm");
+    if (status === HTTP_OK)
+      return body.includes(`"${this.#clusterId}"`)
+        ? { kind: "manager", login }
+        : failed("it is in another cluster now");
+    const isWorker = daemonCodeOf(header(ERROR_CODE_HEADER), body) === "not-a-manager";
+    return isWorker ? failed("it is no manager") : { kind: "impaired", login };
   }
 }
 
-function headerOf(head: string, name: string): string | undefined {
-  return new RegExp(`^${name}: (.*)`, "im").exec(head)?.[1];
+/** Closes the login at the limit, which makes its work fail. */
+function within<T>(limitMs: number, login: SshLogin, work: Promise<T>): Promise<T> {
+  const timer = setTimeout(() => login.close(), limitMs);
+  return work.finally(() => clearTimeout(timer));
+}
+
+function failed(reason: string): Answer {
+  return { kind: "failed", reason };
+}
+
+function hasTimedOut(answer: Answer | undefined): boolean {
+  return answer?.kind === "failed" && answer.reason.includes("timed out");
+}
+
+function reasonOf(error: unknown): string {
+  if (!(error instanceof SshError)) throw error;
+  return error.reason || "it does not answer";
 }

@@ -1,9 +1,5 @@
-/**
- * HTTP client for the Docker API of skepd, over a unix socket or TCP. Failures become errors with a
- * hint for the user.
- */
+/** HTTP client for the Docker API of skepd, over a unix socket, TCP or SSH. */
 import {
-  type Agent,
   type ClientRequest,
   type IncomingHttpHeaders,
   type IncomingMessage,
@@ -11,7 +7,6 @@ import {
   request,
   type RequestOptions as HttpOptions,
 } from "node:http";
-import { hostname, userInfo } from "node:os";
 import type { Duplex, Readable } from "node:stream";
 
 import { onAbort } from "../../shared/async/signals.js";
@@ -31,32 +26,20 @@ import {
   splitRoute,
 } from "../../shared/docker-api/route-request.js";
 import { jsonLines } from "../../shared/engine/engine-messages.js";
-import { ClusterError } from "../../shared/errors/cluster-error.js";
-import { ERROR_CODE_HEADER } from "../../shared/errors/status-codes.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import { systemClock } from "../../shared/ports/system-clock.js";
 import { textLines } from "../../shared/text-lines.js";
-import { DaemonResponseError, DaemonUnreachableError, TlsError } from "../errors.js";
+import { DaemonResponseError } from "../errors.js";
 import { type ConnectionOptions, Connector } from "./connection.js";
 import type { Endpoint } from "./endpoint.js";
+import { Failover } from "./failover.js";
+import { ResponseReader } from "./response-reader.js";
+import { USER_AGENT } from "./user-agent.js";
 
 /** Docker API version of all requests, which every release serves; `DOCKER_API_VERSION` overrides it. */
 export const API_VERSION = "1.50";
 
-/** The service history records this as the author of a change. */
-export const USER_AGENT = `${userName()}@${hostname()} (skep)`.replace(/[^\x20-\x7e]/g, "?");
-
-/** Falls back to the numeric uid for an account without a name. */
-function userName(): string {
-  try {
-    return userInfo().username;
-  } catch {
-    return String(process.getuid?.() ?? "unknown");
-  }
-}
-
-/**
- * Responses of a daemon stay far below this; the limit bounds memory when something else answers.
- */
-const RESPONSE_BYTES_MAX = 512 * 2 ** 20;
+const HTTP_UNAVAILABLE = 503;
 
 interface CommonOptions {
   readonly headers?: Readonly<Record<string, string>>;
@@ -82,6 +65,9 @@ export interface ClientOptions {
   readonly apiVersion: string;
   /** Aborts every request. */
   readonly signal: AbortSignal;
+  /** Sent with every request. */
+  readonly headers?: CommonOptions["headers"];
+  readonly clock?: Clock;
   /** Called before the first request to a unix socket. */
   readonly waitForSocket?: (path: string) => Promise<void>;
   /** The options for connections with TLS or through SSH. */
@@ -101,33 +87,37 @@ export interface Download {
 }
 
 export class Client {
-  readonly #endpoint: Endpoint;
-  readonly #apiVersion: string;
-  readonly #signal: AbortSignal;
+  readonly #options: ClientOptions;
   readonly #connector: Connector;
-  readonly #agent: Agent;
-  readonly #waitForSocket: ClientOptions["waitForSocket"];
+  readonly #failover: Failover | undefined;
   #socketWait: Promise<void> | undefined;
 
-  constructor({ endpoint, apiVersion, connection, signal, waitForSocket }: ClientOptions) {
-    this.#connector = new Connector(endpoint, connection);
-    this.#agent = this.#connector.agent();
-    this.#endpoint = endpoint;
-    this.#apiVersion = apiVersion;
-    this.#signal = signal;
-    this.#waitForSocket = waitForSocket;
+  /** @param parent shares its connections */
+  constructor(options: ClientOptions, parent?: Client) {
+    const { clock = systemClock, connection, endpoint } = options;
+    this.#options = options;
+    this.#connector = parent ? parent.#connector : new Connector(endpoint, connection);
+    const { link } = this.#connector;
+    this.#failover = parent ? parent.#failover : link && new Failover(link, clock);
+    if (parent) this.#socketWait = parent.#socketWait;
+  }
+
+  /** A client on the same connections, with further headers, or with another signal in place of this one's. */
+  with({ headers, signal = this.#options.signal }: CommonOptions): Client {
+    const options = this.#options;
+    return new Client({ ...options, headers: { ...options.headers, ...headers }, signal }, this);
   }
 
   get address(): string {
-    return this.#endpoint.address;
+    return this.#options.endpoint.address;
   }
 
   get apiVersion(): string {
-    return this.#apiVersion;
+    return this.#options.apiVersion;
   }
 
   get #versionPrefix(): string {
-    return this.#apiVersion === "" ? "" : `/v${this.#apiVersion}`;
+    return this.apiVersion === "" ? "" : `/v${this.apiVersion}`;
   }
 
   /**
@@ -148,8 +138,7 @@ export class Client {
     route: R,
     ...[options]: RequestArguments<R>
   ): Promise<JsonText<ResponseOf<R>>> {
-    const { content } = await this.#exchange(route, options);
-    return (await this.#readText(content)) as JsonText<ResponseOf<R>>;
+    return (await this.#exchange(route, options, readWhole)).text as JsonText<ResponseOf<R>>;
   }
 
   /** The lines of the response as received. @throws as `request`, also while they are read */
@@ -157,7 +146,7 @@ export class Client {
     route: R,
     ...[options]: RequestArguments<R>
   ): Promise<AsyncIterable<JsonText<LineOf<R>>>> {
-    const { content } = await this.#exchange(route, options);
+    const { content } = await this.#exchange(route, options, readStreamed);
     return textLines(content) as AsyncIterable<JsonText<LineOf<R>>>;
   }
 
@@ -166,7 +155,7 @@ export class Client {
     route: R,
     ...[options]: RequestArguments<R>
   ): Promise<AsyncIterable<LineOf<R>>> {
-    const { content } = await this.#exchange(route, options);
+    const { content } = await this.#exchange(route, options, readStreamed);
     return jsonLines(content) as AsyncIterable<LineOf<R>>;
   }
 
@@ -175,7 +164,7 @@ export class Client {
     route: R,
     ...[options]: RequestArguments<R>
   ): Promise<Download> {
-    return this.#exchange(route, options);
+    return this.#exchange(route, options, readStreamed);
   }
 
   /** Resolves if the request succeeds, and discards the response. @throws as `request` */
@@ -183,7 +172,7 @@ export class Client {
     route: R,
     ...[options]: RequestArguments<R>
   ): Promise<void> {
-    await this.#readText((await this.#exchange(route, options)).content);
+    await this.#exchange(route, options, readWhole);
   }
 
   /** Requests only the headers, with `HEAD` in place of `GET`. @throws as `request` */
@@ -191,9 +180,7 @@ export class Client {
     route: R,
     ...[options]: RequestArguments<R>
   ): Promise<IncomingHttpHeaders> {
-    const { content, headers } = await this.#exchange(route, options, "HEAD");
-    await this.#readText(content);
-    return headers;
+    return (await this.#exchange(route, options, readWhole, "HEAD")).headers;
   }
 
   /**
@@ -204,23 +191,36 @@ export class Client {
     route: R,
     options: RouteInput<NoInfer<R>>,
   ): Promise<Duplex> {
+    const send = (): Promise<Duplex> => this.#upgrade(route, options);
+    return await (this.#failover?.request(route, send, this.#options.signal) ?? send());
+  }
+
+  /** For work that can begin again as a whole, such as a push: an upload cannot be repeated by itself. */
+  repeatAfterLoss<T>(work: () => Promise<T>): Promise<T> {
+    return this.#failover?.transfer(work) ?? work();
+  }
+
+  async #upgrade(route: ApiRoute, options: SentOptions): Promise<Duplex> {
     const { body } = options;
-    const signal = this.#signal;
+    const { endpoint, headers, signal } = this.#options;
     signal.throwIfAborted();
+    const reader = new ResponseReader(endpoint, signal);
     const text = body === undefined ? "" : JSON.stringify(body);
     const outgoing = request({
       createConnection: () => this.connect(),
       method: splitRoute(route).method,
-      path: `/v${this.#apiVersion}${routeUrl(route, options)}`,
+      path: this.#versionPrefix + routeUrl(route, options),
       headers: {
         "user-agent": USER_AGENT,
+        ...headers,
         connection: "Upgrade",
         upgrade: "tcp",
         ...(text !== "" && { "content-type": "application/json" }),
         "content-length": Buffer.byteLength(text),
       },
     });
-    return await new Promise((resolve, reject) => {
+    const unlisten = onAbort(signal, () => outgoing.destroy(signal.reason as Error));
+    return await new Promise<Duplex>((resolve, reject) => {
       outgoing.on("upgrade", (_response, socket, head) => {
         if (head.length > 0) socket.unshift(head);
         // An error is followed by the end of the connection.
@@ -232,14 +232,15 @@ export class Client {
         resolve(socket);
       });
       outgoing.on("response", (response) => {
-        this.#checkStatus(response, signal).then(() => {
+        this.#observe(response);
+        reader.checkStatus(response).then(() => {
           response.destroy();
           reject(new DaemonResponseError(500, "the daemon did not open a connection"));
         }, reject);
       });
-      outgoing.on("error", (cause) => reject(this.#unreachable(cause, signal)));
+      outgoing.on("error", (cause) => reject(reader.explain(cause)));
       outgoing.end(text);
-    });
+    }).finally(unlisten);
   }
 
   /** A connection without any request. Each direction ends by itself. */
@@ -249,53 +250,61 @@ export class Client {
 
   /** A request on the connections of this client, whose path and errors are the caller's. */
   open({ headers, ...options }: HttpOptions): ClientRequest {
-    const { target } = this.#endpoint;
+    const { target } = this.#options.endpoint;
     return request({
       host: "skepd",
       ...(target.kind === "unix" && { socketPath: target.socketPath }),
       ...("host" in target && { host: target.host, port: target.port ?? null }),
-      agent: this.#agent,
+      agent: this.#connector.agent,
       ...options,
-      headers: { "user-agent": USER_AGENT, ...(headers as OutgoingHttpHeaders) },
-    });
+      headers: {
+        "user-agent": USER_AGENT,
+        ...this.#options.headers,
+        ...(headers as OutgoingHttpHeaders),
+      },
+    }).on("response", (response) => this.#observe(response));
   }
 
   close(): void {
-    this.#agent.destroy();
+    this.#connector.close();
   }
 
-  async #exchange(
+  /** The manager may be cut off from the others, or be none any more. */
+  #observe({ statusCode }: IncomingMessage): void {
+    if (statusCode === HTTP_UNAVAILABLE) this.#connector.link?.suspect();
+  }
+
+  async #exchange<T>(
     route: ApiRoute,
-    options: SentOptions = {},
+    options: SentOptions | undefined,
+    read: (response: IncomingMessage, reader: ResponseReader) => T | Promise<T>,
     method = splitRoute(route).method,
-  ): Promise<Download> {
-    const signal =
-      options.signal === undefined ? this.#signal : AbortSignal.any([this.#signal, options.signal]);
+  ): Promise<T> {
+    const { endpoint, signal: own } = this.#options;
+    const signal = options?.signal === undefined ? own : AbortSignal.any([own, options.signal]);
     signal.throwIfAborted();
-    const response = await this.#send(method, routeUrl(route, options), { ...options, signal });
-    await this.#checkStatus(response, signal);
-    return { headers: response.headers, content: this.#chunksOf(response, signal) };
-  }
-
-  /** @throws DaemonResponseError */
-  async #checkStatus(response: IncomingMessage, signal: AbortSignal): Promise<void> {
-    const status = response.statusCode ?? 0;
-    if (isSuccess(status)) return;
-    const text = await this.#readText(this.#chunksOf(response, signal));
-    const code = response.headers[ERROR_CODE_HEADER];
-    throw new DaemonResponseError(status, errorMessageOf(text, response), code);
+    const reader = new ResponseReader(endpoint, signal);
+    const id = this.#failover && { "x-skep-request-id": crypto.randomUUID() };
+    const sent = { ...options, headers: { ...id, ...options?.headers }, signal };
+    const send = async (): Promise<T> => {
+      const response = await this.#send(method, routeUrl(route, sent), sent, reader);
+      await reader.checkStatus(response);
+      return await read(response, reader);
+    };
+    return await (this.#failover?.request(route, send, signal) ?? send());
   }
 
   async #send(
     method: string,
     url: string,
     options: SentOptions & { readonly signal: AbortSignal },
+    reader: ResponseReader,
   ): Promise<IncomingMessage> {
     const body = options.body === undefined ? undefined : JSON.stringify(options.body);
-    const { target } = this.#endpoint;
+    const { target } = this.#options.endpoint;
     if (target.kind === "unix") {
       // The wait comes before the request, because a streamed body cannot be sent twice.
-      await (this.#socketWait ??= this.#waitForSocket?.(target.socketPath));
+      await (this.#socketWait ??= this.#options.waitForSocket?.(target.socketPath));
     }
     return await new Promise((resolve, reject) => {
       const outgoing = this.open({
@@ -311,43 +320,22 @@ export class Client {
         signal: options.signal,
       });
       outgoing.on("response", resolve);
-      outgoing.on("error", (cause) => {
-        reject(this.#unreachable(cause, options.signal));
-      });
+      outgoing.on("error", (cause) => reject(reader.explain(cause)));
       if (options.upload === undefined) outgoing.end(body);
       else options.upload.content.on("error", reject).pipe(outgoing);
     });
   }
+}
 
-  async #readText(content: AsyncIterable<Buffer>): Promise<string> {
-    const chunks: Buffer[] = [];
-    let size = 0;
-    for await (const chunk of content) {
-      size += chunk.length;
-      if (size > RESPONSE_BYTES_MAX) {
-        const cause = new Error(`the response exceeds ${RESPONSE_BYTES_MAX} bytes`);
-        throw this.#unreachable(cause, this.#signal);
-      }
-      chunks.push(chunk);
-    }
-    return Buffer.concat(chunks).toString("utf8");
-  }
+async function readWhole(
+  response: IncomingMessage,
+  reader: ResponseReader,
+): Promise<{ headers: IncomingHttpHeaders; text: string }> {
+  return { headers: response.headers, text: await reader.text(response) };
+}
 
-  async *#chunksOf(response: IncomingMessage, signal: AbortSignal): AsyncIterable<Buffer> {
-    try {
-      yield* response as AsyncIterable<Buffer>;
-    } catch (cause) {
-      throw this.#unreachable(cause, signal);
-    }
-  }
-
-  #unreachable(cause: unknown, signal: AbortSignal): Error {
-    if (signal.aborted) return signal.reason as Error;
-    if (cause instanceof ClusterError) return cause;
-    const { address, target } = this.#endpoint;
-    if (target.kind === "tls" && cause instanceof Error) return new TlsError(address, cause);
-    return new DaemonUnreachableError(address, { cause });
-  }
+function readStreamed(response: IncomingMessage, reader: ResponseReader): Download {
+  return { headers: response.headers, content: reader.chunks(response) };
 }
 
 /** For a function that passes a request on, and adds options that every route takes. */
@@ -358,10 +346,6 @@ export function withOptions<R extends ApiRoute>(
   return [{ ...options, ...added }] as RequestArguments<R>;
 }
 
-function isSuccess(status: number): boolean {
-  return status >= 200 && status < 300;
-}
-
 /** Parses JSON and drops `null` properties; undefined for an empty text. */
 export function parseResponse<T>(text: JsonText<T>): T {
   return (text === "" ? undefined : JSON.parse(text, withoutNulls)) as T;
@@ -369,15 +353,4 @@ export function parseResponse<T>(text: JsonText<T>): T {
 
 function withoutNulls(_key: string, value: unknown): unknown {
   return value === null ? undefined : value;
-}
-
-/** Docker returns `{"message": …}`; proxies and older engines return plain text. */
-function errorMessageOf(text: string, response: IncomingMessage): string {
-  try {
-    const { message } = JSON.parse(text) as { message?: unknown };
-    if (typeof message === "string" && message.trim() !== "") return message.trim();
-  } catch {
-    // The body is not JSON, so the text itself is the message.
-  }
-  return text.trim() === "" ? (response.statusMessage ?? "no reason given") : text.trim();
 }

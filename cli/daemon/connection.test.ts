@@ -9,7 +9,7 @@ import { dockerSwarm } from "../../test/samples/docker-swarm.js";
 import { FakeDaemon } from "../../test/setup/fake-daemon.js";
 import { runSkep } from "../../test/setup/run-skep.js";
 import { parseAddress } from "./endpoint.js";
-import { sshArguments } from "./ssh-socket.js";
+import { sshArguments } from "./ssh-process.js";
 
 const TLS = { DOCKER_TLS_VERIFY: "1" };
 

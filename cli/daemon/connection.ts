@@ -4,8 +4,8 @@ import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 import { connect as connectWithTls } from "node:tls";
 
-import type { Endpoint, Environment, Target } from "./endpoint.js";
-import { sshArguments, SshSocket, startSsh } from "./ssh-socket.js";
+import type { Endpoint, Environment, Link, SshTarget, Target } from "./endpoint.js";
+import { oneHost } from "./ssh-link.js";
 
 /** PEM */
 interface Certificates {
@@ -20,21 +20,31 @@ export interface ConnectionOptions {
 }
 
 export class Connector {
-  readonly #target: Target;
+  /** It keeps idle connections, because a progress display polls several times a second. */
+  readonly agent = new Agent({ keepAlive: true });
+  readonly #target: Exclude<Target, SshTarget>;
   readonly #options: ConnectionOptions | undefined;
   #certificates: Certificates | undefined;
 
   /** @param options for TLS and SSH */
-  constructor({ target }: Endpoint, options?: ConnectionOptions) {
-    this.#target = target;
+  constructor({ address, target }: Endpoint, options?: ConnectionOptions) {
+    this.#target = target.kind === "ssh" ? oneHost(address, options?.env ?? {}) : target;
     this.#options = options;
+    if (target.kind === "unix" || target.kind === "tcp") return;
+    this.agent.createConnection = () => {
+      const socket = this.open("whole");
+      // The agent would keep a half-closed connection, and a request on that never ends.
+      return socket.once("end", () => socket.destroy());
+    };
   }
 
-  /** The agent keeps idle connections, because a progress display polls several times a second. */
-  agent(): Agent {
-    const agent = new Agent({ keepAlive: true });
-    const isDirect = this.#target.kind === "unix" || this.#target.kind === "tcp";
-    return isDirect ? agent : Object.assign(agent, { createConnection: () => this.open("whole") });
+  get link(): Link | undefined {
+    return this.#target.kind === "link" ? this.#target : undefined;
+  }
+
+  close(): void {
+    this.agent.destroy();
+    this.link?.close();
   }
 
   /**
@@ -56,8 +66,7 @@ export class Connector {
         const options = { host, port, allowHalfOpen, ...this.#certificates };
         return connectWithTls(options).setNoDelay(true);
       }
-      case "ssh":
-        return new SshSocket(() => startSsh(sshArguments(target), this.#options?.env ?? {}));
+      case "link":
       case "stream":
         return target.open();
     }

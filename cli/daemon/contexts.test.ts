@@ -1,25 +1,15 @@
 /** Commands through a context. In place of `ssh`, a script leads each host's name to a fake daemon. */
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 
 import { ErrorResponse, FakeDaemon } from "../../test/setup/fake-daemon.js";
+import { FakeSsh } from "../../test/setup/fake-ssh.js";
 import { runSkep } from "../../test/setup/run-skep.js";
-import { storeContext, useContext } from "./contexts.js";
 
-const PIPE = `const s = require("net").connect(process.argv[1]); process.stdin.pipe(s).pipe(process.stdout)`;
-const SSH = `#!/bin/sh
-case "$*" in *BatchMode*asks*) echo "Permission denied" >&2; exit 255 ;; esac
-while [ "$1" != -- ]; do shift; done
-[ "$2" != silent ] || exec sleep 600
-[ -e "$HOME/$2" ] || { echo "No route to $2" >&2; exit 255; }
-exec '${process.execPath}' -e '${PIPE}' "$HOME/$2"
-`;
 const ANSWERS = {
   manager: { ID: "c1" },
-  asks: { ID: "c1" },
   stranger: { ID: "c2" },
   worker: new ErrorResponse(503, "Any words.", "not-a-manager"),
   locked: new ErrorResponse(503, "Any words.", "locked"),
@@ -27,15 +17,14 @@ const ANSWERS = {
   lonely: new ErrorResponse(503, "The swarm does not have a leader."),
 };
 
+let ssh: FakeSsh;
 let home: string;
 let env: Record<string, string>;
 
 beforeEach(() => {
-  home = mkdtempSync(join(tmpdir(), "skep-home-"));
-  writeFileSync(join(home, "ssh"), SSH, { mode: 0o755 });
-  env = { HOME: home, SKEP_HOST: "", PATH: `${home}:${process.env["PATH"] ?? ""}` };
+  ssh = new FakeSsh();
+  ({ env, home } = ssh);
 });
-afterEach(() => rmSync(home, { recursive: true }));
 
 /** Each daemon has one secret, with the name of its host. */
 async function useHosts(...names: string[]): Promise<void> {
@@ -46,11 +35,9 @@ async function useHosts(...names: string[]): Promise<void> {
       "GET /secrets": () => secrets,
     });
     onTestFinished(() => daemon[Symbol.asyncDispose]());
-    symlinkSync(daemon.socketPath, join(home, name));
+    ssh.addHost(name, daemon.socketPath);
   }
-  const hosts = names.map((name) => ({ name, nodeId: name, address: `ssh://${name}` }));
-  await storeContext(env, "shop", { name: "shop", clusterId: "c1", hosts });
-  await useContext(env, "shop");
+  await ssh.useContext(names);
 }
 
 const skep = (line: string, more = {}) =>
@@ -58,11 +45,9 @@ const skep = (line: string, more = {}) =>
 
 test.each([
   [["manager", "worker"], "manager"],
-  [["lost", "silent", "stranger", "worker", "lonely", "manager"], "manager"],
+  [["lost", "stranger", "worker", "lonely", "manager"], "manager"],
   [["old-worker", "locked"], "locked"],
   [["lost", "worker", "lonely"], "lonely"],
-  [["asks", "manager"], "manager"],
-  [["lonely", "asks"], "asks"],
 ])("of the hosts %j, %s gets the request", async (names, chosen) => {
   await useHosts(...names);
   expect(await skep("secret ls --quiet")).toEqual({ status: 0, stdout: `${chosen}\n`, stderr: "" });

@@ -22,7 +22,29 @@ export type Target =
   | { readonly kind: "unix"; readonly socketPath: string }
   | { readonly kind: "tcp" | "tls"; readonly host: string; readonly port: number }
   | { readonly kind: "stream"; readonly open: () => Duplex }
-  | SshTarget;
+  | SshTarget
+  | Link;
+
+/**
+ * `impaired`: a manager that is locked or has no leader, which some commands are there to repair.
+ * `host`: the host that the user has named, whatever its role.
+ */
+export type Reached = "manager" | "impaired" | "host";
+
+/** Connections to a host that can be chosen again. */
+export interface Link {
+  readonly kind: "link";
+  /** The best host that it has had. */
+  readonly reached: Reached | undefined;
+  /** How often its host was suspected. */
+  readonly failures: number;
+  /** Resolves once a host is chosen. @throws ClusterError none answers */
+  ready(): Promise<unknown>;
+  /** Lets `ready` choose again, which may keep the host. */
+  suspect(): void;
+  open(): Duplex;
+  close(): void;
+}
 
 export interface SshTarget {
   readonly kind: "ssh";

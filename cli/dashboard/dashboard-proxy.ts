@@ -17,7 +17,7 @@ import { type Duplex, pipeline } from "node:stream";
 
 import type { VersionedPath } from "../../shared/docker-api/core/versioned-path.js";
 import { type ErrorReply, HttpProxy, responseOn, sendError } from "../../shared/http-proxy.js";
-import { USER_AGENT } from "../daemon/client.js";
+import { USER_AGENT } from "../daemon/user-agent.js";
 
 const LOOPBACK = "127.0.0.1";
 const REFUSAL = { status: 403, message: "open the address that skep dashboard has printed" };
@@ -39,7 +39,7 @@ export class DashboardProxy implements Disposable {
   }
 
   private constructor(connect: () => Duplex) {
-    // Kept open, because over SSH each connection is a login.
+    // Kept open, because over SSH each connection to an earlier release is a login.
     this.#agent = Object.assign(new Agent({ keepAlive: true }), {
       createConnection: () => {
         const connection = connect();

@@ -17,13 +17,14 @@ export async function putManifest(
   manifest: { readonly mediaType: string } & Readonly<Record<string, unknown>>,
 ): Promise<string> {
   const bytes = Buffer.from(JSON.stringify({ schemaVersion: 2, ...manifest }));
-  const upload = { content: Readable.from([bytes]), type: manifest.mediaType };
   const [repository = "", reference = ""] = name.split(":");
-  await client.request("PUT /v2/*name/manifests/*reference", {
-    name: repository,
-    reference,
-    upload,
-  });
+  await client.repeatAfterLoss(() =>
+    client.request("PUT /v2/*name/manifests/*reference", {
+      name: repository,
+      reference,
+      upload: { content: Readable.from([bytes]), type: manifest.mediaType },
+    }),
+  );
   return `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
 }
 

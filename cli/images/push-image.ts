@@ -35,7 +35,9 @@ export async function pushImage(context: CommandContext, push: PushRequest): Pro
   const parsed = parseImageReference(image.replace(/^(sha256:)?[\da-f]{64}$/, "id"));
   if (!parsed.ok) throw new UsageError(`${image}: ${parsed.reason}`);
   try {
-    return await (node === undefined ? pushOwn(context, push) : pushFrom(node, context, push));
+    return await context.client.repeatAfterLoss(() =>
+      node === undefined ? pushOwn(context, push) : pushFrom(node, context, push),
+    );
   } catch (error) {
     // The engine reports only a status if the manager has gone or has lost its quorum.
     if (!context.interrupted.aborted) await requireImageStore(context.client);

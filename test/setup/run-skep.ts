@@ -1,5 +1,5 @@
 /** Runs the CLI inside the test process, against the API at a socket. */
-import { Readable } from "node:stream";
+import { type Duplex, Readable } from "node:stream";
 
 import type { OutputStream } from "../../cli/context.js";
 import { BadValueError, UsageError } from "../../cli/errors.js";
@@ -25,6 +25,8 @@ export interface SkepOptions {
   readonly files?: Readonly<Record<string, string | Uint8Array>>;
   /** Standard input. */
   readonly input?: string | Uint8Array;
+  /** In place of `input` and the captured standard output. */
+  readonly stdio?: Duplex;
   readonly interrupted?: AbortSignal;
 }
 
@@ -52,6 +54,8 @@ export class CapturedStream implements OutputStream {
 
 export async function runSkep(args: readonly string[], options: SkepOptions): Promise<SkepRun> {
   const stdout = new CapturedStream(options.columns);
+  const { stdio } = options;
+  if (stdio !== undefined) stdout.write = (text) => void stdio.write(text);
   const stderr = new CapturedStream();
   const status = await runProgram(args, {
     stdout,
@@ -63,7 +67,7 @@ export async function runSkep(args: readonly string[], options: SkepOptions): Pr
     },
     input: {
       isTerminal: options.answers !== undefined,
-      open: () => Readable.from([Buffer.from(options.input ?? "")]),
+      open: () => stdio ?? Readable.from([Buffer.from(options.input ?? "")]),
       startRawMode: () => () => undefined,
       windowSize: () => undefined,
       onResize: () => () => undefined,

@@ -44,7 +44,10 @@ export async function shipBuilds(
     const build = { ...request, tags: [image, ...(isOwn ? request.tags : [])] };
     printLine(stdout, `Building ${service} for ${request.platform}`);
     if (node === undefined) await buildLocally(context, build, { builder, isQuiet, what });
-    else await buildOnNode(context, build, { node, isQuiet, what });
+    else
+      await context.client.repeatAfterLoss(() =>
+        buildOnNode(context, build, { node, isQuiet, what }),
+      );
     printLine(stdout, `Pushing ${image}`);
     const display = isQuiet ? NO_DISPLAY : createDisplay(stdout);
     return await pushImage(context, { image, name, node, display });

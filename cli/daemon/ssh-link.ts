@@ -1,0 +1,111 @@
+/**
+ * The connections of a command through SSH. All lead to one host, which is chosen again after a failure
+ * or a silence. A silent host keeps its connections until another one answers, so a short outage of the
+ * user's own network ends nothing.
+ */
+import type { Duplex } from "node:stream";
+
+import { SshError } from "../errors.js";
+import { ChannelSocket } from "./channel.js";
+import { type Environment, type Link, parseSshAddress, type Reached } from "./endpoint.js";
+import { SshLogin } from "./ssh-login.js";
+
+export interface Choice {
+  readonly kind: Reached;
+  readonly login: SshLogin;
+}
+
+/** Logs in, unless there is a login to that host. */
+export type LoginTo = (address: string, sshOptions?: readonly string[]) => SshLogin;
+
+/** @throws ClusterError no host answers */
+type Choose = (loginTo: LoginTo) => Promise<Choice>;
+
+export function oneHost(address: string, env: Environment): Link {
+  return new SshLink(env, async (loginTo) => {
+    const login = loginTo(address);
+    await login.get("/_ping");
+    return { kind: "host", login };
+  });
+}
+
+export class SshLink implements Link {
+  readonly kind = "link";
+  reached: Reached | undefined;
+  failures = 0;
+  readonly #env: Environment;
+  readonly #choose: Choose;
+  readonly #logins = new Map<string, SshLogin>();
+  /** The connections to the current host. */
+  readonly #sockets = new Set<Duplex>();
+  #current: SshLogin | undefined;
+  #choosing: Promise<SshLogin> | undefined;
+  #isSuspected = false;
+  #isClosed = false;
+
+  constructor(env: Environment, choose: Choose) {
+    this.#env = env;
+    this.#choose = choose;
+  }
+
+  async ready(): Promise<SshLogin> {
+    if (this.#current !== undefined && !this.#isSuspected) return this.#current;
+    this.#choosing ??= this.#chooseHost().finally(() => (this.#choosing = undefined));
+    return await this.#choosing;
+  }
+
+  suspect(): void {
+    this.#isSuspected = true;
+    this.failures++;
+  }
+
+  open(): Duplex {
+    const socket: Duplex = new ChannelSocket(
+      this.ready().then((login) => {
+        if (!socket.destroyed) this.#sockets.add(socket);
+        return login.open();
+      }),
+    );
+    socket.on("error", (error) => {
+      if (error instanceof SshError && this.#sockets.has(socket)) this.suspect();
+    });
+    return socket.on("close", () => this.#sockets.delete(socket));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const socket of this.#sockets) socket.destroy();
+    for (const login of this.#logins.values()) login.close();
+  }
+
+  async #chooseHost(): Promise<SshLogin> {
+    const { kind, login } = await this.#choose((address, options) =>
+      this.#loginTo(address, options),
+    );
+    if (login !== this.#current) {
+      for (const socket of this.#sockets) socket.destroy(new SshError("the host was lost", null));
+      this.#sockets.clear();
+    }
+    // While no manager works, the next choice needs the same logins again.
+    if (kind === "manager")
+      for (const other of this.#logins.values()) if (other !== login) other.close();
+    if (this.reached !== "manager") this.reached = kind;
+    this.#isSuspected = false;
+    return (this.#current = login);
+  }
+
+  #loginTo(address: string, sshOptions: readonly string[] = []): SshLogin {
+    if (this.#isClosed) throw new SshError("", null);
+    const known = this.#logins.get(address);
+    if (known?.hasEnded === false) return known;
+    known?.close();
+    const onSilence = (): void => {
+      if (login !== this.#current) return;
+      this.suspect();
+      this.ready().catch(() => undefined); // the next request reports it
+    };
+    const login = new SshLogin(parseSshAddress(address), { env: this.#env, onSilence, sshOptions });
+    this.#logins.set(address, login);
+    return login;
+  }
+}
