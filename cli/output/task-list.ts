@@ -115,7 +115,8 @@ function taskView({ wallMs, full, indent }: TaskViewOptions): ListView<TaskRow> 
       },
       Error: {
         header: "ERROR",
-        of: ({ task }) => quotedError(task.Status.Err ?? "", full ? Infinity : ERROR_WIDTH),
+        of: ({ task: { Status } }) =>
+          quotedError(Status.Err ?? "", full || Status.NotReady ? Infinity : ERROR_WIDTH),
       },
       Ports: {
         header: "PORTS",

@@ -52,6 +52,7 @@ export function taskHealth(task: TaskSummary, node: NodeSummary | undefined): He
   if (hasEnded(task)) return { tone: "off", text };
   if (node?.State === "down") return { tone: "bad", text: "lost" };
   if (!shouldRun(task.DesiredState as DesiredState)) return { tone: "off", text: "stopping" };
+  if (task.NotReady !== undefined) return { tone: "busy", text: "not ready" };
   return { tone: text === "running" ? "good" : "busy", text };
 }
 

@@ -18,6 +18,7 @@ import type { StoreEvent } from "../store/core/change.js";
 import type { StoreReader, StoreWatcher, Watch } from "../store/store-access.js";
 import { changesRoutes, routerService } from "./core/claimed-routes.js";
 import { routeTable } from "./route-table.js";
+import { changesFormerPorts } from "./core/former-ports.js";
 
 const BATCH_DELAY_MS = 50;
 /** Each table costs a reload, so a new route waits this long for its local certificate. */
@@ -58,6 +59,7 @@ export class RoutePublisher implements RouterObservations {
       const router = routerService(options.store.committed);
       if (events.some(changesTable)) this.#isOutdated = true;
       if (router === undefined) return;
+      this.#isOutdated ||= events.some((one) => changesFormerPorts(options.store.committed, one));
       const isOfRouter = ({ after, type }: StoreEvent): boolean =>
         type === "task" && after?.serviceId === router.id;
       if (this.#isOutdated || events.some(isOfRouter)) this.#schedule();

@@ -8,6 +8,8 @@ import type { StoreView } from "../store/core/view.js";
 import { routeCertificates } from "./certificates/route-certificates.js";
 import { claimedRoutes } from "./core/claimed-routes.js";
 import { isInvalidPunycode, readRouteFiles } from "./route-files.js";
+import { formerPorts } from "./core/former-ports.js";
+import { routeAddress } from "../../shared/model/route.js";
 
 export function routeTable(
   view: StoreView,
@@ -16,17 +18,21 @@ export function routeTable(
   const available = routeCertificates(view, wallMs);
   const certificates = new Map<string, ServedCertificate>();
   const claimed = claimedRoutes(view);
+  const services = new Set(claimed.map(({ service }) => service));
+  const former = new Map([...services].map((one) => [one.id, formerPorts(view, one)]));
   const routes = claimed.flatMap(({ owner, route, service }): ServedRoute[] => {
     if (owner !== undefined || isInvalidPunycode(route)) return [];
     const { host, path, target, tls } = route;
     const { chainPem = "", id, keyPem = "" } = available.of(route).served ?? {};
     if (id !== undefined) certificates.set(id, { id, chainPem, keyPem });
+    const ports = former.get(service.id)?.get(routeAddress(route));
     const served = {
       host,
       path,
       serviceId: service.id,
       scheme: tls.kind === "off" ? "http" : "https",
       ...(id !== undefined && { certificateId: id }),
+      ...(ports && { formerPorts: ports }),
     } as const;
     try {
       return [{ ...served, target, ...readRouteFiles(view, route), ...canaryOf(service) }];

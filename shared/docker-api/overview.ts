@@ -64,6 +64,8 @@ export interface TaskSummary {
   readonly State: string;
   readonly DesiredState: string;
   readonly Error?: string;
+  /** The reason, if it fails its readiness check. */
+  readonly NotReady?: string;
   readonly CreatedAtMs: number;
   readonly StartedAtMs?: number;
   readonly EndedAtMs?: number;

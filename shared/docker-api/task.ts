@@ -61,6 +61,8 @@ export const TaskStatus = reply(
     PortStatus,
     /** Extension: its node is down, so `State` is only the last one that was reported. */
     NodeDown: Flag,
+    /** Extension: it fails its readiness check, as `Err` explains. `Overdue` fails an update. */
+    NotReady: struct({ Reason: Text, Overdue: Flag }),
   },
 );
 export type TaskStatus = Static<typeof TaskStatus>;

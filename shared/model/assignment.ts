@@ -11,6 +11,7 @@ import type { NodeNetworks } from "./node-networks.js";
 import type { RegistryCredential } from "./registry-credential.js";
 import type { Config, Secret } from "./secret.js";
 import type { Task } from "./task.js";
+import type { RoutePorts } from "./readiness.js";
 
 /** The service data at one revision that an agent needs to run its tasks. */
 export interface TaskTemplate {
@@ -20,6 +21,7 @@ export interface TaskTemplate {
   readonly serviceLabels: Readonly<Record<string, string>>;
   readonly template: TaskSpec;
   readonly hostPorts?: readonly EndpointPortConfig[];
+  readonly routePorts?: RoutePorts;
 }
 
 /** The data that tasks read as files. */

@@ -8,8 +8,14 @@ const OUTPUT_CHARACTERS_MAX = 300;
 export function failedCheck(health: ContainerHealth | null | undefined): string | undefined {
   const last = health?.Log?.at(-1);
   if (last === undefined || last.ExitCode === 0) return undefined;
-  const text = last.Output.replace(/\s+/g, " ").trim();
-  if (text === "") return `the check ended with status ${last.ExitCode} and printed nothing`;
+  return (
+    endOfOutput(last.Output) || `the check ended with status ${last.ExitCode} and printed nothing`
+  );
+}
+
+/** The end of a check's output, as one line. */
+export function endOfOutput(output: string): string {
+  const text = output.replace(/\s+/g, " ").trim();
   if (text.length <= OUTPUT_CHARACTERS_MAX) return text;
   return `…${Array.from(text).slice(-OUTPUT_CHARACTERS_MAX).join("")}`;
 }

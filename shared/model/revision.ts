@@ -1,12 +1,13 @@
 /**
  * A revision: one version of a service's task template, stored once. A service's revisions are its
- * history. Scaling or relabelling a service creates none.
+ * history. Scaling or relabelling a service creates none, unless a route gets a new port.
  */
 import type { EndpointPortConfig } from "../docker-api/endpoint.js";
 import type { TaskSpec } from "../docker-api/task-spec.js";
 import { comparableSpec } from "./comparable-spec.js";
 import type { ServiceId } from "./ids.js";
 import { formatHash, stableHash } from "./stable-hash.js";
+import { distinctPorts, type RoutePorts } from "./readiness.js";
 
 export interface HostPortConfig extends EndpointPortConfig {
   /** The addresses from the service's label (`bound-ports.ts`). The default is all of the host's. */
@@ -26,6 +27,8 @@ export interface Revision {
    * route and no other network.
    */
   readonly mesh?: "published";
+  /** Its tasks are ready only while these accept connections. Earlier formats of the state lack it. */
+  readonly routePorts?: RoutePorts;
   /**
    * `User-Agent` of the client that created it; absent if the cluster did or the client sent none.
    */
@@ -44,19 +47,21 @@ export function revisionHash(
   template: TaskSpec,
   hostPorts: readonly EndpointPortConfig[] = [],
   mesh?: Revision["mesh"],
+  routePorts?: RoutePorts,
 ): string {
   const hashed = {
     template,
     ...(hostPorts.length > 0 && { hostPorts }),
     ...(mesh !== undefined && { mesh }),
+    ...(routePorts !== undefined && { routePorts: distinctPorts(routePorts) }),
   };
   return formatHash(stableHash(hashed));
 }
 
 /** The same for revisions that differ at most in their placement. */
-export function hashWithoutPlacement({ template, hostPorts, mesh }: Revision): string {
+export function hashWithoutPlacement({ template, hostPorts, mesh, routePorts }: Revision): string {
   const { Placement: _, ...rest } = template;
-  return comparableHash({ rest, hostPorts, mesh });
+  return comparableHash({ rest, hostPorts, mesh, routePorts: distinctPorts(routePorts) });
 }
 
 export type RevisionDifference = "none" | "placement" | "container";

@@ -8,6 +8,11 @@ export function wasAborted(update: UpdateProgress): boolean {
   return cause === "user-abort" || cause === "canary-errors";
 }
 
+/** Whether the message has details of the cause that no ended task shows. */
+export function keepsMessage(update: UpdateProgress): boolean {
+  return wasAborted(update) || update.cause === "not-ready";
+}
+
 export function wasRequestedByUser(update: UpdateProgress): boolean {
   const cause = causeOf(update);
   return cause === "user" || cause === "user-abort";

@@ -19,6 +19,8 @@ export interface ServedRoute extends Pick<Route, "host" | "path"> {
   readonly scheme: "http" | "https";
   /** `closed`: what should protect the route is missing, so it answers 503. */
   readonly target: Route["target"] | { readonly kind: "closed" };
+  /** The ports of tasks that an update to the target's port has yet to replace. */
+  readonly formerPorts?: readonly number[];
   /** Absent until there is one. */
   readonly certificateId?: string;
   readonly accounts?: readonly Account[];

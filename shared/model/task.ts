@@ -89,6 +89,37 @@ export interface TaskStatus {
   readonly ports?: readonly PublishedPort[];
   /** Earlier formats of the state lack it, so read it with `isHeldBack`. */
   readonly heldBack?: true;
+  /** Its container runs and fails its readiness check. `error` has the details. */
+  readonly notReady?: NotReady;
+}
+
+export interface NotReady {
+  readonly reason:
+    | "command"
+    | "http-status"
+    | "no-answer"
+    | "not-listening"
+    | "other-address"
+    | "other-port";
+  /** It has lasted so long that an update to this task fails. */
+  readonly isOverdue: boolean;
+}
+
+/**
+ * A task is `starting` until it is healthy and ready for the first time, and then stays `running`. The
+ * state `ready` is something else: Docker's word for a container that has not been started.
+ */
+export function isReady({ status }: Task): boolean {
+  return status.state === "running" && status.notReady === undefined;
+}
+
+/** The status of a task that its node will never report again. */
+export function orphanedStatus(
+  { notReady: _ended, ...status }: TaskStatus,
+  atMs: number,
+  message: string,
+): TaskStatus {
+  return { ...status, state: "orphaned", atMs, message };
 }
 
 export interface ContainerStatus {

@@ -124,11 +124,13 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
   },
   {
     Change: 42,
+    NotReady: 2,
     RemoveRecord: 1,
+    Revision: 10,
     SnapshotItem: 15,
     StoredRecord: 10,
     Task: 17,
-    TaskStatus: 7,
+    TaskStatus: 8,
     UpdateProgress: 6,
   },
 ];

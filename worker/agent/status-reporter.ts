@@ -38,13 +38,17 @@ export class StatusReporter {
 
   /**
    * Merges the status that a manager has stored. If the local one is newer, it is reported again.
+   * Readiness comes and goes within one state, and only this node knows it.
    */
   merge(taskId: TaskId, status: TaskStatus): void {
     const known = this.#current.get(taskId);
     if (known === undefined || observedRank(known.state) < observedRank(status.state)) {
       this.#current.set(taskId, status);
       this.#pending.delete(taskId);
-    } else if (observedRank(known.state) > observedRank(status.state)) {
+    } else if (
+      observedRank(known.state) > observedRank(status.state) ||
+      known.notReady?.reason !== status.notReady?.reason
+    ) {
       this.#pending.add(taskId);
     }
     this.#onChange();

@@ -28,6 +28,7 @@ import {
   type Step,
   type TaskSituation,
 } from "./core/task-machine.js";
+import { type ReadinessWatch, watchReadiness } from "./readiness-watch.js";
 
 /** Delay after the engine did not answer; a trigger ends it early. */
 const RETRY = { firstMs: 100, limitMs: 5_000 };
@@ -64,6 +65,7 @@ export class TaskRunner {
   /** Ends the delay of a retry. Undefined while the runner is idle. */
   #wakeup: Wakeup | undefined;
   #preparing: AbortController | undefined;
+  #readiness: ReadinessWatch | undefined;
 
   /** @param observed the known state of the container; undefined if it must be inspected first. */
   constructor(
@@ -151,6 +153,7 @@ export class TaskRunner {
       if (this.#events !== this.#eventsSeen) this.#observed = undefined;
       this.#eventsSeen = this.#events;
       this.#observed ??= await this.#ports.engine.observe(this.taskId, signal);
+      this.#followReadiness(this.#observed, signal);
       let step = this.#nextStep(this.#observed);
       while (step.kind === "report" && !isTerminal(step.change.state)) {
         this.#report(step.change);
@@ -166,6 +169,24 @@ export class TaskRunner {
     return "more";
   }
 
+  /** Checks run from the moment at which the container is healthy, for as long as it should serve. */
+  #followReadiness(container: TaskObservation, signal: AbortSignal): void {
+    const [assignment, reported] = [this.#assignment, this.#ports.status(this.taskId)];
+    const isWanted =
+      this.#desired !== "gone" && shouldRun(this.#desired) && !isTerminal(reported.state);
+    const isChecked = isWanted && container.kind === "running" && container.health !== "starting";
+    if (isChecked && container.pid === this.#readiness?.pid) return;
+    this.#readiness?.stop();
+    this.#readiness =
+      isChecked && assignment !== undefined
+        ? watchReadiness(
+            this.#ports,
+            { assignment, container, reported, onChange: () => this.trigger() },
+            signal,
+          )
+        : undefined;
+  }
+
   #nextStep(observed: TaskObservation): Step {
     const { state, container, error } = this.#ports.status(this.taskId);
     return nextStep({
@@ -174,6 +195,7 @@ export class TaskRunner {
       isReportedUnhealthy: container?.isUnhealthy === true,
       reportedError: error,
       observed,
+      readiness: this.#readiness?.current(),
       launches: this.#ports.launches(this.#desired === "gone" ? undefined : this.#assignment),
     });
   }
@@ -246,6 +268,8 @@ export class TaskRunner {
     const { taskId } = this;
     if (change.error === undefined)
       logger.debug({ taskId, state: change.state }, "task state changed");
+    else if (change.notReady !== undefined)
+      logger.info({ taskId, reason: change.error }, "task is not ready");
     else {
       const message = isTerminal(change.state) ? "task failed" : "task is unhealthy";
       logger.warn({ taskId, state: change.state, error: change.error }, message);

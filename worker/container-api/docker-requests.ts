@@ -27,25 +27,16 @@ import {
 } from "../../shared/http-proxy.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { taskOf } from "../engine/docker/container-labels.js";
-import type { ContainerInspect } from "../engine/docker/container-state.js";
 import type { EngineIdentity } from "../engine/engine.js";
 import type { ContainerRequests } from "./container-api.js";
 import { probeNamespace } from "./namespace-probe.js";
 import { connectToPort, parsePort } from "./port-connection.js";
+import { addressOf, type InspectedContainer } from "../engine/docker/container-state.js";
 
 export interface DockerRequestsOptions {
   readonly client: EngineClient;
   readonly identity: EngineIdentity;
   readonly logger: Logger;
-}
-
-interface InspectedContainer extends Omit<ContainerInspect, "NetworkSettings"> {
-  readonly HostConfig?: { readonly NetworkMode?: string | undefined };
-  readonly NetworkSettings?: {
-    readonly Networks?: Readonly<
-      Record<string, { readonly IPAddress?: string; readonly GlobalIPv6Address?: string } | null>
-    > | null;
-  };
 }
 
 interface CheckedRequest {
@@ -141,15 +132,4 @@ export class DockerRequests implements ContainerRequests {
     this.#options.logger.error({ error }, "a request about a container failed");
     return { status: 500, message };
   }
-}
-
-/** Where this host reaches the container; undefined without a network. */
-function addressOf({ HostConfig, NetworkSettings, State }: InspectedContainer): string | undefined {
-  if (!State.Running) return undefined;
-  if (HostConfig?.NetworkMode === "host") return "127.0.0.1";
-  const addresses = Object.values(NetworkSettings?.Networks ?? {}).flatMap((network) => [
-    network?.IPAddress ?? "",
-    network?.GlobalIPv6Address ?? "",
-  ]);
-  return addresses.find((address) => address !== "");
 }

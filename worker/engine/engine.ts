@@ -15,6 +15,8 @@ import type { ImageRequest } from "../../shared/model/image-request.js";
 import type { GenericShare } from "../../shared/model/task.js";
 import type { LogLines, LogOptions } from "../../shared/model/task-log.js";
 import type { TaskObservation } from "./core/observation.js";
+import type { Probe } from "../../shared/model/readiness.js";
+import type { ProbeFailure } from "./core/probe-failure.js";
 
 /** The owner of an engine's tasks: several agents may share one engine. */
 export interface EngineIdentity {
@@ -65,6 +67,8 @@ export interface StopOptions {
 export interface Engine {
   /** Absent if tasks have no images. */
   readonly images?: Images;
+  /** Absent: tasks are ready as soon as they run. */
+  readonly prober?: (task: ProbedTask) => Prober;
   /** Health check; must respond quickly even if the engine is busy. */
   ping(signal: AbortSignal): Promise<void>;
   /** The host's description, with its resources. */
@@ -91,6 +95,25 @@ export interface Engine {
    */
   events(signal: AbortSignal): AsyncIterable<EngineEvent>;
 }
+
+export interface ProbedTask {
+  readonly taskId: TaskId;
+  readonly containerId: string;
+  readonly pid: number;
+  /** Undefined if it is on no network of the cluster. */
+  readonly address: string | undefined;
+}
+
+/**
+ * Runs one probe of a task.
+ * @returns undefined if it has passed
+ * @throws EngineUnavailableError, or the signal's reason
+ */
+export type Prober = (
+  probe: Probe,
+  timeoutMs: number,
+  signal: AbortSignal,
+) => Promise<ProbeFailure | undefined>;
 
 /** Lets tasks start without waiting for the registry. */
 export interface Images {

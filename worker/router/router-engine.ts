@@ -23,6 +23,7 @@ export function withRouter(engine: Engine, router: Router, clock: Clock): Engine
   };
   return {
     ...(engine.images && { images: engine.images }),
+    ...(engine.prober && { prober: engine.prober }),
     ping: (signal) => engine.ping(signal),
     describe: (signal) => engine.describe(signal),
     events: (signal) => engine.events(signal),

@@ -26,8 +26,9 @@ import {
   single,
 } from "../../flags/flag.js";
 import type { ParsedMount } from "../../flags/mount.js";
-import { settingFlags } from "../../flags/settings.js";
+import { settingFlags, withSettingFlags } from "../../flags/settings.js";
 import { editByKey, ifEdited, keyOfPair } from "./edit-lists.js";
+import { READY } from "../../../shared/model/settings/table/ready.js";
 
 function items(name: "devices" | "tmpfs", summary: string): Flag<string[]> {
   return repeatable("list", summary, (input) => {
@@ -55,7 +56,7 @@ const VALUE_FLAGS = {
     'Number of GPUs to reserve for each task, or "all" to share those of its node',
     parseGpus,
   ),
-  ...settingFlags(OPTION.settings, () => true),
+  ...settingFlags([...OPTION.settings, ...READY.settings], () => true),
 } satisfies FlagSet;
 
 export const CREATE_OPTION_FLAGS = {
@@ -97,7 +98,13 @@ export async function withOptionFlags(
   const hasOptions = (one: TaskSpec): boolean =>
     Object.keys(containerOptions(one.ContainerSpec)).length > 0;
   if (hasOptions(edited) && !hasOptions(task)) await checkManagers(context);
-  return edited;
+  const ContainerSpec = withSettingFlags(
+    context,
+    edited.ContainerSpec ?? {},
+    READY.settings,
+    flags,
+  );
+  return { ...edited, ContainerSpec };
 }
 
 function editedLists(

@@ -16,6 +16,7 @@ import { requestedImage } from "../../stack/specs/image-name.js";
 import { IMAGE_LABEL, scopedName } from "../../stack/specs/stack-names.js";
 import { type StackService, stackSpec } from "../../stack/specs/stack-spec.js";
 import { serviceKey } from "./stack-file.js";
+import { hasReadinessSettings } from "../../../shared/model/readiness.js";
 
 /** One line per setting; `- ` is missing in the file, `+ ` is added. */
 export function lostSettings(
@@ -61,6 +62,7 @@ function unapplied(spec: ServiceSpec): string[] {
       (name) => `container option ${name}`,
     ),
     ...routesOf(spec).map((route) => `route ${routeUrl(route)}`),
+    ...(hasReadinessSettings(TaskTemplate ?? {}) ? ["readiness check"] : []),
     ...others,
     ...[...backupSettingsOf(Labels).keys()].map((volume) => `backups of ${volume}`),
   ];

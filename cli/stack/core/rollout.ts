@@ -94,7 +94,9 @@ export function observed(
   if (verdict.kind !== "failed" && hasFinalResult(observation, "complete"))
     return { kind: "converged", met, progress: "completed", runningMax };
   const repeated = state.isLongRunning ? repeatedTasks(observation) : [];
-  const error = errorOf(observation) ?? rollbackCause(observation);
+  // A task that is not ready is on its way, and others may crash until it is.
+  const others = observation.tasks.filter(({ Status }) => Status.NotReady === undefined);
+  const error = errorOf({ ...observation, tasks: others }) ?? rollbackCause(observation);
   const isRepeating = error === undefined && (repeated.length > 0 || state.isRepeating);
   const lastError = error ?? (isRepeating ? REPEATED : state.lastError);
   if (hasFinalResult(observation, "failed"))
@@ -141,7 +143,9 @@ function countCrashes(
   const counts = new Map<unknown, number>();
   for (const task of failed.filter(({ ID: id }) => !earlierFailures.has(id)))
     counts.set(placeOf(task), (counts.get(placeOf(task)) ?? 0) + 1);
-  const runs = tasks.some(({ Status }) => Status.State === "running");
+  const runs = tasks.some(
+    ({ Status }) => Status.State === "running" || Status.NotReady !== undefined,
+  );
   return { earlierFailures, crashes: runs ? 0 : Math.max(0, ...new Set(counts.values())) };
 }
 
@@ -206,7 +210,7 @@ function placeOf({ Slot: slot, NodeID: node }: Task): number | string | undefine
   return slot ?? node;
 }
 
-/** A task is `running` only when it is healthy, and `starting` until then. */
+/** A task is `running` only when it is healthy and ready, and `starting` until then. */
 function metConditions(observation: Observation): Condition[] {
   // The tasks of a global service may not have been created yet.
   const isComplete = observation.tasks.length > 0 && countTasks(observation, "forward").complete;

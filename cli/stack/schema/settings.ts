@@ -3,7 +3,7 @@ import type { ComposeSection, Group, Setting } from "../../../shared/model/setti
 import { GROUPS } from "../../../shared/model/settings/settings.js";
 import type { Notation } from "../../../shared/model/settings/syntax.js";
 import { nearest } from "../../../shared/model/similar-word.js";
-import { type Fields, struct } from "../core/collections.js";
+import { type Fields, replacedList, struct } from "../core/collections.js";
 import {
   choice,
   count,
@@ -22,6 +22,8 @@ import { duration, size } from "./values.js";
 /** The values of a group's mapping, by key. */
 export type SettingValues = Readonly<Record<string, boolean | number | string | undefined>>;
 
+const commandWords = replacedList(textOrNumber);
+
 const SHAPES: Partial<Record<Notation, Shape<boolean | number | string>>> = {
   boolean: flag,
   "boolean-or-text": plain("true, false or text", (value) => {
@@ -29,6 +31,10 @@ const SHAPES: Partial<Record<Notation, Shape<boolean | number | string>>> = {
     return TRUE.test(String(value)) ? "true" : FALSE.test(String(value)) ? "false" : String(value);
   }),
   bytes: size,
+  command: scalarOr(textOrNumber, {
+    ...commandWords,
+    valueOf: (node) => JSON.stringify(commandWords.valueOf(node)),
+  }),
   count,
   duration,
 };

@@ -60,7 +60,7 @@ export function serviceSpec(
     Name: scopedName(stack, name),
     Labels: {
       ...labels,
-      ...settingLabels(service),
+      ...settingLabels(service, "service"),
       ...routeLabel(stack, service, context.model),
       ...addressLabel(service.ports ?? [], labels[BOUND_PORTS_LABEL]),
       [IMAGE_LABEL]: image,
@@ -113,7 +113,7 @@ function containerSpec(
     Args: command ? [...command] : undefined,
     Hostname: service.hostname,
     Env: variables.length === 0 ? undefined : variables.toSorted(),
-    Labels: stackLabels(stack, service.labels),
+    Labels: { ...stackLabels(stack, service.labels), ...settingLabels(service, "container") },
     Dir: service.working_dir,
     User: service.user,
     Groups: service.group_add && [...service.group_add],

@@ -3,6 +3,7 @@ import {
   type ComposeSection,
   type Group,
   isOff,
+  type LabelPlace,
   type Setting,
   valueProblem,
 } from "../../../shared/model/settings/setting.js";
@@ -11,10 +12,10 @@ import type { ComposeService } from "../schema/service.js";
 import { groupsIn, keysOf, type SettingValues } from "../schema/settings.js";
 
 /** @throws ComposeFileError */
-export function settingLabels(service: ComposeService): Record<string, string> {
+export function settingLabels(service: ComposeService, place: LabelPlace): Record<string, string> {
   return Object.fromEntries([
-    ...labelsIn("service", service),
-    ...labelsIn("update", service.deploy?.update_config ?? {}, ["deploy", "update_config"]),
+    ...labelsIn(place, "service", service),
+    ...labelsIn(place, "update", service.deploy?.update_config ?? {}, ["deploy", "update_config"]),
   ]);
 }
 
@@ -42,13 +43,14 @@ export function settingTexts(
 }
 
 function labelsIn(
+  place: LabelPlace,
   section: ComposeSection,
   mapping: Readonly<Record<string, unknown>>,
   at: readonly string[] = [],
 ): [string, string][] {
   return groupsIn(section).flatMap((group) => {
     const [key, other] = keysOf(group).filter((one) => one in mapping);
-    if (key === undefined) return [];
+    if (key === undefined || group.place !== place) return [];
     if (other !== undefined) throw new ComposeFileError(`it has both ${key} and ${other}`, ...at);
     // The group's shape has read it.
     const texts = settingTexts(group, mapping[key] as SettingValues, [...at, key]);

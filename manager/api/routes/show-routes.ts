@@ -242,7 +242,13 @@ function servingTasks(
         ];
   });
   const name = serviceName(service.frame);
-  if (tasks.length === 0)
+  const unready = all.find(({ status }) => status.notReady !== undefined);
+  if (unready !== undefined)
+    findings.push([
+      tasks.length === 0 ? "failing" : "ready",
+      `${taskName(view, unready)} is ${unready.status.error ?? "not ready"}`,
+    ]);
+  else if (tasks.length === 0)
     findings.push(["failing", `no task is running; see skep service explain ${name}`]);
   return { names: tasks.map((task) => taskName(view, task)).sort(), findings };
 }

@@ -105,5 +105,6 @@ function templateOf(revision: Revision, frame: Service["frame"] | undefined): Ta
     serviceLabels: frame?.Labels ?? {},
     template: revision.template,
     ...(revision.hostPorts && { hostPorts: revision.hostPorts }),
+    ...(revision.routePorts && { routePorts: revision.routePorts }),
   };
 }

@@ -26,9 +26,11 @@ export type ReportClass =
   | "foreign";
 
 export function classifyReport(report: ReportedStatus, task: Task | undefined): ReportClass {
-  const { state } = report.status;
+  const { notReady, state } = report.status;
   const rank = observedRank(state);
   if (rank < observedRank("accepted") || rank > observedRank("rejected")) return "foreign";
+  // The reason becomes a label of a metric.
+  if (notReady !== undefined && !/^[a-z-]{1,32}$/.test(notReady.reason)) return "foreign";
   if (task === undefined) return "stale";
   if (task.nodeId !== report.nodeId) return "foreign";
   const current = task.status.state;

@@ -35,7 +35,9 @@ export function stalledDeployment(
   if (running === all) return undefined;
   const isStalled = (task: Task): boolean =>
     task.revision === service.revision &&
-    (isUnplaceable(task) || keepsFailing(task, service, view, wallMs));
+    (isUnplaceable(task) ||
+      task.status.notReady?.isOverdue === true ||
+      keepsFailing(task, service, view, wallMs));
   const task = view.tasksOfService(service.id).find(isStalled);
   if (task === undefined) return undefined;
   const name = serviceName(service.frame);

@@ -11,6 +11,15 @@ const FORMAT = 9;
 
 /** Leaves these fields out unless the state already has their format, and every manager reads it. */
 export function fitToFormat(change: Change, head: Head): Change {
+  // A leader of an earlier release accepts the labels of a readiness check, which newer agents apply.
+  if (
+    change.kind === "observe-task" &&
+    change.status.notReady &&
+    !isReadableByManagers(head, FORMAT)
+  ) {
+    const { notReady: _inError, ...status } = change.status;
+    return { ...change, status };
+  }
   const plain = withoutOptionalFields(change);
   if (plain === change) return change;
   return head.committedFormat >= FORMAT && isReadableByManagers(head, FORMAT) ? change : plain;

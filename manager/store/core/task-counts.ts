@@ -10,13 +10,15 @@ import type { Task } from "../../../shared/model/task.js";
 export interface TaskCount {
   /** In any state. */
   readonly all: number;
-  /** With the observed state `running`. */
+  /** With the observed state `running`, and ready. */
   readonly running: number;
+  /** They fail their readiness check. */
+  readonly notReady: number;
   /** With the desired state `running`. */
   readonly desired: number;
 }
 
-const NONE: TaskCount = { all: 0, running: 0, desired: 0 };
+const NONE: TaskCount = { all: 0, running: 0, notReady: 0, desired: 0 };
 
 export class TaskCounts {
   readonly #counts = new Map<ServiceId, Record<keyof TaskCount, number>>();
@@ -30,7 +32,8 @@ export class TaskCounts {
     let count = this.#counts.get(serviceId);
     if (count === undefined) this.#counts.set(serviceId, (count = { ...NONE }));
     count.all += change;
-    if (status.state === "running") count.running += change;
+    if (status.notReady !== undefined) count.notReady += change;
+    else if (status.state === "running") count.running += change;
     if (desired === "running") count.desired += change;
     if (count.all === 0) this.#counts.delete(serviceId);
   }

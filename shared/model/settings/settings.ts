@@ -13,9 +13,11 @@ import { ROUTE } from "./table/route.js";
 import { ROUTER } from "./table/router.js";
 import { CRONJOB, SCHEDULE } from "./table/schedule.js";
 import { VOLUMES } from "./table/volumes.js";
+import { READY } from "./table/ready.js";
 
 export const GROUPS: readonly Group[] = [
   ROUTE,
+  READY,
   SCHEDULE,
   CRONJOB,
   CANARY,

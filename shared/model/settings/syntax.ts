@@ -22,6 +22,7 @@ export type Notation =
   | "boolean-or-text"
   | "bytes"
   | "certificates"
+  | "command"
   | "count"
   | "duration"
   | "lines"

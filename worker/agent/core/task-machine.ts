@@ -6,13 +6,15 @@
  *
  * Invariants:
  * - Reported states only move forward and end in one terminal state.
- * - A task is stopped only on a manager's order or because its health check fails.
+ * - A task is stopped only on a manager's order or because its health check fails, never because it
+ *   is not ready.
  * - Nothing starts before the desired state is `running`, except a task whose hold has lapsed.
  */
 import { assertNever } from "../../../shared/errors/assert.js";
 import {
   type ContainerStatus,
   nonZeroExit,
+  type NotReady,
   type PublishedPort,
   UNHEALTHY,
 } from "../../../shared/model/task.js";
@@ -24,6 +26,7 @@ import {
   shouldRun,
 } from "../../../shared/model/task-state.js";
 import type { TaskObservation } from "../../engine/core/observation.js";
+import type { Readiness } from "./readiness.js";
 
 /**
  * The task's desired state on this node; `gone`: no longer assigned, everything left of it must be
@@ -40,6 +43,8 @@ export interface TaskSituation {
   /** The error of the last report. */
   readonly reportedError?: string | undefined;
   readonly observed: TaskObservation;
+  /** Absent if the task has nothing to check. */
+  readonly readiness?: Readiness | undefined;
   /**
    * `hold`: no complete assignment has arrived since the agent started, or the task waits for a hold
    * on its volumes. `resume`: that hold has lapsed, so the task starts without a manager's order.
@@ -54,6 +59,7 @@ export interface StatusChange {
   readonly error?: string;
   readonly container?: ContainerStatus;
   readonly ports?: readonly PublishedPort[];
+  readonly notReady?: NotReady;
 }
 
 export type Step =
@@ -150,9 +156,10 @@ function whileCreated({ reported, desired: desired, launches, observed }: TaskSi
  * period, and so that the cause of its end is known afterwards.
  */
 function whileRunning(
-  { reported, isReportedUnhealthy }: TaskSituation,
+  situation: TaskSituation,
   observed: TaskObservation & { kind: "running" },
 ): Step {
+  const { reported, isReportedUnhealthy } = situation;
   switch (observed.health) {
     case "unhealthy":
       if (isReportedUnhealthy) return { kind: "stop" };
@@ -163,15 +170,31 @@ function whileRunning(
         ...containerOf(observed),
       });
     case "starting":
-      if (observedRank(reported) >= observedRank("starting")) return WAIT;
-      return report({ state: "starting", message: "starting", ...containerOf(observed) });
+      return whileStarting(situation);
     case "none":
     case "healthy":
-      if (reported === "running" && !isReportedUnhealthy) return WAIT;
-      return report({ state: "running", message: "started", ...containerOf(observed) });
+      return whileHealthy(situation);
     default:
       return assertNever(observed.health);
   }
+}
+
+function whileStarting({ observed, reported }: TaskSituation): Step {
+  if (observedRank(reported) >= observedRank("starting")) return WAIT;
+  return report({ state: "starting", message: "starting", ...containerOf(observed) });
+}
+
+/** The task stays `starting` until it is ready, so that Docker's clients wait for it too. */
+function whileHealthy(situation: TaskSituation): Step {
+  const { isReportedUnhealthy, observed, readiness = "ready", reported, reportedError } = situation;
+  if (readiness === "unknown") return whileStarting(situation);
+  if (readiness === "ready") {
+    if (reported === "running" && !isReportedUnhealthy && reportedError === undefined) return WAIT;
+    return report({ state: "running", message: "started", ...containerOf(observed) });
+  }
+  if (reportedError === readiness.error) return WAIT;
+  const state = reported === "running" ? "running" : "starting";
+  return report({ state, message: "not ready", ...readiness, ...containerOf(observed) });
 }
 
 /** The end of a task that was not ordered to stop, in Docker's wording. */

@@ -95,3 +95,27 @@ function portsOf({ NetworkSettings }: ContainerInspect): PublishedPort[] {
     });
   });
 }
+
+export interface InspectedContainer extends Omit<ContainerInspect, "NetworkSettings"> {
+  readonly HostConfig?: { readonly NetworkMode?: string | undefined };
+  readonly NetworkSettings?: {
+    readonly Networks?: Readonly<
+      Record<string, { readonly IPAddress?: string; readonly GlobalIPv6Address?: string } | null>
+    > | null;
+  };
+}
+
+/** Where this host reaches the container; undefined without a network. */
+export function addressOf({
+  HostConfig,
+  NetworkSettings,
+  State,
+}: InspectedContainer): string | undefined {
+  if (!State.Running) return undefined;
+  if (HostConfig?.NetworkMode === "host") return "127.0.0.1";
+  const addresses = Object.values(NetworkSettings?.Networks ?? {}).flatMap((network) => [
+    network?.IPAddress ?? "",
+    network?.GlobalIPv6Address ?? "",
+  ]);
+  return addresses.find((address) => address !== "");
+}

@@ -37,6 +37,8 @@ import type {
   EngineIdentity,
   Images,
   LogSource,
+  ProbedTask,
+  Prober,
   StopOptions,
   TaskRun,
   TaskUsage,
@@ -64,6 +66,7 @@ import { configuredNetwork, OverlayNetworks, type PreparedNetworks } from "./ove
 import { requireApi, requireOptions } from "./required-api.js";
 import { TaskContainers } from "./task-containers.js";
 import type { VolumeList } from "./volume-list.js";
+import { containerProber } from "./container-prober.js";
 
 /** Added to a task's grace period: after it the engine kills the container and cleans up. */
 const STOP_MARGIN_MS = 60_000;
@@ -152,6 +155,8 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
   get images(): Images {
     return this.#creator.images;
   }
+
+  readonly prober = (task: ProbedTask): Prober => containerProber(this.#client, this.#clock, task);
 
   ping(signal: AbortSignal): Promise<void> {
     return this.#pinger.ping(signal);

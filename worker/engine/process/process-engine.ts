@@ -26,6 +26,8 @@ import type {
   EngineEvent,
   EngineIdentity,
   LogSource,
+  ProbedTask,
+  Prober,
   StopOptions,
   TaskRun,
   TaskUsage,
@@ -41,6 +43,7 @@ import { truncateOutput } from "./task-output.js";
 import { writeTaskFiles } from "./task-variables.js";
 import { resolveUser } from "./user.js";
 import { spawnWrapper } from "./wrapper.js";
+import { processProber } from "./process-prober.js";
 
 /** The newest part of a task's output is kept: enough to see why it failed. */
 const OUTPUT_BYTES = 8 * 1024 * 1024;
@@ -88,6 +91,9 @@ export class ProcessEngine implements Engine, LogSource, UsageSource {
     });
     this.#outputBytes = options.outputBytes ?? OUTPUT_BYTES;
   }
+
+  readonly prober = ({ taskId }: ProbedTask): Prober =>
+    processProber(this.#folder(taskId), this.#clock);
 
   /** The kernel is always available. */
   ping(): Promise<void> {

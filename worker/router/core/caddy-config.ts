@@ -1,5 +1,5 @@
 /**
- * Translates the route table to Caddy's JSON configuration. The result depends on no task, and is the
+ * Translates the route table to Caddy's JSON configuration. The result has no address of a task, and is the
  * same for the same routes, so that Caddy reloads only when they change.
  */
 import { DAY_MS } from "../../../shared/core/time.js";
@@ -209,22 +209,28 @@ function toTasks(route: ServedRoute, target: Tasks): Json[] {
   ];
 }
 
-function proxy({ serviceId }: ServedRoute, target: Tasks, pool: RoutedTask["pool"]): Json {
+function proxy(
+  { formerPorts = [], serviceId }: ServedRoute,
+  target: Tasks,
+  pool: RoutedTask["pool"],
+): Json {
+  // A task refuses the port of another revision, and Caddy then tries the next address.
+  const sources = [target.port, ...formerPorts].map((port) => ({
+    source: "a",
+    name: `${poolName(serviceId, pool)}.`,
+    port: String(port),
+    refresh: `${REFRESH_MS}ms`,
+    resolver: { addresses: [ROUTER_RESOLVER] },
+    versions: { ipv4: true, ipv6: false },
+  }));
   return {
     handler: "reverse_proxy",
-    dynamic_upstreams: {
-      source: "a",
-      name: `${poolName(serviceId, pool)}.`,
-      port: String(target.port),
-      refresh: `${REFRESH_MS}ms`,
-      resolver: { addresses: [ROUTER_RESOLVER] },
-      versions: { ipv4: true, ipv6: false },
-    },
+    dynamic_upstreams: sources.length === 1 ? sources[0] : { source: "multi", sources },
     // This outlasts the detection of a lost host. Caddy repeats only GET, and what it has not sent.
     load_balancing: {
       selection_policy: { policy: "round_robin" },
       try_duration: "5s",
-      try_interval: "100ms",
+      try_interval: sources.length === 1 ? "100ms" : "10ms",
     },
     transport: {
       protocol: "http",

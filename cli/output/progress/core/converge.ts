@@ -6,7 +6,7 @@ import { NS_PER_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import type { Service, UpdateStatus } from "../../../../shared/docker-api/service-spec.js";
 import type { Task } from "../../../../shared/docker-api/task.js";
 import { nextRunText, utcTime } from "../../../../shared/model/schedule-text.js";
-import { countTasks, type Observation } from "./count-tasks.js";
+import { countTasks, type Observation, unreadyTasks } from "./count-tasks.js";
 import { type ProgressRow, reasonText } from "./rows.js";
 
 const DEFAULT_MONITOR_MS = 5000;
@@ -70,12 +70,20 @@ export function checkConvergence(
   );
   const shownRows = [...updateRows(status), ...rows];
   const message = status?.Message ?? "";
+  const unready = unreadyTasks(observation);
+  const overdue = overdueMessage(service, unready);
+  if (overdue !== undefined) return failed(overdue, shownRows, before);
   if (state === "paused") return failed(`service update paused: ${message}`, shownRows, before);
   if (state === "rollback_paused")
     return failed(`service rollback paused: ${message}`, shownRows, before);
   // Managers report completion after their own monitor period: a task that fails later is not part
   // of the update.
-  if (state === "completed" && !complete && before.completeSinceMs === undefined) {
+  if (
+    state === "completed" &&
+    !complete &&
+    unready.length === 0 &&
+    before.completeSinceMs === undefined
+  ) {
     return { rows: shownRows, verdict: { kind: "converged" }, next: before };
   }
   if (failedTask !== undefined) return failed(lossMessage(service, failedTask), shownRows, before);
@@ -117,6 +125,18 @@ function checkRebalance(observation: Observation, next: Convergence): Convergenc
   const { Moved: moved = 0 } = rebalance;
   if (moved === 0) return { rows, verdict, next };
   return { rows: shown(moved === 1 ? "1 task moved" : `${moved} tasks moved`), verdict, next };
+}
+
+/** An update that is about to roll back ends with the result of that. */
+function overdueMessage(
+  { Spec, UpdateStatus }: Service,
+  unready: readonly Task[],
+): string | undefined {
+  const task = unready.find(({ Status }) => Status.NotReady?.Overdue === true);
+  const rollsBack =
+    UpdateStatus?.State === "updating" && Spec.UpdateConfig?.FailureAction === "rollback";
+  if (task === undefined || rollsBack) return undefined;
+  return `a task is ${task.Status.Err ?? "not ready"}. If it only needs more time, set --ready-deadline, or deadline in x-ready`;
 }
 
 /** A hold never completes, so nothing else ends the wait for a task that has no successor. */

@@ -168,6 +168,13 @@ function countGlobalJob(observation: Observation): TaskProgress {
   };
 }
 
+/** The tasks that should serve, and fail their readiness check. */
+export function unreadyTasks(observation: Observation): Task[] {
+  return onLiveNodes(observation).filter(
+    (task) => isWanted(task) && task.Status.NotReady !== undefined,
+  );
+}
+
 function overall(running: number, desired: number, direction: "forward" | "back"): ProgressRow {
   const prefix = direction === "back" ? "rolling back update: " : "";
   return { id: "overall progress", text: `${prefix}${running} out of ${desired} tasks` };
@@ -246,7 +253,7 @@ function isWanted(task: Task): boolean {
 }
 
 function isRunning(task: Task): boolean {
-  return isWanted(task) && task.Status.State === "running";
+  return isWanted(task) && task.Status.State === "running" && task.Status.NotReady === undefined;
 }
 
 function isComplete(task: Task): boolean {

@@ -89,6 +89,7 @@ export function summarizeTask(view: StoreView, task: Task): TaskSummary {
     State: status.state,
     DesiredState: task.desired,
     ...(status.error !== undefined && { Error: status.error }),
+    ...(status.notReady && { NotReady: status.notReady.reason }),
     CreatedAtMs: task.createdAtMs,
     ...(ranAtMs !== undefined && { StartedAtMs: ranAtMs }),
     ...(isTerminal(status.state) && { EndedAtMs: status.atMs }),

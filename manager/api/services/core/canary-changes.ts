@@ -72,10 +72,11 @@ export function withCanaries(
   return { ...change, previous, update };
 }
 
-/** Joining the ingress network is nothing to try: the route or port needs it of all tasks at once. */
+/** The ingress network and the port of a route are nothing to try: all tasks need them at once. */
 function needsCanaries(before: Revision | undefined, after: Revision | undefined): boolean {
   if (before === undefined || after === undefined) return false;
-  const hash = (one: Revision): string => hashWithoutPlacement({ ...one, mesh: "published" });
+  const hash = (one: Revision): string =>
+    hashWithoutPlacement({ ...one, mesh: "published", routePorts: {} });
   return hash(before) !== hash(after);
 }
 
@@ -86,7 +87,11 @@ function withCommitOf(stable: Revision | undefined, next: Revision): Revision {
   const { [COMMIT_LABEL]: _own, ...others } = container?.Labels ?? {};
   const Labels = commit === undefined ? others : { ...others, [COMMIT_LABEL]: commit };
   const template = { ...next.template, ContainerSpec: { ...container, Labels } };
-  return { ...next, template, hash: revisionHash(template, next.hostPorts, next.mesh) };
+  return {
+    ...next,
+    template,
+    hash: revisionHash(template, next.hostPorts, next.mesh, next.routePorts),
+  };
 }
 
 function withRoutesOf({ Labels: labels }: ServiceFrame, stable: ServiceFrame): ServiceFrame {

@@ -21,6 +21,8 @@ import {
 import { managersObstacle } from "../../../../shared/model/option-support.js";
 import { matchesPlatform, platformsOf } from "../../../../shared/model/platform.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { hasReadinessSettings, READINESS_FORMAT } from "../../../../shared/model/readiness.js";
+import { checkReadableByManagers } from "../../../store/core/manager-formats.js";
 
 /** Maximum number of nodes in an error message. */
 const NODES_SHOWN = 3;
@@ -31,6 +33,8 @@ const NODES_SHOWN = 3;
  */
 export function checkEngines(view: StoreView, template: TaskSpec, current: TaskSpec = {}): void {
   if (hasOptions(template) && !hasOptions(current)) checkManagers(view);
+  if (hasReadinessSettings(template) && !hasReadinessSettings(current))
+    checkReadableByManagers(view, READINESS_FORMAT);
   const known = new Set(featuresOf(current).map(({ what }) => what));
   const features = featuresOf(template).filter(({ what }) => !known.has(what));
   if (features.length === 0) return;

@@ -18,6 +18,7 @@ import { checkEndpoint } from "./check-endpoint.js";
 import { checkPlaceholders } from "./check-placeholders.js";
 import { checkSchedule } from "./check-schedule.js";
 import { checkTaskTemplate } from "./check-task-template.js";
+import { checkReadiness } from "./check-readiness.js";
 
 /** Upper limit of tasks that a cluster is designed for. */
 const REPLICAS_MAX = 1_000_000;
@@ -41,6 +42,7 @@ export function checkService(spec: ServiceSpec): void {
     throw new InvalidArgumentError(`invalid label ${BOUND_PORTS_LABEL}: ${problem}`);
   checkCanaries(spec);
   checkSchedule(spec);
+  checkReadiness(spec);
 }
 
 function checkName(name: string): void {

@@ -38,6 +38,7 @@ import { missingFiles } from "../../../store/core/missing-files.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { checkAddressesKnown, checkPortsFree, checkPortsOfSkepd } from "./check-endpoint.js";
 import { checkScheduleChange } from "./check-schedule.js";
+import { withRoutePorts } from "./route-ports.js";
 
 /** A completed and validated spec. */
 export interface AcceptedSpec {
@@ -72,7 +73,7 @@ export function planServiceCreate(
   return {
     kind: "create-service",
     service: { ...service, ...(schedule && { schedule: currentState(service, schedule) }) },
-    revision: { ...makeRevision(id, 1, atMs, { frame, template }), ...authorship(by) },
+    revision: { ...makeRevision(view, id, 1, atMs, { frame, template }), ...authorship(by) },
   };
 }
 
@@ -111,10 +112,16 @@ export function planServiceUpdate(
     view.services().filter((other) => other.id !== service.id),
   );
   const current = view.revision(service.id, service.revision);
-  const next = makeRevision(service.id, nextRevision(view, service.id, service.revision), atMs, {
-    frame,
-    template,
-  });
+  const next = makeRevision(
+    view,
+    service.id,
+    nextRevision(view, service.id, service.revision),
+    atMs,
+    {
+      frame,
+      template,
+    },
+  );
   const isUnchanged = compareRevisions(current, next) === "none";
   return {
     kind: "update-service",
@@ -244,6 +251,7 @@ function authorship(by: string | undefined): Pick<Revision, "by"> {
 }
 
 function makeRevision(
+  view: StoreView,
   serviceId: ServiceId,
   number: number,
   createdAtMs: number,
@@ -258,7 +266,7 @@ function makeRevision(
   });
   const needsIngress = isRouted(frame) && overlayTargets(template).length === 0;
   const mesh = needsIngress || ports.length > hostPorts.length ? "published" : undefined;
-  return {
+  const revision: Revision = {
     serviceId,
     number,
     createdAtMs,
@@ -267,6 +275,7 @@ function makeRevision(
     ...(mesh === undefined ? {} : { mesh }),
     hash: revisionHash(template, hostPorts, mesh),
   };
+  return withRoutePorts(view, revision, frame);
 }
 
 function isOnHost(port: EndpointPortConfig): boolean {

@@ -14,6 +14,7 @@ import { portsOfSkepd } from "./check-endpoint.js";
 import { scheduleWarnings } from "./check-schedule.js";
 import { policyWarnings } from "./policy-warnings.js";
 import { volumeWarnings } from "./volume-warnings.js";
+import { readinessWarnings } from "./check-readiness.js";
 
 /** @param view with the service as it was just created or updated */
 export function serviceWarnings(view: StoreView, id: ServiceId, before?: Service): string[] {
@@ -25,6 +26,7 @@ export function serviceWarnings(view: StoreView, id: ServiceId, before?: Service
     ...templateWarnings(template),
     ...portWarnings(view, service),
     ...canaryWarnings(view, service),
+    ...readinessWarnings(view, service, template),
     ...backupWarnings(view, service),
     ...scheduleWarnings(service.frame, template),
   ];

@@ -79,6 +79,9 @@ function showStatus(status: TaskStatus): ShownStatus {
     Message: status.message,
     ...(status.error === undefined || status.error === "" ? {} : { Err: status.error }),
     ...(status.container === undefined ? {} : { ContainerStatus: showContainer(status.container) }),
+    ...(status.notReady && {
+      NotReady: { Reason: status.notReady.reason, Overdue: status.notReady.isOverdue },
+    }),
   };
 }
 

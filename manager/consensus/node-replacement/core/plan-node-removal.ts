@@ -4,6 +4,7 @@ import { effectiveRole, type Node } from "../../../../shared/model/node.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { orphanedStatus } from "../../../../shared/model/task.js";
 
 export type RemovalMode = "only-if-down" | "forced";
 
@@ -44,7 +45,7 @@ export function planNodeRemoval(
     return {
       kind: "observe-task",
       taskId: task.id,
-      status: { ...status, state: "orphaned", atMs, message },
+      status: orphanedStatus(status, atMs, message),
     };
   });
   const complete = active.length <= TASKS_PER_COMMAND;

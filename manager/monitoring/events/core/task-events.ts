@@ -6,6 +6,7 @@
  * - `moved`: placed on another node than the slot's previous task; `reason` says why.
  * - `empty-volume`: placed on a node that does not have its `volumes` yet, so they begin empty.
  * - `started`, and if the service defines a health check also `healthy`; later `unhealthy`, `healthy`.
+ * - `not-ready`, with `reason` and `error`, and `ready` when that has ended.
  * - `failed`, `completed`, `stopped` (as ordered), `orphaned` (its node was lost).
  * - `exec`, `copy`, `kill`, `restart`: what a user did to its container, with the client in `by`.
  */
@@ -46,6 +47,7 @@ export function taskEvents(
     ...placementOutcomes(before, after, service, view),
     ...volumeOutcomes(before, after, service, view),
     ...runOutcomes(before, after, view),
+    ...readinessOutcomes(before, after),
   ];
   return outcomes.map((outcome) => taskEvent(after, outcome, context, after.updatedAtMs));
 }
@@ -147,6 +149,14 @@ function runOutcomes(before: Task | undefined, after: Task, view: StoreView): re
   if (state !== "running" || isUnhealthy === (before.status.container?.isUnhealthy === true))
     return [];
   return [{ action: isUnhealthy ? "unhealthy" : "healthy" }];
+}
+
+function readinessOutcomes(before: Task | undefined, { status }: Task): readonly Outcome[] {
+  const { container, error = "", notReady, state } = status;
+  if (notReady?.reason === before?.status.notReady?.reason) return [];
+  if (notReady !== undefined)
+    return [{ action: "not-ready", attributes: { reason: notReady.reason, error } }];
+  return state === "running" && container?.isUnhealthy !== true ? [{ action: "ready" }] : [];
 }
 
 /** Managers do not know the health checks of images. */

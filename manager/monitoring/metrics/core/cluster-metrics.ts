@@ -50,8 +50,13 @@ export function clusterMetrics(figures: LeaderFigures | undefined): readonly Met
     ),
     gauge(
       "skep_service_tasks_running",
-      "Running tasks of a service; without jobs.",
+      "Tasks of a service that run and are ready; without jobs.",
       (counts ?? []).map(({ service, RunningTasks }) => ofService(service, RunningTasks)),
+    ),
+    gauge(
+      "skep_service_tasks_not_ready",
+      "Tasks of a service that fail their readiness check, by reason.",
+      view ? longRunning.flatMap((service) => notReadySamples(view, service)) : [],
     ),
     gauge(
       "skep_service_update_state",
@@ -83,6 +88,17 @@ function taskSamples(view: StoreView): readonly Sample[] {
     labels: { state },
   }));
   return [...samples, { value: lost.length, labels: { state: "lost" } }];
+}
+
+function notReadySamples(view: StoreView, service: Service): readonly Sample[] {
+  if (view.countTasksOfService(service.id).notReady === 0) return [];
+  const counts = new Map<string, number>();
+  for (const task of view.tasksOfService(service.id)) {
+    const reason = task.status.notReady?.reason;
+    if (reason !== undefined && !isOnDownNode(view, task))
+      counts.set(reason, (counts.get(reason) ?? 0) + 1);
+  }
+  return [...counts].map(([reason, count]) => ofService(service, count, { reason }));
 }
 
 function ofService(

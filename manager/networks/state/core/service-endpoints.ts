@@ -1,6 +1,6 @@
 /**
  * The endpoints of one service: on each network its tasks' addresses, its VIPs and the DNS names of
- * both, and its published ports. Only running, healthy tasks that are not about to stop are found
+ * both, and its published ports. Only ready, healthy tasks that are not about to stop are found
  * by a service's names and receive its connections.
  *
  * A service without such tasks uses those that wait for a hold on their volumes. They may start while
@@ -33,7 +33,7 @@ import type {
 } from "../../../../shared/model/node-networks.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
-import { isPlaced, type Task, waitsForHold } from "../../../../shared/model/task.js";
+import { isPlaced, isReady, type Task, waitsForHold } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import {
   fillPlaceholders,
@@ -113,9 +113,9 @@ export function hasEndpoints(task: Task | undefined): boolean {
  * Whether the task receives connections, if its node is up. A task with a health check is only
  * reported as running once it is healthy.
  */
-export function isServing({ status, desired }: Task): boolean {
-  const isHealthy = status.container?.isUnhealthy !== true;
-  return status.state === "running" && isHealthy && shouldRun(desired);
+export function isServing(task: Task): boolean {
+  const isHealthy = task.status.container?.isUnhealthy !== true;
+  return isReady(task) && isHealthy && shouldRun(task.desired);
 }
 
 interface PlacedTask {
@@ -136,15 +136,17 @@ function toPlacedTask(
   return (task) => {
     if (view.node(task.nodeId)?.status.state === "down")
       return { task, names: [], state: "silent", node: "down" };
-    if (!serves(task)) {
+    const state = serves(task) ? "serving" : "silent";
+    const keepsNames = task.status.notReady !== undefined && shouldRun(task.desired);
+    if (state === "silent" && !keepsNames) {
       // Members of a cluster such as etcd become healthy only once they have found each other.
       const isStarting = shouldRun(task.desired) && task.desired !== "ready";
       const hostname = isStarting || waitsForHold(task) ? hostnameOf(view, task) : undefined;
-      return { task, names: hostname === undefined ? [] : [hostname], state: "silent" };
+      return { task, names: hostname === undefined ? [] : [hostname], state };
     }
     const containerId = task.status.container?.containerId.slice(0, SHORT_ID_LENGTH);
     const names = [taskName(view, task), containerId, hostnameOf(view, task)];
-    return { task, names: names.filter((name) => name !== undefined), state: "serving" };
+    return { task, names: names.filter((name) => name !== undefined), state };
   };
 }
 

@@ -3,7 +3,7 @@ import { isCanary } from "../../../../shared/model/canary.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { type Node, nodeAvailability, nodeHostname } from "../../../../shared/model/node.js";
 import { isJob } from "../../../../shared/model/service.js";
-import { type Task, waitsForHold } from "../../../../shared/model/task.js";
+import { isReady, type Task, waitsForHold } from "../../../../shared/model/task.js";
 import { isTerminal, type ObservedState } from "../../../../shared/model/task-state.js";
 import type { Action } from "../../orchestrator/core/action.js";
 import { startDelayMs } from "../../orchestrator/core/restart.js";
@@ -139,7 +139,7 @@ function surplusReason(task: Task, context: ServiceContext): string {
 /** Two tasks in one slot: one replaces the other. */
 function replacementReason(task: Task, newest: Task, context: ServiceContext): string {
   if (newest.id === task.id) return "superseded before it was running";
-  if (newest.status.state === "running" || newest.status.state === "complete") {
+  if (isReady(newest) || newest.status.state === "complete") {
     return "its replacement is running";
   }
   const deadlineInMs = context.drainDeadlineInMs(task);

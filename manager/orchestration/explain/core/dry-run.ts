@@ -6,7 +6,7 @@
 import { DAY_MS } from "../../../../shared/core/time.js";
 import { canaryRevision } from "../../../../shared/model/canary.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
-import type { Task } from "../../../../shared/model/task.js";
+import { isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Action } from "../../orchestrator/core/action.js";
@@ -102,7 +102,7 @@ function executeActions(
 function outlookOf(view: StoreView, serviceId: ServiceId): Outlook {
   const service = view.service(serviceId);
   if (isUpdatePaused(service?.update) || canaryRevision(service) !== undefined) return "waiting";
-  const isUnfinished = ({ desired, status: { state } }: Task): boolean =>
-    shouldRun(desired) && state !== "running" && !isTerminal(state);
+  const isUnfinished = (task: Task): boolean =>
+    shouldRun(task.desired) && !isReady(task) && !isTerminal(task.status.state);
   return view.tasksOfService(serviceId).some(isUnfinished) ? "waiting" : "rest";
 }

@@ -5,7 +5,7 @@
 import type { CanaryStatus } from "../../../../shared/docker-api/plan-and-explain.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import type { Service } from "../../../../shared/model/service.js";
-import type { Task } from "../../../../shared/model/task.js";
+import { isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { State } from "../../../store/core/state.js";
 import type { LeaderObservations } from "../../orchestrator/core/leader-observations.js";
@@ -93,8 +93,8 @@ function findsNoNode({ placement }: WaitingTasks): boolean {
   return placement !== undefined && placement.eligible.length === 0;
 }
 
-function isRunning({ desired, status }: Task): boolean {
-  return shouldRun(desired) && status.state === "running";
+function isRunning(task: Task): boolean {
+  return shouldRun(task.desired) && isReady(task);
 }
 
 function shownTasks(tasks: readonly Task[]): readonly Task[] {

@@ -10,7 +10,7 @@ import {
   nodeAvailability,
   nodeHostname,
 } from "../../../../shared/model/node.js";
-import { wasAborted } from "../../../../shared/model/rollback.js";
+import { keepsMessage } from "../../../../shared/model/rollback.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { ServiceContext } from "../../orchestrator/core/service-context.js";
 import {
@@ -39,7 +39,7 @@ export function serviceConditions(
 
 function describeRollback(context: ServiceContext): string[] {
   const { update } = context.service;
-  if (update !== undefined && wasAborted(update)) return [update.message];
+  if (update !== undefined && keepsMessage(update)) return [update.message];
   if (!wasRolledBack(context.service)) return [];
   const task = rollbackCause(context);
   if (task === undefined) return ["the last update was rolled back automatically: a task failed"];

@@ -28,9 +28,10 @@ export function simulateShutdowns(view: StoreView, exceptId: ServiceId, atMs: nu
 function simulateReport(view: StoreView, task: Task, atMs: number): Change[] {
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
   if (node?.status.state !== "ready" || !isPlaced(task) || waitsForHold(task)) return [];
+  if (task.status.notReady?.isOverdue === true && shouldRun(task.desired)) return [];
   const state = nextReportedState(task);
   if (state === undefined || !mayFollow(state, task.status.state)) return [];
-  const { error: _, ...status } = task.status;
+  const { error: _, notReady: _passed, ...status } = task.status;
   return [
     { kind: "observe-task", taskId: task.id, status: { ...status, state, atMs, message: state } },
   ];

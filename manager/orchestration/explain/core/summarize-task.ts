@@ -17,8 +17,9 @@ export function summarizeTask(
   context: ServiceContext,
   known: LeaderObservations,
 ): string {
-  const { state } = task.status;
-  if (isTerminal(state)) return summarizeEnded(task, context);
+  const { error = "", notReady, state: observed } = task.status;
+  if (isTerminal(observed)) return summarizeEnded(task, context);
+  const state = notReady === undefined ? observed : `${observed}; ${error}`;
   const node = task.nodeId === undefined ? undefined : context.view.node(task.nodeId);
   if (!isPlaced(task)) return summarizeUnplaced(task);
   if (node === undefined) return "its node was removed from the cluster";

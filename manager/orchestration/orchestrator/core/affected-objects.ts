@@ -4,7 +4,7 @@
  */
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { type Node, nodeAvailability } from "../../../../shared/model/node.js";
-import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.js";
+import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -77,13 +77,16 @@ function affectedByTask(
       ? after.desired === "ready" || isHeldBack(after) // starts its restart delay, or its wait
       : before.desired !== after.desired ||
         (isTerminal(state) && !isTerminal(before.status.state)) ||
-        (state === "running" &&
-          before.status.state !== state &&
+        (changesReadiness(before, after) &&
           (isUpdating(after.serviceId) || hasPredecessor(after, view))) ||
         wasRefused(before, after) ||
         advancesStop(before, after, view) ||
         placedOnUnavailable(before, after, view);
   return isRelevant ? { services: [after.serviceId], nodes: [] } : NONE;
+}
+
+function changesReadiness(before: Task, after: Task): boolean {
+  return isReady(before) !== isReady(after) || after.status.notReady?.isOverdue === true;
 }
 
 function affectedByNode(before: Node | undefined, after: Node | undefined): AffectedObjects {

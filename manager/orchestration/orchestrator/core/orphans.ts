@@ -4,7 +4,7 @@
  * `apply`), or has been down for the configured time (24 h by default).
  */
 import type { NodeId } from "../../../../shared/model/ids.js";
-import type { Task } from "../../../../shared/model/task.js";
+import { orphanedStatus, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -44,7 +44,7 @@ export function planOrphans(
     changes: held.map(({ id: taskId, status: { error: _, ...status } }) => ({
       kind: "observe-task",
       taskId,
-      status: { ...status, state: "orphaned", atMs, message: "node was down for too long" },
+      status: orphanedStatus(status, atMs, "node was down for too long"),
     })),
   };
 }

@@ -3,7 +3,7 @@
  * node is lost or no longer eligible, starts a prepared task when its delay is over, and finishes
  * start-first replacements.
  */
-import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.js";
+import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY, type RestartHistory } from "./action.js";
 import { tasksBeyondCapacity } from "./node-eligibility.js";
@@ -62,8 +62,7 @@ function finishReplacement(
   slot: Slot,
   context: ServiceContext,
 ): Repair {
-  const { state } = newest.status;
-  const isUp = state === "running" || state === "complete";
+  const isUp = isReady(newest) || newest.status.state === "complete";
   const obsolete = older.filter(
     (old) =>
       isUp ||

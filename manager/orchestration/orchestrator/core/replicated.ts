@@ -8,6 +8,7 @@ import { compareSlots, isHeld, latestTask, type Slot } from "./slot.js";
 import { removeSlot, type SlotPlan, vacantNumbers } from "./slot-plan.js";
 import { isInterrupted } from "./stop-slot.js";
 import { isOutdated } from "./updater/slot-progress.js";
+import { isReady } from "../../../../shared/model/task.js";
 
 /** @param slots all slots of the service, ordered by number */
 export function planReplicatedSlots(
@@ -65,5 +66,5 @@ function byPriority(held: readonly Slot[], context: ServiceContext): Slot[] {
 }
 
 function isRunning(slot: Slot): boolean {
-  return slot.active.some((task) => task.status.state === "running");
+  return slot.active.some(isReady);
 }

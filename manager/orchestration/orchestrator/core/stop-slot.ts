@@ -5,7 +5,7 @@
  *
  * The successor has the desired state `ready`. Once the hold is sealed, only the orchestrator starts it.
  */
-import { isPlaced, type Task, waitsForHold } from "../../../../shared/model/task.js";
+import { isPlaced, isReady, type Task, waitsForHold } from "../../../../shared/model/task.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { operationOf } from "../../../volumes/core/read-volumes.js";
 import { volumesOfSlot } from "../../../volumes/core/volume-users.js";
@@ -44,7 +44,7 @@ export function planStop(slot: Slot, context: ServiceContext): readonly Action[]
   if (waitsForHold(newest) && !isPlaced(newest)) return handOver(older, newest, context);
   if (older !== undefined && isStopped(slot, context)) {
     // A start-first replacement is finished now, or made again after the stop.
-    const surplus = newest.status.state === "running" ? older : newest;
+    const surplus = isReady(newest) ? older : newest;
     return [{ kind: "stop-task", taskId: surplus.id }];
   }
   const holdId = context.holdOf(newest);

@@ -7,6 +7,8 @@ export function sameStatus(a: TaskStatus, b: TaskStatus): boolean {
     a.state === b.state &&
     a.message === b.message &&
     a.error === b.error &&
+    a.notReady?.reason === b.notReady?.reason &&
+    a.notReady?.isOverdue === b.notReady?.isOverdue &&
     sameContainer(a, b) &&
     samePorts(a.ports ?? [], b.ports ?? [])
   );

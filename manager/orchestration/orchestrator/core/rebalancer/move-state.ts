@@ -5,7 +5,7 @@
  */
 import type { NodeId } from "../../../../../shared/model/ids.js";
 import type { Node } from "../../../../../shared/model/node.js";
-import { isPlaced, type Task } from "../../../../../shared/model/task.js";
+import { isPlaced, isReady, type Task } from "../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../shared/model/task-state.js";
 import type { ServiceContext } from "../service-context.js";
 import type { Slot } from "../slot.js";
@@ -32,7 +32,7 @@ export function moveState(slot: Slot, context: ServiceContext, spread: Spread): 
   if (old === undefined || replacement?.relieves === undefined || more.length > 0) {
     return { kind: "none" };
   }
-  if (replacement.status.state === "running") return { kind: "running" };
+  if (isReady(replacement)) return { kind: "running" };
   // Without the old task the replacement is the slot's only task, which `repair-slot.ts` handles.
   if (isTerminal(old.status.state) || context.eligibilityOf(old) !== "eligible")
     return { kind: "none" };
@@ -60,9 +60,10 @@ export function nodeOf(task: Task, { view }: ServiceContext): Node | undefined {
   return node?.status.state === "down" ? undefined : node;
 }
 
-/** The task ended, its node is no longer eligible, or the scheduler rejected it. */
+/** The task ended or is not ready in time, its node is no longer eligible, or the scheduler rejected it. */
 function hasFailed(replacement: Task, context: ServiceContext): boolean {
-  if (isTerminal(replacement.status.state)) return true;
+  if (isTerminal(replacement.status.state) || replacement.status.notReady?.isOverdue === true)
+    return true;
   if (isPlaced(replacement)) return context.eligibilityOf(replacement) !== "eligible";
   const node = replacement.nodeId && context.view.node(replacement.nodeId);
   return !node || replacement.status.error !== undefined;

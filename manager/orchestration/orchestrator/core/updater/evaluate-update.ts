@@ -2,7 +2,7 @@
  * Decides on a rolling update as a whole: start, complete, pause or roll back. Status messages are
  * Docker's, because users and tools rely on them.
  */
-import { wasAborted } from "../../../../../shared/model/rollback.js";
+import { keepsMessage } from "../../../../../shared/model/rollback.js";
 import type { Service, UpdateProgress } from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
 import type { SlotProgress } from "./slot-progress.js";
@@ -20,7 +20,7 @@ export type UpdateDecision =
   | { readonly kind: "continue"; readonly wakeInMs?: number }
   | { readonly kind: "complete" }
   | { readonly kind: "pause"; readonly message: string }
-  | { readonly kind: "roll-back"; readonly message: string };
+  | { readonly kind: "roll-back"; readonly message: string; readonly cause?: "not-ready" };
 
 /**
  * @param findObstacle why the previous spec cannot be restored; called before a rollback. Undefined
@@ -46,6 +46,8 @@ export function evaluateUpdate(
 /** The latest failure, if failures exceed the allowed ratio. */
 function excessFailure(progress: readonly SlotProgress[], rules: UpdateSettings): Task | undefined {
   if (rules.failureAction === "continue") return undefined;
+  // No ratio applies to it, because it holds up the slots that would have to fail as well.
+  for (const slot of progress) if (slot.kind === "starting" && slot.overdue) return slot.overdue;
   const failed = progress.flatMap((slot) =>
     slot.kind === "settled" && slot.failed ? [slot.task] : [],
   );
@@ -61,7 +63,10 @@ function afterFailure(
   rules: UpdateSettings,
   findObstacle: () => string | undefined,
 ): UpdateDecision {
-  const reason = `due to failure or early termination of task ${task.id}`;
+  const { error = "not ready", notReady } = task.status;
+  const reason = notReady
+    ? `because task ${task.id} is ${error}`
+    : `due to failure or early termination of task ${task.id}`;
   if (rules.failureAction === "pause") {
     return { kind: "pause", message: `update paused ${reason}` };
   }
@@ -69,7 +74,11 @@ function afterFailure(
   if (previous === undefined) return { kind: "pause", message: `update paused ${reason}` };
   const obstacle = findObstacle();
   return obstacle === undefined
-    ? { kind: "roll-back", message: `update rolled back ${reason}` }
+    ? {
+        kind: "roll-back",
+        message: `update rolled back ${reason}`,
+        ...(notReady && { cause: "not-ready" }),
+      }
     : { kind: "pause", message: `update paused ${reason}; it cannot be rolled back: ${obstacle}` };
 }
 
@@ -106,8 +115,7 @@ export function progressAfter(
       return rollback
         ? {
             state: "rollback_completed",
-            // The counts that led to an abort are stored nowhere else.
-            message: update && wasAborted(update) ? update.message : "rollback completed",
+            message: update && keepsMessage(update) ? update.message : "rollback completed",
             ...(update?.cause !== undefined && { cause: update.cause }),
             startedAtMs,
             completedAtMs: atMs,
@@ -123,7 +131,7 @@ export function progressAfter(
     case "roll-back":
       return {
         state: "rollback_started",
-        cause: "failed-tasks",
+        cause: decision.cause ?? "failed-tasks",
         message: decision.message,
         startedAtMs,
       };

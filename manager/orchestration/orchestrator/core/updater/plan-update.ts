@@ -1,11 +1,11 @@
 /**
  * The rolling update: replaces outdated tasks, `Parallelism` slots at a time. A slot counts as in
- * progress until its new task runs (and is healthy) or has ended, and for `Delay` after that. The
+ * progress until its new task is healthy and ready, or has ended, and for `Delay` after that. The
  * monitor period does not delay the next slot: a failure within it counts whenever it occurs. All
  * progress is stored in the tasks and on the service, so that a new leader can continue.
  */
 import type { TaskId } from "../../../../../shared/model/ids.js";
-import type { Task } from "../../../../../shared/model/task.js";
+import { isReady, type Task } from "../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../shared/model/task-state.js";
 import { missingFiles } from "../../../../store/core/missing-files.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY } from "../action.js";
@@ -173,15 +173,15 @@ function slotsInProgress(
   return { inProgress, wakeInMs };
 }
 
-/** Slots that are not running come first: replacing them costs no availability. */
+/** Slots that are not ready come first: replacing them costs no availability. */
 function stoppedFirst(a: Slot, b: Slot): number {
   return Number(isSettled(a)) - Number(isSettled(b)) || compareSlots(a, b);
 }
 
-/** The slot's only task runs, or its last one ended and must not be restarted. */
+/** The slot's only task is ready, or its last one ended and must not be restarted. */
 function isSettled(slot: Slot): boolean {
   if (slot.active.length === 0) return true;
-  return slot.active.length === 1 && slot.active[0]?.status.state === "running";
+  return slot.active.length === 1 && slot.active.every(isReady);
 }
 
 function replaceTask(slot: Slot, context: ServiceContext, { order }: UpdateSettings): Action {

@@ -4,7 +4,7 @@
  * and these tasks are kept until the update has ended.
  */
 import type { Service } from "../../../../../shared/model/service.js";
-import type { Task } from "../../../../../shared/model/task.js";
+import { isReady, type Task } from "../../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../../shared/model/task-state.js";
 import type { PlanTime, ServiceContext } from "../service-context.js";
 import { latestTask, type Slot } from "../slot.js";
@@ -15,10 +15,10 @@ export type SlotProgress =
   | { readonly kind: "outdated" }
   /** Already ran the new template before the update. */
   | { readonly kind: "untouched" }
-  /** The new task neither runs nor has ended yet. */
-  | { readonly kind: "starting" }
+  /** The new task is not ready, and has not ended. */
+  | { readonly kind: "starting"; readonly overdue?: Task }
   | {
-      /** The new task runs or has ended. */
+      /** The new task is ready or has ended. */
       readonly kind: "settled";
       readonly task: Task;
       readonly agoMs: number;
@@ -37,8 +37,8 @@ export function slotProgress(
 ): SlotProgress {
   if (isOutdated(slot, context)) return OUTDATED;
   const task = taskOfUpdate(slot, context.service);
-  if (task === undefined) return isStarting(slot) ? STARTING : UNTOUCHED;
-  if (!isSettledTask(task)) return STARTING;
+  if (task === undefined) return isStarting(slot) ? starting(slot) : UNTOUCHED;
+  if (!isSettledTask(task)) return starting(slot);
   const agoMs = context.time.nowMs - settledMs(task);
   const failed = hasFailed(task, context.service, rules) && !hasRunOnce(task, slot, context);
   return { kind: "settled", task, agoMs, failed };
@@ -49,8 +49,13 @@ export function isOutdated(slot: Slot, context: ServiceContext): boolean {
   return latest !== undefined && !context.isCurrent(latest);
 }
 
-function isSettledTask({ status: { state } }: Task): boolean {
-  return state === "running" || isTerminal(state);
+function starting({ active }: Slot): SlotProgress {
+  const task = active.at(-1);
+  return task?.status.notReady?.isOverdue === true ? { kind: "starting", overdue: task } : STARTING;
+}
+
+function isSettledTask(task: Task): boolean {
+  return isReady(task) || isTerminal(task.status.state);
 }
 
 /** The newest one: the replacement of a drained node's task counts instead of it. */
@@ -62,7 +67,9 @@ function taskOfUpdate(slot: Slot, service: Service): Task | undefined {
 /** The task was created by a previous update to the same template and is not running yet. */
 function isStarting(slot: Slot): boolean {
   const latest = slot.active.at(-1);
-  return latest !== undefined && latest.restartsAtMs === undefined && !isSettledTask(latest);
+  if (latest === undefined || latest.restartsAtMs !== undefined) return false;
+  // One that has run may be waiting for just the repair that this update brings to the others.
+  return latest.status.state !== "running" && !isTerminal(latest.status.state);
 }
 
 function isMadeByUpdate(task: Task, service: Service): boolean {

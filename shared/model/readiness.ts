@@ -1,0 +1,77 @@
+/** What a task must pass to be ready: the ports of its routes, and the check that its labels give. */
+import type { ServiceFrame } from "../docker-api/service-spec.js";
+import type { TaskSpec } from "../docker-api/task-spec.js";
+import { routeAddress, routesOf } from "./route.js";
+import { READY } from "./settings/table/ready.js";
+
+/** The releases that read this format of the state also know readiness. */
+export const READINESS_FORMAT = 9;
+
+/** The port of each route to the tasks, by `routeAddress`. */
+export type RoutePorts = Readonly<Record<string, number>>;
+
+export function routePortsOf(frame: ServiceFrame | undefined): RoutePorts {
+  return Object.fromEntries(
+    routesOf(frame).flatMap((route) =>
+      route.target.kind === "tasks" ? [[routeAddress(route), route.target.port] as const] : [],
+    ),
+  );
+}
+
+export function distinctPorts(routePorts: RoutePorts = {}): number[] {
+  return [...new Set(Object.values(routePorts))].sort((a, b) => a - b);
+}
+
+/** No probe has an address: that is always the task's own. */
+export type Probe = PortProbe | { readonly kind: "command"; readonly command: readonly string[] };
+
+export type PortProbe =
+  | { readonly kind: "tcp"; readonly port: number }
+  | {
+      readonly kind: "http";
+      readonly port: number;
+      readonly path: string;
+      /** Frameworks refuse host names that they do not know, so this is that of a route. */
+      readonly hostHeader: string;
+    };
+
+export interface ReadinessCheck {
+  /** All must pass, in this order. */
+  readonly probes: readonly Probe[];
+  readonly intervalMs: number;
+  readonly timeoutMs: number;
+  readonly retries: number;
+  readonly deadlineMs: number | undefined;
+}
+
+/** Undefined if tasks are ready as soon as they run. */
+export function readinessCheck(
+  { ContainerSpec }: TaskSpec,
+  routePorts: RoutePorts = {},
+): ReadinessCheck | undefined {
+  const routed = distinctPorts(routePorts);
+  const { cmd, path, port = routed[0], ...timing } = READY.read(ContainerSpec?.Labels);
+  const probes = routed.flatMap((one): Probe[] =>
+    one === port ? [] : [{ kind: "tcp", port: one }],
+  );
+  if (port !== undefined)
+    probes.unshift(
+      path === undefined
+        ? { kind: "tcp", port }
+        : { kind: "http", port, path, hostHeader: hostOf(routePorts, port) },
+    );
+  if (cmd !== undefined) probes.push({ kind: "command", command: cmd });
+  if (probes.length === 0) return undefined;
+  const { deadline: deadlineMs, interval: intervalMs, retries, timeout: timeoutMs } = timing;
+  return { probes, intervalMs, timeoutMs, retries, deadlineMs };
+}
+
+export function hasReadinessSettings({ ContainerSpec }: TaskSpec): boolean {
+  return READY.settings.some(({ label }) => ContainerSpec?.Labels?.[label] !== undefined);
+}
+
+function hostOf(routePorts: RoutePorts, port: number): string {
+  const isOfPort = (address: string): boolean =>
+    routePorts[address] === port && !address.startsWith("*");
+  return Object.keys(routePorts).find(isOfPort)?.replace(/\/.*/, "") ?? "localhost";
+}

@@ -1,0 +1,98 @@
+/** Probes a port of a task from its host, as a router reaches it. The image needs no program for that. */
+import { once } from "node:events";
+import { readFile } from "node:fs/promises";
+import { get, type IncomingMessage } from "node:http";
+import { connect, SocketAddress } from "node:net";
+import { endianness } from "node:os";
+
+import { onAbort } from "../../shared/async/signals.js";
+import { SECOND_MS } from "../../shared/core/time.js";
+import type { PortProbe } from "../../shared/model/readiness.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import { type Listener, type ProbeFailure, refused } from "./core/probe-failure.js";
+
+export interface PortTarget {
+  readonly address: string;
+  /** A process of the task. Undefined on the host's network, whose sockets are mostly those of others. */
+  readonly pid?: number | undefined;
+  readonly clock: Clock;
+  readonly timeoutMs: number;
+}
+
+export const HOST_ADDRESS = "127.0.0.1";
+
+/** The local address and port of a listening socket in `/proc/net/tcp` (proc(5)). */
+const LISTENING = / ([\dA-F]+):([\dA-F]{4}) 0+:0000 0A /g;
+
+/** @returns undefined if it has passed */
+export async function probePort(
+  probe: PortProbe,
+  target: PortTarget,
+  signal: AbortSignal,
+): Promise<ProbeFailure | undefined> {
+  const first = await attempt(probe, target, signal);
+  if (first?.reason !== "not-listening" || target.pid === undefined) return first;
+  const cause = refused(probe.port, await listenersOf(target.pid));
+  // The program may have begun to listen in between.
+  const second = cause.reason === "other-address" ? await attempt(probe, target, signal) : first;
+  return second?.reason === "not-listening" ? cause : second;
+}
+
+/** It follows no redirect and reads no body, so the answer can neither lead elsewhere nor be disclosed. */
+async function attempt(
+  probe: PortProbe,
+  { address, clock, timeoutMs }: PortTarget,
+  signal: AbortSignal,
+): Promise<ProbeFailure | undefined> {
+  signal.throwIfAborted();
+  const { port } = probe;
+  const what = probe.kind === "http" ? `GET ${probe.path} on port ${port}` : `port ${port}`;
+  const socket = connect(port, address);
+  const timer = clock.after(timeoutMs, () =>
+    socket.destroy(new Error(`no answer within ${timeoutMs / SECOND_MS}s`)),
+  );
+  const unlisten = onAbort(signal, () => socket.destroy(new Error("aborted")));
+  try {
+    await once(socket, "connect");
+    if (probe.kind === "tcp") return undefined;
+    const headers = { host: probe.hostHeader, "user-agent": "skep-ready", accept: "*/*" };
+    const { statusCode = 0 } = await new Promise<IncomingMessage>((resolve, reject) => {
+      get({ createConnection: () => socket, path: probe.path, headers }, resolve)
+        .on("upgrade", resolve)
+        .on("error", reject);
+    });
+    if (statusCode < 400) return undefined;
+    return { reason: "http-status", detail: `${what} answers with status ${statusCode}` };
+  } catch (error) {
+    signal.throwIfAborted();
+    const { code, message } = error as NodeJS.ErrnoException;
+    return code === "ECONNREFUSED"
+      ? refused(port, [])
+      : { reason: "no-answer", detail: `${what}: ${message}` };
+  } finally {
+    timer.cancel();
+    unlisten();
+    socket.destroy();
+  }
+}
+
+async function listenersOf(pid: number): Promise<Listener[]> {
+  // The process may have ended, and a kernel without IPv6 has no second table.
+  const read = (name: string): Promise<string> =>
+    readFile(`/proc/${pid}/net/${name}`, "latin1").catch(() => "");
+  const tables = await Promise.all([read("tcp"), read("tcp6")]);
+  return [...tables.join("").matchAll(LISTENING)].map(([, address = "", port = ""]) => ({
+    host: hostOf(address),
+    port: Number.parseInt(port, 16),
+  }));
+}
+
+/** The kernel prints an address as words of 32 bits in the host's byte order. */
+function hostOf(hex: string): string {
+  const bytes = Buffer.from(hex, "hex");
+  if (endianness() === "LE") bytes.swap32();
+  if (bytes.length === 4) return bytes.join(".");
+  const groups = bytes.toString("hex").replaceAll(/.{4}(?!$)/g, "$&:");
+  const { address } = new SocketAddress({ address: groups, family: "ipv6" });
+  return /^::ffff:([\d.]+)$/.exec(address)?.[1] ?? `[${address}]`;
+}
