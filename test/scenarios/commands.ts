@@ -112,6 +112,15 @@ const COMMANDS: Readonly<Record<string, Command>> = {
     world.hosts.setHealth(world.taskAt(slotName).id, "healthy");
     return undefined;
   },
+  /** close-port web.1: it no longer listens; open-port web.1: it listens again */
+  "close-port": async (world, { words: [slotName = ""] }) => {
+    world.hosts.probes.closed.add(world.taskAt(slotName).id);
+    return undefined;
+  },
+  "open-port": async (world, { words: [slotName = ""] }) => {
+    world.hosts.probes.closed.delete(world.taskAt(slotName).id);
+    return undefined;
+  },
   /** drain n1, or drain n1 deadline=30s */
   drain: async (world, { words: [id = ""], options: { deadline } }) => {
     const drain = deadline === undefined ? {} : { Within: nanoseconds(deadline) };

@@ -15,6 +15,8 @@ import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import { nextStep as stepOfAgent } from "../../worker/agent/core/task-machine.js";
 import { CheckedContainer } from "./checked-container.js";
+import { ProbedContainers } from "./probed-containers.js";
+import { hasReadinessSettings } from "../../shared/model/readiness.js";
 
 /** Time from assigned to ready, and from ready to running. */
 const STEP_MS = 50;
@@ -26,6 +28,7 @@ const STOP_MS = 200;
 const SIGKILL_EXIT_CODE = 137;
 
 export class SimulatedHosts {
+  readonly probes: ProbedContainers;
   readonly #store: StoreAccess;
   readonly #clock: Clock;
   readonly #steps = new Map<TaskId, Timer>();
@@ -37,6 +40,7 @@ export class SimulatedHosts {
   constructor(store: StoreAccess, clock: Clock) {
     this.#store = store;
     this.#clock = clock;
+    this.probes = new ProbedContainers(clock);
     store.watch(({ events }) => {
       for (const event of events) {
         if (event.type === "task" && event.after !== undefined) this.#consider(event.after);
@@ -85,9 +89,7 @@ export class SimulatedHosts {
   #consider(task: Task): void {
     this.#cancelStep(task.id);
     if (task.nodeId === undefined || this.#cut.has(task.nodeId) || waitsForHold(task)) return;
-    if (isTerminal(task.status.state)) this.#checked.delete(task.id);
-    else if (task.status.state === "starting") this.#startChecks(task);
-    const next = nextStep(task, this.#specOf(task), this.#checked.get(task.id));
+    const next = this.#nextStep(task);
     if (next === undefined) return;
     const timer = this.#clock.after(next.afterMs, () => {
       this.#steps.delete(task.id);
@@ -95,6 +97,22 @@ export class SimulatedHosts {
       else this.#kill(task.id);
     });
     this.#steps.set(task.id, timer);
+  }
+
+  #nextStep(task: Task): NextStep | undefined {
+    const [ContainerSpec, { state }] = [this.#specOf(task), task.status];
+    const isUp = task.desired === "running" && ["ready", "starting", "running"].includes(state);
+    if (isUp && hasReadinessSettings({ ContainerSpec })) {
+      this.probes.start(task, { ContainerSpec }, warmUpMs(ContainerSpec.Image ?? ""), () =>
+        this.#reconsider(task.id),
+      );
+      const change = this.probes.nextReport(task);
+      return change && report(STEP_MS, change);
+    }
+    this.probes.stop(task.id);
+    if (isTerminal(state)) this.#checked.delete(task.id);
+    else if (state === "starting") this.#startChecks(task);
+    return nextStep(task, ContainerSpec, this.#checked.get(task.id));
   }
 
   #startChecks(task: Task): void {

@@ -16,6 +16,7 @@ import type { Placement, RestartPolicy } from "../../shared/docker-api/task-spec
 import { CANARY_LABELS } from "../../shared/model/canary.js";
 import { VOLUMES_STAY_LABEL } from "../../shared/model/local-volumes.js";
 import { nanoseconds } from "./durations.js";
+import { READY } from "../../shared/model/settings/table/ready.js";
 
 /** The change of the spec for each option. */
 const EDITS: Readonly<Record<string, (spec: ServiceSpec, value: string) => ServiceSpec>> = {
@@ -30,6 +31,13 @@ const EDITS: Readonly<Record<string, (spec: ServiceSpec, value: string) => Servi
   "health-interval": (spec, value) => editHealth(spec, { Interval: nanoseconds(value) }),
   "health-retries": (spec, value) => editHealth(spec, { Retries: Number(value) }),
   "health-start-period": (spec, value) => editHealth(spec, { StartPeriod: nanoseconds(value) }),
+  /** ready=80, or ready=80,30s with a deadline */
+  ready: (spec, value) => {
+    const [port = "", deadline] = value.split(",");
+    return editContainer(spec, {
+      Labels: { [READY.labels.port]: port, ...(deadline && { [READY.labels.deadline]: deadline }) },
+    });
+  },
   restart: (spec, value) =>
     editPolicy(spec, { Condition: value as NonNullable<RestartPolicy["Condition"]> }),
   delay: (spec, value) => editPolicy(spec, { Delay: nanoseconds(value) }),

@@ -10,6 +10,8 @@ export interface ContainerBehaviour {
   readonly healthy: "at-once" | "never" | { readonly afterMs: number };
   /** Time until its health check starts to fail permanently; absent: never. */
   readonly unhealthyAfterMs?: number;
+  /** The periods after its start in which it fails a readiness check. */
+  readonly unready?: readonly { readonly fromMs: number; readonly untilMs: number }[];
   /** Time until the process exits by itself; absent: never. */
   readonly endsAfterMs?: number;
   readonly exitCode: number;

@@ -13,7 +13,14 @@ import type { TaskId } from "../../shared/model/ids.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Random } from "../../shared/ports/random.js";
 import { ABSENT, type Health, type TaskObservation } from "../../worker/engine/core/observation.js";
-import type { Engine, EngineEvent, StopOptions, TaskRun } from "../../worker/engine/engine.js";
+import type {
+  Engine,
+  EngineEvent,
+  ProbedTask,
+  Prober,
+  StopOptions,
+  TaskRun,
+} from "../../worker/engine/engine.js";
 import { type ContainerBehaviour, DEFAULT_BEHAVIOUR } from "./container-behaviour.js";
 
 /** Maximum duration of an operation. */
@@ -35,6 +42,8 @@ export interface EngineOperation {
 export class SimulatedEngine implements Engine {
   /** Executed operations, in order. */
   readonly operations: EngineOperation[] = [];
+  /** The containers that have passed a readiness check. */
+  readonly everReady = new Set<TaskId>();
   /** Called when an operation takes effect. */
   onOperation: (act: EngineOperation) => void = () => undefined;
   faults: SimulatedFaults;
@@ -57,6 +66,7 @@ export class SimulatedEngine implements Engine {
   readonly #random: Random;
   readonly #tasks = new Map<TaskId, TaskObservation>();
   readonly #lives = new Map<TaskId, ContainerBehaviour>();
+  readonly #startedMs = new Map<TaskId, number>();
   readonly #ill = new Set<TaskId>();
   readonly #delayedEvents: EngineEvent[] = [];
   readonly #listeners = new Set<(event: EngineEvent | "gone") => void>();
@@ -76,6 +86,25 @@ export class SimulatedEngine implements Engine {
   hasBecomeUnhealthy(taskId: TaskId): boolean {
     return this.#ill.has(taskId);
   }
+
+  /** For how long the container has not been ready; undefined if it is. */
+  unreadyForMs(taskId: TaskId): number | undefined {
+    const ageMs = this.#clock.nowMs() - (this.#startedMs.get(taskId) ?? Infinity);
+    const period = this.#lifeOf(taskId).unready?.find(
+      ({ fromMs, untilMs }) => fromMs <= ageMs && ageMs < untilMs,
+    );
+    return period && ageMs - period.fromMs;
+  }
+
+  readonly prober =
+    ({ taskId }: ProbedTask): Prober =>
+    async (_probe, _timeoutMs, signal) => {
+      await this.#answer(signal);
+      if (this.unreadyForMs(taskId) !== undefined)
+        return { reason: "command", detail: "simulated" };
+      this.everReady.add(taskId);
+      return undefined;
+    };
 
   present(): TaskId[] {
     return [...this.#tasks.keys()];
@@ -151,6 +180,7 @@ export class SimulatedEngine implements Engine {
     const { healthy, unhealthyAfterMs, endsAfterMs, exitCode } = this.#lifeOf(taskId);
     const running = { kind: "running", containerId: taskId, pid: 1, ports: [] } as const;
     this.#tasks.set(taskId, { ...running, health: healthy === "at-once" ? "none" : "starting" });
+    this.#startedMs.set(taskId, this.#clock.nowMs());
     this.onStarted(taskId);
     if (healthy === "at-once") this.onHealthy(taskId);
     if (typeof healthy !== "string") {

@@ -13,7 +13,14 @@ import type {
 } from "../../../manager/store/store-access.js";
 import { NoLeaderError } from "../../../shared/errors/cluster-error.js";
 import type { TaskId } from "../../../shared/model/ids.js";
-import type { Engine, EngineEvent, StopOptions, TaskRun } from "../../../worker/engine/engine.js";
+import type {
+  Engine,
+  EngineEvent,
+  ProbedTask,
+  Prober,
+  StopOptions,
+  TaskRun,
+} from "../../../worker/engine/engine.js";
 import type { SimulatedEngine } from "../simulated-engine.js";
 import type { ProcessClock } from "./process-clock.js";
 
@@ -25,6 +32,11 @@ export class ProcessEngine implements Engine {
     this.#engine = engine;
     this.#process = process;
   }
+
+  readonly prober =
+    (task: ProbedTask): Prober =>
+    (...probe) =>
+      this.#process.deliver(this.#engine.prober(task)(...probe));
 
   ping(signal: AbortSignal): Promise<void> {
     return this.#process.deliver(this.#engine.ping(signal));

@@ -3,6 +3,20 @@ import type { Mutant } from "./mutant.js";
 
 export const AGENT_MUTANTS: readonly Mutant[] = [
   {
+    name: "a task runs before it is ready",
+    file: "worker/agent/core/readiness.ts",
+    find: 'this.#isStarting ? "unknown" : "ready"',
+    replace: '"ready"',
+    caughtBy: "cluster simulation",
+  },
+  {
+    name: "a task that is no longer ready keeps its traffic",
+    file: "manager/networks/state/core/service-endpoints.ts",
+    find: "isReady(task) && isHealthy",
+    replace: 'task.status.state === "running" && isHealthy',
+    caughtBy: "cluster simulation",
+  },
+  {
     name: "the speculative head is kept after a dropped proposal",
     file: "manager/store/proposals.ts",
     find: "if (proposal.head === this.#head) this.endHead();\n    const index",

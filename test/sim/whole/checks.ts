@@ -10,6 +10,7 @@ import { PlacementCheck } from "./placement-check.js";
 import { RestartCheck } from "./restart-check.js";
 import { SlotCheck } from "./slot-check.js";
 import { UpdateCheck } from "./update-check.js";
+import { ReadinessCheck } from "./readiness-check.js";
 
 export function checksOf(context: CheckContext): readonly Check[] {
   AssignmentCheck.attach(context);
@@ -19,6 +20,7 @@ export function checksOf(context: CheckContext): readonly Check[] {
     new PlacementCheck(context),
     new RestartCheck(context),
     new ContainerCheck(context),
+    new ReadinessCheck(context),
     new GenericsCheck(context),
     new FenceCheck(context),
     new AddressCheck(context),

@@ -42,7 +42,27 @@ export function behaviourOf(image: string | undefined, random: Random): Containe
     startMs: random.below(200),
     stopMs: random.below(300),
   };
-  return { ...DEFAULT_BEHAVIOUR, ...usual, ...behaviour(random) };
+  return {
+    ...DEFAULT_BEHAVIOUR,
+    ...usual,
+    ...behaviour(random),
+    ...(isProbed(image) && unreadyPeriods(random)),
+  };
+}
+
+/** Whether services with this image have a readiness check. */
+export function isProbed(image = ""): boolean {
+  return isLongRunning(image) && /[0-2]$/.test(image);
+}
+
+function unreadyPeriods(random: Random): Pick<ContainerBehaviour, "unready"> {
+  const fromMs = 3_000 + random.below(6_000);
+  return {
+    unready: [
+      { fromMs: 0, untilMs: random.below(4_000) },
+      { fromMs, untilMs: fromMs + random.below(6_000) },
+    ],
+  };
 }
 
 function nameOf(image: string | undefined): Image {

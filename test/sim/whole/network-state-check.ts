@@ -22,6 +22,7 @@ export class NetworkStateCheck implements Check {
   readonly #context: CheckContext;
   /** When the task last started or stopped serving. */
   readonly #changedMs = new Map<TaskId, number>();
+  readonly #wasUnready = new Set<TaskId>();
   #nextMs = 0;
 
   constructor(context: CheckContext) {
@@ -34,6 +35,7 @@ export class NetworkStateCheck implements Check {
       if (event.type === "task") {
         const { before, after } = event;
         const id = (after ?? before)?.id;
+        if (after?.status.notReady) this.#wasUnready.add(after.id);
         if (id === undefined || isServing(before) === isServing(after)) continue;
         this.#changedMs.set(id, nowMs);
       }
@@ -116,6 +118,8 @@ export class NetworkStateCheck implements Check {
         for (const address of addresses) {
           const task = tasks.get(`${networkId} ${address}`);
           if (task === undefined || !this.#isSettled(task) || this.#serves(task)) continue;
+          // A task that is not ready keeps its own names, which have its id.
+          if (this.#wasUnready.has(task.id) && dnsName.includes(task.id.slice(0, 12))) continue;
           const detail = `on ${name}, ${dnsName} is ${address}, and ${task.id} is ${task.status.state}`;
           this.#context.reportViolation("no name resolves to a stopped task", detail);
         }
@@ -141,8 +145,8 @@ function addressesOn({ networkId }: OverlayNetwork, { addresses = [] }: Task): r
   return addresses.find((each) => each.networkId === networkId)?.addresses ?? [];
 }
 
-/** The task is running, healthy, and not stopping. */
+/** The task is running, healthy, ready, and not stopping. */
 export function isServing(task: Task | undefined): boolean {
   if (task?.status.state !== "running" || task.status.container?.isUnhealthy === true) return false;
-  return shouldRun(task.desired);
+  return shouldRun(task.desired) && task.status.notReady === undefined;
 }

@@ -9,7 +9,8 @@ import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { CANARY_LABELS } from "../../../shared/model/canary.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { pick } from "../pick.js";
-import { ENDING_IMAGES, LONG_RUNNING_IMAGES } from "./images.js";
+import { ENDING_IMAGES, isProbed, LONG_RUNNING_IMAGES } from "./images.js";
+import { READY } from "../../../shared/model/settings/table/ready.js";
 
 const NS_PER_MS = 1e6;
 const MEBIBYTE = 2 ** 20;
@@ -25,7 +26,7 @@ export function newSpec(name: string, random: Random): ServiceSpec {
     Mode: mode,
     TaskTemplate: {
       ContainerSpec: {
-        Image: imageOf(random, isJob),
+        ...withCheck(imageOf(random, isJob)),
         StopGracePeriod: pick(random, [0, 1_000, 5_000, 10_000]) * NS_PER_MS,
       },
       RestartPolicy: policyOf(random),
@@ -69,14 +70,22 @@ export function workingSpec(spec: ServiceSpec): ServiceSpec {
   const isJob = mode?.ReplicatedJob !== undefined || mode?.GlobalJob !== undefined;
   const Image = isJob ? "once:sound" : "plain:sound";
   const { ContainerSpec: container } = spec.TaskTemplate ?? {};
-  return withTemplate(spec, { ContainerSpec: { ...container, Image } });
+  return withTemplate(spec, { ContainerSpec: { ...container, ...withCheck(Image) } });
 }
 
 function withNewImage(spec: ServiceSpec, random: Random): ServiceSpec {
   const job = spec.Mode?.ReplicatedJob ?? spec.Mode?.GlobalJob;
   const { ContainerSpec: container } = spec.TaskTemplate ?? {};
   const Image = imageOf(random, job !== undefined);
-  return withTemplate(spec, { ContainerSpec: { ...container, Image } });
+  return withTemplate(spec, { ContainerSpec: { ...container, ...withCheck(Image) } });
+}
+
+function withCheck(Image: string): NonNullable<TaskSpec["ContainerSpec"]> {
+  const { cmd, interval, retries } = READY.labels;
+  return {
+    Image,
+    Labels: isProbed(Image) ? { [cmd]: "check", [interval]: "1s", [retries]: "1" } : {},
+  };
 }
 
 function withTemplate(spec: ServiceSpec, change: TaskSpec): ServiceSpec {

@@ -1,0 +1,69 @@
+/**
+ * Containers with a readiness check, which the agent's own code probes. The image `localhost` listens on
+ * 127.0.0.1, `other-port` on port 8080, and all others on the right port after their warm-up.
+ */
+import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
+import type { TaskId } from "../../shared/model/ids.js";
+import type { Task } from "../../shared/model/task.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import { nextStep, type StatusChange } from "../../worker/agent/core/task-machine.js";
+import { type ReadinessWatch, watchReadiness } from "../../worker/agent/readiness-watch.js";
+import { refused } from "../../worker/engine/core/probe-failure.js";
+import type { Prober } from "../../worker/engine/engine.js";
+import { testLogger } from "../setup/bug-watch.js";
+
+const RUNNING = {
+  kind: "running",
+  containerId: "probed",
+  pid: 1,
+  health: "none",
+  ports: [],
+} as const;
+
+export class ProbedContainers {
+  readonly closed = new Set<TaskId>();
+  readonly #watches = new Map<TaskId, ReadinessWatch | undefined>();
+  readonly #clock: Clock;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  start(task: Task, spec: TaskSpec, warmUpMs: number, onChange: () => void): void {
+    if (this.#watches.has(task.id)) return;
+    const [clock, image] = [this.#clock, spec.ContainerSpec?.Image];
+    const listensAtMs = clock.nowMs() + warmUpMs;
+    const prober: Prober = async (probe) => {
+      const port = "port" in probe ? probe.port : 0;
+      if (image === "localhost") return refused(port, [{ host: "127.0.0.1", port }]);
+      if (image === "other-port") return refused(port, [{ host: "0.0.0.0", port: 8080 }]);
+      return this.closed.has(task.id) || clock.nowMs() < listensAtMs
+        ? refused(port, [])
+        : undefined;
+    };
+    const template = { ...task, serviceName: "", serviceLabels: {}, template: spec };
+    const watch = watchReadiness(
+      { clock, engine: { prober: () => prober }, logger: testLogger },
+      { assignment: { task, template }, container: RUNNING, reported: task.status, onChange },
+      new AbortController().signal,
+    );
+    this.#watches.set(task.id, watch);
+  }
+
+  stop(taskId: TaskId): void {
+    this.#watches.get(taskId)?.stop();
+  }
+
+  nextReport({ id, status }: Task): StatusChange | undefined {
+    const step = nextStep({
+      desired: "running",
+      launches: "allow",
+      observed: RUNNING,
+      readiness: this.#watches.get(id)?.current(),
+      reported: status.state,
+      reportedError: status.error,
+      isReportedUnhealthy: false,
+    });
+    return step.kind === "report" ? step.change : undefined;
+  }
+}
