@@ -16,6 +16,7 @@ import {
 import { InvalidArgumentError } from "./errors/cluster-error.js";
 import { nearest } from "./model/similar-word.js";
 import { decodeText } from "./text-file.js";
+import { missingQuotes } from "./yaml-hints.js";
 import { isNestedTooDeeply } from "./yaml-nesting.js";
 
 export interface Field {
@@ -45,13 +46,14 @@ export function readFields(bytes: Uint8Array, path: string, known: readonly stri
     uniqueKeys: false,
   });
   const lineAt = (offset = 0): number => Math.max(1, lines.linePos(offset).line);
+  const textAt = (line: number): string => text.split("\n")[line - 1] ?? "";
   const [error] = document.errors;
   if (error !== undefined) {
     const line = lineAt(error.pos[0]);
     // Copied from a web page, it looks like a normal one.
-    const isOdd = text.split("\n")[line - 1]?.includes("\u00a0");
+    const isOdd = textAt(line).includes("\u00a0");
     const hint = isOdd ? " (replace the no-break space by a normal one)" : "";
-    throw problem(path, line, error.message + hint);
+    throw problem(path, line, missingQuotes(textAt(line)) ?? error.message + hint);
   }
   const root: Node | null = document.contents;
   if (root === null || (isScalar(root) && isNull(root))) return [];
@@ -68,7 +70,10 @@ export function readFields(bytes: Uint8Array, path: string, known: readonly stri
     if (before !== undefined)
       throw problem(path, line, `${name} is already set on line ${before.line}`);
     const read = valueOf(value);
-    if (read === undefined) throw problem(path, line, `${name} needs a value, or a list of values`);
+    if (read === undefined) {
+      const cause = missingQuotes(textAt(line)) ?? `${name} needs a value, or a list of values`;
+      throw problem(path, line, cause);
+    }
     fields.set(name, { key: name, line, value: read });
   }
   return [...fields.values()];

@@ -8,24 +8,16 @@ test("the last value of a key wins", () => {
 });
 
 describe("variables from files and flags", () => {
-  const env = { HOME: "/root", EMPTY: "" };
+  const env = { EMPTY: "" };
 
   test("keep their order, and later ones replace earlier ones", () => {
-    const file = "\uFEFFA=1\n# comment\n\n  B=2\r\nHOME\nUNSET\nA=3\n";
-    expect(collectVariables([["f", file]], ["C=4", "B=5", "EMPTY", "UNKNOWN"], env)).toEqual([
-      "HOME=/root",
+    const file = new Map(Object.entries({ B: "2", A: "3" }));
+    expect(collectVariables([file], ["C=4", "B=5", "EMPTY", "UNKNOWN"], env)).toEqual([
       "A=3",
       "C=4",
       "B=5",
       "EMPTY=",
       "UNKNOWN",
     ]);
-  });
-
-  test.each([
-    ["=x", "no variable name on line '=x' of vars"],
-    ["A B=c", "variable 'A B' contains whitespaces (in vars)"],
-  ])("a file with %s is refused", (contents, message) => {
-    expect(() => collectVariables([["vars", contents]], [], env)).toThrow(message);
   });
 });

@@ -34,18 +34,15 @@ export function toMap(pairs: readonly string[]): Record<string, string> {
 /**
  * Merges variables from files and flags; later ones replace earlier ones. As in Docker, a name
  * without a value takes it from the caller's environment.
- *
- * @param files contents by path
- * @throws BadValueError
  */
 export function collectVariables(
-  files: readonly (readonly [path: string, contents: string])[],
+  files: readonly ReadonlyMap<string, string>[],
   input: readonly string[],
   env: Environment,
 ): string[] {
-  const fromFiles = files.flatMap(([path, contents]) => variablesIn(path, contents, env));
+  const fromFiles = files.flatMap((file) => [...file].map((entry) => entry.join("=")));
   const byName = new Map<string, string>();
-  for (const variable of [...fromFiles, ...input.map((one) => withCallerValue(one, env) ?? one)]) {
+  for (const variable of [...fromFiles, ...input.map((one) => withCallerValue(one, env))]) {
     const [name] = cut(variable, "=");
     // Deleting first moves the variable to its last position.
     byName.delete(name);
@@ -54,27 +51,8 @@ export function collectVariables(
   return [...byName.values()];
 }
 
-/**
- * Parses lines of `NAME=value` and `#` comments. A name without a value is skipped if the caller's
- * environment lacks it.
- */
-function variablesIn(path: string, contents: string, env: Environment): string[] {
-  return contents
-    .split("\n")
-    .map((line) => line.trimStart())
-    .filter((line) => line !== "" && !line.startsWith("#"))
-    .flatMap((line) => {
-      const [name] = cut(line, "=");
-      if (name === "") throw new BadValueError(`no variable name on line '${line}' of ${path}`);
-      if (/\s/.test(name)) {
-        throw new BadValueError(`variable '${name}' contains whitespaces (in ${path})`);
-      }
-      return withCallerValue(line, env) ?? [];
-    });
-}
-
-function withCallerValue(variable: string, env: Environment): string | undefined {
+function withCallerValue(variable: string, env: Environment): string {
   if (variable.includes("=")) return variable;
   const own = env[variable];
-  return own === undefined ? undefined : `${variable}=${own}`;
+  return own === undefined ? variable : `${variable}=${own}`;
 }

@@ -1,6 +1,6 @@
 /** The environment of each service: its own variables, those of its `env_file`, and the caller's. */
 import { BadValueError } from "../errors.js";
-import { type EnvironmentEntries, parseDotenv, parseRawEnvironment } from "./core/dotenv.js";
+import { parseEnvFile } from "./core/env-file.js";
 import type { Variables } from "./core/interpolate.js";
 import type { Problems } from "./core/problems.js";
 import { isEnabled } from "./core/services.js";
@@ -10,15 +10,16 @@ import {
   map,
   type MapNode,
   scalar,
+  textOf,
   withEntries,
   type YamlNode,
 } from "./core/yaml-tree.js";
-import { type ProjectFiles, shownPath } from "./project-files.js";
+import { isMissing, type ProjectFiles, shownPath } from "./project-files.js";
 import { serviceFields } from "./schema/service.js";
 
 export interface EnvironmentSources {
   readonly files: ProjectFiles;
-  readonly variables: Variables;
+  readonly variablesOf: (service: string) => Variables;
   readonly problems: Problems;
   /** The files of other services may not exist. */
   readonly profiles: readonly string[];
@@ -34,59 +35,63 @@ export function withEnvironments(root: MapNode, sources: EnvironmentSources): Ma
     ([name, service]) =>
       [
         name,
-        isEnabled(service, sources.profiles) ? withEnvironment(service, sources) : service,
+        isEnabled(service, sources.profiles)
+          ? withEnvironment(service, sources.variablesOf(name), sources)
+          : service,
       ] as const,
   );
   return withEntries(root, { services: map(entries, services) });
 }
 
-function withEnvironment(node: YamlNode, sources: EnvironmentSources): YamlNode {
+function withEnvironment(
+  node: YamlNode,
+  callers: Variables,
+  sources: EnvironmentSources,
+): YamlNode {
   const given = entryOf(node, "environment");
-  const variables = new Map([
-    ...variablesOfFiles(node, sources),
-    ...(given?.kind === "map" ? given.entries : []),
-  ]);
+  const own = new Map<string, YamlNode>();
+  const known = new Map(callers);
+  for (const [name, written] of given?.kind === "map" ? given.entries : []) {
+    const value = textOf(written) ?? callers.get(name);
+    own.set(name, scalar(value ?? null, written));
+    if (value !== undefined && !known.has(name)) known.set(name, value);
+  }
+  const variables = new Map([...variablesOfFiles(node, known, sources), ...own]);
   if (variables.size === 0) return node;
-  const complete = [...variables].map(([name, value]) => {
-    const isNameOnly = value.kind === "scalar" && value.value === null;
-    const callers = isNameOnly ? sources.variables.get(name) : undefined;
-    return [name, callers === undefined ? value : scalar(callers, value)] as const;
-  });
-  const environment = map(complete.toSorted(byKey), given ?? node);
+  const environment = map([...variables].toSorted(byKey), given ?? node);
   return serviceFields.merge(node, map([["environment", environment]], node), "specification");
 }
 
 function variablesOfFiles(
   node: YamlNode,
-  sources: EnvironmentSources,
+  variables: Variables,
+  { files, problems, isFormatV3 }: EnvironmentSources,
 ): (readonly [string, YamlNode])[] {
   const at = entryOf(node, "env_file")?.at ?? node.at;
   const earlier = new Map<string, string>();
-  return (serviceFields.valueOf(node).env_file ?? []).flatMap((file) => {
+  for (const file of serviceFields.valueOf(node).env_file ?? []) {
     const { path = "", required = true, format } = typeof file === "string" ? { path: file } : file;
     try {
-      const text = sources.files.sharedText(path);
-      const found =
-        format === "raw"
-          ? parseRawEnvironment(text)
-          : parseDotenv(text, { ...sources, earlier, file: shownPath(path) });
-      for (const [name, value] of found) if (value !== null) earlier.set(name, value);
-      if (sources.isFormatV3)
-        for (const name of readDifferently(found, text))
-          sources.problems.warn(at, difference(name, path));
-      return [...found].map(([name, value]) => [name, scalar(value, { at })] as const);
+      const text = files.sharedText(path);
+      const source = { file: shownPath(path), variables, earlier, problems };
+      const found = parseEnvFile(text, { ...source, format: format ?? "compose" });
+      for (const [name, value] of found) earlier.set(name, value);
+      if (isFormatV3)
+        for (const name of readDifferently(found, text)) problems.warn(at, difference(name, path));
     } catch (error) {
       if (!(error instanceof BadValueError)) throw error;
-      if (required) sources.problems.error(at, `env_file: ${error.message}`);
-      return [];
+      if (required || !isMissing(error)) problems.error(at, `env_file: ${error.message}`);
     }
-  });
+  }
+  return [...earlier].map(([name, value]) => [name, scalar(value, { at })]);
 }
 
-/** `docker stack` takes everything after `=` as the value. */
-function readDifferently(found: EnvironmentEntries, text: string): string[] {
-  const raw = parseRawEnvironment(text);
-  return [...found.keys()].filter((name) => raw.get(name) !== found.get(name));
+/** `docker stack` takes each line as it is. */
+function readDifferently(found: Variables, text: string): string[] {
+  const lines = new Set(text.split("\n").map((line) => line.trimStart()));
+  return [...found]
+    .filter(([name, value]) => !lines.has(name) && !lines.has(`${name}=${value}`))
+    .map(([name]) => name);
 }
 
 /** The text omits the values, which may be passwords. */

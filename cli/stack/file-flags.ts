@@ -1,19 +1,35 @@
 /** The flags that select a stack's Compose files. */
+import type { Environment } from "../daemon/endpoint.js";
 import { csvFields } from "../flags/csv.js";
-import { type Flag, type FlagSet, type FlagValues, list } from "../flags/flag.js";
+import { type Flag, type FlagSet, type FlagValues, list, text } from "../flags/flag.js";
+import type { FileChoice } from "./find-files.js";
 
 const composeFiles: Flag<string[]> = {
   short: "c",
   valueType: "stringSlice",
   summary:
-    'Path to a Compose file, or "-" to read from stdin; repeatable, later files override (default compose.yaml)',
+    'Path to a Compose file, or "-" to read from stdin; repeatable, later files override; also $COMPOSE_FILE (default compose.yaml)',
   completion: { kind: "files" },
   parse: (input, before = []) => [...before, ...csvFields(input)],
 };
 
 export const FILE_FLAGS = {
   "compose-file": composeFiles,
+  "env-file": list("Read variables for the Compose files from this file instead of .env", {
+    completion: { kind: "files" },
+  }),
   profile: list("Also include the services of this profile (default $COMPOSE_PROFILES)"),
+  "project-directory": text(
+    "Folder at which relative paths start (default: that of the first file)",
+    {
+      completion: { kind: "files" },
+    },
+  ),
 } satisfies FlagSet;
 
 export type FileFlags = FlagValues<typeof FILE_FLAGS>;
+
+export function chosenFiles(flags: FileFlags, env: Environment): FileChoice {
+  const { "compose-file": files, "env-file": envFiles, "project-directory": folder } = flags;
+  return { files, envFiles, folder, env };
+}

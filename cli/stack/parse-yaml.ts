@@ -15,6 +15,7 @@ import {
   type YAMLMap,
 } from "yaml";
 
+import { missingQuotes } from "../../shared/yaml-hints.js";
 import { isNestedTooDeeply } from "../../shared/yaml-nesting.js";
 import { ComposeFileError, located, noBreakSpaceHint } from "./core/problems.js";
 import {
@@ -38,6 +39,10 @@ const DEPTH_MAX = 100;
 
 /** YAML 1.1, which Docker reads, writes file modes like this: `0444`. */
 const OCTAL = /^[+-]?0[0-7]+$/;
+
+/** Numbers and dates of YAML 1.1 that are text in YAML 1.2. */
+const OLD_NUMBER = /^[+-]?(\d+_[\d_]*(\.\d*)?|0b[01]+)$/;
+const OLD_DATE = /^\d{4}-\d\d?-\d\d?([Tt ]\d\d?:\d\d?:\d\d?[\d.:Z+-]*)?$/;
 
 const MERGE_TAGS: Readonly<Record<string, MergeTag>> = {
   "!reset": "reset",
@@ -67,8 +72,9 @@ export function parseYaml(text: string, file: string): YamlNode[] {
     const [error] = document.errors;
     if (error !== undefined) {
       const at = reader.positionOf(error.pos[0]);
-      const hint = noBreakSpaceHint(text.split("\n")[at.line - 1] ?? "");
-      throw new ComposeFileError(located(at, `${error.message}${hint}`));
+      const line = text.split("\n")[at.line - 1] ?? "";
+      const cause = missingQuotes(line) ?? `${error.message}${noBreakSpaceHint(line)}`;
+      throw new ComposeFileError(located(at, cause));
     }
     const root = document.contents;
     return root === null || (isScalar(root) && root.value === null) ? [] : [reader.read(root)];
@@ -129,13 +135,17 @@ class TreeReader {
         (node.items as Node[]).map((item) => this.read(item)),
         { at, tag },
       );
-    return scalar(plainValue(node as Scalar), { at, tag });
+    const difference = isRewritten(node as Scalar)
+      ? "rewrites it as a number or a time: put it in quotes"
+      : undefined;
+    return scalar(plainValue(node as Scalar), { at, tag, difference });
   }
 
   #expanded(anchor: string, at: Position): YamlNode {
     const found = this.#anchors.get(anchor);
     if (found === undefined) {
-      throw new ComposeFileError(located(at, `*${anchor} has no anchor &${anchor} before it`));
+      const cause = missingQuotes(`*${anchor}`) ?? `*${anchor} has no anchor &${anchor} before it`;
+      throw new ComposeFileError(located(at, cause));
     }
     this.#count(found, at);
     return { ...found.node, at };
@@ -200,4 +210,12 @@ function plainValue({ value, source = "", type }: Scalar): Plain {
   }
   if (typeof value === "boolean" || value === null) return value;
   return typeof value === "string" ? value : source;
+}
+
+/** Whether Compose makes another text of it; it writes small and large fractions with exponents. */
+function isRewritten({ value, source = "", type, tag }: Scalar): boolean {
+  if (type !== "PLAIN" || tag !== undefined) return false;
+  if (typeof value !== "number") return OLD_NUMBER.test(source) || OLD_DATE.test(source);
+  const isFraction = /^[+-]?\d*[.e]/i.test(source) && value !== 0;
+  return isFraction && (Math.abs(value) < 1e-4 || Math.abs(value) >= 1e6);
 }

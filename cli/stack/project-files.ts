@@ -1,10 +1,15 @@
 /** Reads the files that a project consists of, up to a number that real projects do not reach. */
 import { relative, resolve } from "node:path";
 
+import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import { BadValueError } from "../errors.js";
-import { parseDotenv } from "./core/dotenv.js";
+import { parseEnvFile } from "./core/env-file.js";
 import type { Variables } from "./core/interpolate.js";
 import { ComposeFileError, type Problems } from "./core/problems.js";
+import type { YamlNode } from "./core/yaml-tree.js";
+import { parseYaml } from "./parse-yaml.js";
+
+export const STDIN = "-";
 
 /** Files that include two others each would double with every level. */
 const FILES_MAX = 200;
@@ -20,22 +25,32 @@ export class ProjectFiles {
     this.#problems = problems;
   }
 
-  /** @throws BadValueError if the file cannot be read */
-  text(path: string): string {
-    this.#filesRead += 1;
-    if (this.#filesRead > FILES_MAX) {
-      throw new ComposeFileError(`a stack can have up to ${FILES_MAX} files`);
+  /** One that cannot be read or decoded exists: its error follows when it is used. */
+  exists(path: string): boolean {
+    try {
+      this.#readText(path);
+      return true;
+    } catch (error) {
+      if (!(error instanceof InvalidArgumentError)) throw error;
+      return !isMissing(error);
     }
-    return this.#readText(path);
   }
 
   /**
-   * Of an `env_file`, which many services can share.
+   * @param label for messages
+   * @throws ComposeFileError, BadValueError if the file cannot be read
+   */
+  documents(path: string, label = path === STDIN ? "standard input" : path): YamlNode[] {
+    return parseYaml(this.#text(path), label);
+  }
+
+  /**
+   * Of an env file, which many services can share.
    *
    * @throws BadValueError if the file cannot be read
    */
   sharedText(path: string): string {
-    const text = this.#shared.get(path) ?? this.text(path);
+    const text = this.#shared.get(path) ?? this.#text(path);
     this.#shared.set(path, text);
     return text;
   }
@@ -47,27 +62,33 @@ export class ProjectFiles {
    */
   variables(folder: string, paths: readonly string[], known: Variables): Variables {
     const found = new Map<string, string>();
-    const texts =
-      paths.length === 0
-        ? this.#optional(resolve(folder, ".env"))
-        : paths.map((path) => [path, this.text(path)] as const);
-    for (const [path, text] of texts) {
-      const context = { file: shownPath(path), variables: known, problems: this.#problems };
-      for (const [name, value] of parseDotenv(text, context)) {
-        if (value !== null) found.set(name, value);
+    const source = { variables: known, earlier: found, problems: this.#problems };
+    for (const path of paths.length === 0 ? [resolve(folder, ".env")] : paths) {
+      try {
+        const file = { ...source, file: shownPath(path), format: "compose" } as const;
+        for (const [name, value] of parseEnvFile(this.sharedText(path), file))
+          found.set(name, value);
+      } catch (error) {
+        if (paths.length > 0 || !isMissing(error)) throw error;
       }
     }
     return new Map([...found, ...known]);
   }
 
-  #optional(path: string): (readonly [path: string, text: string])[] {
-    try {
-      return [[path, this.text(path)]];
-    } catch (error) {
-      if (error instanceof BadValueError) return [];
-      throw error;
+  #text(path: string): string {
+    this.#filesRead += 1;
+    if (this.#filesRead > FILES_MAX) {
+      throw new ComposeFileError(`a stack can have up to ${FILES_MAX} files`);
     }
+    return this.#readText(path);
   }
+}
+
+/** A folder counts as missing, because Python's virtual environments are often called `.env`. */
+export function isMissing(error: unknown): boolean {
+  if (!(error instanceof BadValueError)) return false;
+  const { code = "ENOENT" } = (error.cause ?? {}) as NodeJS.ErrnoException;
+  return ["ENOENT", "ENOTDIR", "EISDIR"].includes(code);
 }
 
 /** Relative to the working directory if it is below. */

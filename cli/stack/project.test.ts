@@ -150,14 +150,7 @@ networks: { back: }
     expect([...(project.model.networks?.keys() ?? [])]).toEqual(["back"]);
   });
 
-  test("refuses a name that both files define, and circles", () => {
-    const conflict = {
-      "compose.yml": "include: [b.yml]\nservices: { web: { image: a } }",
-      "b.yml": "services: { web: { image: b } }",
-    };
-    expect(errorOf({ files: conflict })).toBe(
-      "/app/compose.yml:2: services.web is also defined by an included file (/app/b.yml:1: services.web)",
-    );
+  test("refuses circles", () => {
     const circle = { "compose.yml": "include: [b.yml]", "b.yml": "include: [b.yml]" };
     expect(errorOf({ files: circle })).toBe("/app/b.yml:1: include leads back to /app/b.yml");
   });

@@ -1,18 +1,43 @@
 /** Loads a stack from its Compose files, up to what `skep stack config` prints. */
+import { resolve } from "node:path";
+
+import { UsageError } from "../errors.js";
 import { withAppliedKeys } from "./core/applied-keys.js";
+import { warnOfDifferences } from "./core/differences.js";
 import type { Variables } from "./core/interpolate.js";
-import { enabledServices } from "./core/services.js";
+import { Problems } from "./core/problems.js";
+import { checkImages, enabledServices, profilesOf } from "./core/services.js";
 import type { Dialect } from "./core/shape.js";
-import type { MapNode } from "./core/yaml-tree.js";
-import { type FileSource, loadFiles } from "./load-files.js";
-import { type ComposeFile, composeFile } from "./schema/compose-file.js";
+import { entryOf, type MapNode, textOf } from "./core/yaml-tree.js";
+import { type FileChoice, findFiles } from "./find-files.js";
+import { FileLoader } from "./load-files.js";
+import { ProjectFiles, STDIN } from "./project-files.js";
+import { PROJECT_NAME, projectName, writtenName } from "./project-name.js";
+import { type ComposeFile, composeFile, withExternalNames } from "./schema/compose-file.js";
+
+export interface FileSource extends FileChoice {
+  /** Undefined takes the name of the project. */
+  readonly stackName: string | undefined;
+  readonly dialect: Dialect;
+  readonly interpolation: "replace-variables" | "keep-variables";
+  /** The profiles of this service are active too. */
+  readonly service?: string | undefined;
+  /** @throws BadValueError if the file cannot be read */
+  readText(path: string): string;
+}
 
 export interface Project {
   /** Empty if the stack has none. */
   readonly name: string;
   /** For the record only: what follows from it is in the other fields. */
   readonly readAs: Dialect;
-  /** That of the first file; relative paths start here. */
+  /** The absolute paths of the merged files; `-` is the standard input. */
+  readonly files: readonly string[];
+  /** The absolute paths of the env files that were named in place of `.env`. */
+  readonly envFiles: readonly string[];
+  /** The active profiles. */
+  readonly profiles: readonly string[];
+  /** By default that of the first file; relative paths start here. */
   readonly folder: string;
   /** The merged files in canonical form, for its positions and for printing. */
   readonly root: MapNode;
@@ -24,29 +49,60 @@ export interface Project {
   readonly localImages?: readonly string[];
   /** The services that have failed if they exit with 0 again and again. */
   readonly longRunning?: readonly string[];
-  /** Each warning comes with file and line. */
   readonly warnings: readonly string[];
 }
 
 /**
  * With `keep-variables`, `model` is incomplete, and only `root` can be used.
  *
- * @param profiles in addition to those in `COMPOSE_PROFILES`
- * @throws ComposeFileError, BadValueError
+ * @param profiles none means those in `COMPOSE_PROFILES`
+ * @throws UsageError without a file, ComposeFileError, BadValueError
  */
 export function loadProject(source: FileSource, profiles: readonly string[]): Project {
-  const loaded = loadFiles(source, profiles);
-  const { name, folder, problems, variables } = loaded;
-  const root = enabledServices(loaded.root, loaded.profiles, { dialect: source.dialect, problems });
+  const { stackName, dialect, service = "" } = source;
+  const problems = new Problems();
+  const files = new ProjectFiles((path) => source.readText(path), problems);
+  const env = { ...source.env, ...(stackName !== undefined && { [PROJECT_NAME]: stackName }) };
+  const found = findFiles({ ...source, env }, files);
+  const { paths, folder } = found;
+  if (paths.length === 0)
+    throw new UsageError("this folder has no compose.yaml: specify a Compose file with -c");
+
+  const documents = paths.flatMap((path) => files.documents(path));
+  const name =
+    dialect === "compose"
+      ? projectName(documents, found, problems)
+      : (stackName ?? textOf(writtenName(documents, found.variables, new Problems())) ?? "");
+  const variables = new Map(found.variables);
+  if (name !== "" && !variables.get(PROJECT_NAME)) variables.set(PROJECT_NAME, name);
+
+  const chosen =
+    profiles.length > 0 ? profiles : (variables.get("COMPOSE_PROFILES")?.match(/[^\s,]+/g) ?? []);
+  const activeProfiles = (root: MapNode): string[] => [
+    ...new Set([...chosen, ...profilesOf(entryOf(entryOf(root, "services"), service))]),
+  ];
+  const keepsVariables = source.interpolation === "keep-variables";
+  const loader = new FileLoader({ files, problems, dialect, keepsVariables, activeProfiles });
+  const merged = loader.load({ paths, documents, folder, variables, includedBy: [] });
+  const root = enabledServices(withExternalNames(merged), activeProfiles(merged), problems);
+  const model = withAppliedKeys(composeFile.valueOf(root), composeFile, dialect);
+  checkImages(root, model.services ?? [], problems);
+  if (dialect === "compose") warnOfDifferences(root, "", problems);
   problems.throwErrors();
-  const model = withAppliedKeys(composeFile.valueOf(root), composeFile, source.dialect);
   return {
     name,
-    readAs: source.dialect,
+    readAs: dialect,
+    files: paths.map(absolute),
+    envFiles: found.envFiles.map(absolute),
+    profiles: activeProfiles(merged),
     folder,
     root,
     model,
     variables,
-    warnings: problems.warnings,
+    warnings: [...found.notes, ...problems.warnings],
   };
+}
+
+function absolute(path: string): string {
+  return path === STDIN ? path : resolve(path);
 }

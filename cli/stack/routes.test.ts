@@ -58,7 +58,7 @@ test.each([
 
 test.each([
   ["x-route:\n      - a.test:80\n      - b.test", /yml:6: services.web.x-route .* needs the port/],
-  ["x-route: { a.test: 80 }", /yml:4: services.web.x-route must be a list/],
+  ["x-route: { a.test: 80 }", /yml:4: services.web.x-route must be a route/],
   ["x-route: [a.test:1, a.test:2]", /yml:\d: services.web: there are two routes for a.test/],
   ["deploy:\n      labels:\n        skep.route: a.test", /yml:6: .*skep.route: invalid route/],
 ])("%j is refused with its line", async (keys, message) => {
@@ -66,10 +66,10 @@ test.each([
   expect([status, stderr]).toEqual([1, expect.stringMatching(message)]);
 });
 
-test("a later file replaces the route with the same host and path", async () => {
+test("a later list replaces the route with the same host and path", async () => {
   const files = {
     "/a.yml": web("x-route: [a.test:1, b.test:1]"),
-    "/b.yml": web("x-route: a.test:2"),
+    "/b.yml": web("x-route: [a.test:2]"),
   };
   const { stdout } = await swarm.skep("stack config -c /a.yml -c /b.yml", { files });
   expect(stdout).toMatch(/x-route:\n +- a.test:2\n +- b.test:1\n$/);

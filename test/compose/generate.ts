@@ -1,11 +1,18 @@
 /** Generates a Compose project from a seed. Compose accepts most of them. */
 import { type Random, seededRandom } from "../../shared/ports/random.js";
 import type { Sample } from "./sample.js";
-import { type Choices, ENV_LINES, OBJECTS, SERVICE_KEYS, TEMPLATES, WARNED_KEYS } from "./values.js";
+import {
+  type Choices,
+  ENV_LINES,
+  OBJECTS,
+  SERVICE_KEYS,
+  TEMPLATES,
+  WARNED_KEYS,
+} from "./values.js";
 
 const FOLDERS = [".", "deploy", "base", "part"];
 const MAIN_FILES = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
-const NAMES = ["shop", "staging", "shop-${N:-1}", "$EMPTY", "${STAGE:-dev}", "My.Shop"];
+const NAMES = ["shop", "staging", "shop-${N:-1}", "${STAGE:-dev}", "My.Shop"];
 const BASE = "{ file: base/common.yaml, service: app }";
 const INCLUDES = [
   "[part/compose.yaml]",
@@ -49,7 +56,10 @@ class ProjectGenerator {
       ...this.#some(30, [{ A: "shell" }, { B: "" }, { D: "shell" }]),
       ...this.#some(7, [{ COMPOSE_ENV_FILES: "a.env,.env" }, { COMPOSE_DISABLE_ENV_FILE: "1" }]),
     ];
-    const env = { EMPTY: "", ...Object.fromEntries(shell.flatMap(Object.entries<string | undefined>)) };
+    const env = {
+      EMPTY: "",
+      ...Object.fromEntries(shell.flatMap(Object.entries<string | undefined>)),
+    };
     if (!("COMPOSE_FILE" in env || "COMPOSE_ENV_FILES" in env) && this.#chance(10))
       return { files, env, cwd: "app" };
     const flags = {
@@ -99,7 +109,8 @@ class ProjectGenerator {
       ...this.#some(20, ['version: "3.8"', `name: ${this.#pick(NAMES)}`]),
       ...more,
       "x-variables: &variables { E: shared, OWN: '%' }",
-      "x-defaults: &defaults",
+      // Compose also merges extensions, and refuses a list in place of a mapping.
+      `x-defaults-${this.#random.below(1000)}: &defaults`,
       ...indented(["tty: true", ...this.#serviceKeys()]),
       "services:",
       ...indented(Object.entries(services).flatMap(([name, bases]) => this.#service(name, bases))),
@@ -114,7 +125,8 @@ class ProjectGenerator {
   #service(name: string, bases: readonly string[]): string[] {
     // It uses all objects, because Compose prints no others.
     if (name === "db") {
-      const mounts = 'volumes: ["data:/a", "logs:/b"], secrets: [key, token], configs: [site, page]';
+      const mounts =
+        'volumes: ["data:/a", "logs:/b"], secrets: [key, token], configs: [site, page]';
       return [`db: { image: db, networks: [front, back], ${mounts} }`];
     }
     const lines = [
@@ -128,8 +140,11 @@ class ProjectGenerator {
 
   #serviceKeys(): string[] {
     return this.#some(55, this.#keys).map((key) => {
-      const value = this.#pick((this.#chance(2) ? WARNED_KEYS[key] : undefined) ?? SERVICE_KEYS[key]!);
+      const value = this.#pick(
+        (this.#chance(2) ? WARNED_KEYS[key] : undefined) ?? SERVICE_KEYS[key]!,
+      );
       if (this.#chance(7)) return `${key}: !reset ${this.#pick(["null", "[]", ""])}`;
+      if (this.#chance(1)) return `${key}:`;
       // Compose does not look for tags within a value that has one.
       const isOverride = /^[[{][^!]*$/.test(value) && this.#chance(12);
       return `${key}: ${isOverride ? "!override " : ""}${value}`;

@@ -49,7 +49,8 @@ function inOneNotation(path: string, value: unknown): unknown {
   const items = value.map((item) => keyed(key, item as Item | string));
   const distinct = new Map(items.map((item) => [JSON.stringify(item), item]));
   const result: Record<string, unknown> = {};
-  for (const [name, item] of distinct.values()) result[name in result ? `${name} again` : name] = item;
+  for (const [name, item] of distinct.values())
+    result[name in result ? `${name} again` : name] = item;
   return result;
 }
 

@@ -36,8 +36,7 @@ export function readWithSkep({ env, flags = {}, cwd = "" }: Sample, folder: stri
   let warnings = "";
   const context = {
     env: { HOME, ...env },
-    stderr: { write: (text: string) => (warnings += text) },
-    readFile,
+    stderr: { write: (text: string | Uint8Array) => (warnings += String(text)) },
     readText: (path: string) => decodeText(readFile(path), path),
   };
   const before = process.cwd();

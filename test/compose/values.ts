@@ -90,7 +90,9 @@ export const SERVICE_KEYS: Choices = {
     [{ type: tmpfs, target: /data, tmpfs: { size: 1m } }]
     [{ type: volume, source: data, target: /app, volume: { subpath: a } }]`),
   "x-other": choices("{ a: [1] } | { b: '%' }"),
-  "x-route": choices("shop.test:80 | staging.test:80 | $EMPTY | [a.test:80] | ['*.b.test:80,tls=off']"),
+  "x-route": choices(
+    "shop.test:80 | staging.test:80 | $EMPTY | [a.test:80] | ['*.b.test:80,tls=off']",
+  ),
   "x-schedule": choices(`
     "@daily" | 0 * * * * | { cron: "*/5 * * * *", overlap: allow } | { timezone: UTC }`),
 };

@@ -13,11 +13,12 @@ import {
 } from "../../cli/flags/container-values.js";
 import { csvFields } from "../../cli/flags/csv.js";
 import { parseForwardedPort } from "../../cli/flags/forwarded-port.js";
-import { collectVariables, parseLabel } from "../../cli/flags/key-values.js";
+import { parseLabel } from "../../cli/flags/key-values.js";
 import { parseMount } from "../../cli/flags/mount.js";
 import { parsePublish } from "../../cli/flags/publish.js";
 import { shellWords } from "../../cli/flags/shell-words.js";
-import { parseDotenv, parseRawEnvironment } from "../../cli/stack/core/dotenv.js";
+import { parseEnvFile } from "../../cli/stack/core/env-file.js";
+import { commandWords } from "../../cli/stack/core/command-words.js";
 import { InterpolationError, substitute } from "../../cli/stack/core/interpolate.js";
 import { Problems } from "../../cli/stack/core/problems.js";
 import { parseYaml } from "../../cli/stack/parse-yaml.js";
@@ -87,19 +88,18 @@ export const PARSERS: readonly ParserCase[] = [
     parts: `$ $$ \${ } A :- :? :+ - ? + _ ␣ x`,
     parse: (text) => substitute(text, { variables: NO_VARIABLES, onUnset: () => undefined }),
   },
-  {
-    name: ".env files",
+  ...(["compose", "literal", "raw"] as const).map((format) => ({
+    name: `env files in the format ${format}`,
     parts: `A= B= export␣ ' " \\ \\n # $A \${A} ⏎ ␣ : =`,
-    parse: (text) => {
-      const context = { file: ".env", variables: NO_VARIABLES, problems: new Problems() };
-      return [parseDotenv(text, context), parseRawEnvironment(text)];
-    },
-  },
-  {
-    name: "environment files",
-    parts: `A= B # ⏎ ␣ = " $`,
-    parse: (text) => collectVariables([["env", text]], [], {}),
-  },
+    parse: (text: string) =>
+      parseEnvFile(text, {
+        file: ".env",
+        format,
+        variables: NO_VARIABLES,
+        problems: new Problems(),
+      }),
+  })),
+  { name: "commands in Compose files", parts: `a ' " \\ \` $( ) ; ␣ ⏎`, parse: commandWords },
   {
     name: "routes",
     parts: `a.test *. . / .. : 80 , = strip tls= off cert= auth= redirect= https:// { " ⏎`,

@@ -5,6 +5,7 @@ import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client, RequestOptions } from "../../daemon/client.js";
+import { readEnvFile } from "../../stack/read-env-file.js";
 import { collectVariables } from "../../flags/key-values.js";
 import { withServiceSettings } from "../../flags/settings.js";
 import { checkLeaderKnowsSchedules } from "../../operations/check-schedule.js";
@@ -74,7 +75,7 @@ async function resolvedSpec(
   args: readonly string[],
 ): Promise<ServiceSpec> {
   const [image = "", ...command] = args;
-  const files = (flags["env-file"] ?? []).map((path) => [path, context.readText(path)] as const);
+  const files = (flags["env-file"] ?? []).map((path) => readEnvFile(context, path, "raw"));
   const variables = collectVariables(files, flags.env ?? [], context.env);
   const container = { image: withDefaultTag(image), args: command, variables };
   // As with cron, a command that fails is not repeated before its next time.

@@ -2,7 +2,7 @@
 import type { RepositoryRequest } from "../../../shared/docker-api/backups.js";
 import { DEFAULT_RESTIC_IMAGE } from "../../../shared/model/backup.js";
 import type { CommandContext } from "../../context.js";
-import { UsageError } from "../../errors.js";
+import { readEnvFile } from "../../stack/read-env-file.js";
 import { type Flag, type FlagSet, type FlagValues, text } from "../../flags/flag.js";
 import { omitUndefined } from "../../omit-undefined.js";
 import { readPassphrase } from "./backup-key.js";
@@ -40,12 +40,7 @@ export function readPassword(context: CommandContext, path: string): string {
   return readPassphrase({ readText: (name) => context.readText(name).trim() }, path);
 }
 
-/** Such files are often written for a shell, so `export` and quotes are accepted. No message quotes a line. */
 function readVariables(context: CommandContext, path: string): string[] {
-  return (path && context.readText(path)).split("\n").flatMap((line, index) => {
-    if (/^\s*(?:#|$)/.test(line)) return [];
-    const [, name, value = ""] = /^(?:export\s+)?([a-z_]\w*)\s*=\s*(.*)$/i.exec(line.trim()) ?? [];
-    if (name === undefined) throw new UsageError(`line ${index + 1} of ${path} is not NAME=VALUE`);
-    return `${name}=${value.replace(/^(["'])(.*)\1$/, "$2")}`;
-  });
+  if (path === "") return [];
+  return [...readEnvFile(context, path, "literal")].map((entry) => entry.join("="));
 }

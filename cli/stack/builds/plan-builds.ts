@@ -102,9 +102,7 @@ function planBuild(project: Project, key: string, service: ComposeService): Plan
       tags: [...(image === undefined ? [] : [image]), ...(build.tags ?? [])],
       args: Object.fromEntries(args),
       labels: Object.fromEntries(build.labels ?? []),
-      extraHosts: [...(build.extra_hosts ?? [])].map(([host, address]) =>
-        address ? `${host}:${address}` : host,
-      ),
+      extraHosts: build.extra_hosts ?? [],
       shmSize: build.shm_size,
       cacheFrom: build.cache_from ?? [],
       noCache: build.no_cache === true,

@@ -2,6 +2,7 @@
 import { nearest } from "../../../shared/model/similar-word.js";
 import { intendedKey, outdentedKey } from "./own-keys.js";
 import {
+  forCompose,
   inside,
   type MergeRules,
   type Reading,
@@ -24,8 +25,8 @@ import {
 export interface ListOptions {
   /** Of two entries with the same key, the later one replaces the other. */
   readonly keyOf?: KeyOf;
-  /** The key in format v3, if it differs. */
-  readonly keyOfV3?: KeyOf;
+  /** The key in format v3, if it differs; with null, all entries stay. */
+  readonly keyOfV3?: KeyOf | null;
 }
 
 type KeyOf = (item: YamlNode) => string;
@@ -49,11 +50,20 @@ export function listOf<T>(
     merge(base, over, rules) {
       const items = [base, over].flatMap((node) => (node.kind === "list" ? node.items : []));
       const key = rules === "v3" ? keyOfV3 : (keyOf ?? withoutPositions);
-      if (key === undefined) return list(items, base);
+      if (!key) return list(items, base);
       return list(new Map(items.map((one) => [key(one), one])).values(), base);
     },
     valueOf: (node) => (node.kind === "list" ? node.items.map((one) => item.valueOf(one)) : []),
   };
+}
+
+/** For Compose, the last of several entries with the same key counts also within one file. */
+export function distinct<T>(shape: Shape<T>): Shape<T> {
+  const read = (node: YamlNode, reading: Reading): YamlNode => {
+    const all = shape.read(node, reading);
+    return all.kind === "list" ? shape.merge(all, list([], all), "compose") : all;
+  };
+  return forCompose({ ...shape, read }, shape);
 }
 
 /** A later file replaces the list: the arguments of a command belong together. */
@@ -71,7 +81,7 @@ export function mapOf<T>(value: Shape<T>): Shape<ReadonlyMap<string, T>> {
       if (node.kind !== "map") return refuse(node, reading, "a mapping");
       for (const [key, one] of node.entries) checkName(one, inside(reading, key));
       const entries = [...node.entries].map(
-        ([key, one]) => [key, readEntry(value, one, inside(reading, key))] as const,
+        ([key, one]) => [key, value.read(one, inside(reading, key))] as const,
       );
       return map(entries.toSorted(byKey), node);
     },
@@ -145,15 +155,10 @@ export function emptyIfNull<T>(shape: Shape<T>): Shape<T> {
 
 function readField(field: Shape<unknown>, value: YamlNode, reading: Reading): YamlNode {
   const { ignoredIn = reading.dialect } = field;
-  if (field.ignored !== undefined && ignoredIn === reading.dialect && value.tag !== "reset") {
+  if (field.ignored !== undefined && ignoredIn === reading.dialect) {
     reading.problems.warn(value.at, `${reading.path} is ignored: ${field.ignored}`);
   }
-  return readEntry(field, value, reading);
-}
-
-/** The value of `!reset` has no meaning and may have any form. */
-function readEntry(shape: Shape<unknown>, value: YamlNode, reading: Reading): YamlNode {
-  return value.tag === "reset" ? value : shape.read(value, reading);
+  return field.read(value, reading);
 }
 
 function checkName({ at }: YamlNode, { path, problems }: Reading): void {
@@ -190,23 +195,9 @@ function mergeEntries(base: YamlNode, over: YamlNode, { rules, shapeOf }: EntryR
   for (const [key, value] of entriesOf(over)) {
     const before = entries.get(key);
     const shape = shapeOf(key);
-    if (value.tag === "reset") entries.delete(key);
-    else if (before === undefined || value.tag === "override" || shape === undefined)
-      entries.set(key, withoutResets(value));
-    else entries.set(key, shape.merge(before, value, rules));
+    entries.set(key, before && shape ? shape.merge(before, value, rules) : value);
   }
   return map(entries, { at: base.at });
-}
-
-/** Removes `!reset` from a value that no earlier file has set. */
-function withoutResets(node: YamlNode): YamlNode {
-  if (node.kind === "scalar") return scalar(node.value, { at: node.at });
-  if (node.kind === "list") return list(node.items.map(withoutResets), { at: node.at });
-  const kept = [...node.entries].filter(([, value]) => value.tag !== "reset");
-  return map(
-    kept.map(([key, value]) => [key, withoutResets(value)] as const),
-    { at: node.at },
-  );
 }
 
 function entriesOf(node: YamlNode): (readonly [string, YamlNode])[] {

@@ -1,4 +1,5 @@
 /** Resolves `extends`: a service takes the keys that it does not set from another service. */
+import { type Layer, withoutReplaced } from "./merge-tags.js";
 import type { Problems } from "./problems.js";
 import type { MergeRules, Shape } from "./shape.js";
 import { entryOf, type MapNode, textOf, withEntries, type YamlNode } from "./yaml-tree.js";
@@ -11,22 +12,22 @@ export interface ExtendsContext {
   readonly problems: Problems;
   readonly rules: MergeRules;
   /** The services of another file, or undefined after reporting why it cannot be read. */
-  readFile(path: string, extending: YamlNode): MapNode | undefined;
+  readFile(path: string, extending: YamlNode): Layer | undefined;
 }
 
-/** @param document a Compose file in canonical form */
-export function resolveExtends(document: MapNode, context: ExtendsContext): MapNode {
-  const services = entryOf(document, "services");
-  if (services?.kind !== "map") return document;
+export function resolveExtends(layer: Layer, context: ExtendsContext): MapNode {
+  const services = entryOf(layer.file, "services");
+  if (services?.kind !== "map") return layer.file;
   const resolved = [...services.entries].map(
     ([name, service]) =>
-      [name, resolveService(service, { document, context, levels: [] })] as const,
+      [name, resolveService(service, { name, layer, context, levels: [] })] as const,
   );
-  return withEntries(document, { services: { ...services, entries: new Map(resolved) } });
+  return withEntries(layer.file, { services: { ...services, entries: new Map(resolved) } });
 }
 
 interface Place {
-  readonly document: MapNode;
+  readonly name: string;
+  readonly layer: Layer;
   readonly context: ExtendsContext;
   /** The services that led here. */
   readonly levels: readonly YamlNode[];
@@ -42,15 +43,16 @@ function resolveService(service: YamlNode, place: Place): YamlNode {
     return own;
   }
   const path = textOf(entryOf(base, "file"));
-  const document = path === undefined ? place.document : context.readFile(path, base);
-  if (document === undefined) return own;
+  const layer = path === undefined ? place.layer : context.readFile(path, base);
+  if (layer === undefined) return own;
   const name = textOf(entryOf(base, "service")) ?? "";
-  const found = entryOf(entryOf(document, "services"), name);
+  const found = entryOf(entryOf(layer.file, "services"), name);
   if (found === undefined) {
-    const file = path === undefined ? "this file" : document.at.file;
+    const file = path === undefined ? "this file" : layer.file.at.file;
     context.problems.error(base.at, `extends: ${file} has no service ${name}`);
     return own;
   }
-  const inherited = resolveService(found, { document, context, levels: [...levels, service] });
-  return context.service.merge(inherited, own, context.rules);
+  const inherited = resolveService(found, { name, layer, context, levels: [...levels, service] });
+  const written = entryOf(entryOf(place.layer.written, "services"), place.name);
+  return context.service.merge(withoutReplaced(inherited, written), own, context.rules);
 }

@@ -17,10 +17,41 @@ export interface Scope {
 
 export class InterpolationError extends Error {}
 
+/** `${NAME:?message}` without a value. */
+export class RequiredVariableError extends InterpolationError {}
+
+export function variablesOf(env: Readonly<Record<string, string | undefined>>): Variables {
+  return new Map(
+    Object.entries(env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
+  );
+}
+
+/** Extensions (`x-…`) are for other tools, and for anchors, which are expanded already. */
+export function interpolateFile(
+  file: YamlNode,
+  variables: Variables,
+  problems: Problems,
+): YamlNode {
+  if (file.kind !== "map") return file;
+  const entries = [...file.entries].map(([key, value]) => {
+    if (!key.startsWith("x-")) return [key, interpolateTree(value, variables, problems)] as const;
+    interpolateTree(value, variables, {
+      warn: () => undefined,
+      error(at, message) {
+        problems.warn(at, `Compose would refuse ${key}: ${message}`);
+      },
+    });
+    return [key, value] as const;
+  });
+  return map(entries, file);
+}
+
+type Reporter = Pick<Problems, "error" | "warn">;
+
 export function interpolateTree(
   node: YamlNode,
   variables: Variables,
-  problems: Problems,
+  problems: Reporter,
 ): YamlNode {
   if (node.kind === "list") {
     return list(
@@ -40,7 +71,7 @@ export function interpolateTree(
 
 function interpolated(
   text: string,
-  context: { readonly variables: Variables; readonly problems: Problems; readonly at: Position },
+  context: { readonly variables: Variables; readonly problems: Reporter; readonly at: Position },
 ): string {
   const { variables, problems, at } = context;
   const onUnset = (name: string): void => {
@@ -82,14 +113,15 @@ export function substitute(text: string, scope: Scope, depth = 0): string {
   return result + text.slice(at);
 }
 
-/** The end of `{…}`, which may contain further `${…}`. */
+/** The end of `{…}`, which may contain further braces; the last one if they are not balanced. */
 function closingBrace(text: string, open: number): number {
   let depth = 0;
   for (let at = open; at < text.length; at += 1) {
-    if (text[at] === "{" && (at === open || text[at - 1] === "$")) depth += 1;
+    if (text[at] === "{") depth += 1;
     if (text[at] === "}") depth -= 1;
     if (depth === 0) return at;
   }
+  if (text.includes("}", open)) return text.lastIndexOf("}");
   throw new InterpolationError(
     `\${ without a closing brace in "${text}" (write $$ for a dollar sign)`,
   );
@@ -114,7 +146,7 @@ function braced(content: string, scope: Scope, depth: number): string {
     case "?": {
       if (isSet) return value ?? "";
       const reason = substitute(argument, scope, depth + 1);
-      throw new InterpolationError(
+      throw new RequiredVariableError(
         `the variable ${name} is required${reason === "" ? "" : `: ${reason}`}`,
       );
     }

@@ -2,6 +2,7 @@
  * Merges the Compose files of a stack in their order. Files of format v3 are merged like by `docker
  * stack`, which loses some values that today's specification keeps.
  */
+import { hasTags, type Layer, withoutReplaced } from "./merge-tags.js";
 import type { Problems } from "./problems.js";
 import type { MergeRules } from "./shape.js";
 import { byKey, entryOf, map, type MapNode, textOf, type YamlNode } from "./yaml-tree.js";
@@ -18,18 +19,17 @@ export interface MergeContext {
   withEnvironments(file: MapNode): MapNode;
 }
 
-/** @param files in canonical form */
-export function mergeFiles(
-  files: readonly [MapNode, ...MapNode[]],
-  context: MergeContext,
-): MapNode {
+export function mergeFiles(layers: readonly [Layer, ...Layer[]], context: MergeContext): MapNode {
   const { composeFile, problems } = context;
-  const merged = (some: readonly MapNode[], rules: MergeRules): MapNode =>
-    some.reduce((base, over) => composeFile.merge(base, over, rules), map([], files[0]));
-  const today = context.withEnvironments(merged(files, context.rules));
-  if (files.length === 1 || !context.isFormatV3) return today;
+  const merged = (some: readonly Layer[], rules: MergeRules): MapNode =>
+    some.reduce(
+      (base, { file, written }) => composeFile.merge(withoutReplaced(base, written), file, rules),
+      map([], layers[0].file),
+    );
+  const today = context.withEnvironments(merged(layers, context.rules));
+  if (layers.length === 1 || !context.isFormatV3) return today;
   const result = merged(
-    files.map((file) => context.withEnvironments(file)),
+    layers.map((layer) => ({ ...layer, file: context.withEnvironments(layer.file) })),
     "v3",
   );
   warnOfDifferences(result, today, problems);
@@ -37,14 +37,26 @@ export function mergeFiles(
 }
 
 /** `!reset` and `!override` are of today's specification. */
-export function hasFormatV3(file: MapNode): boolean {
-  return /^3(\.|$)/.test(textOf(entryOf(file, "version")) ?? "") && !hasMergeTag(file);
+export function hasFormatV3({ file, written }: Layer): boolean {
+  return /^3(\.|$)/.test(textOf(entryOf(file, "version")) ?? "") && !hasTags(written);
 }
 
-function hasMergeTag(node: YamlNode): boolean {
-  if (node.tag !== undefined) return true;
-  if (node.kind === "scalar") return false;
-  return (node.kind === "list" ? node.items : [...node.entries.values()]).some(hasMergeTag);
+/**
+ * Removes the services, and their keys, that have no value but a list or a mapping in an earlier
+ * file, as when all their entries are commented out. An empty command means that of the image.
+ */
+export function withoutEmptied(node: YamlNode, earlier: YamlNode | undefined, path = ""): YamlNode {
+  if (node.kind !== "map" || earlier?.kind !== "map") return node;
+  const entries = [...node.entries].flatMap(([key, value]) => {
+    const before = earlier.entries.get(key);
+    const place = `${path}/${key}`;
+    if (!place.startsWith("/services") || /\/(command|entrypoint|networks\/.*)$/.test(place))
+      return [[key, value] as const];
+    const isEmpty = value.kind === "scalar" && value.value === null;
+    if (isEmpty && before !== undefined && before.kind !== "scalar") return [];
+    return [[key, withoutEmptied(value, before, place)] as const];
+  });
+  return map(entries, node);
 }
 
 function warnOfDifferences(v3: MapNode, today: MapNode, problems: Problems): void {

@@ -25,6 +25,12 @@ export function outdentedKey(path: string): string | undefined {
   return own && intendedKey(own.key);
 }
 
+/** @returns `timezone` for `time_zone` in `x-schedule`, and any other key as it is */
+export function settingKey(parent: string, key: string): string {
+  const group = GROUPS.find(({ compose }) => compose?.key === parent);
+  return group?.settings.find(({ aliases }) => aliases?.includes(key))?.key ?? key;
+}
+
 /** Two typing errors would turn `route` into `role` or `root`, so only swapped letters may count as two. */
 function resembles(word: string, name: string): boolean {
   if (word.startsWith(name)) return true;

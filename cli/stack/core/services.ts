@@ -1,6 +1,5 @@
 /** Selects the services that the active profiles enable. */
 import type { Problems } from "./problems.js";
-import type { Reading } from "./shape.js";
 import { entryOf, type MapNode, textOf, withEntries, type YamlNode } from "./yaml-tree.js";
 
 const ALL_PROFILES = "*";
@@ -9,7 +8,7 @@ const ALL_PROFILES = "*";
 export function enabledServices(
   root: MapNode,
   profiles: readonly string[],
-  { dialect, problems }: Pick<Reading, "dialect" | "problems">,
+  problems: Problems,
 ): MapNode {
   const services = entryOf(root, "services");
   if (services?.kind !== "map" || services.entries.size === 0) {
@@ -17,23 +16,31 @@ export function enabledServices(
     return root;
   }
   const enabled = [...services.entries].filter(([, service]) => isEnabled(service, profiles));
-  for (const [name, service] of enabled)
-    if (dialect === "stack" || entryOf(service, "build") === undefined)
-      checkImage(name, service, problems);
   return withEntries(root, { services: { ...services, entries: new Map(enabled) } });
 }
 
 export function isEnabled(service: YamlNode, active: readonly string[]): boolean {
-  const own = entryOf(service, "profiles");
-  if (own?.kind !== "list" || own.items.length === 0 || active.includes(ALL_PROFILES)) return true;
-  return own.items.some((profile) => active.includes(textOf(profile) ?? ""));
+  const own = profilesOf(service);
+  return own.length === 0 || [ALL_PROFILES, ...own].some((profile) => active.includes(profile));
 }
 
-function checkImage(name: string, service: YamlNode, problems: Problems): void {
-  if ((textOf(entryOf(service, "image")) ?? "") !== "") return;
-  const isBuilt = entryOf(service, "build") !== undefined;
-  const why = isBuilt
-    ? ": a stack does not build; build and push it first, or use skep deploy"
-    : "";
-  problems.error(service.at, `services.${name} needs an image${why}`);
+export function profilesOf(service: YamlNode | undefined): string[] {
+  const own = entryOf(service, "profiles");
+  return own?.kind === "list" ? own.items.flatMap((item) => textOf(item) ?? []) : [];
+}
+
+/** @param services those of the model, which has `build` only where it is applied */
+export function checkImages(
+  root: MapNode,
+  services: Iterable<readonly [string, { readonly image?: string; readonly build?: unknown }]>,
+  problems: Problems,
+): void {
+  for (const [name, { image = "", build }] of services) {
+    if (image !== "" || build !== undefined) continue;
+    const written = entryOf(entryOf(root, "services"), name) ?? root;
+    const why = entryOf(written, "build")
+      ? ": a stack does not build; build and push it first, or use skep deploy"
+      : "";
+    problems.error(written.at, `services.${name} needs an image${why}`);
+  }
 }

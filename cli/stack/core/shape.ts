@@ -44,8 +44,6 @@ export type ValueOf<S> = S extends Shape<infer T> ? T : never;
 export interface Reading {
   /** `services.web.ports` */
   readonly path: string;
-  /** The last part of `path`. */
-  readonly key: string;
   readonly problems: Problems;
   readonly dialect: Dialect;
   /** `$NAME` has not been replaced: such text fits everywhere. */
@@ -55,7 +53,7 @@ export interface Reading {
 }
 
 export function inside(reading: Reading, key: string): Reading {
-  return { ...reading, key, path: reading.path === "" ? key : `${reading.path}.${key}` };
+  return { ...reading, path: reading.path === "" ? key : `${reading.path}.${key}` };
 }
 
 /**
@@ -248,10 +246,14 @@ export const APPLIED_BY_DEPLOY = "`skep deploy` applies it";
  * @param inStack how `skep stack deploy` reads it; its model does not have the key
  */
 export function composeOnly<T>(shape: Shape<T>, inStack: Shape<unknown> = anything): Shape<T> {
+  const reason = inStack.ignored ?? APPLIED_BY_DEPLOY;
+  return { ...forCompose(shape, inStack), ignored: reason, ignoredIn: "stack" };
+}
+
+/** A value that `skep deploy` reads and merges in another way than `skep stack deploy`. */
+export function forCompose<T>(shape: Shape<T>, inStack: Shape<unknown>): Shape<T> {
   return {
     ...shape,
-    ignored: inStack.ignored ?? APPLIED_BY_DEPLOY,
-    ignoredIn: "stack",
     read: (node, reading) => (reading.dialect === "compose" ? shape : inStack).read(node, reading),
     merge: (base, over, rules) => (rules === "compose" ? shape : inStack).merge(base, over, rules),
   };

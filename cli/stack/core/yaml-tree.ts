@@ -13,6 +13,8 @@ interface Located {
   /** A value in a mapping has the position of its key. */
   readonly at: Position;
   readonly tag?: MergeTag | undefined;
+  /** What Compose does with this value and Skep does not, for a warning. */
+  readonly difference?: string | undefined;
 }
 
 export type Plain = string | number | boolean | null;
@@ -34,16 +36,19 @@ export interface MapNode extends Located {
 
 export type YamlNode = ScalarNode | ListNode | MapNode;
 
-export function scalar(value: Plain, { at, tag }: Located): ScalarNode {
-  return { kind: "scalar", value, at, tag };
+export function scalar(value: Plain, { at, tag, difference }: Located): ScalarNode {
+  return { kind: "scalar", value, at, tag, difference };
 }
 
-export function list(items: Iterable<YamlNode>, { at, tag }: Located): ListNode {
-  return { kind: "list", items: [...items], at, tag };
+export function list(items: Iterable<YamlNode>, { at, tag, difference }: Located): ListNode {
+  return { kind: "list", items: [...items], at, tag, difference };
 }
 
-export function map(entries: Iterable<readonly [string, YamlNode]>, { at, tag }: Located): MapNode {
-  return { kind: "map", entries: new Map(entries), at, tag };
+export function map(
+  entries: Iterable<readonly [string, YamlNode]>,
+  { at, tag, difference }: Located,
+): MapNode {
+  return { kind: "map", entries: new Map(entries), at, tag, difference };
 }
 
 /** A copy with `changes`; undefined removes an entry. */
@@ -95,6 +100,6 @@ export function byKey(a: readonly [string, unknown], b: readonly [string, unknow
 /** Writes a node as text, for comparisons. */
 export function withoutPositions(node: YamlNode): string {
   return JSON.stringify(node, (key, value: unknown) =>
-    key === "at" ? undefined : value instanceof Map ? [...value] : value,
+    key === "at" || key === "difference" ? undefined : value instanceof Map ? [...value] : value,
   );
 }

@@ -14,7 +14,7 @@ import {
   withShortForm,
 } from "../core/shape.js";
 import { entryOf, map, type MapNode, scalar, textOf, withEntries } from "../core/yaml-tree.js";
-import { environment, labels, size, texts } from "./values.js";
+import { environment, extraHosts, labels, size, texts } from "./values.js";
 
 const NO_FLAG = "docker build has no such flag";
 
@@ -35,7 +35,7 @@ const fields = struct({
   dockerfile: text,
   dockerfile_inline: text,
   entitlements: texts,
-  extra_hosts: labels,
+  extra_hosts: extraHosts,
   isolation: ignored("hosts run Linux", anything),
   labels,
   network: text,

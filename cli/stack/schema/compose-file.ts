@@ -3,7 +3,6 @@ import { BACKUP } from "../../../shared/model/settings/table/backup.js";
 import { emptyIfNull, listOf, mapOf, struct } from "../core/collections.js";
 import {
   anything,
-  FALSE,
   flag,
   ignored,
   mergedInV3,
@@ -27,35 +26,49 @@ import { service } from "./service.js";
 import { groupShape } from "./settings.js";
 import { driverOptions, labels } from "./values.js";
 
-/**
- * `external: true` stands for an object that exists already, under `name`, the old `external.name`
- * or the key.
- */
+/** The old `external.name` becomes `name`. */
 function external<T>(shape: Shape<T>): Shape<T> {
-  const withName = (node: MapNode, key: string): MapNode => {
-    const given = entryOf(node, "external");
-    if (given === undefined || FALSE.test(textOf(given) ?? "")) return node;
-    const name = entryOf(node, "name") ?? entryOf(given, "name") ?? scalar(key, given);
-    return withEntries(node, {
-      name,
-      external: given.kind === "map" ? scalar(true, given) : given,
-    });
-  };
   const named: Shape<T> = {
     ...shape,
-    read: (node, reading) =>
-      shape.read(node.kind === "map" ? withName(node, reading.key) : node, reading),
+    read(node, reading) {
+      const given = entryOf(node, "external");
+      if (node.kind !== "map" || given?.kind !== "map") return shape.read(node, reading);
+      const name = entryOf(node, "name") ?? entryOf(given, "name");
+      return shape.read(withEntries(node, { name, external: scalar(true, given) }), reading);
+    },
   };
   return mergedInV3(emptyIfNull(named), (_base, over) => over);
 }
 
-const ipam = struct({
-  driver: text,
-  config: listOf(
-    struct({ subnet: text, ip_range: text, gateway: text, aux_addresses: driverOptions }),
-  ),
-  options: driverOptions,
-});
+/** An external object exists already, under its key unless one of the merged files has a `name`. */
+export function withExternalNames(root: MapNode): MapNode {
+  const sections = ["networks", "volumes", "secrets", "configs"].flatMap((section) => {
+    const objects = entryOf(root, section);
+    if (objects?.kind !== "map") return [];
+    const names = [...objects.entries]
+      .filter(([, one]) => textOf(entryOf(one, "external")) === "true" && !entryOf(one, "name"))
+      .map(([key, one]) => [key, map([["name", scalar(key, one)]], one)] as const);
+    return [[section, map(names, objects)] as const];
+  });
+  return composeFile.merge(root, map(sections, root), "specification");
+}
+
+const pool = struct({ subnet: text, ip_range: text, gateway: text, aux_addresses: driverOptions });
+
+/** A later file chooses the subnets, which keep the settings that it does not change. */
+const pools: Shape<readonly ValueOf<typeof pool>[]> = {
+  ...listOf(pool),
+  merge(base, over, rules) {
+    if (base.kind !== "list" || over.kind !== "list") return over;
+    const earlier = new Map(base.items.map((item) => [textOf(entryOf(item, "subnet")), item]));
+    const items = over.items.map((item) =>
+      pool.merge(earlier.get(textOf(entryOf(item, "subnet"))) ?? item, item, rules),
+    );
+    return list(items, over);
+  },
+};
+
+const ipam = struct({ driver: text, config: pools, options: driverOptions });
 
 const network = struct({
   name: text,

@@ -20,7 +20,8 @@ export const dependsOn: Shape<ReadonlyMap<string, Dependency>> = {
   expected: "a list of services or a mapping",
   read: (node, reading) =>
     node.kind === "list" ? texts.read(node, reading) : compact(dependencies.read(node, reading)),
-  merge: (base, over, rules) => compact(dependencies.merge(asMap(base), asMap(over), rules)),
+  merge: (base, over, rules) =>
+    compact(dependencies.merge(asMap(base), asOverride(over, base), rules)),
   valueOf: (node) => dependencies.valueOf(asMap(node)),
 };
 
@@ -28,6 +29,16 @@ function asMap(node: YamlNode): YamlNode {
   if (node.kind !== "list") return node;
   return map(
     node.items.map((item) => [textOf(item) ?? "", map([], item)] as const),
+    node,
+  );
+}
+
+/** A name in a list stands for the defaults, which replace the settings of an earlier file. */
+function asOverride(node: YamlNode, base: YamlNode): YamlNode {
+  if (node.kind !== "list" || base.kind === "list") return asMap(node);
+  const defaults = { condition: scalar("service_started", node), required: scalar(true, node) };
+  return map(
+    node.items.map((item) => [textOf(item) ?? "", map(Object.entries(defaults), item)] as const),
     node,
   );
 }

@@ -1,6 +1,6 @@
 /** The `deploy` section of a service. */
 import { listOf, struct } from "../core/collections.js";
-import { choice, composeOnly, count, integer, number, text } from "../core/shape.js";
+import { choice, composeOnly, count, forCompose, integer, number, text } from "../core/shape.js";
 import { scalar, textOf } from "../core/yaml-tree.js";
 import { deviceRequests } from "./options.js";
 import { settingKeys } from "./settings.js";
@@ -31,7 +31,7 @@ const COMPOSE_CONDITIONS = new Map([
 const restartCondition: typeof condition = {
   ...condition,
   read(node, reading) {
-    const word = reading.dialect === "compose" && COMPOSE_CONDITIONS.get(textOf(node) ?? "");
+    const word = COMPOSE_CONDITIONS.get(textOf(node) ?? "");
     return condition.read(typeof word === "string" ? scalar(word, node) : node, reading);
   },
 };
@@ -52,7 +52,7 @@ export const deploy = struct({
     }),
   }),
   restart_policy: struct({
-    condition: restartCondition,
+    condition: forCompose(restartCondition, condition),
     delay: duration,
     max_attempts: count,
     window: duration,

@@ -1,7 +1,7 @@
 /** Shapes of the keys that become container options, which check values as the manager does. */
 import { type ContainerOptions, optionProblem } from "../../../shared/model/container-options.js";
 import { canonicalSecurityOption, seccompFile } from "../../flags/container-options.js";
-import { listOf, struct } from "../core/collections.js";
+import { distinct, listOf, struct } from "../core/collections.js";
 import {
   anything,
   choice,
@@ -15,7 +15,7 @@ import {
   withShortForm,
 } from "../core/shape.js";
 import { entryOf, list, map, scalar, textOf, type YamlNode } from "../core/yaml-tree.js";
-import { texts } from "./values.js";
+import { textBefore, texts } from "./values.js";
 
 type Convert = (value: string, reading: Reading) => string;
 
@@ -43,16 +43,24 @@ export function option(name: keyof ContainerOptions): Shape<string> {
   return checked(name, "value");
 }
 
-export const devices = listOf(
-  withShortForm(checked("devices", "item"), "devices such as /dev/fuse", (node) => {
-    if (node.kind !== "map") return scalar(textOf(node) ?? null, node);
-    const [source, target, permissions] = ["source", "target", "permissions"].map((key) =>
-      textOf(entryOf(node, key)),
-    );
-    // Compose prints a CDI device with a target and permissions, too.
-    const parts = source?.startsWith("/") === true ? [source, target, permissions] : [source];
-    return scalar(parts.filter(Boolean).join(":"), node);
-  }),
+export const devices = distinct(
+  listOf(
+    withShortForm(checked("devices", "item"), "devices such as /dev/fuse", (node) => {
+      if (node.kind !== "map") return scalar(textOf(node) ?? null, node);
+      const [source, target, permissions] = ["source", "target", "permissions"].map((key) =>
+        textOf(entryOf(node, key)),
+      );
+      // Compose prints a CDI device with a target and permissions, too.
+      const parts = source?.startsWith("/") === true ? [source, target, permissions] : [source];
+      return scalar(parts.filter(Boolean).join(":"), node);
+    }),
+    {
+      keyOf: (item) =>
+        textOf(item)
+          ?.replace(/^[^:]*:(?=\/)/, "")
+          .split(":")[0] ?? "",
+    },
+  ),
 );
 
 export const securityOptions = listOf(
@@ -64,7 +72,7 @@ export const securityOptions = listOf(
 );
 
 export const tmpfs = withShortForm(
-  listOf(checked("tmpfs", "item")),
+  distinct(listOf(checked("tmpfs", "item"), { keyOf: textBefore("=") })),
   "a path or a list of paths",
   (node) => (textOf(node) === undefined ? undefined : list([node], node)),
 );

@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 
 import { BadValueError } from "../../errors.js";
 import { parsePublish } from "../../flags/publish.js";
-import { listOf, struct } from "../core/collections.js";
+import { distinct, listOf, struct } from "../core/collections.js";
 import { choice, ignored, port as portNumber, type Reading, refuse, text } from "../core/shape.js";
 import {
   entryOf,
@@ -12,6 +12,7 @@ import {
   type MapNode,
   scalar,
   textOf,
+  withEntries,
   type YamlNode,
 } from "../core/yaml-tree.js";
 
@@ -25,22 +26,26 @@ const port = struct({
   app_protocol: ignored("it is a comment for readers", text),
 });
 
-/**
- * The cluster publishes a port once per protocol. In format v3, several files can publish it once,
- * and have one port without a published one.
- */
 const portList = listOf(port, {
+  // In format v3, several files can publish a port once, and have one without a published one.
   keyOfV3: (item) => textOf(entryOf(item, "published")) ?? "",
-  keyOf: (item) => {
-    const [published, target, protocol = "tcp"] = ["published", "target", "protocol"].map((key) =>
-      textOf(entryOf(item, key)),
-    );
-    return published === undefined ? `${target ?? ""}/${protocol}` : `${published}:/${protocol}`;
-  },
+  keyOf,
 });
 
-export const ports: typeof portList = {
+export const ports = distinct({
   ...portList,
+  merge(base, over, rules) {
+    if (rules === "v3" || base.kind !== "list" || over.kind !== "list")
+      return portList.merge(base, over, rules);
+    const kept = base.items.filter((old) => !over.items.some((item) => collide(old, item)));
+    const added = over.items.map((item) => {
+      const old = base.items.find((one) => collide(one, item));
+      if (old === undefined) return item;
+      const difference = `also keeps ${keyOf(old)}. Skep replaces it, as both do with !override`;
+      return { ...item, difference };
+    });
+    return portList.merge(list(kept, base), list(added, over), rules);
+  },
   read(node, reading) {
     if (node.kind !== "list") return refuse(node, reading, "a list of ports");
     const items = node.items.flatMap((item) =>
@@ -49,7 +54,21 @@ export const ports: typeof portList = {
     for (const item of items) checkAddress(item, reading);
     return list(items, node);
   },
-};
+});
+
+function keyOf(item: YamlNode): string {
+  const { host_ip, published, target, protocol = "tcp" } = port.valueOf(item);
+  return `${[host_ip, published, target].filter(Boolean).join(":")}/${protocol}`;
+}
+
+/** The cluster publishes a port once per protocol, either on all addresses or on some. */
+function collide(first: YamlNode, second: YamlNode): boolean {
+  const [a, b] = [port.valueOf(first), port.valueOf(second)];
+  if (a.published !== b.published || (a.protocol ?? "tcp") !== (b.protocol ?? "tcp")) return false;
+  if (a.target !== b.target) return Boolean(a.published);
+  const isOpen = [a, b].some(({ host_ip = "" }) => ["", "0.0.0.0"].includes(host_ip));
+  return isOpen && keyOf(first) !== keyOf(second);
+}
 
 function checkAddress(item: YamlNode, { path, problems }: Reading): void {
   const address = textOf(entryOf(item, "host_ip")) ?? "";
@@ -58,7 +77,9 @@ function checkAddress(item: YamlNode, { path, problems }: Reading): void {
 }
 
 function longForm(item: YamlNode, reading: Reading): YamlNode {
-  const read = port.read(item, reading);
+  // A variable that is not set leaves the choice of the port to the cluster.
+  const isChosen = item.kind === "map" && textOf(entryOf(item, "published")) === "";
+  const read = port.read(isChosen ? withEntries(item, { published: undefined }) : item, reading);
   if (read.kind === "map" && !read.entries.has("target")) {
     reading.problems.error(item.at, `${reading.path} needs a target, the port in the container`);
   }
@@ -69,6 +90,9 @@ function longForm(item: YamlNode, reading: Reading): YamlNode {
 function shortForm(item: YamlNode, reading: Reading): YamlNode[] {
   const input = textOf(item) ?? "";
   const [, address, rest = input] = /^(.+):([^:]*:[^:]*)$/.exec(input) ?? [];
+  const difference = /^\d+-\d+:\d+(\/|$)/.test(rest)
+    ? `publishes one free port of ${rest}. Skep publishes all of them`
+    : undefined;
   try {
     return parsePublish(rest).map((found): MapNode => {
       const published = found.PublishedPort ?? 0;
@@ -83,7 +107,7 @@ function shortForm(item: YamlNode, reading: Reading): YamlNode[] {
         entries.flatMap(([key, value]) =>
           value === undefined ? [] : [[key, scalar(value, item)] as const],
         ),
-        item,
+        { ...item, difference },
       );
     });
   } catch (error) {

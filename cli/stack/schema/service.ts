@@ -2,7 +2,9 @@
  * The keys of a service in the order in which `skep stack config` prints them. A key that a stack
  * cannot fulfil is ignored, with the reason that the warning gives.
  */
-import { emptyIfNull, listOf, mapOf, replacedList, struct } from "../core/collections.js";
+import { posix } from "node:path";
+
+import { distinct, emptyIfNull, listOf, mapOf, replacedList, struct } from "../core/collections.js";
 import {
   anything,
   choice,
@@ -13,7 +15,6 @@ import {
   integer,
   mergedInV3,
   path,
-  refuse,
   scalarOr,
   type Shape,
   text,
@@ -53,6 +54,7 @@ import {
   driverOptions,
   duration,
   environment,
+  extraHosts,
   fileMode,
   labels,
   namesOrMap,
@@ -68,17 +70,22 @@ const LIMITS = "set deploy.resources";
 const SHARED = "services on the same network reach each other by name, on every port";
 
 /** A secret or config by name, or with its place in the container. */
-const fileReferences = listOf(
-  withShortForm(
-    struct({ source: text, target: text, uid: text, gid: text, mode: fileMode }),
-    "a name or a mapping",
-    (node) => (textOf(node) === undefined ? undefined : map([["source", node]], node)),
-  ),
-  {
-    keyOf: (item) => textOf(entryOf(item, "target")) ?? textOf(entryOf(item, "source")) ?? "",
-    keyOfV3: (item) => textOf(entryOf(item, "source")) ?? "",
-  },
+const fileReference = withShortForm(
+  struct({ source: text, target: text, uid: text, gid: text, mode: fileMode }),
+  "a name or a mapping",
+  (node) => (textOf(node) === undefined ? undefined : map([["source", node]], node)),
 );
+
+/** @param folder relative targets start here */
+function fileReferences(folder: string): Shape<readonly ValueOf<typeof fileReference>[]> {
+  const sourceOf = (item: YamlNode): string => textOf(entryOf(item, "source")) ?? "";
+  const keyOf = (item: YamlNode): string =>
+    posix.resolve(folder, textOf(entryOf(item, "target")) ?? sourceOf(item));
+  return distinct(listOf(fileReference, { keyOf, keyOfV3: sourceOf }));
+}
+
+const secrets = fileReferences("/run/secrets");
+const configs = fileReferences("/");
 
 const attachmentFields = struct({
   aliases: texts,
@@ -126,35 +133,29 @@ const logging: Shape<ValueOf<typeof loggingFields>> = {
   },
 };
 
-const hosts = listOf(text);
-
-/** `name:address` or `name=address`; the address may be in brackets. */
-const extraHosts: typeof hosts = {
-  ...hosts,
-  expected: "a mapping or a list of NAME:ADDRESS",
+/** A variable that is not set leaves an empty entry. */
+const nameServers: typeof textOrTexts = {
+  ...textOrTexts,
   read(node, reading) {
-    if (node.kind === "scalar") return refuse(node, reading, extraHosts.expected);
-    const entries: (readonly [string, YamlNode])[] =
-      node.kind === "list"
-        ? node.items.map((item) => [textOf(item) ?? "", item] as const)
-        : [...node.entries].flatMap(([name, value]) =>
-            (value.kind === "list" ? value.items : [value]).map(
-              (address) => [`${name}:${textOf(address) ?? ""}`, address] as const,
-            ),
-          );
-    const items = entries.map(([line, item]) => {
-      const [, name, address] = /^([^:=]+)[:=]\[?(.+?)\]?$/.exec(line) ?? [];
-      if (name === undefined) return refuse(item, reading, "text such as db:10.0.0.1");
-      return scalar(`${name}:${address ?? ""}`, item);
-    });
-    return list(items, node);
+    const all = textOrTexts.read(node, reading);
+    return all.kind === "list"
+      ? list(
+          all.items.filter((item) => textOf(item) !== ""),
+          all,
+        )
+      : all;
   },
 };
 
 const limit = scalarOr(integer, struct({ soft: integer, hard: integer }));
 
 const environmentFiles = withShortForm(
-  listOf(scalarOr(path, struct({ path, required: flag, format: choice("raw") }))),
+  distinct(
+    listOf(scalarOr(path, struct({ path, required: flag, format: choice("raw") })), {
+      keyOf: (item) => textOf(entryOf(item, "path") ?? item) ?? "",
+      keyOfV3: null,
+    }),
+  ),
   "a path or a list of paths",
   (node) => (textOf(node) === undefined ? undefined : list([node], node)),
 );
@@ -175,7 +176,7 @@ export const serviceFields = struct({
   cgroup: ignored(HOST_ONLY, anything),
   cgroup_parent: ignored(HOST_ONLY, anything),
   command,
-  configs: fileReferences,
+  configs,
   container_name: composeOnly(text, text),
   cpu_count: ignored(LIMITS, anything),
   cpu_percent: ignored(LIMITS, anything),
@@ -192,7 +193,7 @@ export const serviceFields = struct({
   develop: ignored("a stack uses images that are already built", anything),
   device_cgroup_rules: ignored(HOST_ONLY, anything),
   devices: composeOnly(devices),
-  dns: textOrTexts,
+  dns: nameServers,
   dns_opt: texts,
   dns_search: textOrTexts,
   domainname: ignored(HOST_ONLY, text),
@@ -241,7 +242,7 @@ export const serviceFields = struct({
   restart: text,
   runtime: composeOnly(option("runtime")),
   scale: count,
-  secrets: fileReferences,
+  secrets,
   security_opt: composeOnly(securityOptions),
   shm_size: composeOnly(size),
   stdin_open: flag,
@@ -288,7 +289,7 @@ export const service: Shape<ComposeService> = {
 
 /** Format v3 keeps one item per key, even if only one of the files has the list. */
 function withSelectedItems(merged: MapNode): MapNode {
-  const lists = { ports, volumes, secrets: fileReferences, configs: fileReferences };
+  const lists = { ports, volumes, secrets, configs };
   const selected = Object.entries(lists).map(([key, shape]) => {
     const found = entryOf(merged, key);
     return [key, found && shape.merge(found, list([], found), "v3")] as const;

@@ -2,11 +2,13 @@
 import { constants } from "node:os";
 
 import { goDuration } from "../../../shared/core/time.js";
-import { BadValueError } from "../../errors.js";
+import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { parseBytes, parseDuration, parseNanoCpus } from "../../flags/amounts.js";
 import { shellWords } from "../../flags/shell-words.js";
 import { listOf, mapOf, pairs, replacedList } from "../core/collections.js";
+import { type CommandWords, commandWords } from "../core/command-words.js";
 import {
+  forCompose,
   mergedInV3,
   nullable,
   parsed,
@@ -18,9 +20,19 @@ import {
 } from "../core/shape.js";
 import { list, map, scalar, textOf, type YamlNode } from "../core/yaml-tree.js";
 
+const HOURS = { d: 24, w: 7 * 24 };
+
+/** Compose also knows days and weeks. */
+function inGoUnits(input: string): string {
+  return input.replaceAll(
+    /(?<![\d.])(\d+(?:\.\d+)?)([dw])(?![a-z])/g,
+    (_, amount: string, unit: "d" | "w") => `${Number(amount) * HOURS[unit]}h`,
+  );
+}
+
 /** A duration is written in Go's notation: `90s` becomes `1m30s`. */
 export const duration = mergedInV3(
-  parsed("a duration such as 10s or 1m30s", (input) => goDuration(parseDuration(input))),
+  parsed("a duration such as 10s or 1m30s", (input) => goDuration(parseDuration(inGoUnits(input)))),
   (base, over) => (textOf(over) === "0s" ? base : over),
 );
 
@@ -86,27 +98,43 @@ export const textOrTexts: Shape<readonly string[]> = withShortForm(
   () => true,
 );
 
-const commandWords = replacedList(text);
+/** The key of an item such as `NAME=value`. */
+export function textBefore(separator: string): (item: YamlNode) => string {
+  return (item) => textOf(item)?.split(separator)[0] ?? "";
+}
+
+const wordList = replacedList(text);
 
 /** `sh -c 'a b'`, or a list of words. Null is the image's own command. */
-export const command: Shape<readonly string[] | null> = {
-  ...nullable(commandWords),
-  merge: (base, over, rules) => (rules === "v3" && isEmptyCommand(over) ? base : over),
-  read(node, reading) {
-    const line = scalarValue(node);
-    if (line === null) return node;
-    if (typeof line !== "string") return commandWords.read(node, reading);
-    try {
-      return list(
-        shellWords(line).map((word) => scalar(word, node)),
-        node,
-      );
-    } catch (error) {
-      if (!(error instanceof BadValueError)) throw error;
-      return refuse(node, reading, `a command (${error.message})`);
-    }
-  },
-};
+export const command = forCompose(
+  commandShape(commandWords),
+  commandShape((line) => ({ words: shellWords(line) })),
+);
+
+function commandShape(split: (line: string) => CommandWords): Shape<readonly string[] | null> {
+  return {
+    ...nullable(wordList),
+    merge: (base, over, rules) => (rules === "v3" && isEmptyCommand(over) ? base : over),
+    read(node, reading) {
+      const line = scalarValue(node);
+      if (line === null) return node;
+      if (typeof line !== "string") return wordList.read(node, reading);
+      try {
+        const { words, operator } = split(line);
+        const difference =
+          operator &&
+          `ends it at ${operator}. Skep passes the rest as arguments: for a shell, write sh -c "…"`;
+        return list(
+          words.map((word) => scalar(word, node)),
+          { ...node, difference },
+        );
+      } catch (error) {
+        if (!(error instanceof InvalidArgumentError)) throw error;
+        return refuse(node, reading, `a command (${error.message})`);
+      }
+    },
+  };
+}
 
 function isEmptyCommand(node: YamlNode): boolean {
   return node.kind !== "list" || node.items.length === 0;
@@ -129,3 +157,28 @@ export function namesOrMap<T>(value: Shape<T>): Shape<ReadonlyMap<string, T | nu
     );
   });
 }
+
+const hosts = listOf(text);
+
+/** `name:address` or `name=address`; the address may be in brackets. */
+export const extraHosts: typeof hosts = {
+  ...hosts,
+  expected: "a mapping or a list of NAME:ADDRESS",
+  read(node, reading) {
+    if (node.kind === "scalar") return refuse(node, reading, extraHosts.expected);
+    const entries: (readonly [string, YamlNode])[] =
+      node.kind === "list"
+        ? node.items.map((item) => [textOf(item) ?? "", item] as const)
+        : [...node.entries].flatMap(([name, value]) =>
+            (value.kind === "list" ? value.items : [value]).map(
+              (address) => [`${name}:${textOf(address) ?? ""}`, address] as const,
+            ),
+          );
+    const items = entries.map(([line, item]) => {
+      const [, name, address] = /^([^:=]+)[:=]\[?(.+?)\]?$/.exec(line) ?? [];
+      if (name === undefined) return refuse(item, reading, "text such as db:10.0.0.1");
+      return scalar(`${name}:${address ?? ""}`, item);
+    });
+    return list(items, node);
+  },
+};

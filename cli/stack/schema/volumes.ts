@@ -1,5 +1,7 @@
 /** `volumes` of a service: `data:/var/lib/data:ro`, or a mapping. */
-import { listOf, struct } from "../core/collections.js";
+import { posix } from "node:path";
+
+import { distinct, listOf, struct } from "../core/collections.js";
 import {
   APPLIED_BY_DEPLOY,
   choice,
@@ -73,17 +75,12 @@ const volume: Shape<ServiceVolume> = {
   }),
 };
 
-const volumeList = listOf(volume, { keyOf: (item) => textOf(entryOf(item, "target")) ?? "" });
-
-/** For Compose, the last of several volumes with the same target counts, also within one file. */
-export const volumes: typeof volumeList = {
-  ...volumeList,
-  read(node, reading) {
-    const read = volumeList.read(node, reading);
-    const isMerged = reading.dialect === "compose" && read.kind === "list";
-    return isMerged ? volumeList.merge(read, list([], read), "compose") : read;
-  },
-};
+export const volumes = distinct(
+  listOf(volume, {
+    keyOf: (item) => posix.resolve("/", textOf(entryOf(item, "target")) ?? ""),
+    keyOfV3: (item) => textOf(entryOf(item, "target")) ?? "",
+  }),
+);
 
 /** `SOURCE:TARGET:OPTIONS`; a target alone is an anonymous volume, and a path a bind mount. */
 function shortForm(node: YamlNode, input: string, reading: Reading): YamlNode {
@@ -124,7 +121,7 @@ function withOption(read: MapNode, option: string, reading: Reading): MapNode {
     case "ro":
       return withEntries(read, { read_only: scalar(true, read) });
     case "rw":
-      return read;
+      return withEntries(read, { read_only: undefined });
     case "nocopy":
       return withIn("volume", "nocopy", true);
     default:
