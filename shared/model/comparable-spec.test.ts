@@ -1,4 +1,5 @@
 import { KindGuard, type TSchema } from "@sinclair/typebox";
+import fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { ServiceSpec } from "../docker-api/service-spec.js";
@@ -20,6 +21,8 @@ test.each([
   [{ Resources: { SwapBytes: 0 } }, {}],
   [{ Labels: { flag: "" } }, {}],
   [{ Args: [""] }, {}],
+  [{ Env: ["A=1", "A=2"] }, { Env: ["A=2", "A=1"] }],
+  [{ Hosts: ["::1 a b", "::2 b"] }, { Hosts: ["::2 b", "::1 a b"] }],
   [{ Args: ["a", "b"] }, { Args: ["b", "a"] }],
   [{ Mode: { Global: {} } }, { Mode: { GlobalJob: {} } }],
 ])("%j differs from %j", (one, other) => {
@@ -27,12 +30,44 @@ test.each([
 });
 
 test("all maps of a spec are known", () => {
-  expect(new Set(mapsIn(ServiceSpec, ""))).toEqual(MAP_FIELDS);
+  expect(new Set(fieldsIn(ServiceSpec, "", KindGuard.IsRecord))).toEqual(MAP_FIELDS);
 });
 
-function mapsIn(schema: TSchema, name: string): string[] {
-  if (KindGuard.IsRecord(schema)) return [name];
-  if (KindGuard.IsArray(schema)) return mapsIn(schema.items, name);
-  if (!KindGuard.IsObject(schema)) return [];
-  return Object.entries(schema.properties).flatMap(([key, part]) => mapsIn(part, key));
+/** The first network is the first interface. Skep runs no plugins, which have the last two. */
+const ORDERED = [
+  ...["Args", "Command", "Test", "Nameservers", "Search", "Options", "Preferences", "Networks"],
+  ...["PluginPrivilege", "Value"],
+];
+
+const ENTRIES: Record<string, (name: string) => unknown> = {
+  Env: (name) => `${name}=${name.length}`,
+  Hosts: (name) => `10.0.0.${name.length} ${name}`,
+  Ulimits: (Name) => ({ Name, Soft: Name.length }),
+};
+
+test.each([...new Set(fieldsIn(ServiceSpec, "", KindGuard.IsArray))])(
+  "the order of %s counts only if it has a meaning",
+  (field) => {
+    const comparable = (names: string[]): string =>
+      JSON.stringify(comparableSpec({ [field]: names.map(ENTRIES[field] ?? String) }));
+    const orders = fc
+      .uniqueArray(fc.stringMatching(/^[ab1.-]{1,3}$/), { minLength: 2 })
+      .chain((all) =>
+        fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length })),
+      );
+    fc.assert(
+      fc.property(orders, ([one, other]) => {
+        const isSame = !ORDERED.includes(field) || one.join() === other.join();
+        expect(comparable(one) === comparable(other)).toBe(isSame);
+        expect(comparable(one)).not.toBe(comparable(other.slice(1)));
+      }),
+    );
+  },
+);
+
+function fieldsIn(schema: TSchema, name: string, isWanted: (schema: TSchema) => boolean): string[] {
+  const own = isWanted(schema) ? [name] : [];
+  if (KindGuard.IsArray(schema)) return [...own, ...fieldsIn(schema.items, name, isWanted)];
+  if (!KindGuard.IsObject(schema)) return own;
+  return Object.entries(schema.properties).flatMap(([key, part]) => fieldsIn(part, key, isWanted));
 }

@@ -2,6 +2,7 @@
  * Specs in a form in which those with the same effect look the same. Clients differ in what they send
  * for an absent value: Docker's has `NoNewPrivileges: false` where Skep's has no `Privileges`.
  */
+import type { Ulimit } from "../docker-api/container-spec.js";
 import { canonicalText } from "./stable-hash.js";
 
 /** The entries of these maps count whatever their values. A test holds this list against the schema. */
@@ -18,7 +19,18 @@ const PRESENCE_FIELDS: ReadonlySet<string> = new Set([
   ...["Global", "GlobalJob", "Replicated", "ReplicatedJob", "Replicas"],
 ]);
 
-const UNORDERED_FIELDS: ReadonlySet<string> = new Set(["Configs", "Secrets", "Ulimits"]);
+/** The order of these lists has no meaning. Clients make some from mappings, each in its own order. */
+const SET_FIELDS: ReadonlySet<string> = new Set([
+  ...["Aliases", "CapabilityAdd", "CapabilityDrop", "Configs", "Constraints", "GenericResources"],
+  ...["Groups", "Mounts", "Platforms", "Ports", "Secrets", "hostPorts", "HostAddresses"],
+]);
+
+/** In these lists, only the order of the entries with the same name counts: one takes precedence. */
+const ENTRY_NAMES = new Map<string, (entry: unknown) => string | undefined>([
+  ["Env", (entry) => String(entry).split("=")[0]],
+  ["Hosts", (entry) => String(entry).split(" ")[1]?.toLowerCase()],
+  ["Ulimits", (entry) => (entry as Ulimit).Name],
+]);
 
 /** @param spec of a service, or a part of one, with all defaults */
 export function comparableSpec(spec: unknown): unknown {
@@ -35,8 +47,18 @@ export function comparableSpec(spec: unknown): unknown {
 function comparableField(name: string, given: unknown): unknown {
   if (MAP_FIELDS.has(name)) return given;
   const value = comparableSpec(given);
-  if (!UNORDERED_FIELDS.has(name) || !Array.isArray(value)) return value;
-  return value.toSorted((a, b) => (canonicalText(a) < canonicalText(b) ? -1 : 1));
+  const keyOf = SET_FIELDS.has(name) ? canonicalText : ENTRY_NAMES.get(name);
+  if (keyOf === undefined || !Array.isArray(value)) return value;
+  return (name === "Hosts" ? value.flatMap(oneLinePerName) : value)
+    .map((entry: unknown) => ({ entry, key: keyOf(entry) ?? "" }))
+    .sort((a, b) => Number(a.key > b.key) - Number(a.key < b.key))
+    .map(({ entry }) => entry);
+}
+
+/** @param line of `/etc/hosts`: an address and its names */
+function oneLinePerName(line: string): string[] {
+  const [address = "", ...names] = line.trim().split(/\s+/);
+  return names.length === 0 ? [line] : names.map((name) => `${address} ${name}`);
 }
 
 /** Whether Go's clients send this value for a field that is not set. */
