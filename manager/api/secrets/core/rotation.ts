@@ -6,6 +6,7 @@
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { canaryRevision } from "../../../../shared/model/canary.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
+import { routeTexts } from "../../../../shared/model/route.js";
 import { SHIPPED_LABEL, VERSION_OF_LABEL } from "../../../../shared/model/secret.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
@@ -15,7 +16,11 @@ import type { FileKind, FileReference, StoredFile } from "../../core/file-kind.j
 import { withCanaries } from "../../services/core/canary-changes.js";
 import { type PlannedUpdate, planServiceUpdate } from "../../services/core/service-changes.js";
 
-/** @returns no changes if the current version has this data */
+/**
+ * An earlier version with this data becomes the current one again, so the tasks that still have it, as
+ * after a rollback, are up to date.
+ * @returns no changes if the current version has this data
+ */
 export function planNewVersion(
   kind: FileKind,
   view: StoreView,
@@ -30,7 +35,28 @@ export function planNewVersion(
     Name: freeVersionName(kind, view, name),
     Labels: { ...spec.Labels, [VERSION_OF_LABEL]: name },
   };
-  return [kind.update(id, earlier), kind.create({ ...current, ...next } as StoredFile)];
+  const same = earlierVersions(kind, view, name).find(
+    (file) =>
+      file.data === next.data &&
+      file.spec.Templating?.Name === spec.Templating?.Name &&
+      !isUsedByOwnName(kind, view, file),
+  );
+  return [
+    kind.update(id, earlier),
+    same ? kind.update(same.id, spec) : kind.create({ ...current, ...next } as StoredFile),
+  ];
+}
+
+/** A service that names `NAME.v1`, in a revision or in a route, needs that name to stay. */
+function isUsedByOwnName(kind: FileKind, view: StoreView, { spec }: StoredFile): boolean {
+  const { Name: name = "" } = spec;
+  return view
+    .services()
+    .some(
+      ({ frame, id }) =>
+        routeTexts(frame.Labels).some((route) => route.includes(`=${name}`)) ||
+        view.revisions(id).some(({ template }) => referencesTo(kind, template, name).length > 0),
+    );
 }
 
 function freeVersionName(kind: FileKind, view: StoreView, name: string): string {
@@ -41,7 +67,11 @@ function freeVersionName(kind: FileKind, view: StoreView, name: string): string 
 }
 
 /** Users can set the label too, so the name must also match. */
-function earlierVersions(kind: FileKind, view: StoreView, name: string): readonly StoredFile[] {
+export function earlierVersions(
+  kind: FileKind,
+  view: StoreView,
+  name: string,
+): readonly StoredFile[] {
   return kind
     .all(view)
     .filter(
