@@ -57,6 +57,12 @@ test.each([
   expect(await put("operator", {}, "previous")).toBe("done");
 });
 
+test("the plan of a first policy tells an operator how to go on", async () => {
+  const body = { Services: [{ Spec: db({ "data.keep": "3" }) }] };
+  const { text } = await api.callAs("operator", { path: "/skep/v1/stacks/plan", body });
+  expect(text).toMatch(/data\.keep is a setting for admin.*Once an administrator has deployed/);
+});
+
 test("an operator cannot put an administrator's policy to another use", async () => {
   const policy = { ...DAILY, "data.keep": "3" };
   await put("admin", db(policy));

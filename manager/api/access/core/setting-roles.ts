@@ -43,7 +43,7 @@ export function changeForAdmins(
       ),
     );
     if (setting !== undefined)
-      return `${backupLabel(volume, setting.name)} is a setting for administrators, and only they can add, change or remove a policy that has it`;
+      return `${backupLabel(volume, setting.name)} is a setting for administrators, and only they can add, change or remove a policy that has it. Once an administrator has deployed this change, operators can deploy the service while its policy stays the same`;
     if (volume.includes("{{"))
       return `the policy for ${volume} has placeholders, which could name any volume with backups`;
     if (volumesNamed(view, volume).every(({ backups }) => backups.snapshots.length === 0)) continue;
