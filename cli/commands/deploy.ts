@@ -1,8 +1,10 @@
 /** `skep deploy`: deploys the Compose project of a folder, with what `skep stack deploy` ignores. */
 import { AT_MOST_ONE_ARGUMENT, defineCommand } from "../command.js";
+import { UsageError } from "../errors.js";
 import { namesOf } from "../flags/completion-sources.js";
 import { text } from "../flags/flag.js";
 import { DEPLOY_FLAGS } from "../stack/deploy-flags.js";
+import { PROJECT_FLAGS } from "../stack/project-flags.js";
 
 export const deployCommand = defineCommand({
   name: "deploy",
@@ -15,14 +17,20 @@ export const deployCommand = defineCommand({
     "build-on": text("Build with the engine of this node, instead of your own Docker", {
       completion: namesOf("node"),
     }),
+    "project-name": PROJECT_FLAGS["project-name"],
   },
-  async run(context, { flags, args: [stackName] }) {
+  async run(context, { flags, args: [argument] }) {
+    if (argument !== undefined && flags["project-name"] !== undefined)
+      throw new UsageError("the argument names the stack, as -p does: give only one of them");
+    const stackName = argument ?? flags["project-name"];
     // Help and completion start faster without what reads Compose files.
+    const { checkStackName } = await import("../stack/check-stack-name.js");
     const { deploy } = await import("../stack/deploy.js");
     const { readProject } = await import("../stack/read-project.js");
     const { fullReport } = await import("../stack/reports.js");
     const reading = { stackName, dialect: "compose", interpolation: "replace-variables" } as const;
     const project = readProject(context, flags, reading);
+    if (argument !== undefined) await checkStackName(context, project, flags);
     await deploy(context, { project, flags, report: fullReport(context, flags) });
   },
 });

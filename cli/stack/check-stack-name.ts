@@ -1,0 +1,50 @@
+/** In `docker compose up nginx` the argument is a service, but in `skep deploy nginx` it is the stack. */
+import { STACK_LABEL } from "../../shared/model/stack.js";
+import { type CommandContext, printLine } from "../context.js";
+import { UsageError } from "../errors.js";
+import { filterQuery } from "../flags/filter.js";
+import { findCurrentStack } from "./current-stack.js";
+import type { FileFlags } from "./file-flags.js";
+import type { Project } from "./project.js";
+import { scopedName } from "./specs/stack-names.js";
+
+/**
+ * @param project with the name that the argument has given it
+ * @throws UsageError if a name that is a service's would deploy the project a second time
+ */
+export async function checkStackName(
+  context: CommandContext,
+  project: Project,
+  flags: FileFlags,
+): Promise<void> {
+  const { client, stderr } = context;
+  const { name } = project;
+  const serviceKeys = [...(project.model.services?.keys() ?? [])];
+  if (!serviceKeys.some((key) => name === key || name.endsWith(`_${key}`))) return;
+  const query = { filters: filterQuery({ label: [STACK_LABEL] }) };
+  const specs = (await client.request("GET /services", { query })).map(({ Spec }) => Spec);
+  const stacks = new Set(specs.flatMap(({ Labels }) => Labels?.[STACK_LABEL] ?? []));
+  if (stacks.has(name)) return;
+  const names = new Set(specs.map(({ Name }) => Name));
+  if (!serviceKeys.includes(name) && !names.has(name)) return;
+  // The standard input cannot be read twice.
+  const ownName = flags["compose-file"]?.includes("-")
+    ? ""
+    : (findCurrentStack(context, flags) ?? "");
+  if (name === ownName) return;
+  const hasProject = (stack: string): boolean =>
+    [...(project.model.services?.keys() ?? [])].every((key) => names.has(scopedName(stack, key)));
+  const first = stacks.has(ownName) ? ownName : [...stacks].find(hasProject);
+  const problem = `${name} is a service of this project, but the argument names the stack`;
+  if (first === undefined) {
+    printLine(stderr, `WARNING: ${problem}: all services are deployed, as the new stack ${name}`);
+    return;
+  }
+  throw new UsageError(
+    [
+      `${problem}:`,
+      `to update what has changed in the stack ${first}, run: skep deploy${first === ownName ? "" : ` ${first}`}`,
+      `to create a second stack, run: skep deploy -p ${name}`,
+    ].join("\n  "),
+  );
+}
