@@ -110,7 +110,7 @@ async function deployStack(
   const unused = flags.prune === true ? unusedServices(stack, existing) : [];
   const networks = await missingNetworks(client, stack.name, stack.networks);
   const plan = await planStack(client, { stack, unused, networks }, deployer);
-  for (const warning of plan.Warnings) printLine(stderr, warning);
+  for (const warning of report.warnings(plan)) printLine(stderr, warning);
   if (flags.plan === true) {
     stdout.write(stackPlanPage({ stack, unused, networks }, plan));
     return;

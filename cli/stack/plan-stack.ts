@@ -13,6 +13,7 @@ import type {
 import type { Client } from "../daemon/client.js";
 import { DaemonResponseError, UsageError } from "../errors.js";
 import { planPage } from "../output/plan-page.js";
+import { interruptionLines, withModeChange } from "./interruptions.js";
 import { NAMES_AS_IDS, resolveServices } from "./resolve-services.js";
 import { changesInShort } from "./service-changes.js";
 import type { ServiceDeployer } from "./service-deployer.js";
@@ -39,13 +40,23 @@ export async function planStack(
     const RestartWith = followed.map(({ name }) => scopedName(stack.name, name));
     Services.push({ Spec: await deployer.complete(spec), RestartWith });
   }
+  const replaced = stack.services.map(({ spec }) => deployer.inOtherMode(spec));
   const body: StackPlanRequest = {
-    Remove: unused.map(({ ID: id }) => id),
+    Remove: [...unused, ...replaced].flatMap((service) => service?.ID ?? []),
     Networks: [...networks],
     Secrets: stack.secrets.map(withoutData),
     Configs: stack.configs.map(withoutData),
     Services,
   };
+  const plan = await requestPlan(client, body);
+  const steps = plan.Services.map((step, at) => {
+    const [before, after] = [replaced[at]?.Spec, stack.services[at]?.spec];
+    return before && after ? withModeChange(step, before, after) : step;
+  });
+  return { ...plan, Services: steps };
+}
+
+async function requestPlan(client: Client, body: StackPlanRequest): Promise<StackPlan> {
   try {
     return await client.request("POST /skep/v1/stacks/plan", { body });
   } catch (error) {
@@ -88,9 +99,10 @@ function linesOf({ networks, unused }: StackChanges, plan: StackPlan): string[] 
     ...plan.Secrets.flatMap((step) => fileLines("secret", step)),
     ...plan.Configs.flatMap((step) => fileLines("config", step)),
     ...plan.Services.flatMap(({ Changes, Do, Plan }) => [
-      `${Do} service ${Plan.Name}`,
+      `${Do === "create" && Changes.length > 0 ? "recreate" : Do} service ${Plan.Name}`,
       ...Changes.map((change) => `  ${change}`),
     ]),
+    ...plan.Services.flatMap(interruptionLines),
   ];
 }
 

@@ -10,6 +10,8 @@ import { type StackChanges, stackPlanSummary } from "./plan-stack.js";
 type Flags = Pick<DeployFlags, "detach" | "quiet">;
 
 export interface DeployReport {
+  /** Also for `--plan`. */
+  warnings(plan: StackPlan): readonly string[];
   planned(changes: StackChanges, plan: StackPlan): void;
   /** @throws PartialFailureError if the routes do not work */
   deployed(stack: string, specs: readonly ServiceSpec[]): Promise<void>;
@@ -18,6 +20,7 @@ export interface DeployReport {
 /** Addresses and URLs are a result and not progress, so `--quiet` prints them too. */
 export function fullReport(context: CommandContext, flags: Flags): DeployReport {
   return {
+    warnings: ({ Warnings }) => Warnings,
     planned(changes, plan) {
       if (flags.quiet !== true) context.stdout.write(stackPlanSummary(changes, plan));
     },
@@ -33,6 +36,10 @@ export function fullReport(context: CommandContext, flags: Flags): DeployReport 
 /** Programs read the standard output of `stack deploy`, so it stays close to Docker's. */
 export function dockerReport(context: CommandContext, flags: Flags): DeployReport {
   return {
+    warnings: ({ Services, Warnings }) => [
+      ...Warnings,
+      ...Services.flatMap(({ Losses = [] }) => Losses),
+    ],
     planned: () => undefined,
     async deployed(_stack, specs) {
       if (flags.detach === true) return;

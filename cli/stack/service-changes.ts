@@ -32,7 +32,7 @@ function differencesOf({ Changes, Differences }: Step): readonly Difference[] {
   return Differences ?? Changes.map(earlierDifference);
 }
 
-function fileOf({ Entry, Path }: Difference): string | undefined {
+export function fileOf({ Entry, Path }: Difference): string | undefined {
   if (Entry === undefined || !FILE_LISTS.includes(Path)) return undefined;
   return (JSON.parse(Entry) as { readonly File?: { readonly Name?: string } }).File?.Name;
 }

@@ -2,13 +2,15 @@
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { ServiceStep } from "../../shared/docker-api/stack-plan.js";
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
-import { containerOptions } from "../../shared/model/container-options.js";
+import { containerOptions, withOptionLabels } from "../../shared/model/container-options.js";
+import { parseStoreReference } from "../../shared/model/stored-image.js";
 import { type CommandContext, printLine } from "../context.js";
 import { inspectService, updateRequest } from "../operations/apply-update.js";
 import { checkLeaderKnowsSchedules } from "../operations/check-schedule.js";
 import { registryAuthFor } from "../operations/registry-auth.js";
 import { pinImage, prefersLocalImage, withFormerDigest } from "../operations/resolve-image.js";
 import type { ImageResolution } from "./deploy-flags.js";
+import { modeOf, removeAndWait } from "./mode-change.js";
 import type { DeployedService } from "./roll-out.js";
 import { requestedImage } from "./specs/image-name.js";
 import { IMAGE_LABEL } from "./specs/stack-names.js";
@@ -45,11 +47,13 @@ export class ServiceDeployer {
     const { Name: name = "" } = spec;
     const registryAuth = this.#registryAuth(spec);
     const id = this.#existing(spec)?.ID;
-    if (id === undefined) {
+    const replaced = this.inOtherMode(spec);
+    if (id === undefined || replaced !== undefined) {
+      const body = await this.complete(spec);
+      if (replaced !== undefined) await removeAndWait(this.#context, replaced);
       printLine(stdout, `Creating service ${name}`);
       const headers = registryAuth === undefined ? {} : { "x-registry-auth": registryAuth };
-      const call = { body: await this.complete(spec), headers };
-      const created = await client.request("POST /services/create", call);
+      const created = await client.request("POST /services/create", { body, headers });
       return { id: created.ID, before: undefined };
     }
     // An update with the same spec would become the target of a rollback.
@@ -69,6 +73,12 @@ export class ServiceDeployer {
     return { id, before };
   }
 
+  /** The existing service, if it must be removed before `spec` can be created. */
+  inOtherMode(spec: ServiceSpec): Service | undefined {
+    const before = this.#existing(spec);
+    return before && modeOf(before.Spec) !== modeOf(spec) ? before : undefined;
+  }
+
   /** With the image's digest, and with what the service has now where the file says nothing. */
   async complete(spec: ServiceSpec, before = this.#existing(spec)): Promise<ServiceSpec> {
     await checkLeaderKnowsSchedules(this.#context.client, spec);
@@ -82,7 +92,11 @@ export class ServiceDeployer {
         replicas !== undefined && { Mode: { Replicated: { Replicas: replicas } } }),
       TaskTemplate: {
         ...task,
-        ContainerSpec: { ...task.ContainerSpec, ...image.ContainerSpec },
+        ContainerSpec: {
+          ...task.ContainerSpec,
+          ...image.ContainerSpec,
+          ...labelsFor(image, task, before),
+        },
         ...(image.Placement && { Placement: { ...task.Placement, ...image.Placement } }),
         ForceUpdate: before?.Spec.TaskTemplate?.ForceUpdate ?? 0,
       },
@@ -101,7 +115,7 @@ export class ServiceDeployer {
       !named.includes("@") &&
       (await this.#findElsewhere(task.ContainerSpec.Image, named));
     if (other) return { ContainerSpec: { Image: other } };
-    if (prefersLocalImage(spec.TaskTemplate)) return task;
+    if (prefersLocalImage(spec.TaskTemplate)) return withRunningImage(task, spec, former);
     const lookUp = (): Promise<TaskSpec> =>
       pinImage(this.#context, task, this.#registryAuth(spec), former, (image) =>
         this.#findElsewhere(image, named),
@@ -143,4 +157,21 @@ export class ServiceDeployer {
     if (this.#options.registryAuth === "omitted") return undefined;
     return registryAuthFor(task?.ContainerSpec?.Image ?? "", this.#context);
   }
+}
+
+/** With the pull policy `missing`, a service that has a digest keeps it. */
+function withRunningImage(task: TaskSpec, spec: ServiceSpec, former?: TaskSpec): TaskSpec {
+  const { pull } = containerOptions(spec.TaskTemplate?.ContainerSpec);
+  const isStored = parseStoreReference(task.ContainerSpec?.Image ?? "") !== undefined;
+  return pull === "missing" && !isStored ? withFormerDigest(task, former) : task;
+}
+
+/** A digest is pulled only where it is missing anyway, so adding that policy must not replace tasks. */
+function labelsFor(image: TaskSpec, task: TaskSpec, before?: Service): TaskSpec["ContainerSpec"] {
+  const former = before?.Spec.TaskTemplate?.ContainerSpec;
+  const { Image = "" } = image.ContainerSpec ?? {};
+  const isAdded =
+    containerOptions(task.ContainerSpec).pull === "missing" && !containerOptions(former).pull;
+  if (!isAdded || Image !== former?.Image || !Image.includes("@")) return undefined;
+  return { Labels: withOptionLabels(task.ContainerSpec?.Labels, { pull: "" }) };
 }

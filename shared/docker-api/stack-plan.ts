@@ -66,8 +66,15 @@ const ServiceStep = reply(
     Forced: Flag,
     Plan: ServicePlan,
   },
-  /** `Changes` for programs. Releases up to 0.3.0 do not send it. */
-  { Differences: Type.Array(Difference) },
+  /** Releases up to 0.3.0 do not send these. */
+  {
+    /** `Changes` for programs. */
+    Differences: Type.Array(Difference),
+    /** Why no task of the service will serve for a while; absent if one always does. */
+    Interruption: Text,
+    /** Warnings for a client that reads its files as `docker stack deploy` does. */
+    Losses: TextList,
+  },
 );
 export type ServiceStep = Static<typeof ServiceStep>;
 

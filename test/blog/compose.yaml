@@ -2,6 +2,7 @@
 services:
   db:
     image: mariadb:10.11
+    pull_policy: missing # a new image under this tag does not restart the database
     environment:
       MARIADB_ROOT_PASSWORD: example-root
       MARIADB_DATABASE: wordpress

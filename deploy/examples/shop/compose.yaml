@@ -37,6 +37,7 @@ services:
 
   db:
     image: postgres:18
+    pull_policy: missing # a new image under this tag does not restart the database
     environment:
       POSTGRES_PASSWORD_FILE: /run/secrets/db_password
     secrets: [db_password]
@@ -51,6 +52,7 @@ services:
 
   cache:
     image: valkey/valkey:9
+    pull_policy: missing
     networks: [back]
 
   etcd:

@@ -47,6 +47,8 @@ export interface ServiceRequest {
    * @throws FailedPreconditionError
    */
   readonly credentialChanges: (view: StoreView) => readonly Change[];
+  /** The client has written the spec anew, as `stack deploy` does, and has not edited the stored one. */
+  readonly replacesSpec?: boolean;
 }
 
 /** @throws MalformedRequestError, InvalidArgumentError */
@@ -86,6 +88,8 @@ export function readServiceUpdate(
   }
   const spec = acceptSpec(sent, context);
   return {
+    // Every stored spec has this default, and no Compose file can set it.
+    replacesSpec: !sent.TaskTemplate?.Runtime,
     changeOf: (view, atMs) =>
       updateChange(view, findService(view, id), spec, { expectedVersion, atMs, by }),
     credentialChanges: (view) => {

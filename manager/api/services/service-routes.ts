@@ -21,6 +21,7 @@ import { showSchedule } from "../core/show-schedule.js";
 import { idempotent, pathId, queryBoolean, queryText } from "../request-input.js";
 import { SerializedJson, serve } from "../route-handler.js";
 import { serveCanaries } from "./canary-routes.js";
+import { lostParts } from "./core/lost-parts.js";
 import { planRebalanceRequest } from "./core/rebalance-request.js";
 import { planRunRequest } from "./core/run-request.js";
 import { serializeServices } from "./core/serialize-services.js";
@@ -104,7 +105,7 @@ export function serveServices(app: FastifyInstance, context: ApiContext): void {
 /** @returns the warnings; null for none, as in Docker */
 function applyRequest(
   tx: Transaction,
-  { changeOf, credentialChanges }: ServiceRequest,
+  { changeOf, credentialChanges, replacesSpec }: ServiceRequest,
 ): string[] | null {
   const ofCredential = credentialChanges(tx.view);
   const change = changeOf(tx.view, tx.atMs);
@@ -112,6 +113,8 @@ function applyRequest(
   const before = tx.view.service(id);
   for (const one of [change, ...ofCredential]) tx.apply(one);
   const warnings = serviceWarnings(tx.view, id, before);
+  if (replacesSpec && before)
+    warnings.push(...lostParts(tx.view, before, findService(tx.view, id)));
   return warnings.length === 0 ? null : warnings;
 }
 

@@ -30,6 +30,7 @@ import { canonicalText } from "../../../shared/model/stable-hash.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
 import type { Random } from "../../../shared/ports/random.js";
+import { isServing } from "../../networks/state/core/service-endpoints.js";
 import type { ExplainContext } from "../../orchestration/explain/core/explain-service.js";
 import { SimulatedState } from "../../orchestration/explain/core/simulated-state.js";
 import { isUpdatePaused } from "../../orchestration/orchestrator/core/updater/update-settings.js";
@@ -40,7 +41,13 @@ import { type ApiClient, clientOf } from "../access/api-client.js";
 import { checkServiceChange } from "../access/check-service-changes.js";
 import { checkService } from "../access/check-tasks.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { CONFIG, type FileKind, SECRET, withCurrentFiles } from "../core/file-kind.js";
+import {
+  CONFIG,
+  type FileKind,
+  SECRET,
+  type StoredFile,
+  withCurrentFiles,
+} from "../core/file-kind.js";
 import { findService } from "../core/find-object.js";
 import { dryRunChange } from "../explain/core/dry-run-change.js";
 import { dryRunInput } from "../explain/explain-routes.js";
@@ -50,10 +57,12 @@ import { disconnection, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
 import { mapInSteps, runAtOnce, runInSlices, type Steps } from "../run-in-slices.js";
 import { checkFileSpec } from "../secrets/core/file-changes.js";
-import { planNewVersion, usersOf } from "../secrets/core/rotation.js";
+import { earlierVersions, planNewVersion, usersOf } from "../secrets/core/rotation.js";
 import { checkIsCurrent } from "../secrets/rotate.js";
+import { lostParts } from "../services/core/lost-parts.js";
 import { policyWarnings } from "../services/core/policy-warnings.js";
 import { acceptSpec, createChange, updateChange } from "../services/service-request.js";
+import { interruptionOf } from "./core/interruption.js";
 import { hasFailedForGood, namedSpec } from "./core/stack-changes.js";
 
 /** A small stack is planned at once, because a copy of a large state would take longer than the plan. */
@@ -131,7 +140,9 @@ class StackDryRun {
 
   #removeService(reference: string): void {
     const { view } = this.#state;
-    const { id: serviceId } = findService(view, reference);
+    const { frame, id: serviceId } = findService(view, reference);
+    // A service whose mode changes is created again.
+    this.#replaced.add(serviceName(frame));
     const tasks = view.tasksOfService(serviceId).filter(({ desired }) => shouldRun(desired));
     this.#apply([
       { kind: "remove-service", serviceId },
@@ -168,7 +179,7 @@ class StackDryRun {
     if (stored.Name !== Name) throw new InvalidArgumentError(`it exists as ${stored.Name ?? ""}`);
     if (stored.Templating?.Name !== spec.Templating?.Name)
       throw new InvalidArgumentError("its template driver cannot change: give it another name");
-    if (createHash("sha256").update(current.data, "base64").digest("hex") === digest) {
+    if (digestOf(current) === digest) {
       const isSame = canonicalText(stored.Labels ?? {}) === canonicalText(spec.Labels);
       return { Name, Do: isSame ? "keep" : "label", Others: [] };
     }
@@ -180,7 +191,9 @@ class StackDryRun {
     }
     const others = usersOf(kind, view, Name, own).services;
     for (const service of others) checkService(view, service, this.#client);
-    this.#apply(planNewVersion(kind, view, current, next));
+    const { data } =
+      earlierVersions(kind, view, Name).find((one) => digestOf(one) === digest) ?? next;
+    this.#apply(planNewVersion(kind, view, current, { ...next, data }));
     return { Name, Do: "rotate", Others: others.map(({ frame }) => serviceName(frame)) };
   }
 
@@ -204,6 +217,7 @@ class StackDryRun {
         ? createChange(view, id, spec, { atMs })
         : updateChange(view, before, spec, { expectedVersion: before.version, atMs });
     const old = before && namedSpec(view, before);
+    const serving = view.tasksOfService(id).filter(isServing);
     const Plan = dryRunChange(this.#input, () => change, this.#state);
     const after = findService(view, id);
     checkServiceChange(view, after, before, this.#client, this.#unread);
@@ -217,12 +231,22 @@ class StackDryRun {
     const Changes = Differences.map(describeDifference);
     // The same spec continues an update that is paused.
     const isKept = !isNewRevision && Changes.length === 0 && !isUpdatePaused(before.update);
-    return { Do: isKept ? "keep" : "update", Changes, Differences, Forced, Plan };
+    if (isKept) return { Do: "keep", Changes, Differences, Forced, Plan };
+    const Interruption = interruptionOf(spec, serving, Plan);
+    const effects = {
+      Losses: lostParts(view, before, after),
+      ...(Interruption && { Interruption }),
+    };
+    return { Do: "update", Changes, Differences, Forced, Plan, ...effects };
   }
 
   #apply(changes: readonly Change[]): void {
     this.#state.update(({ apply }) => changes.forEach(apply));
   }
+}
+
+function digestOf({ data }: StoredFile): string {
+  return createHash("sha256").update(data, "base64").digest("hex");
 }
 
 class RefusedChangeError extends ClusterError {

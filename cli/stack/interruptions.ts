@@ -1,0 +1,86 @@
+/** Says which services a deployment interrupts, what causes that, and how to avoid it. */
+import { describeDifference } from "../../shared/differences.js";
+import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import type { Difference, ServiceStep } from "../../shared/docker-api/stack-plan.js";
+import { localVolumes } from "../../shared/model/local-volumes.js";
+import { isJob } from "../../shared/model/service.js";
+import { parseStoreReference } from "../../shared/model/stored-image.js";
+import { modeOf } from "./mode-change.js";
+import { fileOf } from "./service-changes.js";
+import { IMAGE_LABEL } from "./specs/stack-names.js";
+
+const IMAGE = "TaskTemplate.ContainerSpec.Image";
+
+/** These follow from other changes, or replace no task. */
+const NO_CAUSE =
+  /^(TaskTemplate\.(ForceUpdate|Placement\.Platforms)|UpdateConfig|RollbackConfig|Labels\.(?!skep\.route$))/;
+
+const FIELD_WORDS = new Map([
+  ["Args", "command"],
+  ["Command", "entrypoint"],
+  ["EndpointSpec", "ports"],
+  ["Env", "environment"],
+  ["Hosts", "extra_hosts"],
+  ["Labels.skep.route", "route"],
+  ["Mode.Replicated.Replicas", "replicas"],
+]);
+
+export function interruptionLines(step: ServiceStep): string[] {
+  const { Differences = [], Forced, Interruption, Plan } = step;
+  if (Interruption === undefined) return [];
+  const tag = movedTag(Differences);
+  const changed = Differences.filter(
+    ({ Path }) => !NO_CAUSE.test(Path) && !(tag && Path === IMAGE),
+  );
+  const causes = [
+    ...(tag ? [`the registry has a new image for ${tag}`] : []),
+    ...(changed.length > 0
+      ? [`a change of its ${[...new Set(changed.map(subjectOf))].join(", ")}`]
+      : []),
+    ...(Forced ? ["it restarts with a dependency (restart: true)"] : []),
+  ];
+  return [
+    `${Plan.Name} will be interrupted: ${Interruption}`,
+    `  Cause: ${causes.join("; ") || "its tasks are not up to date"}`,
+    ...(tag
+      ? [
+          "  To keep its image, give it `pull_policy: missing` (for `skep deploy`), or add --resolve-image changed",
+        ]
+      : []),
+  ];
+}
+
+/** The tag that has another digest, although the file names the same image as before. */
+function movedTag(differences: readonly Difference[]): string | undefined {
+  if (differences.some(({ Path }) => Path === `Labels.${IMAGE_LABEL}`)) return undefined;
+  const { After = "", Before = "" } = differences.find(({ Path }) => Path === IMAGE) ?? {};
+  const [tag = "", digest] = After.split("@");
+  const hasMoved = digest !== undefined && Before.startsWith(`${tag}@`);
+  return hasMoved && parseStoreReference(After) === undefined ? tag : undefined;
+}
+
+function subjectOf(difference: Difference): string {
+  const file = fileOf(difference);
+  if (file !== undefined) return `file ${file}`;
+  const [field = ""] = difference.Path.replace(/^TaskTemplate\.(ContainerSpec\.)?/, "").split(".");
+  const words = field.replaceAll(/(?<=[a-z])(?=[A-Z])/g, " ").toLowerCase();
+  return FIELD_WORDS.get(difference.Path) ?? FIELD_WORDS.get(field) ?? words;
+}
+
+/** The manager plans a change of mode as a removal and a new service. */
+export function withModeChange(
+  step: ServiceStep,
+  before: ServiceSpec,
+  after: ServiceSpec,
+): ServiceStep {
+  const [Before, After] = [modeOf(before), modeOf(after)];
+  const volumes = localVolumes(after.TaskTemplate ?? {});
+  const Interruption = [
+    "it is removed with its revisions and logs, and created again",
+    ...(isJob(before) ? ["a run that is under way ends"] : []),
+    ...(volumes.length > 0 ? ["its volumes stay"] : []),
+    ...(volumes.length > 0 && After.startsWith("global") ? ["each other host gets its own"] : []),
+  ].join("; ");
+  const Differences = [{ Path: "Mode", Before, After }];
+  return { ...step, Changes: Differences.map(describeDifference), Differences, Interruption };
+}
