@@ -1,4 +1,5 @@
 /** Deploys the stack of a project: its networks, secrets and configs, then its services. */
+import { withDefaultOrders } from "./default-orders.js";
 import { NS_PER_MS } from "../../shared/core/time.js";
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { type CommandContext, printLine } from "../context.js";
@@ -99,7 +100,7 @@ async function deployStack(
   const { client, stderr, stdout } = context;
   const { commit, flags, images, project, report } = source;
   const existing = await client.request("GET /services", ofStack(read.name));
-  const stack = withSource(read, source, existing);
+  const stack = withSource(await withDefaultOrders(client, read, project), source, existing);
   const deployer = new ServiceDeployer(context, {
     existing,
     localImages: project.localImages ?? [],

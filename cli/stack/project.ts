@@ -49,6 +49,8 @@ export interface Project {
   readonly localImages?: readonly string[];
   /** The services that have failed if they exit with 0 again and again. */
   readonly longRunning?: readonly string[];
+  /** The order of routed services that name none, where it is not that of the API. */
+  readonly routedOrder?: "start-first";
   readonly warnings: readonly string[];
 }
 

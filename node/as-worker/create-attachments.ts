@@ -2,7 +2,6 @@
  * Creates the component that attaches users' containers to cluster networks, on hosts that support
  * these.
  */
-import type { RequestDrain } from "../../worker/router/request-drain.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
@@ -16,6 +15,7 @@ import {
 } from "../../worker/agent/attachment-reconciler.js";
 import type { AttachedContainers } from "../../worker/engine/docker/attached-containers.js";
 import type { HostNetwork } from "../../worker/network/host-network.js";
+import type { RequestDrain } from "../../worker/router/request-drain.js";
 
 type CallManagers = <Answer>(call: (client: RpcClient) => Promise<Answer>) => Promise<Answer>;
 

@@ -4,13 +4,13 @@
  */
 import { isIP } from "node:net";
 
-import type { TaskId } from "../model/ids.js";
 import { NodeDescription } from "../docker-api/node-spec.js";
 import { checkShape } from "../docker-api/validate.js";
 import { InvalidArgumentError } from "../errors/cluster-error.js";
 import type { AssignmentSet } from "../model/assignment.js";
 import type { EngineHealth } from "../model/engine-health.js";
 import type { Fence } from "../model/fence.js";
+import type { TaskId } from "../model/ids.js";
 import { NODE_ROLES, type NodeRole } from "../model/node.js";
 import type { Probe } from "../model/probe.js";
 import type { RouterReport } from "../model/route-table.js";

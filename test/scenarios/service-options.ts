@@ -2,6 +2,7 @@
  * Applies the options of `create` and `update` to a service's spec, with the names of Docker's
  * flags.
  */
+import { DEFAULT_ORDER_LABEL } from "../../shared/model/default-order.js";
 import { parseGenericResources } from "../../node/config/generic-resources.js";
 import type { HealthConfig } from "../../shared/docker-api/container-spec.js";
 import type { Mount } from "../../shared/docker-api/mount.js";
@@ -81,6 +82,7 @@ const EDITS: Readonly<Record<string, (spec: ServiceSpec, value: string) => Servi
   canary: (spec, value) => withLabel(spec, CANARY_LABELS.count, value),
   share: (spec, value) => withLabel(spec, CANARY_LABELS.share, value),
   "max-errors": (spec, value) => withLabel(spec, CANARY_LABELS.maxErrors, value),
+  "default-order": (spec, value) => withLabel(spec, DEFAULT_ORDER_LABEL, value),
   order: (spec, value) => editUpdate(spec, { Order: value as NonNullable<UpdateConfig["Order"]> }),
 };
 

@@ -7,9 +7,9 @@
  *   never stored.
  * - A message with a fence below the highest one seen is rejected as a whole.
  */
-import type { TaskId } from "../../shared/model/ids.js";
 import type { AssignmentSet, TaskDependencies } from "../../shared/model/assignment.js";
 import type { Fence } from "../../shared/model/fence.js";
+import type { TaskId } from "../../shared/model/ids.js";
 import type { NodeNetworks } from "../../shared/model/node-networks.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { VolumeHolds } from "../volumes/volume-holds.js";

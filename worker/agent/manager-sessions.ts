@@ -3,10 +3,10 @@
  * this host's state, and passes received messages to the assignment handler. The end of a session
  * never stops a task.
  */
-import type { TaskId } from "../../shared/model/ids.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import type { Fence } from "../../shared/model/fence.js";
+import type { TaskId } from "../../shared/model/ids.js";
 import type { ImageRequest } from "../../shared/model/image-request.js";
 import type { NodeRole } from "../../shared/model/node.js";
 import type { Probe, Reach } from "../../shared/model/probe.js";

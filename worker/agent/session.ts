@@ -3,13 +3,13 @@
  * its fence is lower than one already seen. `run` always ends by throwing the reason, which is
  * logged.
  */
-import type { TaskId } from "../../shared/model/ids.js";
 import { onAbort } from "../../shared/async/signals.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import type { AssignmentSet, TaskDependencies } from "../../shared/model/assignment.js";
 import type { EngineHealth } from "../../shared/model/engine-health.js";
 import type { Fence } from "../../shared/model/fence.js";
+import type { TaskId } from "../../shared/model/ids.js";
 import type { ImageRequest } from "../../shared/model/image-request.js";
 import type { NodeRole } from "../../shared/model/node.js";
 import type { Probe, Reach } from "../../shared/model/probe.js";

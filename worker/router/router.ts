@@ -8,7 +8,6 @@
 import { copyFile, lstat, mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 
-import { RequestDrain } from "./request-drain.js";
 import { Limiter } from "../../shared/async/limiter.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
 import { backOffMs } from "../../shared/core/back-off.js";
@@ -22,6 +21,7 @@ import type { Logger } from "../../shared/ports/logger.js";
 import type { Kernel } from "../network/kernel/kernel.js";
 import { Caddy, MOUNTED, SERVED } from "./caddy.js";
 import { TrafficCounter } from "./core/traffic-counter.js";
+import { RequestDrain } from "./request-drain.js";
 import { RouterPorts } from "./router-ports.js";
 
 export interface RouterOptions {

@@ -2,14 +2,13 @@
  * Decides which swarm runs a service first during its hand-over. Two copies of a service that writes to
  * a volume could damage the data, and a port with `mode=host` has one holder on each host.
  */
+import { dataMounts } from "../../../shared/model/default-order.js";
 import type { EndpointPortConfig } from "../../../shared/docker-api/endpoint.js";
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { ClusterObjects, NamedService } from "../cluster-objects.js";
 import { replicasOf } from "./hand-over-marks.js";
 
-/** Files of the host that containers use, and do not keep data in. */
-const SYSTEM_FILES = /^\/(?:dev|etc|proc|run|sys|var\/run)\/|\.sock$/;
 const FIXED_TO_NODE = /^\s*node\.(?:hostname|id)\s*==/i;
 
 export interface HandOverOrder {
@@ -24,7 +23,7 @@ export function handOverOrder(spec: ServiceSpec): HandOverOrder {
   if (port !== undefined) {
     return { order: "stop-first", reason: `both need port ${port.PublishedPort ?? 0} of a host` };
   }
-  const [mount] = dataMounts(spec);
+  const [mount] = dataMounts(spec.TaskTemplate);
   return mount === undefined || spec.UpdateConfig?.Order === "start-first"
     ? { order: "start-first", reason: "" }
     : { order: "stop-first", reason: `it writes to ${mount.Source ?? ""}` };
@@ -32,15 +31,6 @@ export function handOverOrder(spec: ServiceSpec): HandOverOrder {
 
 function isHostPort({ PublishMode: mode, PublishedPort: published = 0 }: EndpointPortConfig) {
   return mode === "host" && published > 0;
-}
-
-function dataMounts({ TaskTemplate: task }: ServiceSpec): Mount[] {
-  return (task?.ContainerSpec?.Mounts ?? []).filter(
-    ({ Type: type = "volume", Source: source = "", ReadOnly: isReadOnly }) =>
-      isReadOnly !== true &&
-      source !== "" &&
-      (type === "volume" || (type === "bind" && !SYSTEM_FILES.test(source))),
-  );
 }
 
 /** The host with the data of a single task, unless its constraints already name a host. */
@@ -52,7 +42,8 @@ export function hostOfData(
     ["", "local"].includes(options?.DriverConfig?.Name ?? "");
   const constraints = spec.TaskTemplate?.Placement?.Constraints ?? [];
   const isFixed = constraints.some((constraint) => FIXED_TO_NODE.test(constraint));
-  if (isFixed || replicasOf(spec) !== 1 || !dataMounts(spec).some(isLocal)) return undefined;
+  if (isFixed || replicasOf(spec) !== 1 || !dataMounts(spec.TaskTemplate).some(isLocal))
+    return undefined;
   const running = tasks.filter(
     ({ ServiceID: id, Status: status }) => id === service.ID && status.State === "running",
   );

@@ -20,6 +20,7 @@ export function asStack(project: Project): Project {
     // Compose runs an image that only its host has, and does not restart a program by default.
     localImages: services.flatMap(([, { image }]) => image ?? []),
     longRunning: services.map(([name]) => name),
+    routedOrder: "start-first",
     warnings: [...project.warnings, ...problems.warnings],
   };
 }

@@ -3,8 +3,8 @@
  * affected nodes, and holds back orders to stop until the endpoints of the tasks are drained.
  * Changes in quick succession are combined.
  */
-import { isDown } from "../../../shared/model/node.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
+import { isDown } from "../../../shared/model/node.js";
 import type { NodeNetworks } from "../../../shared/model/node-networks.js";
 import type { Clock, Timer } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";

@@ -38,6 +38,7 @@ export const MARKS: Readonly<Record<LabelPlace, readonly string[]>> = {
   secret: FILE_MARKS,
   service: [
     "skep.backup",
+    "skep.default-order",
     "skep.import.cronjob",
     "skep.import.handed-over",
     "skep.import.host-ports",

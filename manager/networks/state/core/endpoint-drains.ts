@@ -3,15 +3,15 @@
  * nodes that route connections to the task have removed it and no router has a request under way to
  * it, or until a timeout. Otherwise connections made in between would be refused, and requests lost.
  */
-import { isDown } from "../../../../shared/model/node.js";
-import type { Task } from "../../../../shared/model/task.js";
-import type { StoreView } from "../../../store/core/view.js";
-import { ROUTER_SERVICE } from "../../../../shared/model/router.js";
-import { isRouted } from "../../../../shared/model/route.js";
-import { requestsLimitMs } from "../../../../shared/model/request-drain.js";
 import type { NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
+import { isDown } from "../../../../shared/model/node.js";
+import { requestsLimitMs } from "../../../../shared/model/request-drain.js";
+import { isRouted } from "../../../../shared/model/route.js";
+import { ROUTER_SERVICE } from "../../../../shared/model/router.js";
+import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreEvent } from "../../../store/core/change.js";
+import type { StoreView } from "../../../store/core/view.js";
 import { hasEndpoints, isServing } from "./service-endpoints.js";
 
 /** A node that does not respond delays the stop of a task without routes by no more than this. */

@@ -28,7 +28,10 @@ export class PlanRecorder {
   /** Tasks created during the dry run, with the time of their step. */
   readonly #createdAtMs = new Map<TaskId, number>();
   /** Tasks that are replaced start-first: the replacement entry covers their stop. */
-  readonly #replaced = new Set<TaskId>();
+  readonly #replaced = new Map<
+    TaskId,
+    { readonly newTaskId: TaskId; readonly stopsFirst: () => void }
+  >();
 
   /** @param tasks of the service, at the start of the dry run */
   constructor(tasks: readonly Task[]) {
@@ -79,10 +82,13 @@ export class PlanRecorder {
         return;
       }
       case "stop-task":
-      case "remove-task":
-        if (this.#replaced.has(action.taskId)) return;
-        this.#recordTaskChange(context.view.task(action.taskId), "stop", reason);
+      case "remove-task": {
+        const replaced = this.#replaced.get(action.taskId);
+        if (replaced === undefined)
+          this.#recordTaskChange(context.view.task(action.taskId), "stop", reason);
+        else if (this.#unplaced.has(replaced.newTaskId)) replaced.stopsFirst();
         return;
+      }
       case "observe-update":
       case "roll-back":
         this.#add({ kind: "update", reason });
@@ -118,9 +124,11 @@ export class PlanRecorder {
       this.#addCreation({ kind: "create", ...creation }, newTaskId);
       return;
     }
-    if (order === "start-first") this.#replaced.add(old.id);
     const from = isPlaced(old) && old.nodeId !== undefined ? { fromNodeId: old.nodeId } : {};
-    this.#addCreation({ kind: "replace", ...creation, order, ...from }, newTaskId);
+    const amend = this.#addCreation({ kind: "replace", ...creation, order, ...from }, newTaskId);
+    const stopsFirst = (): void =>
+      amend({ order: "stop-first", reason: `${reason}; no room to start first` });
+    if (order === "start-first") this.#replaced.set(old.id, { newTaskId, stopsFirst });
   }
 
   #recordTaskChange(task: Task | undefined, kind: "start" | "stop", reason: string): void {
@@ -130,14 +138,19 @@ export class PlanRecorder {
     this.#add({ kind, slot: slotKey(task), taskId, revision, ...at, reason });
   }
 
-  #addCreation(action: PlannedAction, newTaskId: TaskId): void {
+  /** @returns a function that amends the entry */
+  #addCreation(action: PlannedAction, newTaskId: TaskId): (change: Partial<PlannedAction>) => void {
     this.#createdAtMs.set(newTaskId, this.#current.afterMs);
     const { actions } = this.#current;
     const index = actions.length;
     this.#add(action);
+    const amend = (change: Partial<PlannedAction>): void => {
+      actions[index] = { ...(actions[index] ?? action), ...change };
+    };
     this.#unplaced.set(newTaskId, ({ nodeId }) => {
-      if (nodeId !== undefined) actions[index] = { ...action, toNodeId: nodeId };
+      if (nodeId !== undefined) amend({ toNodeId: nodeId });
     });
+    return amend;
   }
 
   #add(action: PlannedAction): void {

@@ -2,6 +2,7 @@
  * Selects the services and nodes that a store event affects. Most status changes of a task on its
  * way to `running` cannot change a plan, and reconciling a large service reads all of its tasks.
  */
+import { isRefused } from "./make-room.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { type Node, nodeAvailability } from "../../../../shared/model/node.js";
 import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
@@ -79,7 +80,7 @@ function affectedByTask(
         (isTerminal(state) && !isTerminal(before.status.state)) ||
         (changesReadiness(before, after) &&
           (isUpdating(after.serviceId) || hasPredecessor(after, view))) ||
-        wasRefused(before, after) ||
+        wasRefused(before, after, view) ||
         advancesStop(before, after, view) ||
         placedOnUnavailable(before, after, view);
   return isRelevant ? { services: [after.serviceId], nodes: [] } : NONE;
@@ -118,9 +119,10 @@ function advancesStop(before: Task, after: Task, view: StoreView): boolean {
   return Mounts.length > 0 && holdsOfTasks(view, serviceId).has(id);
 }
 
-/** The scheduler rejected the task of a rebalance. */
-function wasRefused(before: Task, after: Task): boolean {
-  return after.relieves !== undefined && after.status.error !== before.status.error;
+/** There is no room for the task of a rebalance, or of another start-first replacement. */
+function wasRefused(before: Task, after: Task, view: StoreView): boolean {
+  if (after.status.error === before.status.error) return false;
+  return after.relieves !== undefined || (isRefused(after) && hasPredecessor(after, view));
 }
 
 /** The task was placed by a decision based on an outdated node state. */

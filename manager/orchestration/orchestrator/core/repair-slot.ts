@@ -4,6 +4,7 @@
  * start-first replacements.
  */
 import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
+import { makeRoom } from "./make-room.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY, type RestartHistory } from "./action.js";
 import { tasksBeyondCapacity } from "./node-eligibility.js";
@@ -27,6 +28,8 @@ export const NO_REPAIR: Repair = { actions: [] };
 
 /** The placement of another service's task causes no event for this one. */
 const PEER_WAIT_MS = 100;
+/** Another task may take the room for which a replacement waits, which causes no event either. */
+const ROOM_WAIT_MS = 1_000;
 
 export function repairSlot(slot: Slot, context: ServiceContext): Repair {
   const newest = slot.active.at(-1);
@@ -75,7 +78,10 @@ function finishReplacement(
   // The service changed again before the newer task ran: the running task stays and is replaced
   // again later.
   if (!stillNeeded) return { actions: [stop(newest)] };
+  const room = older.map((old) => makeRoom(old, newest, context));
+  if (room.includes("stop")) return { actions: older.map(stop) };
   const deadlinesMs = older.flatMap((old) => context.drainDeadlineInMs(old) ?? []);
+  if (room.includes("check-again")) deadlinesMs.push(ROOM_WAIT_MS);
   return withWakeUp(deadlinesMs, repairTask(newest, slot, context));
 }
 

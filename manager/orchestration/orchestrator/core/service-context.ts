@@ -2,8 +2,6 @@
  * The input of a plan for one service: the store view, the service, the time, and the times that
  * this leader has observed. Templates are parsed once per revision, not once per task.
  */
-import { isRouted } from "../../../../shared/model/route.js";
-import { requestsLimitMs } from "../../../../shared/model/request-drain.js";
 import { NS_PER_MS } from "../../../../shared/core/time.js";
 import type { Platform } from "../../../../shared/docker-api/platform.js";
 import type { UpdateConfig } from "../../../../shared/docker-api/service-spec.js";
@@ -19,7 +17,9 @@ import type { TaskId } from "../../../../shared/model/ids.js";
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { drainDeadlineMs, type Node } from "../../../../shared/model/node.js";
 import { matchesPlatform, platformsOf } from "../../../../shared/model/platform.js";
+import { requestsLimitMs } from "../../../../shared/model/request-drain.js";
 import { compareRevisions, type RevisionDifference } from "../../../../shared/model/revision.js";
+import { isRouted } from "../../../../shared/model/route.js";
 import { isGlobal, isJob, type Service } from "../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import type { StoreView } from "../../../store/core/view.js";

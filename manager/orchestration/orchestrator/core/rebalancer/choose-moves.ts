@@ -4,7 +4,7 @@
  */
 import type { Node } from "../../../../../shared/model/node.js";
 import type { Slot } from "../slot.js";
-import type { Destinations } from "./destinations.js";
+import type { Destinations } from "../destinations.js";
 import { compareGains, type Gain, type Spread } from "./spread.js";
 
 /** A slot whose task may move. */

@@ -21,7 +21,7 @@ import { isOutdated } from "../updater/slot-progress.js";
 import { isUpdateInProgress, isUpdatePaused } from "../updater/update-settings.js";
 import { staysOnNode } from "../volume-node.js";
 import { chooseMoves, type ChosenMoves, type Move, type Source } from "./choose-moves.js";
-import { Destinations } from "./destinations.js";
+import { Destinations } from "../destinations.js";
 import { type MoveState, moveState, nodeOf } from "./move-state.js";
 import type { ReadyTimes } from "./ready-times.js";
 import { progressAfter, startedRebalance } from "./rebalance-progress.js";

@@ -2,15 +2,15 @@
  * Nodes that a task may move to, according to the scheduler's own filters. The scheduler still
  * decides on each placement; a node that it rejects is not tried again.
  */
-import type { NodeId, ServiceId } from "../../../../../shared/model/ids.js";
-import { isEncrypted, type Network } from "../../../../../shared/model/network.js";
-import type { Node } from "../../../../../shared/model/node.js";
-import type { Task } from "../../../../../shared/model/task.js";
-import { isTerminal, shouldRun } from "../../../../../shared/model/task-state.js";
-import type { StoreView } from "../../../../store/core/view.js";
-import { type Demand, demandOf } from "../../../scheduler/core/demand.js";
-import { classAccepts, nodeAccepts } from "../../../scheduler/core/filters.js";
-import { NodeLoad } from "../../../scheduler/core/node-load.js";
+import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
+import { isEncrypted, type Network } from "../../../../shared/model/network.js";
+import type { Node } from "../../../../shared/model/node.js";
+import type { Task } from "../../../../shared/model/task.js";
+import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { type Demand, demandOf } from "../../scheduler/core/demand.js";
+import { classAccepts, nodeAccepts } from "../../scheduler/core/filters.js";
+import { NodeLoad } from "../../scheduler/core/node-load.js";
 
 export class Destinations {
   readonly #view: StoreView;
@@ -19,9 +19,19 @@ export class Destinations {
   readonly #demands = new Map<string, Demand | undefined>();
   readonly #loads = new Map<NodeId, NodeLoad>();
   readonly #encryptedNetworks: readonly Network[];
+  readonly #isIgnored: (task: Task) => boolean;
 
-  /** Finds destinations for tasks of one revision of the service. */
-  constructor(view: StoreView, serviceId: ServiceId, revision: number) {
+  /**
+   * Finds destinations for tasks of one revision of the service.
+   * @param isIgnored the tasks whose room counts as free
+   */
+  constructor(
+    view: StoreView,
+    serviceId: ServiceId,
+    revision: number,
+    isIgnored: (task: Task) => boolean = () => false,
+  ) {
+    this.#isIgnored = isIgnored;
     this.#view = view;
     this.#encryptedNetworks = view.networks().filter(isEncrypted);
     this.#serviceId = serviceId;
@@ -66,7 +76,7 @@ export class Destinations {
 
   /** A task that is moving to the node counts as already there. */
   #count(load: NodeLoad, task: Task): void {
-    if (isTerminal(task.status.state)) return;
+    if (isTerminal(task.status.state) || this.#isIgnored(task)) return;
     const demand = this.#demandOf(task.serviceId, task.revision);
     if (demand !== undefined) load.reserve(demand, task.generics);
     if (shouldRun(task.desired)) load.countTask(task.serviceId, 1);

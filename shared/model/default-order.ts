@@ -1,0 +1,54 @@
+/**
+ * The order of updates for a routed service that names none: the new task starts first. Unlike an order
+ * that a user has chosen, it gives way to stop-first where the new task has no room.
+ */
+import type { Mount } from "../docker-api/mount.js";
+import type { ServiceFrame, ServiceSpec } from "../docker-api/service-spec.js";
+import type { TaskSpec } from "../docker-api/task-spec.js";
+import { isRouted } from "./route.js";
+import { isJob } from "./service.js";
+
+/** Which orders of the service are such a default: `update`, `rollback`, or both with a comma. */
+export const DEFAULT_ORDER_LABEL = "skep.default-order";
+
+/** The managers that read this format of the state also know the label. */
+export const DEFAULT_ORDER_FORMAT = 9;
+
+/** Files of the host that containers use, and do not keep data in. */
+const SYSTEM_FILES = /^\/(?:dev|etc|proc|run|sys|var\/run)\/|\.sock$/;
+
+/** @param spec without the API's defaults @returns `spec` itself if it gets no default */
+export function withDefaultOrder(spec: ServiceSpec): ServiceSpec {
+  const { RollbackConfig: rollback, UpdateConfig: update } = spec;
+  if (!isRouted(spec) || isJob(spec) || writtenMount(spec.TaskTemplate) !== undefined) return spec;
+  const unnamed = Object.entries({ update, rollback }).filter(
+    ([, one]) => one?.Order === undefined,
+  );
+  // Two versions that must not overlap in an update must not do so in a rollback either.
+  if (unnamed.length === 0 || update?.Order === "stop-first") return spec;
+  const first = { Parallelism: 1, Order: "start-first" } as const;
+  return {
+    ...spec,
+    Labels: { ...spec.Labels, [DEFAULT_ORDER_LABEL]: unnamed.map(([name]) => name).join() },
+    UpdateConfig: { ...first, ...update },
+    RollbackConfig: { ...first, ...rollback },
+  };
+}
+
+export function hasDefaultOrder({ Labels }: ServiceFrame, of: "rollback" | "update"): boolean {
+  return Labels?.[DEFAULT_ORDER_LABEL]?.split(",").includes(of) === true;
+}
+
+export function writtenMount(template: TaskSpec | undefined): Mount | undefined {
+  return dataMounts(template)[0];
+}
+
+/** The named volumes and the folders of the host to which tasks may write. */
+export function dataMounts(template: TaskSpec | undefined): Mount[] {
+  return (template?.ContainerSpec?.Mounts ?? []).filter(
+    ({ Type: type = "volume", Source: source = "", ReadOnly: isReadOnly }) =>
+      isReadOnly !== true &&
+      source !== "" &&
+      (type === "volume" || (type === "bind" && !SYSTEM_FILES.test(source))),
+  );
+}
