@@ -37,15 +37,19 @@ export interface RouteWait {
 
 /**
  * Prints the URLs, and warns of the routes that are not ready: their DNS records may come later.
+ * @returns undefined without routes, and after Ctrl-C
  * @throws PartialFailureError if no router serves because of a failure, or Caddy refuses a route
  */
-export async function waitForRoutes(context: CommandContext, wait: RouteWait): Promise<void> {
+export async function waitForRoutes(
+  context: CommandContext,
+  wait: RouteWait,
+): Promise<RouteList | undefined> {
   const { interrupted, stderr, stdout } = context;
-  if (wait.specs.every((spec) => routesOf(spec).length === 0)) return;
+  if (wait.specs.every((spec) => routesOf(spec).length === 0)) return undefined;
   const list = await settledRoutes(context, wait).catch((error: unknown) => {
     if (!interrupted.aborted) throw error;
   });
-  if (list === undefined) return;
+  if (list === undefined) return undefined;
   if (hasRouter(list, "failing") && !hasRouter(list, "ready"))
     throw new PartialFailureError(["no router is ready", ...routerProblems(list)]);
   const refused = list.Routes.flatMap(({ Problems, Refusals, URL }) =>
@@ -60,6 +64,7 @@ export async function waitForRoutes(context: CommandContext, wait: RouteWait): P
       warnings.push(printable(`${subject}: ${Problems.join("; ") || "see `skep route ls`"}`));
   }
   for (const warning of warnings) printLine(stderr, `WARNING: ${warning}`);
+  return list;
 }
 
 async function settledRoutes(context: CommandContext, wait: RouteWait): Promise<RouteList> {

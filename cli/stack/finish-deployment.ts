@@ -1,6 +1,10 @@
 /** The end of a deployment or a rollback: where the stack answers, and whether it does. */
+import { isRouted } from "../../shared/model/route.js";
+import { unless } from "../optional-answer.js";
+import { neededHostsLine } from "./needed-hosts.js";
+import { tryRoutes } from "./try-routes.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
-import type { CommandContext } from "../context.js";
+import { type CommandContext, printLine } from "../context.js";
 import { waitForRoutes } from "../operations/routes.js";
 import { printAddresses, printRoutes } from "./addresses.js";
 
@@ -23,5 +27,11 @@ export async function finishDeployment(
     return;
   }
   const services = specs.map(({ Name }) => Name);
-  await waitForRoutes(context, { specs, services, isQuiet: output === "quiet" });
+  const routes = await waitForRoutes(context, { specs, services, isQuiet: output === "quiet" });
+  if (routes !== undefined) await tryRoutes(context, stack, routes);
+  else if (specs.some(isRouted)) context.interrupted.throwIfAborted();
+  if (output !== "summary") return;
+  // The deployment has succeeded also without this advice, which earlier releases cannot give.
+  const line = await unless("failed", neededHostsLine(context.client, stack, specs, routes));
+  if (line !== undefined) printLine(context.stdout, line);
 }

@@ -1,9 +1,8 @@
 /** What the two commands print around a deployment. */
+import { finishDeployment } from "./finish-deployment.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { StackPlan } from "../../shared/docker-api/stack-plan.js";
 import type { CommandContext } from "../context.js";
-import { waitForRoutes } from "../operations/routes.js";
-import { printAddresses, printRoutes } from "./addresses.js";
 import type { DeployFlags } from "./deploy-flags.js";
 import { type StackChanges, stackPlanSummary } from "./plan-stack.js";
 
@@ -24,12 +23,13 @@ export function fullReport(context: CommandContext, flags: Flags): DeployReport 
     planned(changes, plan) {
       if (flags.quiet !== true) context.stdout.write(stackPlanSummary(changes, plan));
     },
-    async deployed(stack, specs) {
-      await printAddresses(context, stack);
-      const services = specs.map(({ Name }) => Name);
-      if (flags.detach === true) printRoutes(context, specs);
-      else await waitForRoutes(context, { specs, services, isQuiet: false });
-    },
+    deployed: (stack, specs) =>
+      finishDeployment(context, {
+        stack,
+        specs,
+        isDetached: flags.detach === true,
+        output: "summary",
+      }),
   };
 }
 
@@ -41,10 +41,12 @@ export function dockerReport(context: CommandContext, flags: Flags): DeployRepor
       ...Services.flatMap(({ Losses = [] }) => Losses),
     ],
     planned: () => undefined,
-    async deployed(_stack, specs) {
-      if (flags.detach === true) return;
-      const services = specs.map(({ Name }) => Name);
-      await waitForRoutes(context, { specs, services, isQuiet: flags.quiet === true });
-    },
+    deployed: (stack, specs) =>
+      finishDeployment(context, {
+        stack,
+        specs,
+        isDetached: flags.detach === true,
+        output: flags.quiet === true ? "quiet" : "routes",
+      }),
   };
 }

@@ -83,14 +83,52 @@ test("secrets and configs of the file are created, named in the routes, and rota
   expect([atob(data), await routesOf()]).toEqual([`you${USERS}`, NAMED]);
 });
 
-test("`skep deploy --detach` lists the URLs", async () => {
-  using folder = new ProjectFolder({ "compose.yaml": web("x-route: a.test:80") });
-  const words = ["deploy", "-d", "--resolve-image=never", "-c", folder.composeFile];
-  const { stdout } = await runSkep(words, {
+async function skepDeploy(compose: string, flags = "--detach"): Promise<string> {
+  using folder = new ProjectFolder({ "compose.yaml": compose });
+  const words = ["deploy", flags, "--resolve-image=never", "-c", folder.composeFile, "shop"];
+  const run = await runSkep(words, {
     socketPath: swarm.api.socketPath,
+    clock: swarm.clock,
     files: folder.files,
   });
-  expect(stdout).toContain("myshop_web is routed at https://a.test\n");
+  expect(run).toMatchObject({ status: 0 });
+  return run.stdout;
+}
+
+test("`skep deploy --detach` lists the URLs", async () => {
+  expect(await skepDeploy(web("x-route: a.test:80"))).toContain(
+    "shop_web is routed at https://a.test\n",
+  );
+});
+
+test("`skep deploy` starts first once all managers are upgraded, which replaces no task", async () => {
+  const deployUnder = async (StateFormat: number) => {
+    await swarm.report("manager1", { Release: { StateFormat } });
+    await skepDeploy(web("x-route: a.test:80"));
+    const { frame, revision } = swarm.api.store.committed.serviceByName("shop_web")!;
+    return [
+      revision,
+      frame.UpdateConfig?.Order,
+      frame.RollbackConfig?.Order,
+      frame.UpdateConfig?.Parallelism,
+    ];
+  };
+  expect(await deployUnder(8)).toEqual([1, "stop-first", "stop-first", 1]);
+  expect(await deployUnder(9)).toEqual([1, "start-first", "start-first", 1]);
+});
+
+test.each([
+  ["!= manager1", "can do without any one host"],
+  ["== n2", "cannot do without n2 (shop_web); see `skep drill`"],
+  ["== manager1", "cannot do without manager1 (shop_web); see `skep drill`"],
+])("`skep deploy` ends with the hosts that a task on a node %s needs", async (where, line) => {
+  const names = { memberId: "1", nodeId: swarm.api.managerId, hostname: "manager1", address: "" };
+  swarm.api.members.push({ ...names, role: "leader", reachability: "reachable" });
+  const stdout = await skepDeploy(
+    web(`deploy: { placement: { constraints: [node.hostname ${where}] } }`),
+    "--quiet",
+  );
+  expect(stdout).toContain(`Stack shop ${line}\n`);
 });
 
 test("an export has the routes and asks for their secrets", async () => {

@@ -17,6 +17,7 @@ import {
   type RouteOptions,
 } from "fastify";
 
+import { serveRouteProbe } from "./routes/probe-route.js";
 import { EngineClient } from "../../shared/engine/engine-client.js";
 import { AssertionError } from "../../shared/errors/assert.js";
 import { UnknownRouteError } from "../../shared/errors/cluster-error.js";
@@ -254,6 +255,7 @@ function createRoutes(
   serveImages(app, context);
   serveExplain(app, context);
   serveDrill(app, context);
+  serveRouteProbe(app, context);
   serveStackPlan(app, context);
   serveRaft(app, context);
   serveRestore(app, context);

@@ -177,13 +177,7 @@ export class Worker {
     });
     const trust = { kind: "member", identity } as const;
     this.#logs = new LogPublisher({ source: engine, trust, clock, logger });
-    const containerApi = new ContainerApi(
-      host.containerRequests,
-      () => reportUsage(engine, clock, AbortSignal.timeout(USAGE_TIMEOUT_MS)),
-      this.#isolator,
-      host.pulledImages &&
-        new ImageRequests(new EngineClient(() => engineSocket, clock), clusterImages),
-    );
+    const containerApi = this.#createContainerApi(options, host, clusterImages);
     this.#tunnels = new TunnelConnector({
       identity,
       clock,
@@ -306,6 +300,22 @@ export class Worker {
       ownRegistry: (digest) => client.ownRegistry(digest),
       random: random.fork("images"),
     });
+  }
+
+  #createContainerApi(
+    { clock, engineSocket }: WorkerOptions,
+    host: HostEngine,
+    clusterImages: ClusterImages,
+  ): ContainerApi {
+    const images =
+      host.pulledImages &&
+      new ImageRequests(new EngineClient(() => engineSocket, clock), clusterImages);
+    return new ContainerApi(
+      host.containerRequests,
+      () => reportUsage(host.engine, clock, AbortSignal.timeout(USAGE_TIMEOUT_MS)),
+      this.#isolator,
+      { images, router: this.#router },
+    );
   }
 
   #createRouter({ clock, identity, logger }: WorkerOptions, kernel: Kernel): Router {

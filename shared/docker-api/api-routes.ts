@@ -55,7 +55,7 @@ import type { ServiceExplanation, ServicePlan, TaskExplanation } from "./plan-an
 import type { RaftReport } from "./raft-report.js";
 import type { RegistryAuth, RegistryLogin } from "./registry.js";
 import type { IDResponse } from "./replies.js";
-import type { RouteList } from "./routes.js";
+import type { RouteList, RouteProbe } from "./routes.js";
 import type { Secret, SecretSpec } from "./secret.js";
 import type { ServiceRevision } from "./service-history.js";
 import type {
@@ -182,6 +182,7 @@ export interface ServedRoutes {
     response: DeploymentResult;
   };
   "GET /skep/v1/routes": { response: RouteList };
+  "GET /skep/v1/nodes/:id/route-probe": { response: RouteProbe };
 
   "GET /tasks": { response: readonly Task[] };
   "GET /tasks/:id": { response: Task };

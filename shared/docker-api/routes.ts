@@ -1,7 +1,7 @@
 /** `/skep/v1/routes`: the routes of all services, and the routers. An extension to Docker's API. */
 import { type Static, Type } from "@sinclair/typebox";
 
-import { choice, reply, Text, TextList, Timestamp } from "./schema.js";
+import { choice, Int64, reply, Text, TextList, Timestamp } from "./schema.js";
 
 export const RouteCertificate = reply(
   { Source: choice("acme", "local", "own", "off") },
@@ -48,3 +48,14 @@ export const RouteList = reply(
   { LocalRoot: Text },
 );
 export type RouteList = Static<typeof RouteList>;
+
+/** The path at which a manager asks an agent to try the route in the parameter `url`. */
+export const NODE_ROUTE_PROBE_PATH = "/skep/v1/route-probe";
+
+/** The result of one request from a node with a router to the application of a route. */
+export const RouteProbe = reply(
+  /** `untried` says nothing about the route: the node cannot be asked. */
+  { Outcome: choice("answered", "failed", "untried") },
+  { Status: Int64, Problem: Text },
+);
+export type RouteProbe = Static<typeof RouteProbe>;

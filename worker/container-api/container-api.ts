@@ -1,10 +1,12 @@
 /**
  * The HTTP server behind the tunnels of the managers: the part of Docker's API that concerns one
- * container, for tasks of this node only, the requests about images, and those of a drill.
+ * container, for tasks of this node only, the requests about images, drills and routes.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 
+import { NODE_ROUTE_PROBE_PATH } from "../../shared/docker-api/routes.js";
+import type { Router } from "../router/router.js";
 import { type NodeReport, USAGE_PATH } from "../../shared/docker-api/cluster-usage.js";
 import { splitVersion, type VersionedPath } from "../../shared/docker-api/core/versioned-path.js";
 import { NODE_ISOLATION_PATH } from "../../shared/docker-api/drill.js";
@@ -19,6 +21,11 @@ export interface ContainerRequests {
   upgrade(request: IncomingMessage, client: HijackedConnection, target: VersionedPath): void;
 }
 
+interface OptionalParts {
+  readonly images?: Pick<ImageRequests, "handle"> | undefined;
+  readonly router?: Pick<Router, "probe"> | undefined;
+}
+
 /** The managers' own API has the same limit: credentials for registries are long. */
 const HEADER_LIMIT_BYTES = 256 * 1024;
 
@@ -30,7 +37,7 @@ export class ContainerApi {
     requests: ContainerRequests,
     reportUsage: () => Promise<NodeReport>,
     isolator: Pick<Isolator, "handle">,
-    images?: Pick<ImageRequests, "handle">,
+    { images, router }: OptionalParts = {},
   ) {
     // Bodies may take hours. The manager has already received the headers completely.
     this.#server = createServer({ maxHeaderSize: HEADER_LIMIT_BYTES, requestTimeout: 0 });
@@ -39,10 +46,15 @@ export class ContainerApi {
     Object.assign(this.#server, { httpAllowHalfOpen: true });
     this.#server.on("request", (request, response) => {
       const target = splitVersion(request.url ?? "/");
-      if (target.path === USAGE_PATH) answerUsage(response, reportUsage());
+      if (target.path === USAGE_PATH) answer(response, reportUsage());
       else if (target.path.startsWith(NODE_ISOLATION_PATH)) isolator.handle(request, response);
       else if (images !== undefined && target.path.startsWith(NODE_IMAGES_PATH))
         images.handle(request, response, target.path);
+      else if (router !== undefined && target.path.startsWith(NODE_ROUTE_PROBE_PATH))
+        answer(
+          response,
+          router.probe(new URLSearchParams(target.path.split("?")[1]).get("url") ?? ""),
+        );
       else requests.handle(request, response, target);
     });
     this.#server.on("upgrade", (request, socket, head) => {
@@ -57,9 +69,9 @@ export class ContainerApi {
   }
 }
 
-function answerUsage(response: ServerResponse, report: Promise<NodeReport>): void {
-  report.then(
-    (usage) => sendJson(response, 200, usage),
+function answer(response: ServerResponse, result: Promise<object>): void {
+  result.then(
+    (body) => sendJson(response, 200, body),
     (error: unknown) => sendError(response, { status: 503, message: (error as Error).message }),
   );
 }

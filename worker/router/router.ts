@@ -8,6 +8,8 @@
 import { copyFile, lstat, mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 
+import type { RouteProbe } from "../../shared/docker-api/routes.js";
+import { probeRoute } from "./route-probe.js";
 import { Limiter } from "../../shared/async/limiter.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
 import { backOffMs } from "../../shared/core/back-off.js";
@@ -65,6 +67,11 @@ export class Router {
     this.#prefix = `skep.router.${options.nodeId}.`;
     const caddies = (): Caddy[] => [...this.#caddies.values(), ...this.#stopping.values()];
     this.drain = new RequestDrain({ ...options, caddies });
+  }
+
+  async probe(url: string): Promise<RouteProbe> {
+    const { routes = [] } = [...this.#caddies.values()].find(({ table }) => table)?.table ?? {};
+    return await probeRoute({ routes, networks: this.#options.networks() }, url);
   }
 
   setTable(table: RouteTable): void {

@@ -23,8 +23,7 @@ services:
       migrate: { condition: service_completed_successfully }
     deploy:
       replicas: 3
-      update_config: { order: start-first, failure_action: rollback }
-      rollback_config: { order: start-first }
+      update_config: { failure_action: rollback }
       resources: { limits: { memory: 256M } }
 
   migrate:

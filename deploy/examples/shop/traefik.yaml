@@ -31,6 +31,8 @@ services:
     x-route: !reset null
     ports: ["3000:3000"]
     deploy:
+      update_config: { order: start-first }
+      rollback_config: { order: start-first }
       labels:
         - traefik.enable=true
         # Traefik reads the tasks only every 15 s. The virtual IP follows an update at once.

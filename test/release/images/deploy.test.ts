@@ -99,7 +99,9 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
       expect(output).toMatch(
         /^Building web for linux.*: Pushed\n.*Plan:\n.*create service site_web/s,
       );
-      expect(output).toMatch(/site_web is published on [\d.]+:8080, [\d.]+:8080 \(tcp\)\n$/);
+      expect(output).toMatch(
+        /site_web is published on [\d.]+:8080, [\d.]+:8080 \(tcp\)\nStack site can/,
+      );
       await expectOnAll("cat /word /site/*.txt", "honey\none");
       expect(await inspect(".Spec.TaskTemplate.ContainerSpec.Image")).toMatch(
         /^skep.internal\/site\/web:latest@sha256:/,
