@@ -18,8 +18,12 @@ export function historyPage(revisions: readonly ServiceRevision[], wallMs: numbe
 }
 
 /** The parts of a revision that define its tasks. */
-function taskDefinition({ TaskTemplate: template, HostPorts: ports }: ServiceRevision): object {
-  return ports === undefined ? template : { ...template, HostPorts: ports };
+function taskDefinition({
+  TaskTemplate: template,
+  HostPorts,
+  RoutePorts,
+}: ServiceRevision): object {
+  return { ...template, ...(HostPorts && { HostPorts }), ...(RoutePorts && { RoutePorts }) };
 }
 
 function headOf(revision: ServiceRevision, wallMs: number): string {

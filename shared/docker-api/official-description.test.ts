@@ -174,6 +174,7 @@ const ADDED: Readonly<Record<string, string>> = {
   "SwarmInitRequest.Availability": "docker swarm init --availability sends it",
   "SwarmJoinRequest.Availability": "docker swarm join --availability sends it",
   "PortStatus.Ports[].HostAddresses": "ours: the addresses to which the port is bound",
+  "TaskStatus.NotReady": "ours: why the task fails its readiness check",
   "TaskStatus.NodeDown": "ours: the state is only the last one that was reported",
   "TaskSpec.ContainerSpec.Healthcheck": "the engine and its clients use this spelling",
 };

@@ -16,4 +16,6 @@ export interface ServiceRevision {
   readonly TaskTemplate: TaskSpec;
   /** Host-published ports. */
   readonly HostPorts?: readonly EndpointPortConfig[];
+  /** The ports of routes on which its tasks must listen. */
+  readonly RoutePorts?: readonly number[];
 }

@@ -9,6 +9,7 @@ const { VERSION: version = "1", STATUS = 200 } = process.env;
 const answer = (request, response) => {
   if (request.url === "/stream")
     return response.writeHead(200, { "content-type": "text/event-stream" }).write("data: first\\n\\n");
+  if (request.url.startsWith("/drop")) return request.socket.destroy();
   const { url, headers, httpVersion } = request;
   request.resume().on("end", () => response.writeHead(Number(STATUS), { "content-type": "application/json" })
     .end(JSON.stringify({ version, task: os.hostname(), url, headers, httpVersion })));

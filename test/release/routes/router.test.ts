@@ -220,13 +220,13 @@ describeIf("the router", condaObstacle(CADDY), () => {
     });
 
     test("an error is logged without the client's tokens", LONG, async () => {
-      await update("--route-add=closed.test:9", "other");
+      await update("--route-add=closed.test:3000", "other");
       const flags = ["--header", "X-Api-Key: sesame"];
-      expect(await client.get("https://closed.test/page?token=sesame", { flags })).toMatchObject({
+      expect(await client.get("https://closed.test/drop?token=sesame", { flags })).toMatchObject({
         status: 502,
       });
       const log = await sh("host2", "docker logs $(docker ps -qf name=skep-router) 2>&1");
-      expect(log).toMatch(/"host":"closed.test","uri":"\/page"/);
+      expect(log).toMatch(/"host":"closed.test","uri":"\/drop"/);
       expect(log).not.toContain("sesame");
     });
 

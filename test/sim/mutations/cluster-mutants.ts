@@ -28,8 +28,8 @@ const BUGS: readonly Bug[] = [
   [
     "start-first, the old task is stopped before the new one runs",
     "manager/orchestration/orchestrator/core/repair-slot.ts",
-    'const isUp = state === "running" || state === "complete";',
-    'const isUp = state !== "new";',
+    'const isUp = isReady(newest) || newest.status.state === "complete";',
+    'const isUp = newest.status.state !== "new";',
   ],
   [
     "a failed task is restarted without its delay",
@@ -184,8 +184,8 @@ const BUGS: readonly Bug[] = [
   [
     "a task is reported running before it is healthy",
     "worker/agent/core/task-machine.ts",
-    '      if (observedRank(reported) >= observedRank("starting")) return WAIT;\n      return report({ state: "starting", message: "starting", ...containerOf(observed) });',
-    '      if (reported === "running") return WAIT;\n      return report({ state: "running", message: "started", ...containerOf(observed) });',
+    "      return whileStarting(situation);",
+    "      return whileHealthy(situation);",
   ],
   [
     "a task stays on a node that no longer satisfies its constraints",

@@ -7,8 +7,8 @@ const BUGS: readonly Bug[] = [
   [
     "DNS includes stopping tasks",
     "manager/networks/state/core/service-endpoints.ts",
-    'return status.state === "running" && isHealthy && shouldRun(desired);',
-    'return status.state === "running" && isHealthy;',
+    "return isReady(task) && isHealthy && shouldRun(task.desired);",
+    "return isReady(task) && isHealthy;",
   ],
   [
     "a worker receives endpoints of other networks",

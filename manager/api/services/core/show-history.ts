@@ -7,12 +7,13 @@ import type { Service } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { formatTime } from "../../core/format-time.js";
+import { distinctPorts } from "../../../../shared/model/readiness.js";
 
 export function showHistory(view: StoreView, service: Service): ServiceRevision[] {
   const activeTasks = view.tasksOfService(service.id).filter(({ desired }) => shouldRun(desired));
   return view
     .revisions(service.id)
-    .map(({ number, createdAtMs, template, hostPorts, by, rollbackOf }) => ({
+    .map(({ number, createdAtMs, template, hostPorts, routePorts, by, rollbackOf }) => ({
       Revision: number,
       CreatedAt: formatTime(createdAtMs),
       ...(by === undefined ? {} : { By: by }),
@@ -21,6 +22,7 @@ export function showHistory(view: StoreView, service: Service): ServiceRevision[
       Tasks: activeTasks.filter(({ revision }) => revision === number).length,
       TaskTemplate: template,
       ...(hostPorts === undefined ? {} : { HostPorts: [...hostPorts] }),
+      ...(routePorts && { RoutePorts: distinctPorts(routePorts) }),
     }))
     .toReversed();
 }

@@ -9,14 +9,17 @@ import { endpointsOfService } from "./service-endpoints.js";
 const N1 = "n1" as NetworkId;
 
 /** The names of a running task whose container has this `--hostname`. */
-function namesWith(hostname: string | undefined): readonly string[] {
+function namesWith(
+  hostname: string | undefined,
+  status: Partial<Task["status"]> = {},
+): readonly string[] {
   const template = hostname === undefined ? {} : { ContainerSpec: { Hostname: hostname } };
   const { service, revision } = sampleService({ template });
   const containerId = "0db39612f6a066498f51bfb3ef84ab08";
   const sample = sampleTask({ id: "t1", slot: 2, node: "host-a" });
   const task: Task = {
     ...sample,
-    status: { ...sample.status, container: { containerId, pid: 7 } },
+    status: { ...sample.status, ...status, container: { containerId, pid: 7 } },
     addresses: [{ networkId: N1, addresses: ["10.0.0.5"] }],
   };
   const view = {
@@ -39,6 +42,14 @@ test.each([
 ])("a task with the host name %s has the names %j besides its own", (hostname, added) => {
   expect(namesWith(hostname)).toEqual(["web.2.t1", "0db39612f6a0", ...added]);
 });
+
+test.each(["starting", "running"] as const)(
+  "a %s task that is not ready keeps its names",
+  (state) => {
+    const notReady = { reason: "command", isOverdue: false } as const;
+    expect(namesWith("db", { state, notReady })).toEqual(["web.2.t1", "0db39612f6a0", "db"]);
+  },
+);
 
 /** The ports in the mesh, of a service that was allocated 80 and 5432. */
 function portsWith(specified: readonly number[], label?: string): string[] {

@@ -1,0 +1,56 @@
+// Readiness from the flags and Compose files to what commands report, in a simulated swarm.
+import { afterEach, beforeEach, expect, test } from "vitest";
+
+import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
+
+const CREATE = "service create --detach --no-resolve-image --name web";
+
+let swarm: SimulatedSwarm;
+beforeEach(async () => {
+  swarm = await SimulatedSwarm.start();
+});
+afterEach(() => swarm[Symbol.asyncDispose]());
+
+async function labelsOf(name: string) {
+  return (await swarm.service(name)).Spec.TaskTemplate?.ContainerSpec?.Labels;
+}
+
+test("flags and x-ready set the labels of the container", async () => {
+  await swarm.skep(`${CREATE} --ready-cmd check --ready-port 80 v1`);
+  await swarm.skep("service update --detach --ready-cmd= --ready-path /up web");
+  expect(await labelsOf("web")).toEqual({ "skep.ready.path": "/up", "skep.ready.port": "80" });
+  await swarm.deploy("services: { db: { image: v1, x-ready: { cmd: [check, 1], retries: 2 } } }");
+  expect(await labelsOf("shop_db")).toMatchObject({
+    "skep.ready.cmd": '["check","1"]',
+    "skep.ready.retries": "2",
+  });
+});
+
+test("settings without their effect are refused, or get a warning", async () => {
+  await swarm.report("n1", { Release: { Version: "0.3.0", StateFormat: 8 } });
+  for (const [flags, text] of [
+    ["--ready-path http://other.test/", "without a host"],
+    ["--container-label skep.ready.port=other.test:80", "must be a port"],
+    ["--ready-path /up", "it has no route"],
+    ["--ready-path /up --route a.test:80 --route b.test:81", "its routes have several"],
+    ["--name a --ready-interval 1s", "ignored without a command"],
+    ["--name b --ready-port 80 --mode replicated-job", "of a job is ignored"],
+    ["--name c --ready-port 80", "not checked on n1"],
+  ] as const)
+    expect((await swarm.skep(`${CREATE} ${flags} v1`)).stderr).toContain(text);
+});
+
+test("a deployment fails with the cause, and what depends on the service is not deployed", async () => {
+  const web = "{ image: localhost, x-route: shop.test:80, x-ready: { port: 80, deadline: 3s } }";
+  const next = "{ image: v1, depends_on: { web: { condition: service_healthy } } }";
+  const { status, stderr, stdout } = await swarm.deploy(
+    `services: { web: ${web}, next: ${next} }`,
+    "--detach=false",
+  );
+  const cause = "not ready after 3s: it listens on 127.0.0.1:80 only";
+  expect(status).not.toBe(0);
+  expect(stderr).toContain(cause);
+  expect(stdout + stderr).toContain("not deployed, because it needs web");
+  for (const line of ["service ps shop_web", "service explain shop_web", "route ls"])
+    expect((await swarm.skep(line)).stdout).toContain(cause);
+});

@@ -1,0 +1,43 @@
+import { expect, test } from "vitest";
+
+import type { TaskStatus } from "../../../shared/model/task.js";
+import type { ProbeFailure } from "../../engine/core/probe-failure.js";
+import { ReadinessTracker } from "./readiness.js";
+
+const CHECK = {
+  probes: [],
+  intervalMs: 5_000,
+  timeoutMs: 5_000,
+  retries: 3,
+  deadlineMs: undefined,
+};
+const RUNNING: TaskStatus = { state: "running", atMs: 0, message: "" };
+const FAILURE: ProbeFailure = { reason: "command", detail: "no" };
+
+test("a restarted agent goes on from what it has reported", () => {
+  expect(new ReadinessTracker(CHECK, RUNNING).current).toBe("ready");
+  const overdue = {
+    notReady: { reason: "other-port", isOverdue: true },
+    error: "not ready after 60s: no",
+  } as const;
+  const tracker = new ReadinessTracker(CHECK, { ...RUNNING, ...overdue });
+  tracker.failed({ reason: "other-port", detail: "no" }, 0);
+  expect(tracker.current).toEqual(overdue);
+});
+
+test.each<[string, (count: number) => ProbeFailure | undefined, number]>([
+  ["passes one check of three", (count) => (count % 3 === 2 ? undefined : FAILURE), 0],
+  ["passes one check of four", (count) => (count % 4 === 3 ? undefined : FAILURE), 60],
+  ["always fails alike", () => FAILURE, 1],
+  ["prints the time", (count) => ({ ...FAILURE, detail: String(count) }), 10],
+])("the reports in ten minutes of a task that %s", (_, resultOf, expected) => {
+  const tracker = new ReadinessTracker(CHECK, RUNNING);
+  let reports = 0;
+  for (let count = 0; count < 120; count++) {
+    const [before, failure] = [tracker.current, resultOf(count)];
+    if (failure === undefined) tracker.passed();
+    else tracker.failed(failure, count * CHECK.intervalMs);
+    if (tracker.current !== before) reports++;
+  }
+  expect(reports).toBe(expected);
+});
