@@ -10,6 +10,7 @@ import { eventuallyPasses } from "../e2e/eventually.js";
 import { selfSigned } from "../routes/self-signed.js";
 import { provideConda } from "../setup/conda.mjs";
 import { provideRestic } from "./restic-image.js";
+import { sshdCommand } from "./sshd-command.js";
 
 export const MINIO = { name: "minio", packages: ["minio-server"] };
 
@@ -98,7 +99,7 @@ export class StorageHost implements AsyncDisposable {
       ],
     ];
     const config = this.#write("sshd_config", settings.join("\n"));
-    const sshd = await this.#provideSshd();
+    const sshd = await sshdCommand(this.folder);
     await this.#serve(22, [...sshd, "-D", "-e", "-f", config]);
     const known = this.#write(
       "known_hosts",
@@ -136,26 +137,6 @@ export class StorageHost implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const child of this.#children) if (child.kill("SIGKILL")) await once(child, "exit");
-  }
-
-  /** sshd needs a user and an empty folder, which it gets in a mount namespace of its own. */
-  async #provideSshd(): Promise<string[]> {
-    const users = this.#write(
-      "passwd",
-      "root:*:0:0::/tmp:/bin/sh\nsshd:*:990:990::/tmp:/bin/false\n",
-    );
-    const prepare = [
-      `mount --bind ${users} /etc/passwd`,
-      `mount --bind ${await provideRestic()}/.. /mnt`,
-      "mount -t tmpfs -o mode=755 none /var",
-      "mkdir /var/empty",
-      'exec "$@"',
-    ];
-    const parts = [
-      "-oSshdSessionPath=/mnt/libexec/sshd-session",
-      "-oSshdAuthPath=/mnt/libexec/sshd-auth",
-    ];
-    return ["unshare", "--mount", "sh", "-ec", prepare.join("; "), "sh", "/mnt/bin/sshd", ...parts];
   }
 
   #write(name: string, text: string): string {
