@@ -119,6 +119,16 @@ describe("nodes", () => {
     expect((await call("GET", "/nodes/worker1")).status).toBe(404);
   });
 
+  test("are not drained again by the late copy of a request", async () => {
+    const path = `/nodes/${await api.addNode("returned")}`;
+    const drain = () => api.post(`/skep/v1${path}/drain`, {}, { "idempotency-key": "once" });
+    await drain();
+    const { Spec, Version } = await api.inspect(path);
+    await api.post(`${path}/update?version=${Version.Index}`, { ...Spec, Availability: "active" });
+    expect((await drain()).status).toBe(200);
+    expect((await api.inspect(path)).Spec).toMatchObject({ Availability: "active" });
+  });
+
   test("are drained with a deadline, which is removed when the drain ends", async () => {
     const worker = await api.addNode("draining");
     const drain = (body: object): Promise<ApiAnswer> =>

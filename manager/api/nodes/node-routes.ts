@@ -79,9 +79,12 @@ export function serveNodes(app: FastifyInstance, context: ApiContext): void {
   serve(app, "POST /skep/v1/nodes/:id/drain", async (request) => {
     const store = writerFor(request, context);
     const drain = readJson(request, NodeDrainRequest);
-    await store.update((tx) => {
-      tx.apply(planDrain(findNode(tx.view, pathId(request)), drain, tx.atMs));
-    });
+    await store.update(
+      (tx) => {
+        tx.apply(planDrain(findNode(tx.view, pathId(request)), drain, tx.atMs));
+      },
+      idempotent(request, "drain-node", replay),
+    );
   });
 
   serve(app, "DELETE /nodes/:id", async (request) => {

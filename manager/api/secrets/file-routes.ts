@@ -111,6 +111,7 @@ function serveRotation(app: FastifyInstance, context: ApiContext, kind: FileKind
       by: userAgentOf(request),
       client: clientOf(request),
       writer: writerFor(request, context),
+      once: (replayed) => idempotent(request, `rotate-${kind.kind}`, replayed),
     });
   });
 }

@@ -82,6 +82,21 @@ describe.each([
     expect((await same).status).toBe(200);
   });
 
+  test("a repeated request has the same answer, and a late one undoes nothing", async () => {
+    const name = `${prefix}-repeated`;
+    const send = async (reference: string, text: string): Promise<unknown> => {
+      const path = `/skep/v1/${kind}s/${reference}/rotate`;
+      return (await api.post(path, { Data: base64(text) }, { "idempotency-key": text })).json;
+    };
+    const id = await make(name);
+    const first = await send(id, "two");
+    expect(await send(id, "two")).toEqual(first);
+    await send(name, "three");
+    const { ID } = (await send(name, "four")) as { ID: string };
+    await send(name, "three");
+    expect(await api.inspect(`/${kind}s/${name}`)).toMatchObject({ ID });
+  });
+
   test("completes an interrupted rotation, and does nothing when it is complete", async () => {
     const name = `${prefix}-twice`;
     const first = await make(name);

@@ -9,7 +9,8 @@ import { VERSION_OF_LABEL } from "../../../shared/model/secret.js";
 import { serviceName } from "../../../shared/model/service.js";
 import { planServiceCredential } from "../../orchestration/orchestrator/core/updater/service-credential.js";
 import { updateInBatches } from "../../store/batches.js";
-import type { StoreWriter, Transaction } from "../../store/store-access.js";
+import type { RequestOutcome } from "../../store/core/request-history.js";
+import type { StoreWriter, Transaction, UpdateOptions } from "../../store/store-access.js";
 import type { ApiClient } from "../access/api-client.js";
 import { checkService } from "../access/check-tasks.js";
 import type { ApiContext } from "../api-context.js";
@@ -27,6 +28,8 @@ export interface RotationRequest {
   readonly by: string | undefined;
   readonly client: ApiClient;
   readonly writer: StoreWriter;
+  /** A repeated request stores no further version, and completes the rest. */
+  readonly once: (replay: (outcome: RequestOutcome) => string) => UpdateOptions<string> | undefined;
 }
 
 /** A rotation that has begun is completed, even if the client disconnects. */
@@ -36,11 +39,17 @@ const NEVER = new AbortController().signal;
 export async function rotate(
   context: ApiContext,
   kind: FileKind,
-  { client, reference, data, except, by, writer }: RotationRequest,
+  { client, reference, data, except, by, once, writer }: RotationRequest,
 ): Promise<FileRotateResponse> {
   checkSize(kind, data);
   const { store } = context.host.manager();
   const next = { id: newId<SecretId>(context.random), data: data.base64 };
+  const nameOf = ({ objectId }: RequestOutcome): string => {
+    const files = kind.all(store.committed);
+    const { spec } =
+      files.find(({ id }) => id === objectId) ?? findFile(kind.kind, files, reference);
+    return spec.Labels?.[VERSION_OF_LABEL] ?? spec.Name ?? "";
+  };
   const name = await writer.update((tx) => {
     const current = findFile(kind.kind, kind.all(tx.view), reference);
     kind.checkNotReserved(current.spec.Name);
@@ -50,7 +59,7 @@ export async function rotate(
       checkService(tx.view, service, client);
     for (const change of planNewVersion(kind, tx.view, current, next)) tx.apply(change);
     return current.spec.Name ?? "";
-  });
+  }, once(nameOf));
   const { services, outdatedJobs } = usersOf(kind, store.committed, name, except);
   const updated = new Set<ServiceId>();
   const update = (tx: Transaction, id: ServiceId): void => {
