@@ -1,5 +1,4 @@
 /** Deploys the stack of a project: its networks, secrets and configs, then its services. */
-import { withDefaultOrders } from "./default-orders.js";
 import { NS_PER_MS } from "../../shared/core/time.js";
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { type CommandContext, printLine } from "../context.js";
@@ -9,6 +8,7 @@ import { commitIn, commitOf, withCommit, withFormerCommit } from "./builds/commi
 import { planBuilds, type PlannedBuild } from "./builds/plan-builds.js";
 import type { BuiltImages } from "./builds/ship-builds.js";
 import { removeUnusedFiles } from "./compose/unused-files.js";
+import { withDefaultOrders } from "./default-orders.js";
 import type { DeployFlags } from "./deploy-flags.js";
 import { createNetworks, deployFiles, missingNetworks, unusedServices } from "./deploy-objects.js";
 import { planStack, stackPlanPage } from "./plan-stack.js";

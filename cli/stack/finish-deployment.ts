@@ -1,12 +1,12 @@
 /** The end of a deployment or a rollback: where the stack answers, and whether it does. */
-import { isRouted } from "../../shared/model/route.js";
-import { unless } from "../optional-answer.js";
-import { neededHostsLine } from "./needed-hosts.js";
-import { tryRoutes } from "./try-routes.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import { isRouted } from "../../shared/model/route.js";
 import { type CommandContext, printLine } from "../context.js";
 import { waitForRoutes } from "../operations/routes.js";
+import { unless } from "../optional-answer.js";
 import { printAddresses, printRoutes } from "./addresses.js";
+import { neededHostsLine } from "./needed-hosts.js";
+import { tryRoutes } from "./try-routes.js";
 
 interface DeployedStack {
   readonly stack: string;

@@ -1,9 +1,9 @@
 /** What the two commands print around a deployment. */
-import { finishDeployment } from "./finish-deployment.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { StackPlan } from "../../shared/docker-api/stack-plan.js";
 import type { CommandContext } from "../context.js";
 import type { DeployFlags } from "./deploy-flags.js";
+import { finishDeployment } from "./finish-deployment.js";
 import { type StackChanges, stackPlanSummary } from "./plan-stack.js";
 
 type Flags = Pick<DeployFlags, "detach" | "quiet">;

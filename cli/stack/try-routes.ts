@@ -1,5 +1,4 @@
 /** Lets routers send a request to each route of a deployment. That needs no DNS record and no open port. */
-import { ofStack } from "./stack-objects.js";
 import { Limiter } from "../../shared/async/limiter.js";
 import type { RouteList, RouteProbe, RouterStatus } from "../../shared/docker-api/routes.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
@@ -11,6 +10,7 @@ import { type CommandContext, printLine } from "../context.js";
 import { PartialFailureError } from "../errors.js";
 import { isUnknownRoute } from "../optional-answer.js";
 import { Poller } from "../output/progress/poller.js";
+import { ofStack } from "./stack-objects.js";
 
 /** Enough to notice hosts that cannot reach each other. */
 const ROUTERS_TRIED = 3;

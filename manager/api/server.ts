@@ -17,7 +17,6 @@ import {
   type RouteOptions,
 } from "fastify";
 
-import { serveRouteProbe } from "./routes/probe-route.js";
 import { EngineClient } from "../../shared/engine/engine-client.js";
 import { AssertionError } from "../../shared/errors/assert.js";
 import { UnknownRouteError } from "../../shared/errors/cluster-error.js";
@@ -57,6 +56,7 @@ import { readRawBody } from "./raw-body.js";
 import { distributionHeaders } from "./registries/distribution-auth.js";
 import { serveRegistries } from "./registries/registry-routes.js";
 import { countEngineRequest, measureRoutes } from "./request-metrics.js";
+import { serveRouteProbe } from "./routes/probe-route.js";
 import { serveSecretsAndConfigs } from "./secrets/file-routes.js";
 import { serveServices } from "./services/service-routes.js";
 import { serveStackPlan } from "./stacks/stack-plan.js";

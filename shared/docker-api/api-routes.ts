@@ -54,6 +54,16 @@ import type { OverviewUpdate } from "./overview.js";
 import type { ServiceExplanation, ServicePlan, TaskExplanation } from "./plan-and-explain.js";
 import type { RaftReport } from "./raft-report.js";
 import type { RegistryAuth, RegistryLogin } from "./registry.js";
+import type {
+  DeploymentBegin,
+  DeploymentEnd,
+  DeploymentLease,
+  DeploymentResult,
+  ObjectRestore,
+  Release,
+  RollbackPlan,
+  RollbackRequest,
+} from "./release.js";
 import type { IDResponse } from "./replies.js";
 import type { RouteList, RouteProbe } from "./routes.js";
 import type { Secret, SecretSpec } from "./secret.js";
@@ -65,16 +75,6 @@ import type {
   ServiceSpec,
   ServiceUpdateResponse,
 } from "./service-spec.js";
-import type {
-  DeploymentBegin,
-  DeploymentEnd,
-  DeploymentLease,
-  DeploymentResult,
-  Release,
-  ObjectRestore,
-  RollbackPlan,
-  RollbackRequest,
-} from "./release.js";
 import type { StackPlan, StackPlanRequest } from "./stack-plan.js";
 import type { ClusterImage, ImageHosts } from "./stored-images.js";
 import type { RepositoryRestoreRequest, RestoredSwarm } from "./swarm-restore.js";

@@ -2,7 +2,6 @@
  * Applies the options of `create` and `update` to a service's spec, with the names of Docker's
  * flags.
  */
-import { DEFAULT_ORDER_LABEL } from "../../shared/model/default-order.js";
 import { parseGenericResources } from "../../node/config/generic-resources.js";
 import type { HealthConfig } from "../../shared/docker-api/container-spec.js";
 import type { Mount } from "../../shared/docker-api/mount.js";
@@ -15,9 +14,10 @@ import type {
 } from "../../shared/docker-api/service-spec.js";
 import type { Placement, RestartPolicy } from "../../shared/docker-api/task-spec.js";
 import { CANARY_LABELS } from "../../shared/model/canary.js";
+import { DEFAULT_ORDER_LABEL } from "../../shared/model/default-order.js";
 import { VOLUMES_STAY_LABEL } from "../../shared/model/local-volumes.js";
-import { nanoseconds } from "./durations.js";
 import { READY } from "../../shared/model/settings/table/ready.js";
+import { nanoseconds } from "./durations.js";
 
 /** The change of the spec for each option. */
 const EDITS: Readonly<Record<string, (spec: ServiceSpec, value: string) => ServiceSpec>> = {

@@ -5,15 +5,15 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 
-import { NODE_ROUTE_PROBE_PATH } from "../../shared/docker-api/routes.js";
-import type { Router } from "../router/router.js";
 import { type NodeReport, USAGE_PATH } from "../../shared/docker-api/cluster-usage.js";
 import { splitVersion, type VersionedPath } from "../../shared/docker-api/core/versioned-path.js";
 import { NODE_ISOLATION_PATH } from "../../shared/docker-api/drill.js";
+import { NODE_ROUTE_PROBE_PATH } from "../../shared/docker-api/routes.js";
 import { NODE_IMAGES_PATH } from "../../shared/docker-api/stored-images.js";
 import { type HijackedConnection, sendError, sendJson } from "../../shared/http-proxy.js";
 import type { ImageRequests } from "../images/image-requests.js";
 import type { Isolator } from "../isolation/isolator.js";
+import type { Router } from "../router/router.js";
 
 /** Answers the requests about tasks of one kind of engine. */
 export interface ContainerRequests {

@@ -91,6 +91,11 @@ test("a route with h2c needs only the handshake of HTTP/2", async () => {
   expect(await probe(answering(502), answering(200), {}, "a.test:PORT,h2c")).toContain("HTTP/2");
 });
 
+test("a task may answer on the former port of its route", async () => {
+  const formerPorts = [await listen(answering(200))];
+  expect(await probe(answering(401), answering(503), { accounts: [], formerPorts })).toBe(200);
+});
+
 test("only a route of the table is tried", async () => {
   expect(await probe(answering(200), answering(200), { host: "b.test" })).toBe(
     "the router does not have this route",

@@ -6,10 +6,10 @@ import { get as getHttp, type OutgoingHttpHeaders } from "node:http";
 import { connect as connectHttp2 } from "node:http2";
 import { get as getHttps } from "node:https";
 
+import { MIB } from "../../shared/core/bytes.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { RouteProbe } from "../../shared/docker-api/routes.js";
 import { isIpv6, type OverlayNetwork } from "../../shared/model/node-networks.js";
-import { MIB } from "../../shared/core/bytes.js";
 import type { ServedRoute } from "../../shared/model/route-table.js";
 import { HTTP_PORT, HTTPS_PORT } from "../../shared/model/router.js";
 
@@ -58,8 +58,18 @@ export async function probeRoute(
     path: target.prefix === "kept" ? path : "/",
   };
   const subject = `the task at ${address}:${target.port}`;
-  if (target.protocol === "h2c") return about(subject, await openHttp2(task));
-  if (!isOpen(route)) return about(subject, await request(task, ANSWER_LIMIT_MS));
+  if (target.protocol === "h2c" || !isOpen(route)) {
+    const ask = (port: number): Promise<RouteProbe> =>
+      target.protocol === "h2c"
+        ? openHttp2({ ...task, port })
+        : request({ ...task, port }, ANSWER_LIMIT_MS);
+    // While canaries try a new port, the task may have a former one.
+    const [result, ...former] = await Promise.all([
+      ask(target.port),
+      ...(route.formerPorts ?? []).map(ask),
+    ]);
+    return former.find(({ Outcome }) => Outcome === "answered") ?? about(subject, result);
+  }
 
   const router = {
     host: "127.0.0.1",

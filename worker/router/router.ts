@@ -8,11 +8,10 @@
 import { copyFile, lstat, mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 
-import type { RouteProbe } from "../../shared/docker-api/routes.js";
-import { probeRoute } from "./route-probe.js";
 import { Limiter } from "../../shared/async/limiter.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
 import { backOffMs } from "../../shared/core/back-off.js";
+import type { RouteProbe } from "../../shared/docker-api/routes.js";
 import { isBug } from "../../shared/errors/bugs.js";
 import { TaskRefusedError } from "../../shared/errors/engine-errors.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
@@ -24,6 +23,7 @@ import type { Kernel } from "../network/kernel/kernel.js";
 import { Caddy, MOUNTED, SERVED } from "./caddy.js";
 import { TrafficCounter } from "./core/traffic-counter.js";
 import { RequestDrain } from "./request-drain.js";
+import { probeRoute } from "./route-probe.js";
 import { RouterPorts } from "./router-ports.js";
 
 export interface RouterOptions {

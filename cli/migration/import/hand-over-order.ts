@@ -2,10 +2,10 @@
  * Decides which swarm runs a service first during its hand-over. Two copies of a service that writes to
  * a volume could damage the data, and a port with `mode=host` has one holder on each host.
  */
-import { dataMounts } from "../../../shared/model/default-order.js";
 import type { EndpointPortConfig } from "../../../shared/docker-api/endpoint.js";
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { dataMounts } from "../../../shared/model/default-order.js";
 import type { ClusterObjects, NamedService } from "../cluster-objects.js";
 import { replicasOf } from "./hand-over-marks.js";
 

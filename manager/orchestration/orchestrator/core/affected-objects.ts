@@ -2,7 +2,6 @@
  * Selects the services and nodes that a store event affects. Most status changes of a task on its
  * way to `running` cannot change a plan, and reconciling a large service reads all of its tasks.
  */
-import { isRefused } from "./make-room.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { type Node, nodeAvailability } from "../../../../shared/model/node.js";
 import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
@@ -10,6 +9,7 @@ import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { VolumeIndex } from "../../../volumes/core/volume-index.js";
+import { isRefused } from "./make-room.js";
 import { affectsEligibility } from "./node-eligibility.js";
 import { slotKey, tasksOfSlot } from "./slot.js";
 import { holdsOfTasks } from "./volume-stops.js";

@@ -4,9 +4,9 @@
  * start-first replacements.
  */
 import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
-import { makeRoom } from "./make-room.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY, type RestartHistory } from "./action.js";
+import { makeRoom } from "./make-room.js";
 import { tasksBeyondCapacity } from "./node-eligibility.js";
 import { stopTimeoutMs } from "./orchestration-settings.js";
 import { neverRestarts, restartDelayMs, startDelayMs } from "./restart.js";

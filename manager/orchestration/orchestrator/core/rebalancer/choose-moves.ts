@@ -3,8 +3,8 @@
  * no move improves it.
  */
 import type { Node } from "../../../../../shared/model/node.js";
-import type { Slot } from "../slot.js";
 import type { Destinations } from "../destinations.js";
+import type { Slot } from "../slot.js";
 import { compareGains, type Gain, type Spread } from "./spread.js";
 
 /** A slot whose task may move. */
