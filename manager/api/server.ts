@@ -51,6 +51,7 @@ import type { ListenAddress } from "./listen.js";
 import { serveLogs } from "./logs/log-routes.js";
 import { serveNetworks } from "./networks/network-routes.js";
 import { serveNodes } from "./nodes/node-routes.js";
+import { serveOneOffs } from "./one-offs/one-off-routes.js";
 import { serveOverview } from "./overview/overview-routes.js";
 import { readRawBody } from "./raw-body.js";
 import { distributionHeaders } from "./registries/distribution-auth.js";
@@ -250,6 +251,7 @@ function createRoutes(
   serveSwarm(app, context);
   serveNodes(app, context);
   serveServices(app, context);
+  serveOneOffs(app, context);
   serveRegistries(app, context);
   serveWebhooks(app, context);
   serveImages(app, context);

@@ -50,6 +50,7 @@ import type {
   NetworkUpdateRequest,
 } from "./network.js";
 import type { Node, NodeDrainRequest, UncheckedNodeSpec } from "./node-spec.js";
+import type { OneOffRequest, OneOffStatus } from "./one-off.js";
 import type { OverviewUpdate } from "./overview.js";
 import type { ServiceExplanation, ServicePlan, TaskExplanation } from "./plan-and-explain.js";
 import type { RaftReport } from "./raft-report.js";
@@ -162,6 +163,10 @@ export interface ServedRoutes {
   "POST /skep/v1/services/:id/run": { response: JobRun | undefined };
   "POST /skep/v1/services/:id/rollback": { response: ServiceUpdateResponse };
   "POST /skep/v1/services/:id/rollback/plan": { response: ServicePlan };
+  "POST /skep/v1/one-offs": { body: OneOffRequest; response: { ID: string } };
+  "GET /skep/v1/one-offs/:id": { response: OneOffStatus };
+  "POST /skep/v1/one-offs/:id/renew": { response: undefined };
+  "POST /skep/v1/one-offs/:id/start": { response: undefined };
   "POST /skep/v1/stacks/plan": { body: StackPlanRequest; response: StackPlan };
   /** Oldest first. */
   "GET /skep/v1/stacks/:id/releases": { response: readonly Release[] };

@@ -5,7 +5,12 @@ export interface ContainerSummary {
 }
 
 export interface ContainerInspect {
-  readonly State: { readonly Health?: ContainerHealth };
+  readonly Name?: string;
+  readonly State: {
+    readonly Health?: ContainerHealth;
+    readonly Running?: boolean;
+    readonly ExitCode?: number;
+  };
 }
 
 export interface ContainerHealth {

@@ -235,7 +235,7 @@ function prepared(image: string): Report {
 }
 
 function started(check: HealthConfig | undefined): Report {
-  return check?.Test === undefined
+  return (check?.Test?.[0] ?? "NONE") === "NONE"
     ? { state: "running", message: "started" }
     : { state: "starting", message: "starting" };
 }

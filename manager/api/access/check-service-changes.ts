@@ -1,10 +1,15 @@
 /** Refuses operators the services whose tasks have access to their hosts, and the settings of administrators. */
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
-import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
+import {
+  InvalidArgumentError,
+  PermissionDeniedError,
+} from "../../../shared/errors/cluster-error.js";
 import { addedPorts } from "../../../shared/model/added-ports.js";
 import { nodeHostname } from "../../../shared/model/node.js";
+import { isOneOff, ONE_OFF_LABEL } from "../../../shared/model/one-off.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import { checkBackupPolicies } from "../../backups/core/check-policies.js";
+import { findRecord } from "../../records/core/read-records.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import { checkServiceRoutes } from "../routes/check-routes.js";
@@ -43,10 +48,22 @@ export function checkServiceChange(
 ): void {
   if (before !== undefined) checkService(view, before, client);
   checkService(view, after, client);
+  checkOneOff(view, after, before);
   checkServiceRoutes(view, after, before, unread);
   checkBackupPolicies(view, after, before);
   checkSettings(view, after, before, client);
   checkNewPorts(view, after, before, client);
+}
+
+/** @throws InvalidArgumentError */
+function checkOneOff(view: StoreView, { frame, id }: Service, before: Service | undefined): void {
+  const hasRecord = findRecord(view, "one-off", id) !== undefined;
+  if (hasRecord && before !== undefined)
+    throw new InvalidArgumentError(
+      `${serviceName(frame)} is a one-off task, which can only be removed`,
+    );
+  if (!hasRecord && isOneOff(frame))
+    throw new InvalidArgumentError(`the label ${ONE_OFF_LABEL} marks the tasks of \`skep run\``);
 }
 
 /** @throws PermissionDeniedError */

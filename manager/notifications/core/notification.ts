@@ -1,5 +1,6 @@
 /** Decides which events of the cluster are notifications, and puts them into words. */
 import type { ServiceId, TaskId } from "../../../shared/model/ids.js";
+import { isOneOff } from "../../../shared/model/one-off.js";
 import { operationNoun } from "../../../shared/model/operation-noun.js";
 import { wasRequestedByUser } from "../../../shared/model/rollback.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
@@ -91,8 +92,8 @@ function hasFailed(service: Service | undefined): boolean {
 function lastAttemptOfJob(task: Task | undefined, view: StoreView): Notification | undefined {
   const service = task && view.service(task.serviceId);
   if (task === undefined || service === undefined || !isJob(service.frame)) return undefined;
-  // A run of a schedule has an event of its own.
-  if (task.run !== undefined) return undefined;
+  // A run of a schedule has an event of its own, and a one-off task reports to its user.
+  if (task.run !== undefined || isOneOff(service.frame)) return undefined;
   if (task.revision !== service.revision || !shouldRun(task.desired)) return undefined;
   const policy = view.revision(service.id, task.revision)?.template.RestartPolicy ?? {};
   const atMs = task.updatedAtMs;

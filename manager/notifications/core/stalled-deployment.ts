@@ -4,6 +4,7 @@
  */
 import { MINUTE_MS } from "../../../shared/core/time.js";
 import { isBackupHelper } from "../../../shared/model/backup.js";
+import { isOneOff } from "../../../shared/model/one-off.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
@@ -29,7 +30,8 @@ export function stalledDeployment(
   view: StoreView,
   wallMs: number,
 ): Notification | undefined {
-  if (isUpdatePaused(service.update) || isBackupHelper(service.frame)) return undefined;
+  if (isUpdatePaused(service.update) || isBackupHelper(service.frame) || isOneOff(service.frame))
+    return undefined;
   // The services of a stack are checked at the same moment, and reading all of their tasks would block the manager.
   const { all, running } = view.countTasksOfService(service.id);
   if (running === all) return undefined;

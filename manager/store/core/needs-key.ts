@@ -34,7 +34,9 @@ export function backupNeedsKey(view: StoreView, format: number): boolean {
     view
       .records()
       .some(({ facts, kind }) =>
-        kind === "volume" ? facts.policy !== undefined : kind !== "volume-operation",
+        kind === "volume"
+          ? facts.policy !== undefined
+          : kind !== "volume-operation" && kind !== "one-off",
       )
   );
 }

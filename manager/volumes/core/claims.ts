@@ -2,7 +2,7 @@
 import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import type { StoreView } from "../../store/core/view.js";
-import { slotName, taskMounts, userOfTask, type VolumeUser } from "./mounts.js";
+import { borrowsVolumes, slotName, taskMounts, userOfTask, type VolumeUser } from "./mounts.js";
 import type { Report } from "./reports.js";
 
 export interface Claim {
@@ -24,7 +24,7 @@ export function claimsOn(
   for (const report of reports.filter((one) => one.name === name)) {
     for (const task of view.tasksOfNode(report.node.id)) {
       const user = isPlaced(task) && taskMounts(view, task, name) && userOfTask(view, task);
-      if (user === false || user === undefined) continue;
+      if (user === false || user === undefined || borrowsVolumes(user.service)) continue;
       const claim = { slot: slotName(user), user, task, report, usedMs: usedMs(task, report) };
       const other = claims.get(claim.slot);
       if (other === undefined || isLater(claim, other)) claims.set(claim.slot, claim);

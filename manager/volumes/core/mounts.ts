@@ -5,6 +5,7 @@ import { isBackupHelper } from "../../../shared/model/backup.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
 import { localVolumes } from "../../../shared/model/local-volumes.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
+import { isOneOff } from "../../../shared/model/one-off.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
 import { fillPlaceholders, placeholderValues } from "../../../shared/template/core/placeholders.js";
@@ -54,13 +55,18 @@ export function userOfTask(
   return service && { service, slot: slot === NO_SLOT ? (nodeId ?? slot) : slot };
 }
 
-/** The names as the service declares them. A helper of backups only borrows its volumes, and has none. */
+/** Such a service has no part in the records, the groups and the policies of the volumes that it mounts. */
+export function borrowsVolumes({ frame }: Service): boolean {
+  return isBackupHelper(frame) || isOneOff(frame);
+}
+
+/** The names as the service declares them. One that only borrows its volumes has none. */
 export function sourcesOf(
   view: StoreView,
   service: Service,
   revision = service.revision,
 ): readonly string[] {
-  return isBackupHelper(service.frame)
+  return borrowsVolumes(service)
     ? []
     : localVolumes(view.revision(service.id, revision)?.template ?? {});
 }
@@ -72,7 +78,7 @@ export function sourcesOfName(
   service: Service,
   revision = service.revision,
 ): readonly string[] {
-  return isBackupHelper(service.frame)
+  return borrowsVolumes(service)
     ? []
     : findSources(name, view.revision(service.id, revision)?.template);
 }

@@ -26,7 +26,7 @@ const FILE_MARKS = ["skep.shipped", "skep.version-of"];
 export const MARKS: Readonly<Record<LabelPlace, readonly string[]>> = {
   cluster: ["skep.cluster.hosts"],
   config: FILE_MARKS,
-  container: [...AGENT_MARKS.container, "skep.commit"],
+  container: [...AGENT_MARKS.container, "skep.commit", "skep.one-off"],
   network: ["skep.import.subnets", "skep.network.id", "skep.network.name"],
   node: [
     "skep.aws.archives",
@@ -43,6 +43,8 @@ export const MARKS: Readonly<Record<LabelPlace, readonly string[]>> = {
     "skep.import.handed-over",
     "skep.import.host-ports",
     "skep.import.waiting",
+    "skep.one-off",
+    "skep.one-off.stack",
     "skep.router",
     "skep.volume-operation",
   ],

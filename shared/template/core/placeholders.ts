@@ -6,6 +6,7 @@ import type { Platform } from "../../docker-api/platform.js";
 import { InvalidArgumentError } from "../../errors/cluster-error.js";
 import type { TaskTemplate } from "../../model/assignment.js";
 import type { NodeId, ServiceId, TaskId } from "../../model/ids.js";
+import { ONE_OFF_LABEL } from "../../model/one-off.js";
 import { TemplateBudget } from "./budget.js";
 import { GO_FUNCTIONS, type TemplateFunction } from "./functions.js";
 import { TemplateError } from "./syntax.js";
@@ -47,8 +48,10 @@ export function placeholderValues(
 ): PlaceholderValues {
   const { serviceName, serviceLabels } = template;
   const slotOrNode = slot === 0 ? nodeId : String(slot);
+  // A one-off task stands in for its service, also in the label of a volume that it creates.
+  const Name = serviceLabels[ONE_OFF_LABEL] ?? serviceName;
   return {
-    Service: { ID: serviceId, Name: serviceName, Labels: serviceLabels },
+    Service: { ID: serviceId, Name, Labels: serviceLabels },
     Node: { ID: nodeId, Hostname: hostname, Platform: { Architecture, OS } },
     Task: { ID: taskId, Name: `${serviceName}.${slotOrNode}.${taskId}`, Slot: slotOrNode },
     budget: new TemplateBudget(PLACEHOLDER_CHARACTERS_MAX),

@@ -19,6 +19,7 @@ import {
   VOLUME_SLOT_LABEL,
 } from "../../../shared/model/local-volumes.js";
 import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
+import { isOneOff } from "../../../shared/model/one-off.js";
 import { portKey } from "../../../shared/model/port-key.js";
 import type { HostPortConfig } from "../../../shared/model/revision.js";
 import {
@@ -82,7 +83,8 @@ export function containerConfig(input: ContainerConfigInput): ContainerConfig {
     Hostname: { Hostname: fillPlaceholders(container.Hostname ?? "", values) || undefined },
     Labels: { Labels: { ...container.Labels, ...input.labels } },
     TTY: { Tty: container.TTY },
-    OpenStdin: { OpenStdin: container.OpenStdin },
+    // Only with `StdinOnce` does the end of a client's input reach the program.
+    OpenStdin: { OpenStdin: container.OpenStdin, StdinOnce: isOneOff(container) || undefined },
     StopSignal: { StopSignal: container.StopSignal },
     StopGracePeriod: { StopTimeout: stopTimeoutSeconds(container) },
     Healthcheck: { Healthcheck: container.Healthcheck },

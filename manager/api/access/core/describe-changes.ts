@@ -107,6 +107,8 @@ function changesOfRecord({ after, before, key, kind, uid }: RecordChange): reado
   const record = after ?? before;
   // It follows from an operation, or from the removal of a copy, which have entries of their own.
   if (kind === "volume") return [];
+  // Its service has the entries.
+  if (kind === "one-off") return [];
   if (kind === "repository") {
     const [from, to] = [before, after].map((one) => ({
       Repository: one?.kind === kind ? one.facts.settings : undefined,

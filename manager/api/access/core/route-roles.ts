@@ -63,6 +63,11 @@ const ROUTE_ROLES: RouteRoles = {
   "POST /skep/v1/services/:id/rollback": "operator",
   "POST /skep/v1/services/:id/rollback/plan": "operator",
 
+  "GET /skep/v1/one-offs/:id": "viewer",
+  "POST /skep/v1/one-offs": "operator",
+  "POST /skep/v1/one-offs/:id/renew": "operator",
+  "POST /skep/v1/one-offs/:id/start": "operator",
+
   "GET /configs": "viewer",
   "GET /configs/:id": "viewer",
   "POST /configs/create": "operator",

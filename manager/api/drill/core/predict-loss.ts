@@ -12,6 +12,7 @@ import { FailedPreconditionError } from "../../../../shared/errors/cluster-error
 import { isBackupHelper } from "../../../../shared/model/backup.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { isOneOff } from "../../../../shared/model/one-off.js";
 import { quorumOf } from "../../../../shared/model/quorum.js";
 import { routeUrl } from "../../../../shared/model/route.js";
 import { isGlobal, isJob, serviceName } from "../../../../shared/model/service.js";
@@ -106,7 +107,7 @@ function* predictLoss(
   // The helpers of a backup fail with their operation, which is tried again.
   const services = [
     ...new Set(lost.flatMap(({ serviceId }) => before.service(serviceId) ?? [])),
-  ].filter(({ frame }) => !isBackupHelper(frame));
+  ].filter(({ frame }) => !isBackupHelper(frame) && !isOneOff(frame));
   const simulation = new SimulatedState(new Head(before), time);
   const { view: after } = simulation;
   markDown(simulation, nodes);

@@ -6,6 +6,7 @@
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { canaryRevision } from "../../../../shared/model/canary.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
+import { isOneOff } from "../../../../shared/model/one-off.js";
 import { routeTexts } from "../../../../shared/model/route.js";
 import { SHIPPED_LABEL, VERSION_OF_LABEL } from "../../../../shared/model/secret.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
@@ -105,7 +106,9 @@ export function usersOf(
   const current = kind.byName(view, name);
   const users = view.services().flatMap((service) => {
     const used = referencesTo(kind, currentTemplate(view, service), name);
-    return used.length === 0 || except.includes(serviceName(service.frame))
+    return used.length === 0 ||
+      isOneOff(service.frame) ||
+      except.includes(serviceName(service.frame))
       ? []
       : [{ service, isOutdated: used.some(({ id }) => id !== current?.id) }];
   });

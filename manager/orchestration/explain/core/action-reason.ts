@@ -47,6 +47,8 @@ export function actionReason(action: Action, context: ServiceContext): string {
       return action.update.message;
     case "observe-rebalance":
       return action.rebalance.message;
+    case "fail-one-off":
+    case "remove-one-off":
     case "hand-over":
     case "observe-schedule":
       return "";

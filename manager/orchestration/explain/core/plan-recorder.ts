@@ -97,6 +97,8 @@ export class PlanRecorder {
         this.#add({ kind: "rebalance", reason });
         return;
       case "observe-schedule":
+      case "fail-one-off":
+      case "remove-one-off":
       case "hand-over":
       case "forget-task":
         return;

@@ -13,6 +13,7 @@ import {
   isTerminal,
   shouldRun,
 } from "../../../../shared/model/task-state.js";
+import { findRecord } from "../../../records/core/read-records.js";
 import type { Change } from "../../../store/core/change.js";
 import { missingFiles } from "../../../store/core/missing-files.js";
 import { NO_SLOT } from "../../../store/core/slot-index.js";
@@ -71,6 +72,10 @@ export function actionChanges(view: StoreView, action: Action, context: CommandC
         ? [{ ...change, serviceId }]
         : [];
     }
+    case "fail-one-off":
+      return failOneOff(view, serviceId, action.reason);
+    case "remove-one-off":
+      return removeOneOff(view, serviceId);
     case "observe-update":
     case "roll-back": {
       const service = view.service(serviceId);
@@ -79,6 +84,20 @@ export function actionChanges(view: StoreView, action: Action, context: CommandC
         : [];
     }
   }
+}
+
+function failOneOff(view: StoreView, serviceId: ServiceId, failure: string): Change[] {
+  const record = findRecord(view, "one-off", serviceId);
+  if (record === undefined) return [];
+  const facts = { ...record.facts, failure };
+  return [{ kind: "put-record", storedRecord: { ...record, facts, version: view.sequence + 1 } }];
+}
+
+function removeOneOff(view: StoreView, serviceId: ServiceId): Change[] {
+  const record = findRecord(view, "one-off", serviceId);
+  if (record === undefined) return [];
+  const removal = { kind: "remove-record", recordId: record.id } as const;
+  return view.service(serviceId) ? [removal, { kind: "remove-service", serviceId }] : [removal];
 }
 
 function handOver(old: Task | undefined, successor: Task | undefined): Change[] {

@@ -74,5 +74,9 @@ export type Action =
     }
   /** Stores the state of a schedule, unless another run has followed the run `basis`. */
   | { readonly kind: "observe-schedule"; readonly basis: number; readonly schedule?: ScheduleState }
+  /** Stores why a one-off task is given up. */
+  | { readonly kind: "fail-one-off"; readonly reason: string }
+  /** Removes the record and the service of a one-off task. */
+  | { readonly kind: "remove-one-off" }
   /** Restores the previous spec after too many failed tasks. */
   | { readonly kind: "roll-back"; readonly basis: number; readonly update: UpdateProgress };

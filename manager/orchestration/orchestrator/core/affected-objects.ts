@@ -6,6 +6,7 @@ import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { type Node, nodeAvailability } from "../../../../shared/model/node.js";
 import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import { listRecords, recordChange } from "../../../records/core/read-records.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { VolumeIndex } from "../../../volumes/core/volume-index.js";
@@ -56,8 +57,9 @@ export function affectedBy(
 
 export function allObjects(view: StoreView): AffectedObjects {
   const existing = view.services().map((service) => service.id);
+  const oneOffs = listRecords(view, "one-off").map(({ key }) => key as ServiceId);
   return {
-    services: [...new Set([...existing, ...view.servicesWithTasks()])],
+    services: [...new Set([...existing, ...oneOffs, ...view.servicesWithTasks()])],
     nodes: view.nodes().map((node) => node.id),
   };
 }
@@ -98,8 +100,9 @@ function affectedByNode(before: Node | undefined, after: Node | undefined): Affe
   return isRelevant ? { services: [], nodes: [node.id] } : NONE;
 }
 
-/** Records of other kinds name no volumes. */
 function affectedByRecord(event: StoreEvent, view: StoreView): AffectedObjects {
+  const record = recordChange(event);
+  if (record?.kind === "one-off") return { services: [record.key as ServiceId], nodes: [] };
   const index = view.index(VolumeIndex);
   return { services: index.possibleUsers(index.namesAffectedBy(event)), nodes: [] };
 }

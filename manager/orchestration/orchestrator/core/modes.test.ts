@@ -58,6 +58,8 @@ function describeAction(action: Action): string {
     case "observe-update":
     case "roll-back":
       return `${action.kind} ${action.update.state}`;
+    case "fail-one-off":
+    case "remove-one-off":
     case "observe-schedule":
       return action.kind;
     default:

@@ -4,12 +4,15 @@
  * service has converged.
  */
 import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
+import { isOneOff } from "../../../../shared/model/one-off.js";
 import type { Task } from "../../../../shared/model/task.js";
+import { findRecord } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Action } from "./action.js";
 import { planCanarySlots } from "./canary-slots.js";
 import { planGlobalSlots } from "./global.js";
 import { planGlobalJobSlots, planReplicatedJobSlots } from "./job.js";
+import { type Lease, planOneOff } from "./plan-one-off.js";
 import { planSchedule } from "./plan-schedule.js";
 import { historyLimit, reapSlot } from "./reap.js";
 import { planRebalance } from "./rebalancer/plan-rebalance.js";
@@ -27,6 +30,8 @@ export interface ServiceTimers {
   /** When a task was first seen waiting with desired state `ready`. */
   readonly readySince: ReadonlyMap<TaskId, number>;
   readonly settledTimes: SettledTimes;
+  /** Only a one-off task has one. */
+  readonly lease?: Lease | undefined;
 }
 
 export const NO_TIMERS: ServiceTimers = { readySince: new Map(), settledTimes: NO_SETTLED_TIMES };
@@ -51,9 +56,16 @@ export function reconcileService(
   const tasks = view.tasksOfService(serviceId);
   const slots = groupBySlot(tasks);
   const limit = historyLimit(view);
-  if (service === undefined) return removeService(slots, limit);
+  const mayBeOneOff = service === undefined || isOneOff(service.frame);
+  const oneOff = mayBeOneOff ? findRecord(view, "one-off", serviceId)?.facts : undefined;
+  if (service === undefined)
+    return oneOff ? { actions: [{ kind: "remove-one-off" }], timers } : removeService(slots, limit);
   const readySince = trackReady(tasks, timers, time);
   const context = new ServiceContext(view, service, time, readySince);
+  if (oneOff !== undefined) {
+    const { lease, ...plan } = planOneOff(context, oneOff, timers.lease);
+    return { ...plan, timers: { ...NO_TIMERS, readySince, lease } };
+  }
   const scheduled = planSchedule(context);
   if (scheduled !== undefined) return { ...scheduled, timers: { ...NO_TIMERS, readySince } };
   const deleted = slots.flatMap((slot) =>

@@ -74,7 +74,7 @@ export class SlotPlacement {
     const own = all.flatMap((namesakes) => this.#ownOf(namesakes) ?? []);
     const free = all.filter((namesakes) => this.#ownOf(namesakes) === undefined);
     const places =
-      own.length > 0 ? own.map((one) => this.#placeOf(one)) : free.map((one) => this.#choose(one));
+      own.length > 0 ? own.map((one) => this.placeOf(one)) : free.map((one) => this.#choose(one));
     const waiting = places.find(({ wait }) => wait !== undefined);
     if (waiting !== undefined) return waiting;
     if (own.length > 1 && new Set(places.map(({ nodeId }) => nodeId)).size > 1)
@@ -96,7 +96,7 @@ export class SlotPlacement {
     return stays && hasContent(this.#view, volume);
   }
 
-  #placeOf(volume: Volume): VolumePlace {
+  placeOf(volume: Volume): VolumePlace {
     const view = this.#view;
     const { name } = volume;
     const [copy, node] = [currentCopy(volume), currentNode(view, volume)];
@@ -150,7 +150,7 @@ export class SlotPlacement {
         return waitFor("user", describeCopies(view, volumes[0]?.name ?? "", copies));
     }
     const chosen = volumes.find(isReady) ?? volumes.find(fits);
-    if (chosen !== undefined) return this.#placeOf(chosen);
+    if (chosen !== undefined) return this.placeOf(chosen);
     const spare = namesakes.spares.find(({ copy }) => {
       const node = view.node(copy.nodeId);
       return this.#stays && reportOf(node, copy.name)?.slot === "" && this.#accepts(node);
@@ -186,7 +186,7 @@ export class SlotPlacement {
       [...namesakes.arriving].find(([id]) =>
         node ? id === node.id : isAvailable(view.node(id)) && this.#matches(view.node(id)),
       ) ?? [];
-    if (arriving !== undefined) return this.#placeOf(arriving);
+    if (arriving !== undefined) return this.placeOf(arriving);
     const outdated =
       node === undefined
         ? namesakes.outdated.find(({ copy }) => this.#matches(view.node(copy.nodeId)))
@@ -282,7 +282,7 @@ export class SlotPlacement {
   }
 }
 
-function isAvailable(node: Node | undefined): boolean {
+export function isAvailable(node: Node | undefined): boolean {
   return node?.status.state === "ready" && nodeAvailability(node) === "active";
 }
 

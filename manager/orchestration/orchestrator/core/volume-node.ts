@@ -4,6 +4,7 @@
  */
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
 import { hasOneCopy, localVolumes, volumesStay } from "../../../../shared/model/local-volumes.js";
+import { isOneOff } from "../../../../shared/model/one-off.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
@@ -13,6 +14,7 @@ import { namesOfTask, slotName, sourcesOf, userOfTask } from "../../../volumes/c
 import { namesakesOf, operationOf } from "../../../volumes/core/read-volumes.js";
 import { describeNodeState } from "../../scheduler/core/filter-failure.js";
 import { describeVolumes, type SlotVolumes } from "../../scheduler/core/slot-volumes.js";
+import { oneOffPlace } from "./one-off-place.js";
 import { volumePeers } from "./shared-volumes.js";
 import { type SlotKey, slotKey } from "./slot.js";
 import { ANYWHERE, SlotPlacement, type VolumePlace } from "./slot-placement.js";
@@ -24,6 +26,11 @@ export function volumePlace(
   slot: SlotKey,
   revision: number,
 ): VolumePlace {
+  if (isOneOff(service.frame)) {
+    const template = view.revision(service.id, revision)?.template ?? {};
+    const known = oneOffPlace(view, service);
+    return known === ANYWHERE ? placeOfPeers(view, { service, slot: 1, template }) : known;
+  }
   if (sourcesOf(view, service, revision).length === 0) return ANYWHERE;
   const stopped = stopReason(view, service, slot, revision);
   if (stopped !== undefined) return { wait: { for: "backup", reason: stopped } };

@@ -4,6 +4,7 @@ import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { type Task, waitsForHold } from "../../../../shared/model/task.js";
+import type { Volume } from "../../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { findVolume } from "../../../volumes/core/read-volumes.js";
@@ -21,9 +22,16 @@ export function stopReason(
 ): string | undefined {
   const template = view.revision(service.id, revision)?.template ?? {};
   if (localVolumes(template).length === 0 || isBackupHelper(service.frame)) return undefined;
+  return describeStopped(view, () => volumesOfSlot(view, service, slot, revision));
+}
+
+/** @param volumes called only while an operation has a stop */
+export function describeStopped(
+  view: StoreView,
+  volumes: () => readonly Volume[],
+): string | undefined {
   for (const { operation, stop } of operationsWithStop(view)) {
-    const volumes = volumesOfSlot(view, service, slot, revision);
-    const volume = volumes.find(({ key }) => stop.volumes.includes(key));
+    const volume = volumes().find(({ key }) => stop.volumes.includes(key));
     if (volume !== undefined) return `stopped for the ${operation} of volume "${volume.name}"`;
   }
   return undefined;

@@ -16,6 +16,7 @@ import {
   type Network,
   requiredNetworkPlugins,
 } from "../../../../shared/model/network.js";
+import { isOneOff } from "../../../../shared/model/one-off.js";
 import { platformsOf } from "../../../../shared/model/platform.js";
 import { portKey } from "../../../../shared/model/port-key.js";
 import {
@@ -28,7 +29,12 @@ import type { Revision } from "../../../../shared/model/revision.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import { parseStoreReference } from "../../../../shared/model/stored-image.js";
 
-export type Feature = "secrets" | "configs" | "encrypted networks" | "images of the cluster";
+export type Feature =
+  | "secrets"
+  | "configs"
+  | "encrypted networks"
+  | "images of the cluster"
+  | "one-off tasks";
 
 export interface Demand {
   /** No reservations and no host ports: resources need not be checked. */
@@ -74,6 +80,7 @@ export function demandOf(revision: Revision, encrypted: readonly Network[]): Dem
   const networkPlugins = requiredNetworkPlugins(revision);
   const features: readonly Feature[] = [
     ...fileFeatures(revision.template.ContainerSpec ?? {}),
+    ...(isOneOff(revision.template.ContainerSpec) ? (["one-off tasks"] as const) : []),
     ...(isOnNetwork(revision, encrypted) ? (["encrypted networks"] as const) : []),
   ];
   const options = containerOptions(revision.template.ContainerSpec);

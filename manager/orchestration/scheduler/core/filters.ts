@@ -10,10 +10,11 @@ import {
   nodeAvailability,
   readableFormat,
 } from "../../../../shared/model/node.js";
+import { ONE_OFF_FORMAT } from "../../../../shared/model/one-off.js";
 import { missingSupport } from "../../../../shared/model/option-support.js";
 import { matchesPlatform } from "../../../../shared/model/platform.js";
 import { IMAGES_FORMAT } from "../../../../shared/model/stored-image.js";
-import type { Demand } from "./demand.js";
+import type { Demand, Feature } from "./demand.js";
 import {
   constraintFailure,
   describeNodeState,
@@ -71,16 +72,20 @@ const platform: Filter = {
   }),
 };
 
-/** The first format of the state that has secrets, configs and keys of encrypted networks. */
-const FEATURES_FORMAT = 2;
+/** The first format of the state that has each feature. */
+const FEATURE_FORMATS: Readonly<Record<Feature, number>> = {
+  secrets: 2,
+  configs: 2,
+  "encrypted networks": 2,
+  "images of the cluster": IMAGES_FORMAT,
+  "one-off tasks": ONE_OFF_FORMAT,
+};
 
 /** A node of an older release would start the task without its files, or send in the clear. */
 const release: Filter = {
   name: "release",
   accepts: ({ node }, { features }) =>
-    features.length === 0 ||
-    readableFormat(node) >=
-      (features.includes("images of the cluster") ? IMAGES_FORMAT : FEATURES_FORMAT),
+    features.every((feature) => readableFormat(node) >= FEATURE_FORMATS[feature]),
   explain: (refused, { features }) =>
     `release of Skep without ${features.join(" and ")} on ${nodes(refused)}`,
   failure: ({ node }, { features }) => {

@@ -1,0 +1,95 @@
+/** `/skep/v1/one-offs`: creates and starts one-off tasks, and renews their leases. They are removed as services are. */
+import type { FastifyInstance } from "fastify";
+
+import { OneOffRequest } from "../../../shared/docker-api/one-off.js";
+import { FailedPreconditionError, NotFoundError } from "../../../shared/errors/cluster-error.js";
+import { newId, type ServiceId } from "../../../shared/model/ids.js";
+import { ONE_OFF_FORMAT } from "../../../shared/model/one-off.js";
+import type { Service } from "../../../shared/model/service.js";
+import type { StoredRecord } from "../../../shared/records/record.js";
+import { planServiceCredential } from "../../orchestration/orchestrator/core/updater/service-credential.js";
+import { findRecord } from "../../records/core/read-records.js";
+import { createRecord, updateRecord } from "../../records/write-records.js";
+import { epochOf } from "../../store/core/epoch.js";
+import { checkReadableByManagers } from "../../store/core/manager-formats.js";
+import type { StoreView } from "../../store/core/view.js";
+import { clientOf } from "../access/api-client.js";
+import { checkService } from "../access/check-tasks.js";
+import { writerFor } from "../access/client-writer.js";
+import { type ApiContext, readCommitted } from "../api-context.js";
+import { readRegistryAuth } from "../registries/registry-auth.js";
+import { idempotent, pathId, queryBoolean, readJson, userAgentOf } from "../request-input.js";
+import { serve } from "../route-handler.js";
+import { acceptSpec, createChange } from "../services/service-request.js";
+import { oneOffSpec, sourceSlot } from "./core/one-off-spec.js";
+import { showOneOff } from "./core/show-one-off.js";
+
+export function serveOneOffs(app: FastifyInstance, context: ApiContext): void {
+  serveCreation(app, context);
+
+  serve(app, "GET /skep/v1/one-offs/:id", (request) =>
+    readCommitted(context, (view) => {
+      const { record, service } = findOneOff(view, pathId(request));
+      return showOneOff(view, service, record.facts);
+    }),
+  );
+
+  serve(app, "POST /skep/v1/one-offs/:id/start", async (request) => {
+    const started = queryBoolean(request, "detach") ? "detached" : "attached";
+    await writerFor(request, context).update((tx) => {
+      const { record, service } = findOneOff(tx.view, pathId(request));
+      checkService(tx.view, service, clientOf(request));
+      if (record.facts.started !== undefined) return;
+      const { Message, Name, State } = showOneOff(tx.view, service, record.facts);
+      if (State !== "ready")
+        throw new FailedPreconditionError(`${Name} cannot start: ${Message || "it is not ready"}`);
+      updateRecord(tx, record, { started });
+    });
+  });
+
+  serve(app, "POST /skep/v1/one-offs/:id/renew", async (request) => {
+    await writerFor(request, context).update((tx) => {
+      const { record, service } = findOneOff(tx.view, pathId(request));
+      checkService(tx.view, service, clientOf(request));
+      updateRecord(tx, record, { renewals: record.facts.renewals + 1 });
+    });
+  });
+}
+
+function serveCreation(app: FastifyInstance, context: ApiContext): void {
+  serve(app, "POST /skep/v1/one-offs", async (request, reply) => {
+    const sent = readJson(request, OneOffRequest);
+    const { Service: name = "" } = sent;
+    const sentAuth = readRegistryAuth(request);
+    const id = newId<ServiceId>(context.random);
+    const created = await writerFor(request, context).update(
+      (tx) => {
+        const { atMs, view } = tx;
+        checkReadableByManagers(view, ONE_OFF_FORMAT);
+        const source = sourceSlot(view, name);
+        // Its registry login is only for those who may change the service.
+        if (source !== undefined) checkService(view, source.service, clientOf(request));
+        const spec = acceptSpec(oneOffSpec(view, id, sent, source), context);
+        tx.apply(createChange(view, id, spec, { atMs, by: userAgentOf(request) }));
+        const auth = sentAuth ?? (source && view.registryCredential(source.service.id)?.auth) ?? "";
+        for (const change of planServiceCredential(view, id, { auth })) tx.apply(change);
+        const facts = { epoch: epochOf(view), slot: `${name}.${source?.slot ?? 1}`, renewals: 0 };
+        createRecord(tx, { kind: "one-off", key: id, facts });
+        return { ID: id as string };
+      },
+      idempotent(request, "create-one-off", ({ objectId: ID = "" }) => ({ ID })),
+    );
+    reply.code(201);
+    return created;
+  });
+}
+
+/** @throws NotFoundError */
+function findOneOff(
+  view: StoreView,
+  id: string,
+): { readonly record: StoredRecord<"one-off">; readonly service: Service } {
+  const [record, service] = [findRecord(view, "one-off", id), view.service(id as ServiceId)];
+  if (record === undefined || service === undefined) throw new NotFoundError("service", id);
+  return { record, service };
+}
