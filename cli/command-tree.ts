@@ -117,6 +117,12 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
     load: async () => (await import("./commands/image.js")).IMAGE_COMMANDS,
   },
   {
+    kind: "command",
+    name: "logs",
+    summary: "Fetch the logs of the project in this folder",
+    load: async () => (await import("./commands/logs.js")).logsCommand,
+  },
+  {
     kind: "group",
     name: "network",
     summary: "Manage networks",
@@ -135,10 +141,22 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
     load: async () => (await import("./commands/port-forward.js")).portForwardCommand,
   },
   {
+    kind: "command",
+    name: "ps",
+    summary: "List the tasks of the project in this folder",
+    load: async () => (await import("./commands/ps.js")).psCommand,
+  },
+  {
     kind: "group",
     name: "registry",
     summary: "Manage the logins to image registries",
     load: async () => (await import("./commands/registry.js")).REGISTRY_COMMANDS,
+  },
+  {
+    kind: "command",
+    name: "restart",
+    summary: "Restart the services of the project in this folder",
+    load: async () => (await import("./commands/restart.js")).restartCommand,
   },
   {
     kind: "group",
@@ -151,6 +169,12 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
     name: "router",
     summary: "Manage the routers that serve the routes",
     load: async () => (await import("./commands/router.js")).ROUTER_COMMANDS,
+  },
+  {
+    kind: "command",
+    name: "run",
+    summary: "Run a one-off command with the settings of a service",
+    load: async () => (await import("./commands/run.js")).runCommand,
   },
   {
     kind: "group",

@@ -154,8 +154,7 @@ async function runCommand(
       `'${line.path}' changes one host, but a context leads to any manager: name the host with --host ssh://USER@HOST, or this machine with --context default`,
     );
   const client = clientFor(endpoint, surroundings, "wait-for-socket");
-  const readText = (path: string): string => decodeText(surroundings.readFile(path), path);
-  const context: CommandContext = { ...surroundings, client, choice, readText };
+  const context = contextOf(surroundings, client, choice);
   try {
     const outcome = await command.execute(context, line.words, line.path);
     if (outcome === "help") {
@@ -164,6 +163,15 @@ async function runCommand(
   } finally {
     client.close();
   }
+}
+
+function contextOf(
+  surroundings: ProgramContext,
+  client: Client,
+  choice: DaemonChoice,
+): CommandContext {
+  const readText = (path: string): string => decodeText(surroundings.readFile(path), path);
+  return { ...surroundings, client, choice, readText };
 }
 
 async function printCompletion(
@@ -184,6 +192,14 @@ async function printCompletion(
       env,
       globalFlags: GLOBAL_FLAGS,
       namesOf: (object) => namesFromDaemon(client, clock, object),
+      projectServices: async () =>
+        (await import("./completion/project-services.js")).projectServices(
+          contextOf(surroundings, client, choice),
+          {
+            file: flagIn(words, ["-c", "--compose-file"]),
+            stack: flagIn(words, ["-p", "--project-name"]),
+          },
+        ),
     });
     stdout.write(candidates.map(({ word, summary }) => `${word}\t${summary}\n`).join(""));
     stdout.write(`:${directive}\n`);

@@ -16,8 +16,9 @@ import { defineCommand } from "../command.js";
 import { type CommandContext, printLine } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { BadValueError, DaemonResponseError, UsageError } from "../errors.js";
+import { PROJECT_SERVICES } from "../flags/completion-sources.js";
 import { toggle } from "../flags/numbers.js";
-import { containerReference } from "./task-reference.js";
+import { containerReference, projectTasks, REPLICA_FLAGS } from "./task-reference.js";
 
 const TAR = "application/x-tar";
 /** These bits are in the mode of Go's `os.FileMode`. */
@@ -39,10 +40,11 @@ interface CopyOptions {
 export const cpCommand = defineCommand({
   name: "cp",
   summary: "Copy files between this host and the container of a task, on any host",
-  synopsis: "[OPTIONS] TASK:SRC_PATH DEST_PATH|- | SRC_PATH|- TASK:DEST_PATH",
+  synopsis: "[OPTIONS] TASK|SERVICE:SRC_PATH DEST_PATH|- | SRC_PATH|- TASK|SERVICE:DEST_PATH",
   arguments: { min: 2, max: 2 },
-  completion: { kind: "files" },
+  completion: { ...PROJECT_SERVICES, suffix: ":", otherwise: { kind: "files" } },
   flags: {
+    ...REPLICA_FLAGS,
     archive: toggle("Archive mode (copy all uid/gid information)", { short: "a" }),
     "follow-link": toggle("Always follow symbol link in SRC_PATH", { short: "L" }),
   },
@@ -52,18 +54,20 @@ export const cpCommand = defineCommand({
       links: flags["follow-link"] === true ? "follow" : "keep",
       owners: flags.archive === true ? "keep" : "default",
     };
-    const resolved = async ({ path, task }: RemotePath): Promise<RemotePath> => ({
-      task: await containerReference(context.client, task),
-      path,
-    });
-    if (source !== undefined && destination === undefined)
-      await copyFromTask(context, await resolved(source), to, options);
-    else if (source === undefined && destination !== undefined)
-      await copyToTask(context, from, await resolved(destination), options);
-    else
+    const remote = source ?? destination;
+    if (remote === undefined || (source !== undefined && destination !== undefined))
       throw new UsageError(
         "one of the paths must be in a task, and the other one here: skep cp web.1:/etc/hosts .",
       );
+    const tasks = (await projectTasks(context, remote.task, flags)) ?? [
+      await containerReference(context.client, remote.task),
+    ];
+    if (from === "-" && tasks.length > 1)
+      throw new UsageError("standard input can be copied to one replica: choose it with --index");
+    // As with Compose, files come from the first replica, and go to all.
+    const [first = ""] = tasks;
+    if (source !== undefined) await copyFromTask(context, { ...remote, task: first }, to, options);
+    else for (const task of tasks) await copyToTask(context, from, { ...remote, task }, options);
   },
 });
 

@@ -1,12 +1,96 @@
-/** Commands that take a task also take the name of a service with one running task. */
+/** Commands that take a task also take the name of a service, or its short name in the current project. */
+import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
+import { ClusterError } from "../../shared/errors/cluster-error.js";
+import { type CommandContext, printLine } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { UsageError } from "../errors.js";
 import { filterQuery } from "../flags/filter.js";
+import type { FlagSet, FlagValues } from "../flags/flag.js";
+import { uint } from "../flags/numbers.js";
 import { unless } from "../optional-answer.js";
+import { deployedStack, selectNamed } from "../stack/deployed-services.js";
+import { PROJECT_FLAGS } from "../stack/project-flags.js";
+import { scopedName } from "../stack/specs/stack-names.js";
 
 /** So many are named in the message about a service with several. */
 const TASKS_SHOWN = 5;
+
+export const INDEX_FLAG = uint("Number of the replica, if the service has several");
+export const REPLICA_FLAGS = { ...PROJECT_FLAGS, index: INDEX_FLAG } satisfies FlagSet;
+
+/**
+ * The ids of the tasks that `web` or `web.2` means in the current project. Without one of the flags, a
+ * service or a container whose full name that is takes precedence.
+ * @returns undefined if the reference means something else
+ * @throws UsageError
+ */
+export async function projectTasks(
+  context: CommandContext,
+  reference: string,
+  flags: FlagValues<typeof REPLICA_FLAGS>,
+): Promise<string[] | undefined> {
+  const [, name = reference, slot] = /^(.+)\.(\d+)$/.exec(reference) ?? [];
+  let service: Service | undefined;
+  if (Object.keys(REPLICA_FLAGS).some((flag) => flag in flags)) {
+    const { name: stack, oneOffs, services } = await deployedStack(context, flags);
+    [service] = selectNamed(stack, [...services, ...oneOffs], [name]);
+  } else service = await impliedService(context, name, reference);
+  const index = slot === undefined ? flags.index : Number(slot);
+  return service && (await replicasOf(context.client, service, index)).map(({ ID }) => ID);
+}
+
+async function impliedService(
+  context: CommandContext,
+  name: string,
+  reference: string,
+): Promise<Service | undefined> {
+  const { client, stderr } = context;
+  const { findCurrentStack } = await import("../stack/current-stack.js");
+  let stack: string | undefined;
+  try {
+    stack = findCurrentStack(context, {});
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    printLine(stderr, `The project of this folder is ignored: ${error.message}`);
+  }
+  if (stack === undefined) return undefined;
+  const own = scopedName(stack, name);
+  const service = await serviceNamed(client, own);
+  if (service === undefined) return undefined;
+  // The engine also takes `db` for the beginning of an id.
+  const local = await unless(
+    "refused",
+    client.request("GET /containers/:id/json", { id: reference }),
+  );
+  if (local?.Name !== `/${reference}` && (await serviceNamed(client, name)) === undefined)
+    return service;
+  printLine(
+    stderr,
+    `Using ${reference}, which is not of this project: for ${own}, add -p ${stack}`,
+  );
+  return undefined;
+}
+
+/** @param index a slot; the tasks of a global service are counted @throws UsageError there is none */
+export async function replicasOf(
+  client: Client,
+  service: Service,
+  index: number | undefined,
+): Promise<Task[]> {
+  const tasks = await startedTasks(client, service);
+  const isCounted = service.Spec.Mode?.Replicated === undefined;
+  const chosen = tasks.filter(
+    ({ Slot }, at) => index === undefined || index === (isCounted ? at + 1 : Slot),
+  );
+  if (chosen.length > 0) return chosen;
+  const { Name: name = "" } = service.Spec;
+  throw new UsageError(
+    tasks.length > 0
+      ? `service ${name} has no running replica ${String(index)}`
+      : `service ${name} has no running task: \`skep ps\` says why, and \`skep run\` starts one for a command`,
+  );
+}
 
 /**
  * A container of the daemon's own host counts before a service of the same name.
@@ -30,13 +114,31 @@ export async function containerReference(client: Client, reference: string): Pro
 
 /** Ordered by slot. Undefined if no service has this name, or the host is no manager. */
 export async function runningTasks(client: Client, name: string): Promise<Task[] | undefined> {
-  if (name.includes(".")) return undefined; // only names of tasks have one
-  const service = await unless("refused", client.request("GET /services/:id", { id: name }));
-  if (service === undefined || (service.Spec.Name !== name && service.ID !== name))
-    return undefined;
-  const query = { filters: filterQuery({ service: [service.ID] }) };
-  return (await client.request("GET /tasks", { query }))
-    .filter(({ Status }) => Status.State === "running" && Status.NodeDown !== true)
+  const service = await serviceNamed(client, name);
+  if (service === undefined) return undefined;
+  const started = await startedTasks(client, service);
+  const running = started.filter(isRunning);
+  return running.length > 0 ? running : started;
+}
+
+/** Ordered by slot. Those that are not healthy or ready yet come last. */
+export async function startedTasks(client: Client, { ID }: Service): Promise<Task[]> {
+  const query = { filters: filterQuery({ service: [ID] }) };
+  const isStarting = ({ Status }: Task): boolean =>
+    Status.State === "starting" && Status.ContainerStatus !== undefined;
+  const tasks = (await client.request("GET /tasks", { query }))
+    .filter(({ Status }) => Status.NodeDown !== true)
     .filter(({ DesiredState: desired }) => desired === "running" || desired === "complete")
     .sort((a, b) => (a.Slot ?? 0) - (b.Slot ?? 0));
+  return [...tasks.filter(isRunning), ...tasks.filter(isStarting)];
+}
+
+function isRunning({ Status }: Task): boolean {
+  return Status.State === "running";
+}
+
+async function serviceNamed(client: Client, name: string): Promise<Service | undefined> {
+  if (name.includes(".")) return undefined; // only names of tasks have one
+  const service = await unless("refused", client.request("GET /services/:id", { id: name }));
+  return service?.Spec.Name === name || service?.ID === name ? service : undefined;
 }

@@ -8,6 +8,7 @@ const CONTEXT = {
   env: { HOME: "/root", HOST: "a", PATH: "/bin" },
   globalFlags: { host: list("…", { short: "H" }), version: toggle("…", { short: "v" }) },
   namesOf: (object: string) => Promise.resolve([`${object}-b`, `${object}-a`]),
+  projectServices: () => Promise.resolve([]),
 };
 
 /** `_` stands for an empty word at the cursor. */
@@ -24,7 +25,7 @@ describe("candidates", () => {
   test.each([
     [
       "_",
-      "audit backup client-cert cluster completion config context cp dashboard deploy drill events exec export image import info network node port-forward registry route router secret service stack swarm system task top version volume webhook",
+      "audit backup client-cert cluster completion config context cp dashboard deploy drill events exec export image import info logs network node port-forward ps registry restart route router run secret service stack swarm system task top version volume webhook",
     ],
     ["s", "secret service stack swarm system"],
     ["--", "--help --host --version"],

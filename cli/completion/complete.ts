@@ -22,6 +22,8 @@ export interface CompletionContext {
   readonly globalFlags: FlagSet;
   /** Resolves to an empty list if the daemon does not respond: a completion must not fail. */
   namesOf(object: NamedObject): Promise<readonly string[]>;
+  /** Empty outside a project. */
+  projectServices(): Promise<readonly string[]>;
 }
 
 const NO_COMPLETION: Completion = { candidates: [], directive: "space" };
@@ -158,6 +160,13 @@ async function fromSource(
             names.map((name) => name + suffix),
             "no-space",
           );
+    }
+    case "project": {
+      const { otherwise, suffix = "" } = source;
+      const names = (await context.projectServices()).map((name) => name + suffix);
+      const offered = offer(names, suffix === "" ? "space" : "no-space");
+      if (offered.candidates.length > 0 || otherwise === undefined) return offered;
+      return await fromSource(otherwise, current, prefix, context);
     }
     case "environment":
       return offer(Object.keys(context.env));

@@ -20,12 +20,16 @@ export type NamedObject = (typeof NAMED_OBJECTS)[number];
 export type CompletionSource =
   | { readonly kind: "words"; readonly words: readonly string[] }
   | { readonly kind: "names"; readonly of: NamedObject; readonly suffix?: string }
+  /** The short names of the current project's services; `otherwise` applies if none matches. */
+  | { readonly kind: "project"; readonly suffix?: string; readonly otherwise?: CompletionSource }
   /** Names of the caller's environment variables. */
   | { readonly kind: "environment" }
   | { readonly kind: "files" }
   /** One for each argument. */
   | { readonly kind: "positions"; readonly sources: readonly CompletionSource[] }
   | { readonly kind: "none" };
+
+export const PROJECT_SERVICES = { kind: "project" } as const;
 
 export function words(...choices: readonly string[]): CompletionSource {
   return { kind: "words", words: choices };

@@ -8,7 +8,7 @@ import { Problems } from "./core/problems.js";
 export function readEnvFile(
   context: CommandContext,
   file: string,
-  format: "literal" | "raw",
+  format: "compose" | "literal" | "raw",
 ): Variables {
   const source = { file, format, variables: variablesOf(context.env), problems: new Problems() };
   const found = parseEnvFile(context.readText(file), source);

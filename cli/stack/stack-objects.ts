@@ -1,5 +1,6 @@
 /** Finds the objects of a stack by their label. */
 import type { Query } from "../../shared/docker-api/route-request.js";
+import { ONE_OFF_STACK_LABEL } from "../../shared/model/one-off.js";
 import { STACK_LABEL } from "../../shared/model/stack.js";
 import { filterQuery, type Filters, withFilter } from "../flags/filter.js";
 
@@ -10,4 +11,9 @@ export function stackQuery(stack: string, filters: Filters = {}): string | undef
 /** The options of a request that lists only the objects of this stack. */
 export function ofStack(stack: string): { readonly query: Query } {
   return { query: { filters: stackQuery(stack) } };
+}
+
+/** The same for the temporary services of the stack's one-off tasks. */
+export function oneOffsOf(stack: string): { readonly query: Query } {
+  return { query: { filters: filterQuery({ label: [`${ONE_OFF_STACK_LABEL}=${stack}`] }) } };
 }

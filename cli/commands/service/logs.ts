@@ -11,6 +11,7 @@ import { toggle } from "../../flags/numbers.js";
 import { unixTime } from "../../flags/unix-time.js";
 import { LogLineFormatter } from "../../output/log-line.js";
 import { createNameResolver, IDS_AS_NAMES } from "../../output/name-resolver.js";
+import { shortName } from "../../stack/deployed-services.js";
 
 interface LogTarget {
   readonly kind: "service" | "task";
@@ -18,6 +19,8 @@ interface LogTarget {
   readonly hasTerminal: boolean;
   /** The highest slot. */
   readonly lastSlot: number;
+  /** Its services are shown by their short names. */
+  readonly stack?: string;
 }
 
 export const LOG_FLAGS = {
@@ -46,7 +49,7 @@ export const logsCommand = defineCommand({
 
 export async function printLogs(
   { client, clock, stdout, stderr }: CommandContext,
-  { kind, id, hasTerminal, lastSlot }: LogTarget,
+  { kind, id, hasTerminal, lastSlot, stack }: LogTarget,
   flags: FlagValues<typeof LOG_FLAGS>,
 ): Promise<void> {
   const { details = false, follow, raw = false, since, tail, timestamps = false } = flags;
@@ -69,9 +72,13 @@ export async function printLogs(
     }
     return;
   }
+  const names = flags["no-resolve"] === true ? IDS_AS_NAMES : createNameResolver(client);
   const formatter = new LogLineFormatter({
     client,
-    names: flags["no-resolve"] === true ? IDS_AS_NAMES : createNameResolver(client),
+    names:
+      stack === undefined
+        ? names
+        : { ...names, service: async (one) => shortName(stack, await names.service(one)) },
     timestamps,
     details,
     taskIds: flags["no-task-ids"] === true ? "none" : flags["no-trunc"] === true ? "full" : "short",

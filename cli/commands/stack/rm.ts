@@ -6,7 +6,7 @@ import { namesOf } from "../../flags/completion-sources.js";
 import { toggle } from "../../flags/numbers.js";
 import { Poller } from "../../output/progress/poller.js";
 import { removeObjects } from "../../stack/remove-objects.js";
-import { ofStack, stackQuery } from "../../stack/stack-objects.js";
+import { ofStack, oneOffsOf, stackQuery } from "../../stack/stack-objects.js";
 
 const ENDED = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
 
@@ -31,12 +31,14 @@ export const removeCommand = defineCommand({
 /** @returns a message per failure */
 async function removeStack(context: CommandContext, stack: string): Promise<string[]> {
   const { client, stderr } = context;
-  const [services, secrets, configs, networks] = await Promise.all([
+  const [deployed, oneOffs, secrets, configs, networks] = await Promise.all([
     client.request("GET /services", ofStack(stack)),
+    client.request("GET /services", oneOffsOf(stack)),
     client.request("GET /secrets", ofStack(stack)),
     client.request("GET /configs", ofStack(stack)),
     client.request("GET /networks", ofStack(stack)),
   ]);
+  const services = [...deployed, ...oneOffs];
   if (services.length + secrets.length + configs.length + networks.length === 0) {
     printLine(stderr, `Nothing found in stack: ${stack}`);
     return [];

@@ -134,6 +134,14 @@ describeWithLab("containers of tasks on other hosts", () => {
     await terminal.waitFor(/exit status 0/);
   });
 
+  test("skep run passes input, its end, output and the exit status on", async () => {
+    const inStack = ["--name=box-app_tool", "--label=com.docker.stack.namespace=box-app"];
+    await docker.output([...CREATE, ...ON_HOST2, ...inStack, "--replicas=0", IMAGE]);
+    const command = ["sh", "-c", "echo first; sort; echo last >&2; exit 5"];
+    const result = await skep.run(["run", "-q", "-p", "box-app", "tool", ...command], "b\na\n");
+    expect(result).toEqual({ code: 5, stdout: "first\na\nb\n", stderr: "last\n" });
+  });
+
   test("skep forwards TCP and UDP ports", async () => {
     const servers = ["sh", "-c", 'echo page >/index.html; httpd -h /; exec "$0" -e "$1"'];
     const flags = [...ON_HOST2, "--name", "box-echo", "--stop-signal=KILL", ...WITH_NODE];

@@ -89,6 +89,7 @@ describeIf("the tutorial", obstacle, () => {
       const deployed = await follow(2);
       console.log(deployed);
       expect(deployed).toContain('{"version":"1","order":1,');
+      expect(deployed).toMatch(/ honey\n\(1 row\)\s+db$/);
       for (const name of NAMES)
         expect(await run(`curl --connect-to ::${addressOf(name)}: https://${NAME}/health`)).toBe(
           '{"version":"1"}',
@@ -113,7 +114,7 @@ describeIf("the tutorial", obstacle, () => {
       await eventuallyPasses(async () =>
         expect(await run("skep node ls")).not.toMatch(/Down|Unreachable/),
       );
-      expect(await follow(5)).toMatch(new RegExp(`shop_web.\\d .* ${lost} +Running +Running`));
+      expect(await follow(5)).toMatch(new RegExp(` web.\\d .* ${lost} +Running +Running`));
       await follow(6);
       await eventuallyPasses(async () => expect(await run("skep service ls --quiet")).toBe(""));
       expect(pebble.orders()).toEqual({ [NAME]: 1 });

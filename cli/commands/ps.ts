@@ -1,0 +1,82 @@
+/** `skep ps`: lists the tasks of the project in this folder. */
+import type { Service } from "../../shared/docker-api/service-spec.js";
+import type { Task } from "../../shared/docker-api/task.js";
+import { boundPorts } from "../../shared/model/bound-ports.js";
+import { ONE_OFF_LABEL } from "../../shared/model/one-off.js";
+import { ANY_ARGUMENTS, defineCommand } from "../command.js";
+import { printLine } from "../context.js";
+import { PROJECT_SERVICES } from "../flags/completion-sources.js";
+import { filterQuery } from "../flags/filter.js";
+import { toggle } from "../flags/numbers.js";
+import { createNameResolver, IDS_AS_NAMES } from "../output/name-resolver.js";
+import { printTasks, TASK_LIST_FLAGS } from "../output/task-list.js";
+import { deployedStack, selectNamed, shortName } from "../stack/deployed-services.js";
+import { PROJECT_FLAGS } from "../stack/project-flags.js";
+import { resolveSelf } from "./node/self.js";
+
+export const psCommand = defineCommand({
+  name: "ps",
+  summary: "List the tasks of the project in this folder",
+  synopsis: "[OPTIONS] [SERVICE...]",
+  arguments: ANY_ARGUMENTS,
+  completion: PROJECT_SERVICES,
+  flags: {
+    ...PROJECT_FLAGS,
+    ...TASK_LIST_FLAGS,
+    all: toggle("Also show the tasks that were replaced", { short: "a" }),
+    services: toggle("Only display the names of the services"),
+  },
+  async run(context, { flags, args }) {
+    const { client, clock, stdout } = context;
+    const { name: stack, oneOffs, services } = await deployedStack(context, flags);
+    const nameOf = (one?: Service): string => shortName(stack, one?.Spec.Name);
+    if (flags.services === true) {
+      for (const name of selectNamed(stack, services, args).map(nameOf).sort())
+        printLine(stdout, name);
+      return;
+    }
+    const named = selectNamed(stack, [...services, ...oneOffs], args);
+    const runs = oneOffs.filter(({ Spec: { Labels } }) =>
+      named.some(({ Spec }) => Spec.Name === Labels?.[ONE_OFF_LABEL]),
+    );
+    const byId = new Map([...named, ...runs].map((one) => [one.ID, one]));
+    const given = await resolveSelf(client, flags.filter ?? {});
+    const filters = filterQuery({ service: [...byId.keys()], ...given });
+    const tasks = await client.request("GET /tasks", { query: { filters } });
+    const shown = (flags.all === true ? tasks : currentTasks(tasks)).flatMap((task) => {
+      const own = byId.get(task.ServiceID ?? "");
+      return own === undefined ? [] : withPorts(task, own);
+    });
+    const service = (id: string): Promise<string> => Promise.resolve(nameOf(byId.get(id)));
+    const names =
+      flags["no-resolve"] === true ? IDS_AS_NAMES : { ...createNameResolver(client), service };
+    await printTasks({ stdout, names, wallMs: clock.wallMs() }, shown, flags);
+  },
+});
+
+/** The newest task of each slot and all that run. While a slot restarts, the failure before it says why. */
+function currentTasks(tasks: readonly Task[]): Task[] {
+  const slots = new Map<string, Task[]>();
+  for (const task of tasks.toSorted((a, b) => Date.parse(b.CreatedAt) - Date.parse(a.CreatedAt))) {
+    const key = [task.ServiceID, task.Slot ?? task.NodeID].join();
+    slots.set(key, [...(slots.get(key) ?? []), task]);
+  }
+  return [...slots.values()].flatMap((slot) => {
+    const isWell = ["running", "complete"].includes(slot[0]?.Status.State ?? "");
+    return slot.filter(
+      ({ Status: { Err = "", State } }, at) =>
+        at === 0 || State === "running" || (at === 1 && !isWell && Err !== ""),
+    );
+  });
+}
+
+/** Compose shows all published ports, and a task knows only those in host mode. */
+function withPorts(task: Task, { Endpoint, Spec }: Service): Task {
+  const { Status } = task;
+  if (Status.State !== "running") return task;
+  const inMesh = (Endpoint.Ports ?? [])
+    .filter(({ PublishMode }) => PublishMode !== "host")
+    .map((port) => ({ ...port, HostAddresses: [...(boundPorts(Spec)(port) ?? ["*"])] }));
+  const Ports = [...(Status.PortStatus?.Ports ?? []), ...inMesh];
+  return { ...task, Status: { ...Status, PortStatus: { Ports } } };
+}

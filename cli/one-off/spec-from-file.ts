@@ -1,0 +1,116 @@
+/** Reads one service from the Compose files, and gives the cluster its image, networks, secrets and configs. */
+import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import type { FileStep } from "../../shared/docker-api/stack-plan.js";
+import { type CommandContext, printLine } from "../context.js";
+import { UsageError } from "../errors.js";
+import { idsIn } from "../operations/resolve-references.js";
+import { planBuilds } from "../stack/builds/plan-builds.js";
+import { shipBuilds } from "../stack/builds/ship-builds.js";
+import { createNetworks, deployFiles, missingNetworks } from "../stack/deploy-objects.js";
+import { findNamed } from "../stack/deployed-services.js";
+import { planStack } from "../stack/plan-stack.js";
+import type { Project } from "../stack/project.js";
+import { readProject } from "../stack/read-project.js";
+import { resolveServices } from "../stack/resolve-services.js";
+import { ServiceDeployer } from "../stack/service-deployer.js";
+import { type StackService, type StackSpec, stackSpec } from "../stack/specs/stack-spec.js";
+import type { RunFlags } from "./run-flags.js";
+
+interface Wanted {
+  readonly stack: string;
+  readonly service: string;
+  /** The deployed services of the stack, none of which is changed. */
+  readonly existing: readonly Service[];
+  readonly flags: RunFlags;
+}
+
+/** @throws UsageError, ComposeFileError */
+export async function specFromFile(context: CommandContext, wanted: Wanted): Promise<ServiceSpec> {
+  const { existing, flags, service: name, stack } = wanted;
+  const { builds, project } = planBuilds(read(context, wanted));
+  const { localImages = [], variables } = project;
+  const whole = stackSpec(stack, project, {
+    variables,
+    readFile: (path) => context.readFile(path),
+  });
+  const service = whole.services.find((one) => one.name === name);
+  if (service === undefined) throw new UsageError(`the Compose file has no service ${name}`);
+  if (flags["no-deps"] !== true) checkDependencies(service, wanted);
+  const options = { node: flags["build-on"], isQuiet: flags.quiet === true };
+  const images = builds.length === 0 ? undefined : await shipBuilds(context, builds, options);
+  const deployer = new ServiceDeployer(context, {
+    existing,
+    localImages,
+    unbuilt: [],
+    resolveImage: "always",
+    registryAuth: flags["with-registry-auth"] === true ? "sent" : "omitted",
+  });
+  await provideObjects(context, objectsOf(whole, service), deployer);
+  const [{ spec } = service] = await resolveServices(idsIn(context.client), [service]);
+  const { Image = "", ...container } = spec.TaskTemplate?.ContainerSpec ?? {};
+  const ContainerSpec = { ...container, Image: images?.get(Image) ?? Image };
+  return await deployer.complete({
+    ...spec,
+    TaskTemplate: { ...spec.TaskTemplate, ContainerSpec },
+  });
+}
+
+function read(context: CommandContext, { flags, service, stack }: Wanted): Project {
+  const reading = { dialect: "compose", interpolation: "replace-variables" } as const;
+  try {
+    return readProject(context, flags, { ...reading, service, stackName: stack });
+  } catch (cause) {
+    if (!(cause instanceof UsageError) || flags.build === true) throw cause;
+    throw new UsageError(`stack ${stack} has no service ${service}, and ${cause.message}`, {
+      cause,
+    });
+  }
+}
+
+/** Compose would start them. Here that is a deployment, which the user must ask for. */
+function checkDependencies(
+  { dependencies }: StackService,
+  { existing, service, stack }: Wanted,
+): void {
+  const missing = dependencies
+    .filter(({ isRequired, name }) => isRequired && findNamed(stack, existing, name) === undefined)
+    .map(({ name }) => name);
+  if (missing.length === 0) return;
+  throw new UsageError(
+    `${service} depends on ${missing.join(", ")}, which stack ${stack} does not have: run \`skep deploy\` first, or add --no-deps`,
+  );
+}
+
+function objectsOf(stack: StackSpec, { configs, secrets, spec }: StackService): StackSpec {
+  const targets = new Set(spec.TaskTemplate?.Networks?.map(({ Target }) => Target));
+  return {
+    ...stack,
+    networks: {
+      created: stack.networks.created.filter(({ Name }) => targets.has(Name)),
+      external: stack.networks.external.filter((name) => targets.has(name)),
+    },
+    secrets: stack.secrets.filter(({ Name }) => secrets.some(({ name }) => name === Name)),
+    configs: stack.configs.filter(({ Name }) => configs.some(({ name }) => name === Name)),
+    services: [],
+  };
+}
+
+async function provideObjects(
+  context: CommandContext,
+  stack: StackSpec,
+  deployer: ServiceDeployer,
+): Promise<void> {
+  const { client, stderr } = context;
+  const networks = await missingNetworks(client, stack.name, stack.networks);
+  const plan = await planStack(client, { stack, unused: [], networks }, deployer);
+  // A rotation would restart the services that use the file.
+  const isOwn = ({ Others }: FileStep): boolean => Others.length === 0;
+  for (const { Name, Others } of [...plan.Secrets, ...plan.Configs].filter((one) => !isOwn(one)))
+    printLine(
+      stderr,
+      `${Name} has changed, but the task gets the version that is deployed for ${Others.join(", ")}`,
+    );
+  await createNetworks(context, networks);
+  await deployFiles(context, stack, "secret", plan.Secrets.filter(isOwn));
+  await deployFiles(context, stack, "config", plan.Configs.filter(isOwn));
+}

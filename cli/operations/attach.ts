@@ -1,0 +1,132 @@
+/** Connects the user's input, output and terminal to a command in a container. */
+import type { Duplex } from "node:stream";
+import { finished } from "node:stream/promises";
+
+import { childController, pause } from "../../shared/async/signals.js";
+import { logFrames } from "../../shared/docker-api/stream-frame.js";
+import { ClusterError } from "../../shared/errors/cluster-error.js";
+import type { CommandContext } from "../context.js";
+import { CommandLostError, CommandStatusError } from "../errors.js";
+import type { FlagSet, FlagValues } from "../flags/flag.js";
+import { toggle } from "../flags/numbers.js";
+
+/** The engine reports the end of a command a moment after the end of its output. */
+const STATUS_ATTEMPTS = 20;
+const STATUS_DELAY_MS = 50;
+const RESIZE_ATTEMPTS = 200;
+const RESIZE_DELAY_MS = 50;
+
+export const TERMINAL_FLAGS = {
+  "no-tty": toggle("Give the command no terminal", { short: "T", aliases: ["no-TTY"] }),
+  tty: toggle("Give the command a terminal (default: at a terminal)", { short: "t" }),
+} satisfies FlagSet;
+
+export function wantsTerminal(
+  { input, stdout }: CommandContext,
+  flags: FlagValues<typeof TERMINAL_FLAGS>,
+): boolean {
+  return flags["no-tty"] !== true && (flags.tty ?? (input.isTerminal && stdout.isTerminal));
+}
+
+/** Gives the failures of `skep` itself an exit status that differs from the usual ones of commands. */
+export async function withOwnStatus(run: () => Promise<void>): Promise<void> {
+  try {
+    await run();
+  } catch (error) {
+    if (!(error instanceof ClusterError) || error instanceof CommandStatusError) throw error;
+    throw new CommandLostError(error.message, { cause: error });
+  }
+}
+
+export interface Streams {
+  readonly interactive: boolean;
+  readonly tty: boolean;
+}
+
+type Resize = (size: { readonly h: number; readonly w: number }) => Promise<unknown>;
+
+/** Resolves at the end of the output. @throws ClusterError, the reason of an interruption */
+export async function connectStreams(
+  context: CommandContext,
+  connection: Duplex,
+  { interactive, resize, tty }: Streams & { readonly resize: Resize },
+): Promise<void> {
+  const { input, interrupted, stderr, stdout } = context;
+  using connected = childController(interrupted);
+  const restore =
+    tty && interactive && input.isTerminal ? input.startRawMode() : (): void => undefined;
+  const sendSize = (): void => {
+    if (tty) void resizeTerminal(context, resize, connected.signal);
+  };
+  const stopResizing = input.onResize(sendSize);
+  sendSize();
+  const source = interactive ? input.open() : undefined;
+  if (source === undefined) connection.end();
+  else source.pipe(connection);
+  try {
+    if (tty)
+      for await (const chunk of connection as AsyncIterable<Buffer>) {
+        stdout.write(chunk);
+        await stdout.drained();
+      }
+    else
+      for await (const { stream, text: bytes } of logFrames(connection as AsyncIterable<Buffer>)) {
+        const output = stream === "stdout" ? stdout : stderr;
+        output.write(bytes);
+        await output.drained();
+      }
+  } catch (error) {
+    interrupted.throwIfAborted();
+    // A command that ends with unread input breaks the connection too: its status says whether it has ended.
+    if (error instanceof ClusterError) throw error;
+  } finally {
+    connected.abort();
+    source?.unpipe(connection).pause();
+    connection.destroy();
+    stopResizing();
+    restore();
+    await finished(connection).catch(() => undefined);
+  }
+}
+
+/** The engine refuses it until the command has started, and after its end. */
+async function resizeTerminal(
+  { clock, input }: CommandContext,
+  resize: Resize,
+  signal: AbortSignal,
+): Promise<void> {
+  for (let attempt = 0; attempt < RESIZE_ATTEMPTS && !signal.aborted; attempt++) {
+    const size = input.windowSize();
+    if (size === undefined) return;
+    try {
+      await resize({ h: size.rows, w: size.columns });
+      return;
+    } catch {
+      await pause(clock, RESIZE_DELAY_MS, signal);
+    }
+  }
+}
+
+/**
+ * Call it at the end of the output.
+ * @returns the exit status
+ * @throws CommandLostError the command still runs, or its state is unknown
+ */
+export async function untilEnded(
+  { clock, interrupted }: CommandContext,
+  read: () => Promise<{ readonly Running?: boolean; readonly ExitCode?: number | undefined }>,
+): Promise<number> {
+  for (let attempt = 0; attempt < STATUS_ATTEMPTS; attempt++) {
+    const state = await read().catch((error: unknown) => {
+      interrupted.throwIfAborted();
+      throw lost((error as Error).message);
+    });
+    if (state.Running !== true && state.ExitCode !== undefined) return state.ExitCode;
+    await clock.sleep(STATUS_DELAY_MS, interrupted);
+  }
+  throw lost("its output has ended, but it still runs");
+}
+
+function lost(reason: string): CommandLostError {
+  return new CommandLostError(`The connection to the command was lost: ${reason}`);
+}
