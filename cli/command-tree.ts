@@ -100,6 +100,12 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
   },
   {
     kind: "command",
+    name: "history",
+    summary: "List the releases of this project, or show one",
+    load: async () => (await import("./commands/history.js")).historyCommand,
+  },
+  {
+    kind: "command",
     name: "import",
     summary: "Take over the services of a Docker Swarm",
     load: async () => (await import("./commands/import.js")).importCommand,
@@ -157,6 +163,12 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
     name: "restart",
     summary: "Restart the services of the project in this folder",
     load: async () => (await import("./commands/restart.js")).restartCommand,
+  },
+  {
+    kind: "command",
+    name: "rollback",
+    summary: "Return this project to an earlier release",
+    load: async () => (await import("./commands/rollback.js")).rollbackCommand,
   },
   {
     kind: "group",

@@ -50,6 +50,7 @@ const ADDED = [
   "exec",
   "port-forward",
   "export",
+  "history",
   "import",
   "node drain",
   "stack logs",
@@ -58,6 +59,7 @@ const ADDED = [
   "registry login",
   "registry logout",
   "registry ls",
+  "rollback",
   "service abort",
   "service promote",
   ...["route ca", "route ls", "router inspect", "router ls", "router update"],
@@ -109,6 +111,7 @@ const ADDED_FLAGS = [
   "stack config --profile",
   "stack deploy --plan",
   "stack deploy --profile",
+  "stack deploy --rollback",
   "stack deploy --timeout",
 ];
 

@@ -12,6 +12,7 @@ import { TaskStartMeter } from "./monitoring/metrics/task-start-meter.js";
 import { KeyRotator } from "./networks/keys/key-rotator.js";
 import type { NodeAccess } from "./node-access/node-access.js";
 import { RecordMigrator } from "./records/record-migrator.js";
+import { LeaseKeeper } from "./releases/lease-keeper.js";
 import { CertificateKeeper } from "./routes/certificates/certificate-keeper.js";
 import { RouterKeeper } from "./routes/router-keeper.js";
 import { RootRotator } from "./trust/ca/root-rotator.js";
@@ -49,6 +50,7 @@ export function loopsOfLeader(
     }),
     new NodeReplacer({ store, managers, clock, logger }),
     new RecordMigrator({ store, clock, logger }),
+    new LeaseKeeper({ store, clock, logger }),
     new KeyRotator({ store, clock, random: random.fork("network keys"), logger }),
     new RouterKeeper({ store, clock, random: random.fork("router"), logger }),
     new RootRotator({ store, clock, random: random.fork("join tokens"), logger }),

@@ -200,7 +200,7 @@ describe("files beside the Compose file", () => {
       await swarm.clock.advance(60_000);
     }
     expect((await deploy(folder)).stdout).toMatch(
-      /^Plan: nothing has changed\nKeeping service[^\n]*\n$/,
+      /^Plan: nothing has changed\nKeeping service.*\nmyshop is still at release 4\n$/,
     );
     expect((await swarm.skep("service rollback --detach --to 1 myshop_web")).status).toBe(0);
 
@@ -212,6 +212,9 @@ describe("files beside the Compose file", () => {
       input: "own",
     });
     folder.write("compose.yaml", web(""));
+    await deploy(folder);
+    expect(storedConfigs()).toContain("two");
+    await swarm.api.callAs("admin", { method: "DELETE", path: "/skep/v1/stacks/myshop/releases" });
     await deploy(folder);
     expect(storedConfigs().sort()).toEqual(["one", "own"]);
   });

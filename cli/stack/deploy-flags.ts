@@ -1,4 +1,5 @@
 /** The flags of `skep deploy` and `skep stack deploy`. */
+import { MINUTE_MS, NS_PER_MS } from "../../shared/core/time.js";
 import { BadValueError } from "../errors.js";
 import { positiveDuration } from "../flags/amounts.js";
 import { words } from "../flags/completion-sources.js";
@@ -24,6 +25,7 @@ export const DEPLOY_FLAGS = {
     parseResolution,
     { completion: words(...IMAGE_RESOLUTIONS) },
   ),
+  rollback: toggle("Return the stack to its last working release if the deployment fails"),
   timeout: positiveDuration("Fail after this time without progress (default 10m)"),
   "with-registry-auth": toggle("Send registry authentication details to Swarm agents"),
 } satisfies FlagSet;
@@ -35,3 +37,8 @@ function parseResolution(input: string): ImageResolution {
 }
 
 export type DeployFlags = FlagValues<typeof DEPLOY_FLAGS>;
+
+/** The default is as long as Kubernetes waits for the progress of a deployment. */
+export function timeoutMsOf({ timeout }: Pick<DeployFlags, "timeout">): number {
+  return timeout === undefined ? 10 * MINUTE_MS : timeout / NS_PER_MS;
+}

@@ -1,18 +1,19 @@
 /** Deploys the stack of a project: its networks, secrets and configs, then its services. */
-import { NS_PER_MS } from "../../shared/core/time.js";
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import type { StackPlan } from "../../shared/docker-api/stack-plan.js";
 import { type CommandContext, printLine } from "../context.js";
-import { UsageError } from "../errors.js";
+import { PartialFailureError, UsageError } from "../errors.js";
 import { idsIn } from "../operations/resolve-references.js";
 import { commitIn, commitOf, withCommit, withFormerCommit } from "./builds/commits.js";
 import { planBuilds, type PlannedBuild } from "./builds/plan-builds.js";
 import type { BuiltImages } from "./builds/ship-builds.js";
 import { removeUnusedFiles } from "./compose/unused-files.js";
 import { withDefaultOrders } from "./default-orders.js";
-import type { DeployFlags } from "./deploy-flags.js";
+import { type DeployFlags, timeoutMsOf } from "./deploy-flags.js";
 import { createNetworks, deployFiles, missingNetworks, unusedServices } from "./deploy-objects.js";
-import { planStack, stackPlanPage } from "./plan-stack.js";
+import { planStack, type StackChanges, stackPlanPage } from "./plan-stack.js";
 import type { Project } from "./project.js";
+import { deployRelease } from "./releases/deploy-release.js";
 import { removeObjects } from "./remove-objects.js";
 import type { DeployReport } from "./reports.js";
 import { resolveServices } from "./resolve-services.js";
@@ -21,9 +22,6 @@ import { createsRevision } from "./service-changes.js";
 import { ServiceDeployer } from "./service-deployer.js";
 import { type ServiceRequest, type StackSpec, stackSpec } from "./specs/stack-spec.js";
 import { ofStack } from "./stack-objects.js";
-
-/** The timeout is as long as Kubernetes waits for the progress of a deployment. */
-const TIMEOUT_MS = 600_000;
 
 interface Deployment {
   readonly project: Project;
@@ -35,6 +33,10 @@ export async function deploy(
   context: CommandContext,
   { project: loaded, flags, report }: Deployment,
 ): Promise<void> {
+  if (flags.rollback === true && flags.detach === true)
+    throw new UsageError(
+      "--rollback must wait for the outcome, so it cannot be used with --detach",
+    );
   const { builds, project } = planBuilds(loaded);
   const name = project.name.trim();
   if (name === "") throw new UsageError("name the stack, or set `name` in the Compose file");
@@ -45,11 +47,23 @@ export async function deploy(
   await checkManager(context);
   const images = await provideImages(context, builds, flags);
   const commit = await commitOf(context, project.workTree);
-  await deployStack(context, stack, { project, flags, report, images, commit });
-  if (flags.plan === true) return;
-  await removeUnusedFiles(context, name);
-  const specs = stack.services.map(({ spec }) => spec);
-  await report.deployed(name, specs);
+  const source = { stack, project, flags, report, images, commit };
+  if (flags.plan === true) {
+    const { changes, plan } = await planDeployment(context, source);
+    context.stdout.write(stackPlanPage(changes, plan));
+    return;
+  }
+  const result = await deployRelease(context, source, async (leased) => {
+    const planned = await planDeployment(leased, source);
+    report.planned(planned.changes, planned.plan);
+    return async () => {
+      await applyPlan(leased, planned, source);
+      await removeUnusedFiles(leased, name);
+      const specs = stack.services.map(({ spec }) => spec);
+      await report.deployed(name, specs);
+    };
+  });
+  if (result !== undefined) report.released(result);
 }
 
 async function provideImages(
@@ -74,6 +88,7 @@ async function checkManager({ client }: CommandContext): Promise<void> {
 }
 
 interface Source extends Deployment {
+  readonly stack: StackSpec;
   readonly images: BuiltImages;
   readonly commit: string | undefined;
 }
@@ -92,15 +107,21 @@ function withSource(stack: StackSpec, { images }: Source, existing: readonly Ser
   };
 }
 
-async function deployStack(
-  context: CommandContext,
-  read: StackSpec,
-  source: Source,
-): Promise<void> {
-  const { client, stderr, stdout } = context;
-  const { commit, flags, images, project, report } = source;
-  const existing = await client.request("GET /services", ofStack(read.name));
-  const stack = withSource(await withDefaultOrders(client, read, project), source, existing);
+interface PlannedDeployment {
+  readonly changes: StackChanges;
+  readonly plan: StackPlan;
+  readonly deployer: ServiceDeployer;
+}
+
+async function planDeployment(context: CommandContext, source: Source): Promise<PlannedDeployment> {
+  const { client, stderr } = context;
+  const { flags, images, project } = source;
+  const existing = await client.request("GET /services", ofStack(source.stack.name));
+  const stack = withSource(
+    await withDefaultOrders(client, source.stack, project),
+    source,
+    existing,
+  );
   const deployer = new ServiceDeployer(context, {
     existing,
     localImages: project.localImages ?? [],
@@ -111,19 +132,22 @@ async function deployStack(
   const unused = flags.prune === true ? unusedServices(stack, existing) : [];
   const networks = await missingNetworks(client, stack.name, stack.networks);
   const plan = await planStack(client, { stack, unused, networks }, deployer);
-  for (const warning of report.warnings(plan)) printLine(stderr, warning);
-  if (flags.plan === true) {
-    stdout.write(stackPlanPage({ stack, unused, networks }, plan));
-    return;
-  }
-  report.planned({ stack, unused, networks }, plan);
+  for (const warning of source.report.warnings(plan)) printLine(stderr, warning);
+  return { changes: { stack, unused, networks }, plan, deployer };
+}
+
+async function applyPlan(
+  context: CommandContext,
+  { changes: { networks, stack, unused }, deployer, plan }: PlannedDeployment,
+  { commit, flags, stack: read }: Source,
+): Promise<void> {
   const removed = unused.map(({ ID: id, Spec: spec }) => ({ id, name: spec.Name ?? id }));
-  for (const failure of await removeObjects(context, "service", removed))
-    printLine(stderr, failure);
+  const failures = await removeObjects(context, "service", removed);
+  if (failures.length > 0) throw new PartialFailureError(failures);
   await createNetworks(context, networks);
   await deployFiles(context, stack, "secret", plan.Secrets);
   await deployFiles(context, stack, "config", plan.Configs);
-  const services = await resolveServices(idsIn(client), stack.services);
+  const services = await resolveServices(idsIn(context.client), stack.services);
   const deployService = ({ spec }: ServiceRequest): Promise<DeployedService> => {
     const step = plan.Services.find(({ Plan }) => Plan.Name === spec.Name);
     const given = commitIn(read.services.find((one) => one.spec.Name === spec.Name)?.spec);
@@ -141,7 +165,7 @@ async function deployStack(
     stack: stack.name,
     services,
     progress: flags.quiet === true ? "quiet" : "shown",
-    timeoutMs: flags.timeout === undefined ? TIMEOUT_MS : flags.timeout / NS_PER_MS,
+    timeoutMs: timeoutMsOf(flags),
     deploy: deployService,
   });
 }

@@ -1,10 +1,12 @@
 /** What the two commands print around a deployment. */
+import type { DeploymentResult } from "../../shared/docker-api/release.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { StackPlan } from "../../shared/docker-api/stack-plan.js";
 import type { CommandContext } from "../context.js";
 import type { DeployFlags } from "./deploy-flags.js";
 import { finishDeployment } from "./finish-deployment.js";
 import { type StackChanges, stackPlanSummary } from "./plan-stack.js";
+import { resultLine } from "./releases/history-view.js";
 
 type Flags = Pick<DeployFlags, "detach" | "quiet">;
 
@@ -14,6 +16,7 @@ export interface DeployReport {
   planned(changes: StackChanges, plan: StackPlan): void;
   /** @throws PartialFailureError if the routes do not work */
   deployed(stack: string, specs: readonly ServiceSpec[]): Promise<void>;
+  released(result: DeploymentResult): void;
 }
 
 /** Addresses and URLs are a result and not progress, so `--quiet` prints them too. */
@@ -30,6 +33,7 @@ export function fullReport(context: CommandContext, flags: Flags): DeployReport 
         isDetached: flags.detach === true,
         output: "summary",
       }),
+    released: (result) => context.stdout.write(`${resultLine(result)}\n`),
   };
 }
 
@@ -48,5 +52,6 @@ export function dockerReport(context: CommandContext, flags: Flags): DeployRepor
         isDetached: flags.detach === true,
         output: flags.quiet === true ? "quiet" : "routes",
       }),
+    released: () => undefined,
   };
 }

@@ -31,18 +31,23 @@ export interface DeployedService {
   readonly before: Service | undefined;
 }
 
-export interface RolloutOptions {
+type Ordered = Omit<ServiceRequest, "spec">;
+
+export interface RolloutOptions<T extends Ordered> {
   /** Undefined if the services belong to several stacks, or to none. */
   readonly stack: string | undefined;
-  readonly services: readonly ServiceRequest[];
+  readonly services: readonly T[];
   readonly progress: "shown" | "quiet";
   /** Without progress for this time, the deployment has failed. */
   readonly timeoutMs: number;
-  deploy(service: ServiceRequest): Promise<DeployedService>;
+  deploy(service: T): Promise<DeployedService>;
 }
 
-/** @throws PartialFailureError with the reason of each service that does not run */
-export async function rollOut(context: CommandContext, options: RolloutOptions): Promise<void> {
+/** @throws PartialFailureError with the reason of each service that does not run; the reason of Ctrl-C */
+export async function rollOut<T extends Ordered>(
+  context: CommandContext,
+  options: RolloutOptions<T>,
+): Promise<void> {
   const rollout = new Rollout(context, options);
   try {
     await rollout.run();
@@ -56,12 +61,13 @@ export async function rollOut(context: CommandContext, options: RolloutOptions):
       "Operation continuing in background.\n" +
         `Use \`skep ${options.stack === undefined ? "service ls" : `stack ps ${options.stack}`}\` to check progress.\n`,
     );
+    context.interrupted.throwIfAborted();
   }
 }
 
-class Rollout {
+class Rollout<T extends Ordered> {
   readonly #context: CommandContext;
-  readonly #options: RolloutOptions;
+  readonly #options: RolloutOptions<T>;
   readonly #display: ProgressDisplay;
   readonly #poller: Poller;
   readonly #states = new Map<string, ServiceState>();
@@ -70,7 +76,7 @@ class Rollout {
   #progress = 0;
   #progressAtMs: number;
 
-  constructor(context: CommandContext, options: RolloutOptions) {
+  constructor(context: CommandContext, options: RolloutOptions<T>) {
     this.#context = context;
     this.#options = options;
     this.#display = options.progress === "quiet" ? NO_DISPLAY : createDisplay(context.stdout);
@@ -100,7 +106,7 @@ class Rollout {
     }
   }
 
-  async #deploy(services: readonly ServiceRequest[]): Promise<void> {
+  async #deploy(services: readonly T[]): Promise<void> {
     this.#display.leave();
     for (const service of services) {
       const { id, before } = await this.#options.deploy(service);

@@ -56,6 +56,7 @@ import { serveOverview } from "./overview/overview-routes.js";
 import { readRawBody } from "./raw-body.js";
 import { distributionHeaders } from "./registries/distribution-auth.js";
 import { serveRegistries } from "./registries/registry-routes.js";
+import { serveReleases } from "./releases/release-routes.js";
 import { countEngineRequest, measureRoutes } from "./request-metrics.js";
 import { serveRouteProbe } from "./routes/probe-route.js";
 import { serveSecretsAndConfigs } from "./secrets/file-routes.js";
@@ -259,6 +260,7 @@ function createRoutes(
   serveDrill(app, context);
   serveRouteProbe(app, context);
   serveStackPlan(app, context);
+  serveReleases(app, context);
   serveRaft(app, context);
   serveRestore(app, context);
   serveTasks(app, context);

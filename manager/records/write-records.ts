@@ -16,7 +16,7 @@ export interface NewRecord<Kind extends RecordKind> {
   readonly kind: Kind;
   readonly key: string;
   readonly facts: Facts<Kind>;
-  readonly privateText?: string;
+  readonly privateText?: string | Uint8Array;
 }
 
 /** Undefined removes an optional fact. */

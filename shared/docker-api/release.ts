@@ -2,6 +2,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 
 import { choice, Flag, reply, struct, Text, TextList, Timestamp, Uint64 } from "./schema.js";
+import type { Difference } from "./stack-plan.js";
 
 const ReleaseDependency = Type.Object({
   Name: Text,
@@ -118,9 +119,11 @@ export type ObjectRestore = Static<typeof ObjectRestore>;
 
 export interface RollbackStep {
   readonly Name: string;
-  readonly Do: "create" | "update" | "keep";
-  /** One line per changed field. */
-  readonly Changes: readonly string[];
+  /** `replace`: it has another mode, so the client removes it first. */
+  readonly Do: "create" | "replace" | "update" | "keep";
+  /** Why no task serves for a while. */
+  readonly Interruption?: string;
+  readonly Differences: Difference[];
   /** Only earlier steps. */
   readonly DependsOn: readonly ReleaseDependency[];
   readonly ForceUpdate?: number;
@@ -132,7 +135,7 @@ export interface RollbackPlan {
   readonly Services: readonly RollbackStep[];
   /** The services that the target does not have. */
   readonly Remove: readonly { readonly ID: string; readonly Name: string }[];
-  /** They go first if they have a port or a route that another service needs, and otherwise last. */
+  /** They go first if they have a port, a route or resources that another service needs, and otherwise last. */
   readonly RemovesFirst: boolean;
   /** The services that run once. They stay as they are. */
   readonly Jobs: readonly string[];

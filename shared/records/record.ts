@@ -8,6 +8,7 @@ import { checkShape } from "../docker-api/validate.js";
 import { RepositoryFacts } from "./backups.js";
 import { CERTIFICATE_KINDS } from "./certificates.js";
 import { OneOffFacts } from "./one-off.js";
+import { RELEASE_KINDS } from "./releases.js";
 import { VolumeFacts } from "./volume.js";
 import { VolumeOperation } from "./volume-operation.js";
 import { WebhookFacts } from "./webhook.js";
@@ -15,6 +16,7 @@ import { WebhookFacts } from "./webhook.js";
 /** The schema of the public part of each kind. The names are stored, so they never change. */
 const RECORD_KINDS = {
   ...CERTIFICATE_KINDS,
+  ...RELEASE_KINDS,
   "one-off": OneOffFacts,
   repository: RepositoryFacts,
   volume: VolumeFacts,

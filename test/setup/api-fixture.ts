@@ -17,6 +17,7 @@ import { LogReader, type LogReaderOptions } from "../../manager/node-access/logs
 import { UsageReader } from "../../manager/node-access/tunnels/usage-reader.js";
 import { VolumeAccess } from "../../manager/node-access/volumes/volume-access.js";
 import { NO_OBSERVATIONS } from "../../manager/orchestration/orchestrator/core/leader-observations.js";
+import { recordChange } from "../../manager/records/core/read-records.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
 import type { Store } from "../../manager/store/store.js";
 import { createAuthority } from "../../manager/trust/ca/authority.js";
@@ -83,7 +84,7 @@ export class ApiFixture {
   isManagerRunning = true;
   /** Set on a locked manager. */
   lockedWith: string | undefined;
-  /** Of objects. The store's sequence also counts audit entries, which are written a second late. */
+  /** Of objects. The store's sequence also counts leases, and audit entries, which are written a second late. */
   changeCount = 0;
   readonly #folder: string;
   readonly #clock: Clock;
@@ -110,7 +111,9 @@ export class ApiFixture {
     this.socketPath = options.socketPath ?? join(this.#folder, "skep.sock");
     this.#clock = options.clock ?? patientClock;
     this.store = createMemoryStore({ clock: this.#clock }).store;
-    this.store.watch(({ events }) => (this.changeCount += events.length));
+    this.store.watch(({ events }) => {
+      this.changeCount += events.filter((one) => recordChange(one)?.kind !== "deployment").length;
+    });
     this.events = new EventLog({ store: this.store, clock: this.#clock });
     this.engineSocket = options.engineSocket;
     this.server = createApiServer({

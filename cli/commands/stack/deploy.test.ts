@@ -78,7 +78,7 @@ describe("a first deployment", () => {
     const { status, stderr } = await swarm.deploy(twoServices(db), "--timeout 1m");
     expect(status).toBe(1);
     expect(stderr).toMatch(
-      /^no progress for 1m0s\ndb: 0 out of 1 tasks: no suitable node .*\nweb: waits for db \(healthy\)\n$/,
+      /^no progress for 1m0s\ndb: 0 out of 1 tasks: no suitable node .*\nweb: waits for db \(healthy\)\nRelease 1 of shop has failed.*\n$/,
     );
     expect(swarm.api.store.committed.services()).toHaveLength(1);
   });

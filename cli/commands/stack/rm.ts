@@ -1,9 +1,10 @@
-/** `skep stack rm`: removes the services, secrets, configs and networks of stacks. */
+/** `skep stack rm`: removes the releases, services, secrets, configs and networks of stacks. */
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { PartialFailureError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { toggle } from "../../flags/numbers.js";
+import { unless } from "../../optional-answer.js";
 import { Poller } from "../../output/progress/poller.js";
 import { removeObjects } from "../../stack/remove-objects.js";
 import { ofStack, oneOffsOf, stackQuery } from "../../stack/stack-objects.js";
@@ -31,6 +32,8 @@ export const removeCommand = defineCommand({
 /** @returns a message per failure */
 async function removeStack(context: CommandContext, stack: string): Promise<string[]> {
   const { client, stderr } = context;
+  // This is first, because it also ends a deployment that would go on creating objects.
+  await unless("missing", client.request("DELETE /skep/v1/stacks/:id/releases", { id: stack }));
   const [deployed, oneOffs, secrets, configs, networks] = await Promise.all([
     client.request("GET /services", ofStack(stack)),
     client.request("GET /services", oneOffsOf(stack)),

@@ -115,7 +115,6 @@ async function startInSkep(
       name,
       spec,
       dependencies: [],
-      at: { file: "", line: 0 },
     })),
     progress,
     timeoutMs,

@@ -1,13 +1,20 @@
-/** Removes the shipped files of a stack to which no rollback of its services can return. */
+/** Removes the shipped files of a stack to which no rollback can return. */
 import { SHIPPED_LABEL } from "../../../shared/model/secret.js";
 import { type CommandContext, printLine } from "../../context.js";
+import { unless } from "../../optional-answer.js";
 import { removeObjects } from "../remove-objects.js";
 import { ofStack } from "../stack-objects.js";
 
 /** A failure is printed, and the next deployment tries again. */
 export async function removeUnusedFiles(context: CommandContext, stack: string): Promise<void> {
   const { client, stderr } = context;
-  const used = new Set<string | undefined>();
+  const releases = await unless(
+    "missing",
+    client.request("GET /skep/v1/stacks/:id/releases", { id: stack }),
+  );
+  const used = new Set<string | undefined>(
+    releases?.flatMap(({ Files }) => Files.map(({ ID }) => ID)),
+  );
   const stored = {
     secret: await client.request("GET /secrets", ofStack(stack)),
     config: await client.request("GET /configs", ofStack(stack)),

@@ -17,12 +17,18 @@ export interface Dependency {
 export interface Dependent {
   readonly name: string;
   readonly dependencies: readonly Dependency[];
+}
+
+export interface DeclaredDependent extends Dependent {
   /** The position of `depends_on`. */
   readonly at: Position;
 }
 
 /** Reports missing services and cycles, and leaves out optional dependencies that do not exist. */
-export function inStartOrder<T extends Dependent>(services: readonly T[], problems: Problems): T[] {
+export function inStartOrder<T extends DeclaredDependent>(
+  services: readonly T[],
+  problems: Problems,
+): T[] {
   const names = new Set(services.map(({ name }) => name));
   let open = services.map((service) => {
     for (const { name, isRequired } of service.dependencies) {

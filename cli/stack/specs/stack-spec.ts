@@ -8,7 +8,12 @@ import { parseRoute, ROUTE_LABEL } from "../../../shared/model/route.js";
 import { decodeText } from "../../../shared/text-file.js";
 import type { FileReference } from "../../flags/attachments.js";
 import { omitUndefined } from "../../omit-undefined.js";
-import { type Dependency, type Dependent, inStartOrder } from "../core/dependencies.js";
+import {
+  type DeclaredDependent,
+  type Dependency,
+  type Dependent,
+  inStartOrder,
+} from "../core/dependencies.js";
 import { ComposeFileError, Problems } from "../core/problems.js";
 import { positionOf } from "../core/yaml-tree.js";
 import type { Project } from "../project.js";
@@ -27,7 +32,7 @@ export interface ServiceRequest extends Dependent {
 }
 
 /** The ids of secrets and configs are known once these exist. */
-export interface StackService extends ServiceRequest {
+export interface StackService extends ServiceRequest, DeclaredDependent {
   readonly secrets: readonly FileReference[];
   readonly configs: readonly FileReference[];
   readonly credentials?: CredentialSpec;

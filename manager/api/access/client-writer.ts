@@ -4,7 +4,9 @@
  */
 import type { FastifyRequest } from "fastify";
 
+import { DEPLOYMENT_HEADER } from "../../../shared/model/release.js";
 import { checkNotReserved, type ReservedPrefix } from "../../../shared/model/reserved-secrets.js";
+import { checkDeploymentRuns } from "../../releases/deployments.js";
 import type { StoreWriter } from "../../store/store-access.js";
 import type { ApiContext } from "../api-context.js";
 import { checkRouterObjects } from "../routes/check-routes.js";
@@ -23,9 +25,11 @@ export function writerFor(
 ): StoreWriter {
   const { writer } = host.manager();
   const client = clientOf(request);
+  const deployment = request.headers[DEPLOYMENT_HEADER];
   return {
     update: (write, options) =>
       writer.update((tx) => {
+        if (typeof deployment === "string") checkDeploymentRuns(tx.view, deployment);
         const value = write(tx);
         const { changes, view } = tx;
         for (const { after, before, type } of changes)

@@ -6,7 +6,6 @@ import { createHash } from "node:crypto";
 
 import type { FastifyInstance } from "fastify";
 
-import { Limiter } from "../../../shared/async/limiter.js";
 import { describeDifference, findDifferences } from "../../../shared/differences.js";
 import type { NetworkCreateRequest } from "../../../shared/docker-api/network.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
@@ -35,12 +34,10 @@ import type { ExplainContext } from "../../orchestration/explain/core/explain-se
 import { SimulatedState } from "../../orchestration/explain/core/simulated-state.js";
 import { isUpdatePaused } from "../../orchestration/orchestrator/core/updater/update-settings.js";
 import type { Change } from "../../store/core/change.js";
-import { copyState } from "../../store/core/copy-state.js";
-import { Head } from "../../store/core/head.js";
 import { type ApiClient, clientOf } from "../access/api-client.js";
 import { checkServiceChange } from "../access/check-service-changes.js";
 import { checkService } from "../access/check-tasks.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
+import type { ApiContext } from "../api-context.js";
 import {
   CONFIG,
   type FileKind,
@@ -50,12 +47,11 @@ import {
 } from "../core/file-kind.js";
 import { findService } from "../core/find-object.js";
 import { dryRunChange } from "../explain/core/dry-run-change.js";
-import { dryRunInput } from "../explain/explain-routes.js";
 import { planNetwork } from "../networks/core/network-changes.js";
 import { hostRanges } from "../networks/host-ranges.js";
 import { disconnection, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
-import { mapInSteps, runAtOnce, runInSlices, type Steps } from "../run-in-slices.js";
+import { mapInSteps, type Steps } from "../run-in-slices.js";
 import { checkFileSpec } from "../secrets/core/file-changes.js";
 import { earlierVersions, planNewVersion, usersOf } from "../secrets/core/rotation.js";
 import { checkIsCurrent } from "../secrets/rotate.js";
@@ -64,27 +60,15 @@ import { policyWarnings } from "../services/core/policy-warnings.js";
 import { acceptSpec, createChange, updateChange } from "../services/service-request.js";
 import { interruptionOf } from "./core/interruption.js";
 import { hasFailedForGood, namedSpec } from "./core/stack-changes.js";
-
-/** A small stack is planned at once, because a copy of a large state would take longer than the plan. */
-const OBJECTS_AT_ONCE = 50;
+import { dryRunner } from "./dry-runner.js";
 
 export function serveStackPlan(app: FastifyInstance, context: ApiContext): void {
-  const { clock, random } = context;
-  // Each large plan has its own indexes of the state.
-  const oneAtATime = new Limiter(1);
+  const runDry = dryRunner(context);
   serve(app, "POST /skep/v1/stacks/plan", async (request, reply) => {
     const sent = readJson(request, StackPlanRequest);
     const plan = (input: ExplainContext): Steps<StackPlan> =>
-      new StackDryRun(input, random, clientOf(request)).run(sent);
-    const signal = disconnection(reply);
-    const manager = await readCommitted(context, (_view, current) => current);
-    if (Object.values(sent).flat().length <= OBJECTS_AT_ONCE)
-      return runAtOnce(plan(dryRunInput(context, manager)));
-    return await oneAtATime.run(async () => {
-      const state = await runInSlices(copyState(manager.store.committed), clock, signal);
-      const input = { ...dryRunInput(context, manager), copyState: (): Head => new Head(state) };
-      return await runInSlices(plan(input), clock, signal);
-    }, signal);
+      new StackDryRun(input, context.random, clientOf(request)).run(sent);
+    return await runDry(plan, Object.values(sent).flat().length, disconnection(reply));
   });
 }
 

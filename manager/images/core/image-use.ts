@@ -16,6 +16,7 @@ import {
   type StoredImage,
   storeNameOf,
 } from "../../../shared/model/stored-image.js";
+import { allReleases } from "../../releases/core/read-releases.js";
 import type { StoreView } from "../../store/core/view.js";
 import { hasOtherHolder } from "./kept-blobs.js";
 import { ownImages } from "./own-images.js";
@@ -83,7 +84,7 @@ export function withStoredImage(view: StoreView, template: TaskSpec): TaskSpec {
   };
 }
 
-/** The names of the services whose stored revisions have an image, by its digest. Skep's own always count. */
+/** The names of the services whose stored revisions or releases have an image, by its digest. Skep's own always count. */
 export function usersOfImages(view: StoreView): ReadonlyMap<string, readonly string[]> {
   const users = new Map<string, string[]>();
   for (const id of view.servicesWithTasks()) {
@@ -92,7 +93,10 @@ export function usersOfImages(view: StoreView): ReadonlyMap<string, readonly str
     for (const digest of digestsOf(view, id))
       users.set(digest, [...(users.get(digest) ?? []), name]);
   }
-  for (const [name, image] of ownImages(view)) {
+  const released = allReleases(view).flatMap(({ Services }) =>
+    Services.map(({ Image, Name }) => [Name, Image] as const),
+  );
+  for (const [name, image] of [...released, ...ownImages(view)]) {
     const reference = parseStoreReference(image);
     const digest = reference && (reference.digest ?? imageNamed(view, storeNameOf(image))?.id);
     if (digest !== undefined) users.set(digest, [...new Set(users.get(digest)).add(name)]);
@@ -112,7 +116,7 @@ export function mayRead(view: StoreView, nodeId: NodeId, digest: string): boolea
   return hasBlob(imagesOfNode(view, nodeId), digest);
 }
 
-/** Images without a name that no stored revision has. A referrer's name counts while its subject is stored. */
+/** Images without a name that no stored revision or release has. A referrer's name counts while its subject is stored. */
 export function expiredImages(view: StoreView, nowMs: number): readonly StoredImage[] {
   const images = view.images();
   const counts = (name: string): boolean => {

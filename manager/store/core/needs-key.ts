@@ -1,12 +1,14 @@
 /**
  * Whether a backup of the state must be encrypted. That is so from format 2 on, which users cause by
- * using a feature. The leader stores the records of volumes by itself, and they alone must not change
+ * using a feature. The leader stores the records of volumes and releases by itself, and they alone must not change
  * what `swarm backup` needs and writes.
  */
 import type { StoreView } from "./view.js";
 
 /** The first format that a state can have without any act of a user. */
 const AUTOMATIC_FORMAT = 9;
+
+const AUTOMATIC_KINDS: readonly string[] = ["deployment", "one-off", "release", "volume-operation"];
 
 export function backupNeedsKey(view: StoreView, format: number): boolean {
   if (format !== AUTOMATIC_FORMAT) return format > 1;
@@ -34,9 +36,7 @@ export function backupNeedsKey(view: StoreView, format: number): boolean {
     view
       .records()
       .some(({ facts, kind }) =>
-        kind === "volume"
-          ? facts.policy !== undefined
-          : kind !== "volume-operation" && kind !== "one-off",
+        kind === "volume" ? facts.policy !== undefined : !AUTOMATIC_KINDS.includes(kind),
       )
   );
 }

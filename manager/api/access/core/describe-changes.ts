@@ -109,6 +109,8 @@ function changesOfRecord({ after, before, key, kind, uid }: RecordChange): reado
   if (kind === "volume") return [];
   // Its service has the entries.
   if (kind === "one-off") return [];
+  // Leases and notes on earlier releases are bookkeeping: a deployment's entry is that of its release.
+  if (kind === "deployment" || (kind === "release" && before && after)) return [];
   if (kind === "repository") {
     const [from, to] = [before, after].map((one) => ({
       Repository: one?.kind === kind ? one.facts.settings : undefined,

@@ -68,6 +68,14 @@ const ROUTE_ROLES: RouteRoles = {
   "POST /skep/v1/one-offs/:id/renew": "operator",
   "POST /skep/v1/one-offs/:id/start": "operator",
 
+  "GET /skep/v1/stacks/:id/releases": "viewer",
+  "DELETE /skep/v1/stacks/:id/releases": "operator",
+  "POST /skep/v1/stacks/:id/rollback/plan": "operator",
+  "POST /skep/v1/stacks/:id/deployments/:deployment/begin": "operator",
+  "POST /skep/v1/stacks/:id/deployments/:deployment/renew": "operator",
+  "POST /skep/v1/stacks/:id/deployments/:deployment/restore": "operator",
+  "POST /skep/v1/stacks/:id/deployments/:deployment/end": "operator",
+
   "GET /configs": "viewer",
   "GET /configs/:id": "viewer",
   "POST /configs/create": "operator",

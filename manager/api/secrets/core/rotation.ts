@@ -11,6 +11,7 @@ import { routeTexts } from "../../../../shared/model/route.js";
 import { SHIPPED_LABEL, VERSION_OF_LABEL } from "../../../../shared/model/secret.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
+import { allReleases } from "../../../releases/core/read-releases.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { FileKind, FileReference, StoredFile } from "../../core/file-kind.js";
@@ -29,21 +30,15 @@ export function planNewVersion(
   next: Pick<StoredFile, "id" | "data">,
 ): readonly Change[] {
   if (current.data === next.data) return [];
-  const { id, spec } = current;
-  const name = spec.Name ?? "";
-  const earlier = {
-    ...spec,
-    Name: freeVersionName(kind, view, name),
-    Labels: { ...spec.Labels, [VERSION_OF_LABEL]: name },
-  };
-  const same = earlierVersions(kind, view, name).find(
+  const { spec } = current;
+  const same = earlierVersions(kind, view, spec.Name ?? "").find(
     (file) =>
       file.data === next.data &&
       file.spec.Templating?.Name === spec.Templating?.Name &&
       !isUsedByOwnName(kind, view, file),
   );
   return [
-    kind.update(id, earlier),
+    retire(kind, view, current),
     same ? kind.update(same.id, spec) : kind.create({ ...current, ...next } as StoredFile),
   ];
 }
@@ -58,6 +53,30 @@ function isUsedByOwnName(kind: FileKind, view: StoreView, { spec }: StoredFile):
         routeTexts(frame.Labels).some((route) => route.includes(`=${name}`)) ||
         view.revisions(id).some(({ template }) => referencesTo(kind, template, name).length > 0),
     );
+}
+
+/** Gives an earlier version its name back. It keeps its id, so the tasks that still have it stay. */
+export function planFormerVersion(
+  kind: FileKind,
+  view: StoreView,
+  { id, spec }: StoredFile,
+): readonly Change[] {
+  const { [VERSION_OF_LABEL]: Name = "", ...Labels } = spec.Labels ?? {};
+  const current = kind.byName(view, Name);
+  return [
+    ...(current ? [retire(kind, view, current)] : []),
+    kind.update(id, { ...spec, Name, Labels }),
+  ];
+}
+
+function retire(kind: FileKind, view: StoreView, { id, spec }: StoredFile): Change {
+  const name = spec.Name ?? "";
+  const earlier = {
+    ...spec,
+    Name: freeVersionName(kind, view, name),
+    Labels: { ...spec.Labels, [VERSION_OF_LABEL]: name },
+  };
+  return kind.update(id, earlier);
 }
 
 function freeVersionName(kind: FileKind, view: StoreView, name: string): string {
@@ -163,7 +182,7 @@ function referencesTo(
 }
 
 /**
- * Removes the earlier versions that no task has and no service would return to in a rollback.
+ * Removes the earlier versions that no task has and no service or stack would return to in a rollback.
  * `skep deploy` removes those of shipped files itself, because it keeps them for all stored revisions.
  */
 export function planCleanup(kind: FileKind, view: StoreView, name: string): readonly Change[] {
@@ -181,6 +200,7 @@ export function planCleanup(kind: FileKind, view: StoreView, name: string): read
         .map(({ id }) => id);
     }),
   );
+  for (const { Files } of allReleases(view)) for (const { ID } of Files) needed.add(ID);
   return earlierVersions(kind, view, name)
     .filter(({ id, spec }) => !needed.has(id) && spec.Labels?.[SHIPPED_LABEL] === undefined)
     .map(({ id }) => kind.remove(id));

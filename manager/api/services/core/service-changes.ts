@@ -282,7 +282,7 @@ function isOnHost(port: EndpointPortConfig): boolean {
   return port.PublishMode === "host";
 }
 
-function modeOf(frame: ServiceFrame): string {
+export function modeOf(frame: ServiceFrame): string {
   const mode = frame.Mode ?? {};
   return Object.keys(mode).find((name) => mode[name as keyof typeof mode] !== undefined) ?? "";
 }

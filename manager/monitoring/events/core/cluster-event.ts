@@ -13,6 +13,7 @@ export type EventType =
   | "task"
   | "job"
   | "certificate"
+  | "release"
   | "backup"
   | "volume"
   | "audit";

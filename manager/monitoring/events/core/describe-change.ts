@@ -6,6 +6,7 @@ import { certificateEvents } from "./certificate-events.js";
 import type { ClusterEvent, EventContext } from "./cluster-event.js";
 import { jobEvents } from "./job-events.js";
 import { nodeEvents, serviceEvents, specEvents } from "./object-events.js";
+import { releaseEvents } from "./release-events.js";
 import { taskEvents } from "./task-events.js";
 import { earlierBackupEvents, volumeEvents } from "./volume-events.js";
 
@@ -36,7 +37,11 @@ const DESCRIBE: { readonly [Type in ObjectType]: Describe<Type> } = {
 export function describeChange(change: StoreEvent, context: EventContext): readonly ClusterEvent[] {
   const ofRecord = recordChange(change);
   if (ofRecord !== undefined)
-    return [...certificateEvents(ofRecord), ...volumeEvents(ofRecord, context)];
+    return [
+      ...certificateEvents(ofRecord),
+      ...releaseEvents(ofRecord),
+      ...volumeEvents(ofRecord, context),
+    ];
   // TypeScript does not relate the type of the change to that of the function.
   const describe = DESCRIBE[change.type] as Describe<ObjectType>;
   return describe(change, context);

@@ -1,0 +1,112 @@
+/** Puts releases into words: the table of `skep history`, the page of one release, and single lines. */
+import type { DeploymentResult, Release } from "../../../shared/docker-api/release.js";
+import { printable } from "../../../shared/printable-text.js";
+import { humanDuration } from "../../output/human.js";
+import { type ListView, renderTable } from "../../output/table.js";
+
+const SERVICES_SHOWN = 5;
+
+/** @param releases oldest first */
+export function historyView(releases: readonly Release[], wallMs: number): ListView<Release> {
+  const previous = ({ Number }: Release): Release | undefined =>
+    releases.find((one) => one.Number === Number - 1);
+  return {
+    fields: {
+      Number: { header: "RELEASE", of: ({ Number }) => Number },
+      Started: {
+        header: "STARTED",
+        of: ({ StartedAt }) => `${humanDuration(wallMs - Date.parse(StartedAt))} ago`,
+      },
+      StartedAt: { header: "STARTED AT", of: ({ StartedAt }) => StartedAt },
+      By: { header: "BY", of: authorOf },
+      Commit: { header: "COMMIT", of: shortCommit },
+      Outcome: { header: "OUTCOME", of: ({ Outcome }) => Outcome },
+      Changes: { header: "CHANGES", of: (release) => changesOf(release, previous(release)) },
+    },
+    columns: ["Number", "Started", "By", "Commit", "Outcome", "Changes"],
+  };
+}
+
+export function releasePage(release: Release): string {
+  const { By, EndedAt, Files, Message, Number, Outcome, RollbackOf, Services, Source, Stack } =
+    release;
+  const command = Source && [
+    Source.Dialect === "compose" ? "skep deploy" : "skep stack deploy",
+    ...Source.Files.map((file) => `-c ${file}`),
+    ...Source.Profiles.map((profile) => `--profile ${profile}`),
+  ];
+  const facts = [
+    ["Release:", `${Number} of ${Stack}`],
+    ["Outcome:", release.WasRunning ? `${Outcome}, and ran until the next deployment` : Outcome],
+    ...(Message?.split("\n") ?? []).map((line) => ["", line]),
+    ["Rollback to:", String(RollbackOf ?? "")],
+    ["By:", By ? `${authorOf(release)}, ${By.Role}, from ${By.Address}` : ""],
+    ["Started:", release.StartedAt],
+    ["Ended:", EndedAt ?? ""],
+    ["Commit:", Source?.Commit ?? ""],
+    ["Read as:", command?.join(" ") ?? ""],
+    ["Services:", release.IsTooLarge ? "too large to be stored" : ""],
+  ];
+  const tables = [
+    facts.filter(([, value]) => value !== ""),
+    [
+      ["SERVICE", "REVISION", "IMAGE"],
+      ...Services.map(({ Image, Name, Revision }) => [Name, String(Revision), Image]),
+    ],
+    [["FILE", "KIND", "ID"], ...Files.map(({ ID, Kind, Name, Path }) => [Path ?? Name, Kind, ID])],
+  ];
+  return tables
+    .filter(({ length }) => length > 1)
+    .map((rows) => renderTable(rows))
+    .join("\n");
+}
+
+/** All users of the socket and of SSH are `local`, so the account that their client names is added. */
+export function authorOf({ By }: Release): string {
+  const account = By?.User === "local" && /^(.+) \(skep\)$/.exec(By.Agent)?.[1];
+  return printable(account ? `local (${account})` : (By?.User ?? ""));
+}
+
+export function summaryOf(release: Release): string {
+  const commit = shortCommit(release);
+  return printable(
+    [release.Outcome, release.StartedAt, ...(commit ? [`commit ${commit}`] : [])].join(", "),
+  );
+}
+
+export function resultLine({ IsStored, Release: release }: DeploymentResult): string {
+  const { Number = 0, RollbackOf, Stack = "" } = release ?? {};
+  if (!IsStored) return `${Stack} is still at release ${Number}`;
+  return `${Stack} is now at release ${Number}${RollbackOf === undefined ? "" : `, a rollback to release ${RollbackOf}`}`;
+}
+
+export function shortName(stack: string, service: string): string {
+  return service.startsWith(`${stack}_`) ? service.slice(stack.length + 1) : service;
+}
+
+function shortCommit({ Source }: Release): string {
+  return Source?.Commit?.replace(/^([\da-f]{8})[\da-f]+/, "$1") ?? "";
+}
+
+/** `+cache` was added, and `-cache` removed. */
+function changesOf(release: Release, previous: Release | undefined): string {
+  const { IsTooLarge, Number, Outcome, RollbackOf, Stack } = release;
+  if (RollbackOf !== undefined) return `rollback to ${RollbackOf}`;
+  if (Outcome === "running" || IsTooLarge || (previous === undefined && Number > 1)) return "";
+  const [before, after] = [versionsOf(previous), versionsOf(release)];
+  const names = [...new Set([...after.keys(), ...before.keys()])]
+    .filter((name) => before.get(name) !== after.get(name))
+    .map(
+      (name) =>
+        `${before.has(name) ? "" : "+"}${after.has(name) ? "" : "-"}${shortName(Stack, name)}`,
+    );
+  const more = names.length > SERVICES_SHOWN ? ` and ${names.length - SERVICES_SHOWN} more` : "";
+  return `${names.slice(0, SERVICES_SHOWN).join(", ")}${more}`;
+}
+
+function versionsOf(release: Release | undefined): ReadonlyMap<string, string> {
+  const replicas = new Map(release?.Source?.Services.map(({ Name, Replicas }) => [Name, Replicas]));
+  return new Map(
+    release?.Services.map(({ Digest, Name }) => [Name, `${Digest} ${replicas.get(Name) ?? ""}`]),
+  );
+}

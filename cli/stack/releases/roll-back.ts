@@ -1,0 +1,148 @@
+/** Returns a stack to one of its releases. The managers have the specs; the client keeps the order, and waits. */
+import { randomUUID } from "node:crypto";
+
+import type {
+  ObjectRestore,
+  RollbackPlan,
+  RollbackStep,
+} from "../../../shared/docker-api/release.js";
+import { type CommandContext, printLine } from "../../context.js";
+import { PartialFailureError } from "../../errors.js";
+import { inspectService } from "../../operations/apply-update.js";
+import { type DeployFlags, timeoutMsOf } from "../deploy-flags.js";
+import { finishDeployment } from "../finish-deployment.js";
+import { removeAndWait } from "../mode-change.js";
+import { removeObjects } from "../remove-objects.js";
+import { type DeployedService, rollOut } from "../roll-out.js";
+import { changesInShort } from "../service-changes.js";
+import { ofStack } from "../stack-objects.js";
+import { resultLine, shortName, summaryOf } from "./history-view.js";
+import { Lease } from "./lease.js";
+import { makeRelease, type Prepare } from "./make-release.js";
+
+interface Rollback {
+  readonly stack: string;
+  /** Undefined for the release that undoes the last change. */
+  readonly to: number | undefined;
+  readonly flags: Pick<DeployFlags, "quiet" | "timeout">;
+  /** That of the lease which a failed deployment has passed on. */
+  readonly id?: string;
+}
+
+/** It names the cluster as this command did, because another one may have a stack of the same name. */
+export function rollbackCommandLine(
+  { choice: { context, host } }: CommandContext,
+  stack: string,
+  to: number,
+): string {
+  const cluster = host ? ` --host ${host}` : context ? ` --context ${context}` : "";
+  return `skep${cluster} rollback -p ${stack} ${to}`;
+}
+
+/** Prints what the rollback would do. @throws DaemonResponseError with all that prevents it */
+export async function planRollback(
+  { client, stderr, stdout }: CommandContext,
+  { stack, to }: Rollback,
+): Promise<RollbackPlan> {
+  const plan = await client.request("POST /skep/v1/stacks/:id/rollback/plan", {
+    id: stack,
+    body: to === undefined ? {} : { To: to },
+  });
+  const removals = plan.Remove.map(({ Name }) => `remove service ${Name}`);
+  const lines = [
+    `Plan: return ${stack} to release ${plan.Target.Number} (${summaryOf(plan.Target)})`,
+    ...(plan.RemovesFirst ? removals : []),
+    ...plan.Files.map(({ Kind, Name, Path }) => `restore ${Kind} ${Path ?? Name}`),
+    ...plan.Services.flatMap((step) => [
+      `${step.Do} service ${step.Name}`,
+      ...changesInShort({ ...step, Do: "update", Changes: [] }).map((change) => `  ${change}`),
+    ]),
+    ...(plan.RemovesFirst ? [] : removals),
+    ...plan.Jobs.map((name) => `leave job ${name} as it is`),
+  ];
+  printLine(stdout, lines.join("\n  "));
+  for (const { Interruption, Name } of plan.Services)
+    if (Interruption) printLine(stdout, `${Name} will be interrupted: ${Interruption}`);
+  printLine(
+    stdout,
+    "A rollback runs no migration again and undoes none: the data in volumes stays as it is.",
+  );
+  for (const warning of plan.Warnings) printLine(stderr, `WARNING: ${warning}`);
+  return plan;
+}
+
+/** @throws ClusterError */
+export async function rollBack(context: CommandContext, rollback: Rollback): Promise<void> {
+  const { flags, id = randomUUID(), stack, to: To } = rollback;
+  using lease = new Lease(context, stack, id);
+  const { RollbackOf: to = 0 } = await lease.begin(
+    { Rollback: To === undefined ? {} : { To } },
+    timeoutMsOf(flags),
+  );
+  const prepare: Prepare = async (leased) => {
+    const plan = await planRollback(leased, { ...rollback, to });
+    return () => carryOut(leased, plan, { ...rollback, id });
+  };
+  const ending = await makeRelease(lease, prepare, { Outcome: "succeeded" });
+  if (ending.kind === "failed")
+    throw new PartialFailureError([
+      ending.error.message,
+      `The rollback has failed. To try it again, run: ${rollbackCommandLine(context, stack, to)}`,
+    ]);
+  printLine(context.stdout, resultLine(ending.result));
+}
+
+async function carryOut(
+  context: CommandContext,
+  plan: RollbackPlan,
+  { flags, id, stack }: Required<Rollback>,
+): Promise<void> {
+  const { client, stdout } = context;
+  const restore = async (body: ObjectRestore): Promise<void> => {
+    printLine(stdout, `Restoring ${body.Kind} ${body.Name}`);
+    await client.request("POST /skep/v1/stacks/:id/deployments/:deployment/restore", {
+      id: stack,
+      deployment: id,
+      body,
+    });
+  };
+  const deploy = async ({ Do, ForceUpdate, Name }: RollbackStep): Promise<DeployedService> => {
+    if (Do === "replace") await removeAndWait(context, await inspectService(client, Name));
+    const before =
+      Do === "create" || Do === "replace" ? undefined : await inspectService(client, Name);
+    if (Do !== "keep")
+      await restore({ Kind: "service", Name, ...(ForceUpdate !== undefined && { ForceUpdate }) });
+    return { id: (before ?? (await inspectService(client, Name))).ID, before };
+  };
+  if (plan.RemovesFirst) await removeAdded(context, plan);
+  for (const { Kind, Name } of plan.Files) await restore({ Kind, Name });
+  await rollOut(context, {
+    stack,
+    services: plan.Services.map((step) => ({
+      step,
+      name: shortName(stack, step.Name),
+      // One service that fails is no reason to leave the others at the newer release.
+      dependencies: step.DependsOn.map(({ Condition, Name, Restarts }) => ({
+        name: shortName(stack, Name),
+        condition: Condition,
+        restarts: Restarts,
+        isRequired: false,
+      })),
+    })),
+    progress: flags.quiet === true ? "quiet" : "shown",
+    timeoutMs: timeoutMsOf(flags),
+    deploy: ({ step }) => deploy(step),
+  });
+  if (!plan.RemovesFirst) await removeAdded(context, plan);
+  const specs = (await client.request("GET /services", ofStack(stack))).map(({ Spec }) => Spec);
+  await finishDeployment(context, { stack, specs, isDetached: false, output: "summary" });
+}
+
+async function removeAdded(context: CommandContext, { Remove }: RollbackPlan): Promise<void> {
+  const failures = await removeObjects(
+    context,
+    "service",
+    Remove.map(({ ID, Name }) => ({ id: ID, name: Name })),
+  );
+  if (failures.length > 0) throw new PartialFailureError(failures);
+}

@@ -1,0 +1,99 @@
+/** The changes that return one object to a release. There are none if it already is as it was then. */
+import type { Release, ReleasedFile } from "../../../../shared/docker-api/release.js";
+import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
+import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
+import { comparableSpec } from "../../../../shared/model/comparable-spec.js";
+import type { ServiceId } from "../../../../shared/model/ids.js";
+import { isKnownAs } from "../../../../shared/model/secret.js";
+import { serviceName } from "../../../../shared/model/service.js";
+import { canonicalText } from "../../../../shared/model/stable-hash.js";
+import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import { planServiceCredential } from "../../../orchestration/orchestrator/core/updater/service-credential.js";
+import { isUpdatePaused } from "../../../orchestration/orchestrator/core/updater/update-settings.js";
+import { templateDigest } from "../../../releases/core/stack-content.js";
+import type { Change } from "../../../store/core/change.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { CONFIG, type FileKind, SECRET } from "../../core/file-kind.js";
+import { planFormerVersion, usersOf } from "../../secrets/core/rotation.js";
+import { planServiceCreate, planServiceUpdate } from "../../services/core/service-changes.js";
+import { restoredSpec } from "./restored-spec.js";
+
+export function kindOf({ Kind }: ReleasedFile): FileKind {
+  return Kind === "secret" ? SECRET : CONFIG;
+}
+
+/** @throws FailedPreconditionError */
+export function restoreFile(
+  view: StoreView,
+  target: Release,
+  released: ReleasedFile,
+): readonly Change[] {
+  const kind = kindOf(released);
+  const file = kind.all(view).find(({ id }) => id === released.ID);
+  if (file === undefined || !isKnownAs(file, released.Name))
+    throw new FailedPreconditionError("its version of that release was removed");
+  const current = kind.byName(view, released.Name);
+  if (!released.IsCurrent || current?.id === file.id) return [];
+  if (current !== undefined) checkOfStack(current.spec.Labels, target);
+  const { Name: ownName = "" } = file.spec;
+  for (const { frame } of usersOf(kind, view, ownName, []).services)
+    if (frame.Labels?.[STACK_LABEL] !== target.Stack)
+      throw new FailedPreconditionError(
+        `service ${serviceName(frame)} uses that version as ${ownName}`,
+      );
+  return planFormerVersion(kind, view, file);
+}
+
+interface ServiceRestore {
+  readonly spec: ServiceSpec;
+  readonly forceUpdate: number | undefined;
+  /** For a service that no longer exists. */
+  readonly newId: ServiceId;
+  readonly atMs: number;
+  readonly by?: string | undefined;
+}
+
+/**
+ * An update by the service's update settings, which holds at no canaries and ends a hold.
+ * @throws ClusterError
+ */
+export function restoreService(
+  view: StoreView,
+  target: Release,
+  { forceUpdate, newId, spec, ...authorship }: ServiceRestore,
+): readonly Change[] {
+  const restored = restoredSpec(view, target, spec);
+  const { frame } = restored;
+  const present = view.serviceByName(serviceName(frame));
+  if (present === undefined) return [planServiceCreate(view, newId, restored, authorship)];
+  checkOfStack(present.frame.Labels, target);
+  // The tasks that a failed update has left are kept only if the template is exactly theirs.
+  const digest = templateDigest(restored.template);
+  const same = view
+    .revisions(present.id)
+    .findLast((one) => templateDigest(one.template) === digest);
+  const template = {
+    ...(same ?? restored).template,
+    ...(forceUpdate !== undefined && { ForceUpdate: forceUpdate }),
+  };
+  const change = planServiceUpdate(
+    view,
+    present,
+    { frame, template },
+    { ...authorship, expectedVersion: present.version },
+  );
+  const { newRevision } = change;
+  const isSameFrame =
+    canonicalText(comparableSpec(frame)) === canonicalText(comparableSpec(present.frame));
+  if (newRevision === undefined && isSameFrame && !isUpdatePaused(present.update)) return [];
+  const undoes = newRevision && same && same.number !== present.revision;
+  return [
+    undoes ? { ...change, newRevision: { ...newRevision, rollbackOf: same.number } } : change,
+    ...planServiceCredential(view, present.id, "current"),
+  ];
+}
+
+function checkOfStack(labels: ServiceSpec["Labels"], { Stack }: Release): void {
+  if (labels?.[STACK_LABEL] !== Stack)
+    throw new FailedPreconditionError("it exists, and is not of this stack");
+}

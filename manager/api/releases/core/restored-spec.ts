@@ -1,0 +1,80 @@
+/** The spec that a rollback gives a service: that of the release, except for what is no part of a release. */
+import type { Release } from "../../../../shared/docker-api/release.js";
+import type { ServiceFrame, ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
+import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { backupLabel, backupSettingsOf } from "../../../../shared/model/backup-policy.js";
+import { localVolumes } from "../../../../shared/model/local-volumes.js";
+import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { withStoredImage } from "../../../images/core/image-use.js";
+import { releasesOf } from "../../../releases/core/read-releases.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { CONFIG, SECRET } from "../../core/file-kind.js";
+import { withNetworkIds } from "../../networks/core/network-changes.js";
+import { type AcceptedSpec, splitSpec } from "../../services/core/service-changes.js";
+
+/** @throws ClusterError a network or an image of the cluster no longer exists */
+export function restoredSpec(view: StoreView, target: Release, spec: ServiceSpec): AcceptedSpec {
+  const { frame, template: released } = splitSpec(spec);
+  const present = view.serviceByName(serviceName(frame));
+  const template = withStoredImage(
+    view,
+    withNetworkIds(view, withExternalFiles(view, target, released, present)),
+  );
+  if (present === undefined) return { frame, template };
+  const { Replicated } = present.frame.Mode ?? {};
+  const keepsScale =
+    Replicated && frame.Mode?.Replicated && !isScaledByFile(view, target, serviceName(frame));
+  const Labels = withPresentPolicies({ frame, template }, present.frame);
+  return { frame: { ...frame, Labels, ...(keepsScale && { Mode: { Replicated } }) }, template };
+}
+
+/** As in a deployment, a service that a user has scaled keeps its size unless a file sets it. */
+function isScaledByFile(view: StoreView, target: Release, name: string): boolean {
+  return releasesOf(view, target.Stack).some(
+    ({ Number, Source }) =>
+      Number >= target.Number &&
+      Source?.Services.some(({ Name, Replicas }) => Name === name && Replicas !== undefined),
+  );
+}
+
+/** An external secret may have been rotated because it leaked, and is not the stack's to take back. */
+function withExternalFiles(
+  view: StoreView,
+  target: Release,
+  template: TaskSpec,
+  present: Service | undefined,
+): TaskSpec {
+  const { ContainerSpec: container } = template;
+  if (container === undefined) return template;
+  const mounted =
+    (present && view.revision(present.id, present.revision)?.template.ContainerSpec) ?? {};
+  const ContainerSpec = [SECRET, CONFIG]
+    .filter((kind) => kind.references(container).length > 0)
+    .reduce(
+      (mapped, kind) =>
+        kind.mapReferences(mapped, ({ id, name }) => {
+          if (target.Files.some(({ ID }) => ID === id)) return undefined;
+          const file =
+            kind.references(mounted).find((one) => one.name === name) ?? kind.byName(view, name);
+          return file && { id: file.id, name };
+        }),
+      container,
+    );
+  return { ...template, ContainerSpec };
+}
+
+/** An earlier policy could end the backups of a volume, or delete those that the present one keeps. */
+function withPresentPolicies(
+  { frame, template }: AcceptedSpec,
+  present: ServiceFrame,
+): Record<string, string> {
+  const labels = new Map(Object.entries(frame.Labels ?? {}));
+  for (const [volume, settings] of backupSettingsOf(present.Labels)) {
+    if (!localVolumes(template).includes(volume)) continue;
+    for (const name of Object.keys(backupSettingsOf(frame.Labels).get(volume) ?? {}))
+      labels.delete(backupLabel(volume, name));
+    for (const [name, value = ""] of Object.entries(settings))
+      labels.set(backupLabel(volume, name), value);
+  }
+  return Object.fromEntries(labels);
+}

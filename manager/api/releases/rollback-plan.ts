@@ -1,0 +1,231 @@
+/**
+ * Makes all changes of a rollback on a copy of the state, with the checks of the real ones. So a rollback
+ * that cannot be whole is refused before its first change.
+ */
+import { findDifferences } from "../../../shared/differences.js";
+import type {
+  Release,
+  ReleaseDependency,
+  ReleasedFile,
+  RollbackPlan,
+  RollbackStep,
+} from "../../../shared/docker-api/release.js";
+import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { assert } from "../../../shared/errors/assert.js";
+import { ClusterError, FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
+import { newId, type ServiceId } from "../../../shared/model/ids.js";
+import { type Service, serviceName } from "../../../shared/model/service.js";
+import { shouldRun } from "../../../shared/model/task-state.js";
+import type { Random } from "../../../shared/ports/random.js";
+import { isServing } from "../../networks/state/core/service-endpoints.js";
+import type { ExplainContext } from "../../orchestration/explain/core/explain-service.js";
+import { SimulatedState } from "../../orchestration/explain/core/simulated-state.js";
+import { servicesOf } from "../../releases/core/stack-content.js";
+import { releasedSpecs } from "../../releases/release-records.js";
+import { applyChange } from "../../store/core/apply/change.js";
+import type { Change } from "../../store/core/change.js";
+import { Draft } from "../../store/core/draft.js";
+import { Head } from "../../store/core/head.js";
+import type { ApiClient } from "../access/api-client.js";
+import { checkServiceChanges } from "../access/check-service-changes.js";
+import { findService } from "../core/find-object.js";
+import { dryRunChange } from "../explain/core/dry-run-change.js";
+import { checkRouterObjects } from "../routes/check-routes.js";
+import { mapInSteps, type Steps } from "../run-in-slices.js";
+import { usersOf } from "../secrets/core/rotation.js";
+import { policyWarnings } from "../services/core/policy-warnings.js";
+import { modeOf, splitSpec } from "../services/core/service-changes.js";
+import { interruptionOf } from "../stacks/core/interruption.js";
+import { namedSpec } from "../stacks/core/stack-changes.js";
+import { kindOf, restoreFile, restoreService } from "./core/restore-changes.js";
+import { type RollbackOrder, rollbackOrder } from "./core/rollback-order.js";
+
+interface RollbackInput extends ExplainContext {
+  readonly target: Release;
+  readonly client: ApiClient;
+  readonly random: Random;
+}
+
+/** @throws FailedPreconditionError with every object that cannot return */
+export function* planRollback(input: RollbackInput): Steps<RollbackPlan> {
+  // The newer version of a service may need the added services until it is replaced.
+  let dryRun = new RollbackDryRun(input);
+  let plan = yield* dryRun.run("last");
+  if (plan.Remove.length > 0 && dryRun.problems.size + dryRun.waiting.length > 0) {
+    dryRun = new RollbackDryRun(input);
+    plan = yield* dryRun.run("first");
+  }
+  if (dryRun.problems.size === 0) return plan;
+  const { Number, Stack } = input.target;
+  const problems = [...dryRun.problems].map(([object, problem]) => `\n  ${object}: ${problem}`);
+  throw new FailedPreconditionError(
+    `stack ${Stack} cannot return to release ${Number}, so the rollback has changed nothing:${problems.join("")}`,
+  );
+}
+
+class RollbackDryRun {
+  readonly problems = new Map<string, string>();
+  readonly waiting: string[] = [];
+  readonly #input: RollbackInput;
+  readonly #state: Head;
+  readonly #simulation: SimulatedState;
+  /** The services of the stack before the rollback, by name. */
+  readonly #present: ReadonlyMap<string, Service>;
+  readonly #steps = new Map<string, RollbackStep>();
+  /** Names of the services that get new tasks. */
+  readonly #replaced = new Set<string>();
+
+  constructor(input: RollbackInput) {
+    this.#input = input;
+    const state = input.copyState();
+    assert(state instanceof Head, "a dry run needs a speculative head");
+    this.#state = state;
+    this.#simulation = new SimulatedState(this.#state, input.time);
+    this.#present = new Map(
+      servicesOf(this.#state, input.target.Stack).map((one) => [serviceName(one.frame), one]),
+    );
+  }
+
+  *run(removal: "first" | "last"): Steps<RollbackPlan> {
+    const { target } = this.#input;
+    const before = [...this.#present.values()];
+    const { jobs, removed, restored } = rollbackOrder(this.#state, target);
+    if (removal === "first") this.#remove(removed);
+    const Files = (yield* mapInSteps(target.Files, (file) => this.#restoreFile(file))).flat();
+    yield* this.#restoreAll(restored);
+    if (removal === "last") this.#remove(removed);
+    return {
+      Target: target,
+      Files,
+      Services: [...this.#steps.values()],
+      Remove: removed.map(({ frame, id }) => ({ ID: id, Name: serviceName(frame) })),
+      RemovesFirst: removal === "first",
+      Jobs: jobs,
+      Warnings: [...policyWarnings(this.#state, before), ...this.#warnings(Files)],
+    };
+  }
+
+  #remove(services: readonly Service[]): void {
+    for (const { frame, id: serviceId } of services) {
+      const removal = this.#check(`service ${serviceName(frame)}`, () => [
+        { kind: "remove-service", serviceId },
+      ]);
+      const tasks = this.#state
+        .tasksOfService(serviceId)
+        .filter(({ desired }) => shouldRun(desired));
+      this.#simulation.update(({ apply }) => {
+        removal?.forEach(apply);
+        for (const { id: taskId } of tasks) apply({ kind: "want-task", taskId, desired: "remove" });
+      });
+    }
+  }
+
+  /** @returns the file if it changes */
+  #restoreFile(file: ReleasedFile): ReleasedFile[] {
+    const changes = this.#check(`${file.Kind} ${file.Name}`, () =>
+      restoreFile(this.#state, this.#input.target, file),
+    );
+    return this.#simulation.update(({ apply }) => changes?.forEach(apply)) ? [file] : [];
+  }
+
+  /** A service whose port or route a later one still has is tried again after the others. */
+  *#restoreAll(order: RollbackOrder["restored"]): Steps<void> {
+    const specs = new Map(
+      releasedSpecs(this.#state, this.#input.target).map((spec) => [spec.Name, spec]),
+    );
+    yield* mapInSteps([...order], ([name, needed]) => this.#restore(specs.get(name) ?? {}, needed));
+    for (const [name, dependencies] of [...order].reverse()) {
+      if (this.#steps.has(name)) continue;
+      const earlier = [...this.#steps.keys()].map(
+        (Name) => ({ Name, Condition: "service_started", Restarts: false }) as const,
+      );
+      this.#restore(specs.get(name) ?? {}, [...dependencies, ...earlier]);
+      yield;
+    }
+  }
+
+  #restore(spec: ServiceSpec, dependencies: readonly ReleaseDependency[]): void {
+    const { random, target, time } = this.#input;
+    const [view, Name] = [this.#state, serviceName(spec)];
+    const present = this.#present.get(Name);
+    const replaced = present && modeOf(present.frame) !== modeOf(spec) ? present : undefined;
+    if (replaced && view.service(replaced.id)) this.#remove([replaced]);
+    const before = view.serviceByName(Name);
+    const follows = dependencies.some((one) => one.Restarts && this.#replaced.has(one.Name));
+    const forceUpdate =
+      before && follows
+        ? 1 + (view.revision(before.id, before.revision)?.template.ForceUpdate ?? 0)
+        : undefined;
+    const restore = { spec, forceUpdate, newId: newId<ServiceId>(random), atMs: time.atMs };
+    const changes = this.#check(`service ${Name}`, () => restoreService(view, target, restore));
+    if (changes === undefined) return;
+    this.#steps.set(Name, {
+      Name,
+      ...(changes[0] ? this.#simulate(changes[0], spec) : { Do: "keep", Differences: [] }),
+      ...(replaced && {
+        Do: "replace",
+        Interruption: "it is removed and created again, to change its mode",
+      }),
+      DependsOn: dependencies.filter((one) => this.#steps.has(one.Name)),
+      ...(forceUpdate !== undefined && { ForceUpdate: forceUpdate }),
+    });
+  }
+
+  #simulate(change: Change, spec: ServiceSpec): Omit<RollbackStep, "DependsOn" | "Name"> {
+    const [view, name] = [this.#state, serviceName(spec)];
+    const before = view.serviceByName(name);
+    const old = before && namedSpec(view, before);
+    const serving = before ? view.tasksOfService(before.id).filter(isServing) : [];
+    const plan = dryRunChange(this.#input, () => change, this.#simulation);
+    for (const { Reason } of plan.Waiting)
+      this.waiting.push(`tasks of ${name} would wait: ${Reason}`);
+    if (plan.Revision !== before?.revision) this.#replaced.add(name);
+    if (before === undefined) return { Do: "create", Differences: [] };
+    const Differences = findDifferences(old, namedSpec(view, findService(view, before.id)));
+    const Interruption = interruptionOf(splitSpec(spec), serving, plan);
+    return { Do: "update", Differences, ...(Interruption && { Interruption }) };
+  }
+
+  /** Tries the changes and takes them back. @returns undefined if they are refused */
+  #check(object: string, plan: () => readonly Change[]): readonly Change[] | undefined {
+    const { client, time } = this.#input;
+    // A head takes back all changes since this mark.
+    this.#state.proposed();
+    const draft = new Draft(this.#state, { atMs: time.atMs, sequence: this.#state.sequence + 1 });
+    try {
+      const changes = plan();
+      for (const change of changes) applyChange(draft, change);
+      checkRouterObjects(this.#state, draft.events(), time.atMs);
+      checkServiceChanges(this.#state, draft.events(), client);
+      this.problems.delete(object);
+      return changes;
+    } catch (error) {
+      if (!(error instanceof ClusterError)) throw error;
+      this.problems.set(object, error.message);
+      return undefined;
+    } finally {
+      draft.rollback();
+    }
+  }
+
+  #warnings(files: RollbackPlan["Files"]): string[] {
+    const warnings = [...this.waiting];
+    for (const file of files)
+      for (const { frame } of usersOf(kindOf(file), this.#state, file.Name, [...this.#steps.keys()])
+        .services)
+        warnings.push(
+          `service ${serviceName(frame)} is not rolled back, and keeps its version of the ${file.Kind} ${file.Name}`,
+        );
+    for (const { HasRegistryAuth, Image, Name } of this.#input.target.Services) {
+      if (HasRegistryAuth && ["create", "replace"].includes(this.#steps.get(Name)?.Do ?? ""))
+        warnings.push(
+          `the registry credential of ${Name} was removed with the service: if ${Image} cannot be pulled, run \`skep registry login\``,
+        );
+      if (this.#replaced.has(Name) && !Image.includes("@"))
+        warnings.push(
+          `the release has no digest of the image ${Image}, so ${Name} gets the image that has this name now`,
+        );
+    }
+    return warnings;
+  }
+}

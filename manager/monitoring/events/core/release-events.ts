@@ -1,0 +1,17 @@
+/** A new release is one event, whose action is its outcome. */
+import type { RecordChange } from "../../../records/core/read-records.js";
+import type { ClusterEvent } from "./cluster-event.js";
+
+export function releaseEvents({ after, before }: RecordChange): readonly ClusterEvent[] {
+  if (after?.kind !== "release" || before !== undefined) return [];
+  const { By, Message, Number, Outcome, RollbackOf, Source, Stack } = after.facts.release;
+  const attributes = {
+    name: Stack,
+    number: String(Number),
+    ...(By && { by: By.User }),
+    ...(Source?.Commit && { commit: Source.Commit }),
+    ...(RollbackOf !== undefined && { "rollback-of": String(RollbackOf) }),
+    ...(Message && { message: Message }),
+  };
+  return [{ type: "release", action: Outcome, id: after.uid, attributes, atMs: after.updatedAtMs }];
+}

@@ -1,0 +1,118 @@
+/** Decides what the history of a stack stores and keeps, and to which release a rollback returns. */
+import type { Release } from "../../../shared/docker-api/release.js";
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
+import { hasFailed, hasWorked, RELEASES_KEPT } from "../../../shared/model/release.js";
+import { canonicalText } from "../../../shared/model/stable-hash.js";
+import type { Facts } from "../../../shared/records/record.js";
+
+type Entry = Facts<"release">;
+
+/** Oldest first. */
+export type History = readonly Entry[];
+
+/**
+ * The release that undoes the last change. Rollbacks in a row go further back, and never return to
+ * what one of them has undone.
+ * @param digest of the stack as it is now
+ */
+export function defaultTarget(history: History, digest: string): Release | undefined {
+  const latest = history.at(-1);
+  if (latest === undefined) return undefined;
+  const { release } = latest;
+  // The services may have rolled back by themselves, so the target can equal the present stack.
+  if (!hasWorked(release))
+    return numbered(history, release.RollbackOf)?.release ?? newestWorking(history, () => true);
+  if (latest.digest !== digest) return release;
+  let origin: Entry | undefined = latest;
+  while (origin?.release.RollbackOf !== undefined)
+    origin = numbered(history, origin.release.RollbackOf);
+  if (origin === undefined) return undefined;
+  const present = [effectOf(latest), effectOf(origin)];
+  return newestWorking(history, (entry) => !present.includes(effectOf(entry)));
+}
+
+function newestWorking(history: History, isWanted: (entry: Entry) => boolean): Release | undefined {
+  let limit = Infinity;
+  for (const entry of history.toReversed()) {
+    const { release } = entry;
+    if (release.Number > limit) continue;
+    if (hasWorked(release) && isWanted(entry)) return release;
+    limit = release.RollbackOf ?? limit;
+  }
+  return undefined;
+}
+
+/** The number of replicas is a part of a release only where its file sets it. */
+function effectOf({ digest, release }: Entry): string {
+  const scaled = release.Source?.Services.filter(({ Replicas }) => Replicas !== undefined) ?? [];
+  return canonicalText([
+    digest,
+    Object.fromEntries(scaled.map(({ Name, Replicas }) => [Name, Replicas])),
+  ]);
+}
+
+function numbered(history: History, number: number | undefined): Entry | undefined {
+  return history.find(({ release }) => release.Number === number);
+}
+
+/** @throws FailedPreconditionError with the reason why there is no such target */
+export function chooseTarget(
+  history: History,
+  {
+    digest,
+    stack,
+    to,
+  }: { readonly stack: string; readonly digest: string; readonly to: number | undefined },
+): Release {
+  if (history.length === 0)
+    throw new FailedPreconditionError(
+      `stack ${stack} has no releases: the next \`skep deploy\` or \`skep stack deploy\` stores one`,
+    );
+  const target = to === undefined ? defaultTarget(history, digest) : numbered(history, to)?.release;
+  if (target === undefined) {
+    const missing =
+      to === undefined ? "earlier release that is known to have worked" : `release ${to}`;
+    throw new FailedPreconditionError(
+      `stack ${stack} has no ${missing}: choose one from \`skep history -p ${stack}\``,
+    );
+  }
+  if (target.IsTooLarge === true)
+    throw new FailedPreconditionError(
+      `release ${target.Number} of ${stack} was too large to be stored: deploy its source instead`,
+    );
+  // A rollback to it would remove the whole stack.
+  if (target.Services.length === 0)
+    throw new FailedPreconditionError(`release ${target.Number} of ${stack} has no services`);
+  return target;
+}
+
+/** Whether other commands have changed the stack, other than by undoing a release that did not work. */
+export function isUnrecorded(history: History, digest: string): boolean {
+  const known = [history.at(-1), numbered(history, newestWorking(history, () => true)?.Number)];
+  return known.every((entry) => entry?.digest !== digest);
+}
+
+/** Whether no client has seen how this release, which the stack still has, turned out. */
+export function isUnconfirmed(latest: Entry, digest: string): boolean {
+  return latest.digest === digest && !hasWorked(latest.release) && !hasFailed(latest.release);
+}
+
+/** Whether a deployment that has changed nothing is worth a release. A new commit alone is not. */
+export function addsToHistory(history: History, { digest, release }: Entry): boolean {
+  const latest = history.at(-1);
+  if (latest?.digest !== digest || hasFailed(release)) return true;
+  if (hasWorked(release) && !hasWorked(latest.release)) return true;
+  const { Number, RollbackOf } = latest.release;
+  if (release.RollbackOf !== undefined) return ![Number, RollbackOf].includes(release.RollbackOf);
+  const reading = ({ Source }: Release): string => canonicalText({ ...Source, Commit: "" });
+  return reading(release) !== reading(latest.release);
+}
+
+/** However many deployments fail, the release that undoes them stays. */
+export function expiredReleases(history: History): Release[] {
+  const target = defaultTarget(history, history.at(-1)?.digest ?? "");
+  return history
+    .slice(0, -RELEASES_KEPT)
+    .map(({ release }) => release)
+    .filter((release) => release !== target);
+}

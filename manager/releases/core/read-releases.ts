@@ -1,0 +1,25 @@
+/** Finds the releases of stacks, and what they keep from being collected. */
+import type { Release } from "../../../shared/docker-api/release.js";
+import type { StoredRecord } from "../../../shared/records/record.js";
+import { listRecords } from "../../records/core/read-records.js";
+import type { StoreView } from "../../store/core/view.js";
+
+export function releaseKey({ Number, Stack }: Pick<Release, "Number" | "Stack">): string {
+  return `${Stack}/${Number}`;
+}
+
+/** Oldest first, without the running deployment. */
+export function releaseRecords(view: StoreView, stack: string): StoredRecord<"release">[] {
+  return listRecords(view, "release")
+    .filter(({ facts }) => facts.release.Stack === stack)
+    .sort((a, b) => a.facts.release.Number - b.facts.release.Number);
+}
+
+/** Oldest first, without the running deployment. */
+export function releasesOf(view: StoreView, stack: string): Release[] {
+  return releaseRecords(view, stack).map(({ facts }) => facts.release);
+}
+
+export function allReleases(view: StoreView): Release[] {
+  return listRecords(view, "release").map(({ facts }) => facts.release);
+}

@@ -1,0 +1,203 @@
+/**
+ * Begins, renews and ends the deployments of stacks. A stack has at most one lease, and the command that
+ * removes it stores the release. Each function can be repeated after its answer was lost.
+ */
+import type {
+  DeploymentBegin,
+  DeploymentEnd,
+  DeploymentLease,
+  DeploymentResult,
+  Release,
+} from "../../shared/docker-api/release.js";
+import { FailedPreconditionError, TooLargeError } from "../../shared/errors/cluster-error.js";
+import { canaryRevision } from "../../shared/model/canary.js";
+import { hasFailed } from "../../shared/model/release.js";
+import type { StoredRecord } from "../../shared/records/record.js";
+import { findRecord, listRecords } from "../records/core/read-records.js";
+import { createRecord, removeRecord, updateRecord } from "../records/write-records.js";
+import type { StoreView } from "../store/core/view.js";
+import type { Transaction } from "../store/store-access.js";
+import {
+  addsToHistory,
+  chooseTarget,
+  defaultTarget,
+  expiredReleases,
+  type History,
+  isUnconfirmed,
+  isUnrecorded,
+} from "./core/history.js";
+import { releaseKey, releaseRecords, releasesOf } from "./core/read-releases.js";
+import {
+  isStackRunning,
+  servicesOf,
+  type StackContent,
+  stackContent,
+} from "./core/stack-content.js";
+import { SOURCE_BYTES_MAX, storeRelease } from "./release-records.js";
+
+/** The message of a failure can have many lines. */
+const MESSAGE_LENGTH_MAX = 1000;
+
+type Lease = StoredRecord<"deployment">;
+
+export interface Deployer {
+  readonly stack: string;
+  readonly id: string;
+  readonly by: NonNullable<Release["By"]>;
+}
+
+class LeaseLostError extends FailedPreconditionError {
+  constructor() {
+    super(
+      "this deployment has lost its lease, because its client was out of contact or its stack was removed: see `skep history`, and run it again",
+    );
+  }
+}
+
+/** @throws FailedPreconditionError it has ended before, or its rollback has no target; TooLargeError */
+export function beginDeployment(
+  tx: Transaction,
+  deployer: Deployer,
+  { Rollback, Source }: DeploymentBegin,
+): DeploymentLease {
+  const { by, id, stack } = deployer;
+  const running = findRecord(tx.view, "deployment", stack);
+  if (running !== undefined)
+    return { IsGranted: isHeldBy(running, deployer), Release: running.facts.release };
+  const history = historyOf(tx.view, stack);
+  if (history.some((entry) => entry.id === id)) throw new LeaseLostError();
+  const bytes = Buffer.byteLength(JSON.stringify(Source ?? {}));
+  if (bytes > SOURCE_BYTES_MAX)
+    throw new TooLargeError("the list of services", { bytes, limitBytes: SOURCE_BYTES_MAX });
+  const content = stackContent(tx.view, stack);
+  const { digest } = content;
+  const target = Rollback && chooseTarget(history, { stack, digest, to: Rollback.To });
+  recordFoundStack(tx, stack, content);
+  const source = target === undefined ? Source : target.Source;
+  const release = {
+    ...nextRelease(tx, stack, "running"),
+    By: by,
+    ...(source && { Source: source }),
+    ...(target && { RollbackOf: target.Number }),
+  };
+  createRecord(tx, { kind: "deployment", key: stack, facts: { id, release, digest, renewals: 0 } });
+  return { IsGranted: true, Release: release };
+}
+
+/** A rollback must be able to return to the stack as it was, whichever commands have made it so. */
+function recordFoundStack(tx: Transaction, stack: string, content: StackContent): void {
+  const latest = releaseRecords(tx.view, stack).at(-1);
+  const confirmed = isStackRunning(tx.view, stack) && { WasRunning: true };
+  if (latest !== undefined && isUnconfirmed(latest.facts, content.digest))
+    updateRecord<"release">(tx, latest, { release: { ...latest.facts.release, ...confirmed } });
+  if (content.specs.length === 0 || !isUnrecorded(historyOf(tx.view, stack), content.digest))
+    return;
+  const release = { ...nextRelease(tx, stack, "found"), ...confirmed };
+  if (latest?.facts.release.Source !== undefined) {
+    const { Commit: _outdated, ...source } = latest.facts.release.Source;
+    release.Source = source;
+  }
+  storeRelease(tx, { release }, content);
+}
+
+function nextRelease(
+  { atMs, view }: Transaction,
+  Stack: string,
+  Outcome: Release["Outcome"],
+): Release {
+  const Number = (releasesOf(view, Stack).at(-1)?.Number ?? 0) + 1;
+  return {
+    Stack,
+    Number,
+    Outcome,
+    StartedAt: new Date(atMs).toISOString(),
+    Services: [],
+    Files: [],
+  };
+}
+
+/** @throws FailedPreconditionError */
+export function leaseOf(view: StoreView, deployer: Deployer): Lease {
+  const lease = findRecord(view, "deployment", deployer.stack);
+  if (lease === undefined || !isHeldBy(lease, deployer)) throw new LeaseLostError();
+  return lease;
+}
+
+/** Fences the writes of a deployment. @throws FailedPreconditionError it has ended */
+export function checkDeploymentRuns(view: StoreView, id: string): void {
+  if (!listRecords(view, "deployment").some(({ facts }) => facts.id === id))
+    throw new LeaseLostError();
+}
+
+function isHeldBy({ facts }: Lease, { by, id }: Deployer): boolean {
+  return facts.id === id && facts.release.By?.User === by.User;
+}
+
+/** @throws FailedPreconditionError */
+export function renewDeployment(tx: Transaction, deployer: Deployer): void {
+  const lease = leaseOf(tx.view, deployer);
+  updateRecord<"deployment">(tx, lease, { renewals: lease.facts.renewals + 1 });
+}
+
+export function endDeployment(
+  tx: Transaction,
+  deployer: Deployer,
+  end: DeploymentEnd,
+): DeploymentResult {
+  const lease = findRecord(tx.view, "deployment", deployer.stack);
+  if (lease === undefined || !isHeldBy(lease, deployer)) return resultOf(tx.view, deployer);
+  endLease(tx, lease, end);
+  const result = resultOf(tx.view, deployer);
+  // A deployment that waits must not come between the failure and its rollback.
+  if (end.RollbackID !== undefined && result.RollbackTo !== undefined)
+    beginDeployment(
+      tx,
+      { ...deployer, id: end.RollbackID },
+      { Rollback: { To: result.RollbackTo } },
+    );
+  return result;
+}
+
+export function endLease(
+  tx: Transaction,
+  { facts, key: stack }: Lease,
+  { Message, Outcome }: DeploymentEnd,
+): void {
+  removeRecord(tx, "deployment", stack);
+  if (Outcome !== "refused") {
+    const holds = servicesOf(tx.view, stack).some((one) => canaryRevision(one) !== undefined);
+    const release: Release = {
+      ...facts.release,
+      Outcome: Outcome === "succeeded" && holds ? "canaries" : Outcome,
+      EndedAt: new Date(tx.atMs).toISOString(),
+      ...(Message && { Message: Message.slice(0, MESSAGE_LENGTH_MAX) }),
+    };
+    const content = stackContent(tx.view, stack);
+    const { digest } = content;
+    if (digest !== facts.digest || addsToHistory(historyOf(tx.view, stack), { release, digest }))
+      storeRelease(tx, { id: facts.id, release }, content);
+  }
+  for (const release of expiredReleases(historyOf(tx.view, stack)))
+    if (release.Number !== facts.release.RollbackOf)
+      removeRecord(tx, "release", releaseKey(release));
+}
+
+function resultOf(view: StoreView, { id, stack }: Deployer): DeploymentResult {
+  const history = historyOf(view, stack);
+  const [own, latest] = [history.find((entry) => entry.id === id), history.at(-1)];
+  if (own === undefined) return { IsStored: false, ...(latest && { Release: latest.release }) };
+  const target =
+    own === latest && hasFailed(own.release) ? defaultTarget(history, own.digest) : undefined;
+  const canReturn = target !== undefined && target.Services.length > 0;
+  return { IsStored: true, Release: own.release, ...(canReturn && { RollbackTo: target.Number }) };
+}
+
+/** This also ends a running deployment, which would otherwise create a removed stack again. */
+export function removeHistory(tx: Transaction, stack: string): void {
+  removeRecord(tx, "deployment", stack);
+  for (const { key } of releaseRecords(tx.view, stack)) removeRecord(tx, "release", key);
+}
+
+export function historyOf(view: StoreView, stack: string): History {
+  return releaseRecords(view, stack).map(({ facts }) => facts);
+}

@@ -1,0 +1,43 @@
+/** Stores a release with the specs of its services, and reads them again. */
+import { gunzipSync, gzipSync } from "node:zlib";
+
+import type { Release } from "../../shared/docker-api/release.js";
+import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import { assert } from "../../shared/errors/assert.js";
+import type { Facts } from "../../shared/records/record.js";
+import { findRecord } from "../records/core/read-records.js";
+import { createRecord } from "../records/write-records.js";
+import type { StoreView } from "../store/core/view.js";
+import { COMMAND_BYTES_MAX } from "../store/limits.js";
+import type { Transaction } from "../store/store-access.js";
+import { releaseKey } from "./core/read-releases.js";
+import type { StackContent } from "./core/stack-content.js";
+
+/** One command may have the content of a release, and the sources of two. */
+const CONTENT_BYTES_MAX = COMMAND_BYTES_MAX / 2;
+export const SOURCE_BYTES_MAX = COMMAND_BYTES_MAX / 6;
+
+/** A deployment must be able to end, so a stack that is too large is stored without its content. */
+export function storeRelease(
+  tx: Transaction,
+  facts: Omit<Facts<"release">, "digest">,
+  { digest, Files, Services, specs }: StackContent,
+): void {
+  const data = gzipSync(JSON.stringify(specs));
+  const fits =
+    Buffer.byteLength(JSON.stringify([Files, Services, data.toString("base64")])) <=
+    CONTENT_BYTES_MAX;
+  const release = { ...facts.release, ...(fits ? { Files, Services } : { IsTooLarge: true }) };
+  createRecord(tx, {
+    kind: "release",
+    key: releaseKey(release),
+    facts: { ...facts, digest, release },
+    ...(fits && { privateText: data }),
+  });
+}
+
+export function releasedSpecs(view: StoreView, release: Release): ServiceSpec[] {
+  const record = findRecord(view, "release", releaseKey(release));
+  assert(record !== undefined, `release ${releaseKey(release)} is not stored`);
+  return JSON.parse(gunzipSync(Buffer.from(record.data, "base64")).toString()) as ServiceSpec[];
+}

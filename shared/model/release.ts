@@ -1,0 +1,21 @@
+/** What clients and managers agree on about releases, and about the lease of a deployment. */
+import { MINUTE_MS } from "../core/time.js";
+import type { Release } from "../docker-api/release.js";
+
+/** It has the id of a deployment. The leader refuses the request's writes once that has ended. */
+export const DEPLOYMENT_HEADER = "x-skep-deployment";
+
+/** In this time, a client can notice that its manager is lost and reach another one. */
+export const LEASE_MS = MINUTE_MS;
+
+/** Each release keeps its images and files from being collected. */
+export const RELEASES_KEPT = 20;
+
+/** Only such a release is the target of a rollback without a number. */
+export function hasWorked({ Outcome, WasRunning }: Release): boolean {
+  return Outcome === "succeeded" || WasRunning === true;
+}
+
+export function hasFailed({ Outcome }: Release): boolean {
+  return Outcome === "failed" || Outcome === "interrupted";
+}

@@ -1,0 +1,15 @@
+/** The records of a stack's deployments. */
+import { Type } from "@sinclair/typebox";
+
+import { Release } from "../docker-api/release.js";
+import { Text, Uint64 } from "../docker-api/schema.js";
+
+export const RELEASE_KINDS = {
+  /** The lease of the running deployment. Its key is the stack's name. `digest` is that of the stack before. */
+  deployment: Type.Object({ id: Text, release: Release, digest: Text, renewals: Uint64 }),
+  /**
+   * Its key is `STACK/NUMBER`, and its private part has the specs of the services as compressed JSON.
+   * `id` is that of its deployment.
+   */
+  release: Type.Object({ id: Type.Optional(Text), release: Release, digest: Text }),
+};
