@@ -1,9 +1,12 @@
 /** Builds an image with the user's own Docker. */
-import { resolve } from "node:path";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
 
 import type { CommandContext } from "../context.js";
 import { UsageError } from "../errors.js";
-import { type BuildRequest, isRemoteContext } from "./build-request.js";
+import { IGNORE_FILE, packContext, PACKED_DOCKERFILE } from "./build-context.js";
+import type { BuildRequest } from "./build-request.js";
 import { askProgram, runProgram } from "./programs.js";
 
 export type Builder = "buildx" | "classic";
@@ -21,26 +24,68 @@ export async function findBuilder(context: CommandContext): Promise<Builder> {
   return buildx === undefined || context.env["DOCKER_BUILDKIT"] === "0" ? "classic" : "buildx";
 }
 
-/** @throws FailedPreconditionError */
+interface BuildOptions {
+  readonly builder: Builder;
+  readonly isQuiet: boolean;
+  readonly what: string;
+}
+
+/** Where Docker finds the Dockerfile and the context. `-` is the input. */
+interface Sources {
+  readonly file: string;
+  readonly place: string;
+  readonly input?: string | AsyncIterable<Buffer> | undefined;
+}
+
+/** @throws ClusterError */
 export async function buildLocally(
   context: CommandContext,
   build: BuildRequest,
-  {
-    builder,
-    isQuiet,
-    what,
-  }: { readonly builder: Builder; readonly isQuiet: boolean; readonly what: string },
+  options: BuildOptions,
+): Promise<void> {
+  const { context: place, dockerfile, files, inline } = build;
+  const run = (sources: Sources): Promise<void> => runBuild(context, build, sources, options);
+  const isClassic = options.builder === "classic";
+  // The classic builder does not look beside the Dockerfile, and BuildKit may pass over an empty file there.
+  const findsRules =
+    files?.ignoreFile === resolve(place, IGNORE_FILE) || (!isClassic && files?.patterns !== "");
+  if (files === undefined || (files.isAsOnDisk && findsRules)) {
+    const path = files === undefined ? dockerfile : resolve(place, dockerfile);
+    await run({ file: inline === undefined ? path : "-", place, input: inline });
+  } else if (isClassic) {
+    await run({ file: PACKED_DOCKERFILE, place: "-", input: packContext(place, files) });
+  } else {
+    const folder = await mkdtemp(join(tmpdir(), "skep-build-"));
+    try {
+      const file = join(folder, "Dockerfile");
+      await writeFile(file, files.dockerfile);
+      await writeFile(file + IGNORE_FILE, `${files.patterns}\n`);
+      await run({ file, place });
+    } finally {
+      await rm(folder, { recursive: true, force: true });
+    }
+  }
+}
+
+async function runBuild(
+  context: CommandContext,
+  build: BuildRequest,
+  { file, input, place }: Sources,
+  { builder, isQuiet, what }: BuildOptions,
 ): Promise<void> {
   const each = (flag: string, values: readonly (string | undefined)[]): string[] =>
     values.flatMap((value) => (value === undefined ? [] : `--${flag}=${value}`));
   const pairs = (map: Readonly<Record<string, string>>): string[] =>
     Object.entries(map).map((entry) => entry.join("="));
-  const file = isRemoteContext(build.context)
-    ? build.dockerfile
-    : resolve(build.context, build.dockerfile);
+  // Only the engine's own builder sees its images. It has the name of Docker's context.
+  const instance =
+    builder === "buildx" && build.hasBases
+      ? await askProgram(context, ["docker", "context", "inspect", "--format", "{{.Name}}"])
+      : undefined;
   const args = [
     ...(builder === "buildx" ? ["buildx", "build", "--load"] : ["build", "--force-rm"]),
-    ...each("file", [build.inline === undefined ? file : "-"]),
+    ...each("builder", [instance]),
+    ...each("file", [file]),
     ...each("platform", [build.platform]),
     ...each("tag", build.tags),
     ...each("build-arg", pairs(build.args)),
@@ -62,6 +107,6 @@ export async function buildLocally(
     // An attestation has the time of the build, so the same source would give another digest.
     BUILDX_NO_DEFAULT_ATTESTATIONS: "1",
   };
-  const options = { what, isQuiet, input: build.inline };
-  await runProgram({ ...context, env }, ["docker", ...args, "--", build.context], options);
+  const options = { what, isQuiet, input };
+  await runProgram({ ...context, env }, ["docker", ...args, "--", place], options);
 }

@@ -1,13 +1,33 @@
 /** What is needed to build one image for one platform. */
+import type { IgnoreRules } from "./core/path-patterns.js";
 
-export interface BuildRequest {
+export interface BuildRequest extends BuildSettings {
+  readonly platform: string;
+  /** Absent for a remote context, whose files only the builder reads. */
+  readonly files?: BuildFiles;
+  /** Whether it uses images that the same engine has just built. */
+  readonly hasBases: boolean;
+}
+
+export interface BuildFiles {
+  /** Its text. */
+  readonly dockerfile: string;
+  /** The path of the rules that apply. The file need not exist. */
+  readonly ignoreFile: string;
+  /** The text of that file. */
+  readonly patterns: string;
+  readonly rules: IgnoreRules;
+  /** Whether Docker gets the same texts if it reads the files itself. */
+  readonly isAsOnDisk: boolean;
+}
+
+export interface BuildSettings {
   /** A folder, or the address of a Git repository or of an archive. */
   readonly context: string;
   /** Relative to the context. */
   readonly dockerfile: string;
   /** The text of the Dockerfile, which takes the place of the file. */
   readonly inline: string | undefined;
-  readonly platform: string;
   readonly tags: readonly string[];
   readonly args: Readonly<Record<string, string>>;
   readonly labels: Readonly<Record<string, string>>;

@@ -1,5 +1,6 @@
 /** Runs the programs of the user's machine that builds need: `docker`, `git` and `tar`. */
 import { execFile, spawn, type StdioOptions } from "node:child_process";
+import { Readable } from "node:stream";
 
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { CommandContext } from "../context.js";
@@ -33,7 +34,11 @@ export function runProgram(
     input,
     isQuiet,
     what,
-  }: { readonly what: string; readonly input?: string | undefined; readonly isQuiet?: boolean },
+  }: {
+    readonly what: string;
+    readonly input?: string | AsyncIterable<Buffer> | undefined;
+    readonly isQuiet?: boolean;
+  },
 ): Promise<void> {
   const stdio: StdioOptions = ["pipe", isQuiet === true ? "ignore" : 2, 2];
   return new Promise((resolve, reject) => {
@@ -44,7 +49,13 @@ export function runProgram(
           : new FailedPreconditionError(`${what} has failed: ${reason}`),
       );
     const child = spawn(program, args, { env: { ...env }, signal, stdio });
-    child.stdin?.on("error", () => undefined).end(input); // the exit status says more
+    const source = Readable.from(input ?? [], { objectMode: false }).on("error", (error) => {
+      // The program must not take a part of its input for all of it.
+      child.kill();
+      reject(error);
+    });
+    child.stdin?.on("error", () => source.destroy()); // the exit status says more
+    if (child.stdin !== null) source.pipe(child.stdin);
     child.on("error", ({ message }) => fail(message));
     child.on("close", (status, ended) =>
       status === 0 ? resolve() : fail(`${program} has ended with ${String(status ?? ended)}`),

@@ -42,6 +42,8 @@ export interface Project {
   /** The merged files in canonical form, for its positions and for printing. */
   readonly root: MapNode;
   readonly model: ComposeFile;
+  /** As in the files, and including those of inactive profiles. */
+  readonly declaredServices?: ComposeFile["services"];
   readonly variables: Variables;
   /** New tasks are labelled with the Git commit of this folder. */
   readonly workTree?: string;
@@ -100,6 +102,7 @@ export function loadProject(source: FileSource, profiles: readonly string[]): Pr
     folder,
     root,
     model,
+    declaredServices: composeFile.valueOf(merged).services,
     variables,
     warnings: [...found.notes, ...problems.warnings],
   };

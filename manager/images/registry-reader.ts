@@ -8,7 +8,7 @@ import { sendJson } from "../../shared/http-proxy.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import type { StoreReader } from "../store/store-access.js";
 import type { BlobFolder } from "./blob-folder.js";
-import { parseRange } from "./core/byte-range.js";
+import { parseByteRange } from "./core/byte-range.js";
 import { imageNamed, imagesOfNode, tagsOf } from "./core/image-use.js";
 import { isDigest, OCI_INDEX, parseManifest } from "./core/manifest.js";
 import { mayHaveReferrers } from "./core/referrers.js";
@@ -44,7 +44,7 @@ export class RegistryReader {
     if (isHead) folder.claim(digest);
     if (size === undefined)
       throw new RegistryError("BLOB_UNKNOWN", `image content ${digest} not found`);
-    const range = isHead ? "whole" : parseRange(request.headers.range ?? "", size);
+    const range = isHead ? "whole" : parseByteRange(request.headers.range ?? "", size);
     if (range === "unsatisfiable") {
       response.setHeader("content-range", `bytes */${size}`);
       throw new RegistryError("RANGE_INVALID", `${digest} has only ${size} bytes`);

@@ -1,7 +1,13 @@
 /** A developer's `skep`, which has a Docker of its own, and talks to a manager of a laboratory. */
+import { mkdirSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+
 import { SKEP } from "../../deploy/lab/built-programs.js";
 import type { Laboratory } from "../../deploy/lab/laboratory.js";
 import { type CommandLine, commandLine } from "../setup/command-line.js";
+import { provideConda } from "../setup/conda.mjs";
+
+export const BUILDX = { name: "docker-buildx", packages: ["docker-cli=29", "docker-buildx"] };
 
 export interface Workplace {
   /** The host whose engine is the developer's Docker. */
@@ -22,4 +28,12 @@ export function developerOn(lab: Laboratory, workplace: Workplace): CommandLine 
     SKEP_HOST: `unix://${lab.host(manager).skepSocket}`,
     ...env,
   });
+}
+
+/** @returns the variables with which `docker` has the plugin */
+export async function provideBuildx(folder: string): Promise<NodeJS.ProcessEnv> {
+  const [programs, config] = [await provideConda(BUILDX), join(folder, "docker-config")];
+  mkdirSync(join(config, "cli-plugins"), { recursive: true });
+  symlinkSync(join(programs, "bin", "docker-buildx"), join(config, "cli-plugins", "docker-buildx"));
+  return { DOCKER_CONFIG: config, PATH: `${programs}/bin:${process.env["PATH"] ?? ""}` };
 }

@@ -17,8 +17,10 @@ import { parseLabel } from "../../cli/flags/key-values.js";
 import { parseMount } from "../../cli/flags/mount.js";
 import { parsePublish } from "../../cli/flags/publish.js";
 import { shellWords } from "../../cli/flags/shell-words.js";
-import { parseEnvFile } from "../../cli/stack/core/env-file.js";
+import { inputsOf } from "../../cli/images/core/dockerfile.js";
+import { parseIgnoreRules } from "../../cli/images/core/path-patterns.js";
 import { commandWords } from "../../cli/stack/core/command-words.js";
+import { parseEnvFile } from "../../cli/stack/core/env-file.js";
 import { InterpolationError, substitute } from "../../cli/stack/core/interpolate.js";
 import { Problems } from "../../cli/stack/core/problems.js";
 import { parseYaml } from "../../cli/stack/parse-yaml.js";
@@ -27,6 +29,8 @@ import { parseFilters } from "../../manager/api/core/filters.js";
 import { parseEventQuery } from "../../manager/api/events/core/event-query.js";
 import { readRegistryAuth } from "../../manager/api/registries/registry-auth.js";
 import { parseExpired, parseSnapshots } from "../../manager/backups/core/snapshots.js";
+import { parseByteRange } from "../../manager/images/core/byte-range.js";
+import { parseRegistryRoute } from "../../manager/images/core/registry-route.js";
 import { scanSegment } from "../../manager/raft/log/core/scan-segment.js";
 import { decodeSnapshotHeader } from "../../manager/raft/snapshots/core/snapshot-format.js";
 import { parseAccounts } from "../../manager/routes/core/claimed-routes.js";
@@ -248,6 +252,21 @@ export const PARSERS: readonly ParserCase[] = [
     parts: `{ } " : , username auth a`,
     parse: (text) =>
       readRegistryAuth({ headers: { "x-registry-auth": Buffer.from(text).toString("base64url") } }),
+  },
+  {
+    name: "requests to the registry",
+    parts: `/ a blobs referrers tags list sha256: %3A bytes= - 1`,
+    parse: (text) => [parseByteRange(text, 9), parseRegistryRoute("GET", `/v2/${text}`)],
+  },
+  {
+    name: "Dockerfiles",
+    parts: `FROM\t ARG\t COPY\t AS \t \n \\ --from= --mount= , a = $ { } :- " <<a #`,
+    parse: (text) => inputsOf(text, { args: {}, target: undefined, contexts: [] }),
+  },
+  {
+    name: "ignore rules",
+    parts: `* ** ? [ ] ^ - ( \\ / . ! # a \n`,
+    parse: (text) => parseIgnoreRules(text, "file"),
   },
   {
     name: "tar archives",

@@ -4,12 +4,13 @@ import { resolve } from "node:path";
 
 import { parseImageReference } from "../../../shared/model/image-reference.js";
 import { STORE_HOST, storeNameOf } from "../../../shared/model/stored-image.js";
-import { type BuildRequest, isRemoteContext } from "../../images/build-request.js";
+import { type BuildSettings, isRemoteContext } from "../../images/build-request.js";
 import { ComposeFileError, Problems } from "../core/problems.js";
 import { positionOf } from "../core/yaml-tree.js";
 import type { Project } from "../project.js";
 import type { ComposeBuild } from "../schema/build.js";
 import type { ComposeService } from "../schema/service.js";
+import { allServices, imageName, isSameImage, serviceBuilding } from "./image-names.js";
 
 export interface PlannedBuild {
   /** The first service that has it. */
@@ -18,29 +19,29 @@ export interface PlannedBuild {
   readonly name: string;
   /** Empty for those of the cluster's nodes. */
   readonly platforms: readonly string[];
-  readonly request: Omit<BuildRequest, "platform">;
+  readonly request: BuildSettings;
+  /** `additional_contexts` */
+  readonly contexts: Readonly<Record<string, string>>;
+  /** The other build that its Dockerfile means by this name of an image or a context. @throws ComposeFileError */
+  baseNamed(name: string): PlannedBuild | undefined;
 }
 
-/** @returns the project without what only builds need @throws ComposeFileError */
-export function planBuilds(project: Project): { project: Project; builds: PlannedBuild[] } {
-  const { model, root } = project;
+type Settings = Omit<PlannedBuild, "baseNamed">;
+type Entry = readonly [key: string, service: ComposeService];
+
+/**
+ * @param only the services whose images are wanted; by default all
+ * @returns the project without what only builds need, and the builds in the order of `depends_on`
+ * @throws ComposeFileError
+ */
+export function planBuilds(
+  project: Project,
+  only?: readonly string[],
+): { project: Project; builds: PlannedBuild[] } {
+  const { model } = project;
   const services = [...(model.services ?? [])];
-  const problems = new Problems();
   const builds = new Map<string, PlannedBuild>();
-  for (const [key, service] of services) {
-    try {
-      const planned = service.build && planBuild(project, key, service);
-      const other = planned && builds.get(planned.name);
-      if (other !== undefined && JSON.stringify(other.request) !== JSON.stringify(planned?.request))
-        throw new ComposeFileError(`${other.service} builds another image with the same name`);
-      if (planned !== undefined && other === undefined) builds.set(planned.name, planned);
-    } catch (error) {
-      if (!(error instanceof ComposeFileError)) throw error;
-      const path = ["services", key, "build"];
-      problems.error(positionOf(root, path), `${path.join(".")}: ${error.message}`);
-    }
-  }
-  problems.throwErrors();
+  addBuilds(project, inDependencyOrder(new Map(services)), builds);
   if (builds.size === 0) return { project, builds: [] };
   // A service may also run the image that another one builds.
   const byComposeName = new Map(
@@ -57,28 +58,69 @@ export function planBuilds(project: Project): { project: Project; builds: Planne
     ] as const;
   });
   const forTasks = services.flatMap(([, { secrets = [] }]) => secrets.map(({ source }) => source));
-  const forBuilds = services.flatMap(([, { build }]) =>
+  const forBuilds = allServices(project).flatMap(([, { build }]) =>
     secretsOf(build ?? {}).map(({ source }) => source),
   );
   const secrets = [...(model.secrets ?? [])].filter(
     ([key]) => forTasks.includes(key) || !forBuilds.includes(key),
   );
+  const wanted = named.filter(([key]) => only?.includes(key) ?? true).map(([, { image }]) => image);
   return {
     project: {
       ...project,
       model: { ...model, services: new Map(named), secrets: new Map(secrets) },
     },
-    builds: [...builds.values()],
+    builds: [...builds.values()].filter(({ name }) => wanted.includes(`${STORE_HOST}/${name}`)),
   };
 }
 
-function imageName({ name }: Project, key: string, { image }: ComposeService): string {
-  const plain = (word: string): string =>
-    word.replaceAll(/[^a-z0-9]+/gi, "-").replace(/^-|-$/g, "");
-  return storeNameOf(image ?? `${plain(name)}/${plain(key)}`);
+/** Cycles and unknown services are reported with the order of their start. */
+function inDependencyOrder(services: ReadonlyMap<string, ComposeService>): Entry[] {
+  const seen = new Set<string>();
+  const visit = (key: string): Entry[] => {
+    const service = services.get(key);
+    if (service === undefined || seen.has(key)) return [];
+    seen.add(key);
+    return [...[...(service.depends_on?.keys() ?? [])].flatMap(visit), [key, service]];
+  };
+  return [...services.keys()].flatMap(visit);
 }
 
-function planBuild(project: Project, key: string, service: ComposeService): PlannedBuild {
+/** A service of an inactive profile is added once a build needs it. @throws ComposeFileError */
+function addBuilds(
+  project: Project,
+  services: readonly Entry[],
+  builds: Map<string, PlannedBuild>,
+): void {
+  const problems = new Problems();
+  const baseOf = ({ contexts, name: own }: Settings, name: string): PlannedBuild | undefined => {
+    const place = Object.entries(contexts).find(([one]) => isSameImage(one, name))?.[1];
+    const found = serviceBuilding(project, place ?? `docker-image://${name}`);
+    if (found === undefined) return undefined;
+    const image = imageName(project, ...found);
+    if (!builds.has(image)) addBuilds(project, [found], builds);
+    // A build may extend a registry's image under the same name.
+    return image === own && place === undefined ? undefined : builds.get(image);
+  };
+  const textOf = ({ contexts, request }: Settings): string => JSON.stringify([request, contexts]);
+  for (const [key, service] of services.filter(([, { build }]) => build !== undefined)) {
+    try {
+      const planned = planBuild(project, key, service);
+      const other = builds.get(planned.name);
+      if (other === undefined)
+        builds.set(planned.name, { ...planned, baseNamed: (name) => baseOf(planned, name) });
+      else if (textOf(other) !== textOf(planned))
+        throw new ComposeFileError(`${other.service} builds another image with the same name`);
+    } catch (error) {
+      if (!(error instanceof ComposeFileError)) throw error;
+      const path = ["services", key, "build"];
+      problems.error(positionOf(project.root, path), `${path.join(".")}: ${error.message}`);
+    }
+  }
+  problems.throwErrors();
+}
+
+function planBuild(project: Project, key: string, service: ComposeService): Settings {
   const { build = {}, image, platform } = service;
   const { context = project.folder, dockerfile = "Dockerfile", dockerfile_inline: inline } = build;
   const parsed = image === undefined ? undefined : parseImageReference(image);
@@ -97,6 +139,7 @@ function planBuild(project: Project, key: string, service: ComposeService): Plan
     service: key,
     name: imageName(project, key, service),
     platforms: typeof platform === "string" ? [platform] : (build.platforms ?? []),
+    contexts: Object.fromEntries(build.additional_contexts ?? []),
     request: {
       ...{ context, dockerfile, inline, target: build.target, network: build.network },
       tags: [...(image === undefined ? [] : [image]), ...(build.tags ?? [])],
@@ -120,9 +163,10 @@ function secretsOf({ secrets = [] }: ComposeBuild): { source: string; target: st
 }
 
 function buildKitOptions(
-  { folder, model, variables }: Project,
+  project: Project,
   build: ComposeBuild,
-): Pick<BuildRequest, "buildKitFlags" | "secretVariables"> {
+): Pick<BuildSettings, "buildKitFlags" | "secretVariables"> {
+  const { folder, model, variables } = project;
   const secretVariables: Record<string, string> = {};
   const secrets = secretsOf(build).map(({ source, target }, index) => {
     const { content, environment = "", file } = model.secrets?.get(source) ?? {};
@@ -133,10 +177,11 @@ function buildKitOptions(
     secretVariables[`SKEP_BUILD_SECRET_${index}`] = value;
     return `--secret=id=${target},env=SKEP_BUILD_SECRET_${index}`;
   });
-  const contexts = [...(build.additional_contexts ?? [])].map(([name, place]) => {
+  const contexts = [...(build.additional_contexts ?? [])].flatMap(([name, place]) => {
+    if (serviceBuilding(project, place) !== undefined) return [];
     if (place.startsWith("service:"))
       throw new ComposeFileError(
-        `give that service an image, and name it here as docker-image://IMAGE instead of ${place}`,
+        `the additional context ${place} names no service that has a build`,
       );
     return `--build-context=${name}=${place}`;
   });

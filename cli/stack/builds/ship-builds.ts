@@ -8,10 +8,10 @@ import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
 import { buildLocally, findBuilder } from "../../images/build-locally.js";
 import { buildOnNode } from "../../images/build-on-node.js";
-import type { BuildRequest } from "../../images/build-request.js";
 import { putIndex } from "../../images/manifests.js";
 import { pushImage, requireImageStore } from "../../images/push-image.js";
 import { createDisplay, NO_DISPLAY } from "../../output/progress/display.js";
+import { type BuildStep, buildSteps } from "./build-steps.js";
 import type { PlannedBuild } from "./plan-builds.js";
 
 /** The image that services get, by the name that they have so far. */
@@ -32,9 +32,11 @@ export async function shipBuilds(
   const { client, stdout } = context;
   await requireImageStore(client);
   const builder = node === undefined ? await findBuilder(context) : "classic";
-  if (builder === "classic") requireClassic(builds, node);
-  const ofNodes = platformsOf(await client.request("GET /nodes"));
-  const ship = async (service: string, name: string, request: BuildRequest): Promise<string> => {
+  const steps = await stepsFor(context, builds);
+  if (builder === "classic") requireClassic(steps, node);
+  const pushed = new Map(builds.map(({ name }) => [name, new Map<string, string>()]));
+  for (const { build: planned, isPushed, name, request } of steps) {
+    const { service } = planned;
     const [image, what] = [
       `${STORE_HOST}/${name}`,
       `the build of ${service} for ${request.platform}`,
@@ -48,18 +50,14 @@ export async function shipBuilds(
       await context.client.repeatAfterLoss(() =>
         buildOnNode(context, build, { node, isQuiet, what }),
       );
+    if (!isPushed) continue;
     printLine(stdout, `Pushing ${image}`);
     const display = isQuiet ? NO_DISPLAY : createDisplay(stdout);
-    return await pushImage(context, { image, name, node, display });
-  };
+    const digest = await pushImage(context, { image, name, node, display });
+    pushed.get(planned.name)?.set(request.platform, digest);
+  }
   const images = new Map<string, string>();
-  for (const { name, platforms: given, request, service } of builds) {
-    const platforms = given.length > 0 ? given : ofNodes;
-    const digests = new Map<string, string>();
-    for (const platform of platforms) {
-      const own = platforms.length === 1 ? name : `${name}-${platform.replaceAll("/", "-")}`;
-      digests.set(platform, await ship(service, own, { ...request, platform }));
-    }
+  for (const [name, digests] of pushed) {
     const [only = ""] = digests.values();
     const digest = digests.size === 1 ? only : await putIndex(client, name, digests);
     images.set(`${STORE_HOST}/${name}`, `${STORE_HOST}/${name}@${digest}`);
@@ -69,10 +67,12 @@ export async function shipBuilds(
 
 /** For a plan, which builds nothing: the images of the last push. A new one gets a name that needs no lookup. */
 export async function lastBuilds(
-  { client, stdout }: CommandContext,
+  context: CommandContext,
   builds: readonly PlannedBuild[],
 ): Promise<BuiltImages> {
+  const { client, stdout } = context;
   await requireImageStore(client);
+  await stepsFor(context, builds);
   const services = builds.map(({ service }) => service).join(", ");
   printLine(
     stdout,
@@ -86,6 +86,18 @@ export async function lastBuilds(
       return [image, digest === undefined ? name : `${image}@${digest}`];
     }),
   );
+}
+
+/** Prints their warnings. @throws ClusterError */
+async function stepsFor(
+  { client, stderr }: CommandContext,
+  builds: readonly PlannedBuild[],
+): Promise<BuildStep[]> {
+  const ofNodes = platformsOf(await client.request("GET /nodes"));
+  const steps = buildSteps(builds, { ofNodes, ofBuilder: platformOf(machine()) });
+  for (const warning of new Set(steps.flatMap(({ warnings }) => warnings)))
+    printLine(stderr, `WARNING: ${warning}`);
+  return steps;
 }
 
 /** @param architecture as the kernel names it */
@@ -104,9 +116,9 @@ function platformsOf(nodes: readonly Node[]): string[] {
 }
 
 /** @throws UsageError */
-function requireClassic(builds: readonly PlannedBuild[], node: string | undefined): void {
+function requireClassic(steps: readonly BuildStep[], node: string | undefined): void {
   const remedy = node === undefined ? "install Docker's buildx plugin" : "build without --build-on";
-  for (const { request, service } of builds)
+  for (const { build, request } of steps)
     for (const { key } of request.buildKitFlags)
-      throw new UsageError(`services.${service}.build.${key} needs buildx: ${remedy}`);
+      throw new UsageError(`services.${build.service}.build.${key} needs buildx: ${remedy}`);
 }

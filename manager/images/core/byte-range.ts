@@ -7,7 +7,10 @@ export interface ByteRange {
 }
 
 /** @returns `whole` for what a server may ignore, such as several ranges or a malformed one */
-export function parseRange(header: string, size: number): ByteRange | "whole" | "unsatisfiable" {
+export function parseByteRange(
+  header: string,
+  size: number,
+): ByteRange | "whole" | "unsatisfiable" {
   const [, first = "", last = ""] = /^bytes=(\d*)-(\d*)$/i.exec(header) ?? [];
   if (first + last === "" || size === 0) return "whole";
   const start = first === "" ? Math.max(0, size - Number(last)) : Number(first);

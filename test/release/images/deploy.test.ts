@@ -1,20 +1,19 @@
 /** `skep deploy` and `skep image` with both image stores and both builders. Each test goes on from the one before. */
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { mkdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, statSync, writeFileSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 
 import { beforeAll, expect, test } from "vitest";
 
 import { useOwnLab } from "../../e2e/cluster/labs.js";
-import { developerOn } from "../../e2e/developer.js";
+import { BUILDX, developerOn, provideBuildx } from "../../e2e/developer.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import type { CommandLine, CommandResult } from "../../setup/command-line.js";
-import { condaObstacle, provideConda } from "../../setup/conda.mjs";
+import { condaObstacle } from "../../setup/conda.mjs";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
 
-const BUILDX = { name: "docker-buildx", packages: ["docker-cli=29", "docker-buildx"] };
 /** The first is the manager. The second has the containerd image store. */
 const HOSTS = ["host1", "host2"];
 const DOCKERFILE = `FROM skep/busybox:1 AS site
@@ -71,13 +70,7 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
     }
 
     beforeAll(async () => {
-      const [programs, config] = [await provideConda(BUILDX), join(cluster.dir, "docker-config")];
-      mkdirSync(join(config, "cli-plugins"), { recursive: true });
-      symlinkSync(
-        join(programs, "bin", "docker-buildx"),
-        join(config, "cli-plugins", "docker-buildx"),
-      );
-      withBuildx = { DOCKER_CONFIG: config, PATH: `${programs}/bin:${process.env["PATH"] ?? ""}` };
+      withBuildx = await provideBuildx(cluster.dir);
       mkdirSync(folder);
       writeProject();
       write("Dockerfile", DOCKERFILE);

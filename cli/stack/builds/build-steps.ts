@@ -1,0 +1,123 @@
+/**
+ * Turns builds into one step for each platform, after the steps of the images that they use. A step names these
+ * by Skep's own tags: the name in the Dockerfile may give an earlier build, another platform or a registry's copy.
+ */
+import { STORE_HOST } from "../../../shared/model/stored-image.js";
+import { copiedEnvFiles, readBuildFiles } from "../../images/build-context.js";
+import { type BuildRequest, isRemoteContext } from "../../images/build-request.js";
+import { type ImageUse, inputsOf, withImages } from "../../images/core/dockerfile.js";
+import { ComposeFileError } from "../core/problems.js";
+import type { PlannedBuild } from "./plan-builds.js";
+
+export interface BuildStep {
+  readonly build: PlannedBuild;
+  /** `repository:tag`; it ends in the platform unless that is the only one of its build. */
+  readonly name: string;
+  readonly request: BuildRequest;
+  /** Otherwise only other builds need it. */
+  readonly isPushed: boolean;
+  readonly warnings: readonly string[];
+}
+
+export interface Platforms {
+  readonly ofNodes: readonly string[];
+  readonly ofBuilder: string;
+}
+
+/** Adds the step of a base image. @returns its tag */
+type ProvideBase = (base: PlannedBuild, platform: string) => string;
+
+/** @throws ClusterError */
+export function buildSteps(
+  builds: readonly PlannedBuild[],
+  { ofBuilder, ofNodes }: Platforms,
+): BuildStep[] {
+  const steps = new Map<string, BuildStep>();
+  const platformsOf = ({ platforms }: PlannedBuild): readonly string[] =>
+    platforms.length > 0 ? platforms : ofNodes;
+  const add = (build: PlannedBuild, platform: string, users: readonly PlannedBuild[]): string => {
+    const chain = [...users, build];
+    if (users.includes(build)) {
+      const cycle = chain.slice(users.indexOf(build)).map(({ service }) => service);
+      throw new ComposeFileError(
+        `these services are built from each other's images: ${cycle.join(" -> ")}`,
+      );
+    }
+    const own = platformsOf(build);
+    const name =
+      own.join() === platform ? build.name : `${build.name}-${platform.replaceAll("/", "-")}`;
+    const provide: ProvideBase = (base, wanted) =>
+      add(base, base.platforms.includes(wanted) ? wanted : (base.platforms[0] ?? wanted), chain);
+    if (!steps.has(name)) {
+      const step = isRemoteContext(build.request.context)
+        ? remoteStep(build, platform, provide)
+        : localStep(build, { platform, ofBuilder }, provide);
+      const isPushed = builds.includes(build) && own.includes(platform);
+      steps.set(name, withoutPullOfBases({ ...step, build, name, isPushed }));
+    }
+    return `${STORE_HOST}/${name}`;
+  };
+  for (const build of builds) for (const platform of platformsOf(build)) add(build, platform, []);
+  return [...steps.values()];
+}
+
+function localStep(
+  build: PlannedBuild,
+  { ofBuilder, platform }: { readonly platform: string; readonly ofBuilder: string },
+  provide: ProvideBase,
+): Pick<BuildStep, "request" | "warnings"> {
+  const { request, service } = build;
+  const contexts = Object.keys(build.contexts);
+  const read = readBuildFiles(request);
+  const args = {
+    ...platformArgs("BUILD", ofBuilder),
+    ...platformArgs("TARGET", platform),
+    ...request.args,
+  };
+  const { images, sources } = inputsOf(read.dockerfile, { args, contexts, target: request.target });
+  const bases = new Map<ImageUse, string>();
+  for (const use of images) {
+    const base = build.baseNamed(use.text);
+    if (base !== undefined) bases.set(use, provide(base, use.platform || platform));
+  }
+  const hasBases = bases.size > 0;
+  const dockerfile = withImages(read.dockerfile, bases);
+  const files = { ...read, dockerfile, isAsOnDisk: read.isAsOnDisk && !hasBases };
+  const warnings = copiedEnvFiles(request.context, files, sources).map(
+    (path) =>
+      `the build of ${service} copies ${path}: if it has secrets, add it to ${files.ignoreFile}`,
+  );
+  return { request: { ...request, platform, files, hasBases }, warnings };
+}
+
+/** Only the builder reads the Dockerfile, so only `additional_contexts` can name other builds. */
+function remoteStep(
+  build: PlannedBuild,
+  platform: string,
+  provide: ProvideBase,
+): Pick<BuildStep, "request" | "warnings"> {
+  const flags = Object.keys(build.contexts).flatMap((name) => {
+    const base = build.baseNamed(name);
+    if (base === undefined) return [];
+    const flag = `--build-context=${name}=docker-image://${provide(base, platform)}`;
+    return { key: "additional_contexts", flag };
+  });
+  const buildKitFlags = [...build.request.buildKitFlags, ...flags];
+  const hasBases = flags.length > 0;
+  return { request: { ...build.request, platform, buildKitFlags, hasBases }, warnings: [] };
+}
+
+/** A builder pulls all base images or none. */
+function withoutPullOfBases(step: BuildStep): BuildStep {
+  const { build, request, warnings } = step;
+  if (!request.pull || !request.hasBases) return step;
+  const warning = `services.${build.service}.build.pull is ignored: the build uses the image of another service`;
+  return { ...step, request: { ...request, pull: false }, warnings: [...warnings, warning] };
+}
+
+/** The arguments that BuildKit sets by itself. */
+function platformArgs(prefix: "BUILD" | "TARGET", platform: string): Record<string, string> {
+  const [OS = "", ARCH = "", VARIANT = ""] = platform.split("/");
+  const values = Object.entries({ PLATFORM: platform, OS, ARCH, VARIANT });
+  return Object.fromEntries(values.map(([name, value]) => [prefix + name, value]));
+}
