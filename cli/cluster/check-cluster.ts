@@ -5,7 +5,7 @@ import type { ShownClientCertificate } from "../../shared/docker-api/client-cert
 import { quorumOf } from "../../shared/model/quorum.js";
 import { PartialFailureError } from "../errors.js";
 import { type Certificate, certificateProblems, nodeProblem } from "./core/cluster-health.js";
-import { groupProblems, systemProblems } from "./core/host-facts.js";
+import { groupProblems, snapProblems, systemProblems } from "./core/host-facts.js";
 import { nodeOf } from "./core/plan-set-up.js";
 import { type Fleet, get, type Host, messageOf } from "./fleet.js";
 import type { Installer } from "./installer.js";
@@ -73,7 +73,7 @@ async function describeMargin(fleet: Fleet, { managers }: FoundCluster): Promise
 function hostProblems(host: Host, members: readonly Host[]): string[] {
   const { facts, trouble } = host;
   if (trouble !== undefined) return [`${facts.label} has a skepd that needs attention: ${trouble}`];
-  if (members.includes(host)) return systemProblems(facts);
+  if (members.includes(host)) return [...systemProblems(facts), ...snapProblems(facts)];
   return [
     `${facts.label} is not in this cluster: add it with skep cluster add, or forget it with skep cluster remove`,
   ];

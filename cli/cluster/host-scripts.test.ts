@@ -7,16 +7,17 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 
 import { expect, onTestFinished, test } from "vitest";
 
 import { describeIf } from "../../test/setup/requirements.js";
 import { waitFor } from "../../test/setup/wait-for.js";
-import { HOLD_FOLDER, receivePackage } from "./host-scripts.js";
+import { HOLD_FOLDER, INSPECT, receivePackage } from "./host-scripts.js";
 
 const hasLocks = existsSync("/proc/locks") && spawnSync("flock", ["--version"]).status === 0;
 
@@ -41,5 +42,29 @@ describeIf("the temporary folder", hasLocks ? undefined : "it needs Linux and fl
     receiver.stdin.end(content);
     await ended;
     expect([holder.exitCode, receiver.exitCode, existsSync(folder)]).toEqual([0, 0, false]);
+  });
+});
+
+describeIf("the inspection", process.platform === "linux" ? undefined : "it needs Linux", () => {
+  const STOPPED = "echo; exit 1";
+
+  test.each([
+    [{ "bin/docker": "echo /var/snap/docker/common/var-lib-docker" }, true],
+    [{ "snap/bin/docker": STOPPED }, true],
+    [{ "snap/bin/docker": "echo /var/lib/docker" }, false],
+    [{ "snap/bin/docker": STOPPED, "bin/dockerd": "" }, false],
+    [{}, false],
+  ])("with the programs %j finds a snap: %s", (programs, isSnap) => {
+    const root = mkdtempSync(join(tmpdir(), "skep-scripts-"));
+    onTestFinished(() => rmSync(root, { recursive: true }));
+    for (const [name, script] of Object.entries<string>(programs)) {
+      mkdirSync(dirname(join(root, name)), { recursive: true });
+      writeFileSync(join(root, name), `#!/bin/sh\n${script}`, { mode: 0o755 });
+    }
+    // The machine's own Docker must not be on the path.
+    symlinkSync("/usr/bin/timeout", join(root, "timeout"));
+    const env = { PATH: `${root}:${root}/bin:${root}/snap/bin` };
+    const { status, stdout } = spawnSync("/bin/sh", ["-euc", INSPECT], { env, encoding: "utf8" });
+    expect([status, stdout.includes("snap=yes")]).toEqual([0, isSnap]);
   });
 });

@@ -45,6 +45,11 @@ echo "free=$(df -Pk /usr /var/lib | sed 1d | tr -s ' ' | cut -d' ' -f4 | sort -n
 user=\${SUDO_USER:-root}
 echo "user=$user"
 case " $user $(id -Gn "$user") " in " root "* | *" skep "*) echo group=yes ;; esac
+# The engine that runs counts. Otherwise it is the one that would be started.
+case $(timeout 20 docker info --format '{{.DockerRootDir}}' 2>/dev/null ||
+  command -v dockerd || command -v docker) in
+  /var/snap/* | */snap/bin/*) echo snap=yes ;;
+esac
 if is_partial docker.io || ! { has dockerd || [ -S /var/run/docker.sock ]; }; then
   echo docker=missing
 elif api=$(timeout 20 docker version --format '{{.Server.APIVersion}}' 2>/dev/null); then

@@ -5,6 +5,7 @@
 import { Limiter } from "../../shared/async/limiter.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
 import type { SwarmInitRequest, SwarmJoinRequest } from "../../shared/docker-api/swarm-spec.js";
+import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { CLUSTER_PORT } from "../../shared/rpc/host-port.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import {
@@ -15,7 +16,7 @@ import {
   useContext,
 } from "../daemon/contexts.js";
 import { managersWarning, nodeProblem } from "./core/cluster-health.js";
-import { groupProblems, systemProblems } from "./core/host-facts.js";
+import { groupProblems, snapProblems, systemProblems } from "./core/host-facts.js";
 import {
   abandonedNodes,
   countManagers,
@@ -25,7 +26,7 @@ import {
   planSetUp,
   type SetUpStep,
 } from "./core/plan-set-up.js";
-import { type Fleet, get, type Host, refuseFor } from "./fleet.js";
+import { type Fleet, get, type Host, messageOf, refuseFor } from "./fleet.js";
 import { GRANT_ACCESS, INSTALL_DOCKER, START_DOCKER } from "./host-scripts.js";
 import type { Installer } from "./installer.js";
 import { deleteNode, demoteNode } from "./remove-node.js";
@@ -85,6 +86,7 @@ export async function setUp(fleet: Fleet, options: SetUpOptions): Promise<Contex
   const taken = contexts.find((one) => one.name === name && one !== earlier);
   refuseFor([
     ...hosts.flatMap(({ facts }) => systemProblems(facts)),
+    ...hosts.flatMap(({ facts, nodeId }) => (nodeId ? [] : snapProblems(facts))),
     ...groupProblems(hosts.map(({ facts }) => facts)),
     ...membershipProblems(hosts, found?.cluster, extended ? [extended.clusterId] : []),
     ...(hosts.some(({ nodeId }) => !nodeId) ? formatProblems(found?.cluster, STATE_FORMAT) : []),
@@ -234,14 +236,17 @@ async function form(
     const { client, label } = host.ssh;
     fleet.show(label, WORDS[step][1]);
     const own = { ListenAddr: `0.0.0.0:${CLUSTER_PORT}`, AdvertiseAddr: address };
+    const fail = (cause: unknown): never => {
+      throw new FailedPreconditionError(`${label}: ${messageOf(cause)}`, { cause });
+    };
     if (step === "create") {
       const Labels = { [HOSTS_LABEL]: plan.map((one) => one.host.facts.hostname).join(",") };
       const body: SwarmInitRequest = { ...own, Spec: { Labels } };
-      await client.request("POST /swarm/init", { body });
+      await client.request("POST /swarm/init", { body }).catch(fail);
       managers.push(host);
     } else {
       const body = { ...own, ...(await joinRequest(fleet, managers, step)) };
-      await client.request("POST /swarm/join", { body });
+      await client.request("POST /swarm/join", { body }).catch(fail);
     }
     const nodeId = (await get(client, "GET /info")).Swarm?.NodeID ?? "";
     nodeIds.set(host.ssh.address, nodeId);

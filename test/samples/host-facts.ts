@@ -16,6 +16,13 @@ const FRESH = {
 
 /** @param untilMs how long the host has taken to answer */
 export function sampleFacts(hostname: string, changes: object = {}, untilMs = 0): HostFacts {
+  return parseFacts(`admin@${hostname}`, inspectionOutput(hostname, changes), {
+    fromMs: 0,
+    untilMs,
+  });
+}
+
+export function inspectionOutput(hostname: string, changes: object): string {
   const lines = Object.entries({ ...FRESH, hostname, ...changes }).map((pair) => pair.join("="));
-  return parseFacts(`admin@${hostname}`, lines.join("\n"), { fromMs: 0, untilMs });
+  return lines.join("\n");
 }

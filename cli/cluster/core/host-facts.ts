@@ -36,6 +36,7 @@ export interface HostFacts {
   /** The host's clock is ahead of this machine's by something between these. */
   readonly clockAheadMs: { readonly least: number; readonly most: number };
   readonly docker: "missing" | "stopped" | { readonly apiMinor: number };
+  readonly isDockerSnap: boolean;
   readonly isInDockerSwarm: boolean;
   /** `partial`: an installation was interrupted. `foreign`: it is not from a package. */
   readonly skep: "missing" | "partial" | "foreign" | { readonly version: string };
@@ -73,6 +74,7 @@ export function parseFacts(
     // The host reports whole seconds.
     clockAheadMs: { least: timeMs - untilMs, most: timeMs + SECOND_MS - fromMs },
     docker: docker === "missing" || docker === "stopped" ? docker : { apiMinor: minorOf(docker) },
+    isDockerSnap: has("snap"),
     isInDockerSwarm: ["active", "pending", "locked"].includes(text("swarm")),
     skep: skep === "missing" || skep === "partial" || skep === "foreign" ? skep : { version: skep },
     hasState: has("state"),
@@ -111,6 +113,15 @@ export function systemProblems(facts: HostFacts): string[] {
       "has a skepd that is not from a package: uninstall it first (docs/operations.md), or manage this host by hand",
   ];
   return problems.filter((problem) => problem !== false).map((problem) => `${label} ${problem}`);
+}
+
+/** It keeps a host from joining, but not a member from its upgrade. */
+export function snapProblems({ format, isDockerSnap, label }: HostFacts): string[] {
+  if (!isDockerSnap) return [];
+  const install = format === "deb" ? "apt-get install docker.io" : "your package manager";
+  return [
+    `${label} has Docker from a snap, which cannot read Skep's files, such as secrets and configs: save the volumes that you need, remove it and its data with snap remove docker, and install Docker with ${install}`,
+  ];
 }
 
 /** The problems that only a comparison of the hosts shows. */
