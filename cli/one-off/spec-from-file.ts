@@ -27,7 +27,7 @@ interface Wanted {
 /** @throws UsageError, ComposeFileError */
 export async function specFromFile(context: CommandContext, wanted: Wanted): Promise<ServiceSpec> {
   const { existing, flags, service: name, stack } = wanted;
-  const { builds, project } = planBuilds(read(context, wanted));
+  const { builds, project } = planBuilds(read(context, wanted), [name]);
   const { localImages = [], variables } = project;
   const whole = stackSpec(stack, project, {
     variables,
