@@ -66,6 +66,17 @@ describe("the same content keeps the tasks", () => {
     expect(await taskIds()).toEqual(before);
   });
 
+  test("but not a version that another service uses by its number", async () => {
+    await deploy(SHIPPED);
+    const name = `${swarm.api.store.committed.configs()[0]?.spec.Name ?? ""}.v1`;
+    folder.write("site", "2");
+    await deploy(SHIPPED);
+    await swarm.skep(`service create -d --name other --config ${name} web`);
+    folder.write("site", "1");
+    await deploy(SHIPPED);
+    expect(await swarm.skep("service scale -d other=2")).toMatchObject({ status: 0 });
+  });
+
   test("in another order", async () => {
     await deploy("extra_hosts: { b: 10.0.0.1, a: 10.0.0.2 }");
     const { stdout } = await deploy("extra_hosts: { a: 10.0.0.2, b: 10.0.0.1 }");
@@ -98,6 +109,15 @@ describe("the plan", () => {
       expect(stdout).not.toContain("interrupted");
     },
   );
+
+  test("names the lack of room for the second task of a routed service", async () => {
+    const placement = "{ constraints: [node.hostname==n1], max_replicas_per_node: 1 }";
+    const keys = `ports: [{ target: 1, published: 81, mode: host }], deploy: { placement: ${placement} }`;
+    await deploy(`x-route: a.test:80, ${keys}`);
+    expect((await deploy(`x-route: a.test:90, ${keys}`, "deploy --plan")).stdout).toContain(
+      "no node has room for both\n  Cause: a change of its route\n",
+    );
+  });
 
   test("names a remedy for a tag that has moved, which restarts nothing itself", async () => {
     let digit = "a";
@@ -174,7 +194,16 @@ describe("losses", () => {
         "settings: shm_size",
         "mounts: tmpfs at /run",
         "aliases: www",
+        "update order: start-first",
       ]);
+  });
+
+  test.each([
+    ["deploy", ["variables: A"]],
+    ["stack deploy", []],
+  ])("of what Docker knows, after `%s`: %j", async (first, losses) => {
+    await deploy("environment: [A=1]", `${first} -d myshop`);
+    expect(lossesIn((await deploy("", "stack deploy -d myshop")).stderr)).toEqual(losses);
   });
 
   test("are warnings of an update that replaces the spec, and not of one that edits it", async () => {

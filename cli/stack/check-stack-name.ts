@@ -18,8 +18,7 @@ export async function checkStackName(
   flags: FileFlags,
 ): Promise<void> {
   const { client, stderr } = context;
-  const { name } = project;
-  const serviceKeys = [...(project.model.services?.keys() ?? [])];
+  const { name, serviceKeys } = project;
   if (!serviceKeys.some((key) => name === key || name.endsWith(`_${key}`))) return;
   const query = { filters: filterQuery({ label: [STACK_LABEL] }) };
   const specs = (await client.request("GET /services", { query })).map(({ Spec }) => Spec);

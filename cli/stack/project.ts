@@ -37,6 +37,8 @@ export interface Project {
   readonly envFiles: readonly string[];
   /** The active profiles. */
   readonly profiles: readonly string[];
+  /** The names of all services, also of those whose profiles are not active. */
+  readonly serviceKeys: readonly string[];
   /** By default that of the first file; relative paths start here. */
   readonly folder: string;
   /** The merged files in canonical form, for its positions and for printing. */
@@ -93,12 +95,14 @@ export function loadProject(source: FileSource, profiles: readonly string[]): Pr
   checkImages(root, model.services ?? [], problems);
   if (dialect === "compose") warnOfDifferences(root, "", problems);
   problems.throwErrors();
+  const services = entryOf(merged, "services");
   return {
     name,
     readAs: dialect,
     files: paths.map(absolute),
     envFiles: found.envFiles.map(absolute),
     profiles: activeProfiles(merged),
+    serviceKeys: services?.kind === "map" ? [...services.entries.keys()] : [],
     folder,
     root,
     model,

@@ -21,7 +21,6 @@ import { showSchedule } from "../core/show-schedule.js";
 import { idempotent, pathId, queryBoolean, queryText } from "../request-input.js";
 import { SerializedJson, serve } from "../route-handler.js";
 import { serveCanaries } from "./canary-routes.js";
-import { lostParts } from "./core/lost-parts.js";
 import { planRebalanceRequest } from "./core/rebalance-request.js";
 import { planRunRequest } from "./core/run-request.js";
 import { serializeServices } from "./core/serialize-services.js";
@@ -29,6 +28,7 @@ import { changedService } from "./core/service-changes.js";
 import { serviceWarnings } from "./core/service-warnings.js";
 import { showHistory } from "./core/show-history.js";
 import { showService } from "./core/show-service.js";
+import { lostParts } from "./lost-parts.js";
 import { ServiceList } from "./service-list.js";
 import {
   readServiceCreate,

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { ApiFixture } from "../../setup/api-fixture.js";
 import { type DockerCommand, dockerCommand } from "../../setup/docker-command.js";
 import { describeWithEngine } from "../../setup/requirements.js";
+import { runSkep } from "../../setup/run-skep.js";
 
 const IMAGE = "skep/busybox:1";
 const HOUR_MS = 3_600_000;
@@ -191,6 +192,24 @@ describeWithEngine("the docker CLI on a host without an engine", () => {
     expect(removed.stdout).toContain("network shop_front");
     expect(removed.stdout).not.toMatch(/network (?:host|none|bridge)/);
     await docker.output(["service", "rm", "other"]);
+  });
+
+  test("over a stack of `skep deploy`, the same mapping changes nothing, and losses are named", async () => {
+    const file = (keys: string): string => `services: { web: { image: "${IMAGE}", ${keys} } }`;
+    const deploy = ["deploy", "-d", "--resolve-image=never", "-c"];
+    const byBoth = async (keys: string): Promise<string> => {
+      const options = { socketPath: api.socketPath, files: { "/app/compose.yaml": file(keys) } };
+      expect(await runSkep([...deploy, "/app/compose.yaml"], options)).toMatchObject({ status: 0 });
+      const edited = await docker.run(["service", "update", "-d", "--hostname=", "app_web"]);
+      expect(edited).toMatchObject({ code: 0, stderr: "" });
+      return (await docker.run(["stack", ...deploy, "-", "app"], file(keys))).stderr;
+    };
+    expect(await byBoth("extra_hosts: { b: 10.0.0.1, a: 10.0.0.3, a1: 10.0.0.2 }")).toBe("");
+    expect(api.store.committed.serviceByName("app_web")?.revision).toBe(1);
+    expect(await byBoth("hostname: h, x-route: a.test:80, container_name: www")).toContain(
+      "app_web loses its routes: a.test\napp_web loses its aliases: www\n",
+    );
+    await docker.output(["stack", "rm", "app"]);
   });
 
   test("unused networks are pruned", async () => {

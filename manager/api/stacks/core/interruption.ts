@@ -1,6 +1,6 @@
 /** Reads from the dry run of an update whether it leaves the service without a serving task, and why. */
 import type { ServicePlan } from "../../../../shared/docker-api/plan-and-explain.js";
-import { writableVolumes } from "../../../../shared/model/local-volumes.js";
+import { writtenMount } from "../../../../shared/model/default-order.js";
 import { isScheduled } from "../../../../shared/model/schedule.js";
 import { isJob } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
@@ -36,8 +36,8 @@ function whyStoppedFirst({ frame, template }: AcceptedSpec, count: number): stri
       : `all of its ${count} tasks stop at once, before the new ones start`;
   if (frame.UpdateConfig?.Order === "start-first") return `${what}, as no node has room for both`;
   if (count > 1) return `${what}; a lower update_config.parallelism avoids that`;
-  const [written] = writableVolumes(template);
-  if (written !== undefined) return `${what}, as both would write to ${written}`;
+  const written = writtenMount(template);
+  if (written !== undefined) return `${what}, as both would write to ${written.Source ?? ""}`;
   if (frame.EndpointSpec?.Ports?.some(({ PublishMode }) => PublishMode === "host"))
     return `${what}, which needs the same port of a host`;
   return `${what}; update_config.order: start-first avoids that`;

@@ -2,20 +2,21 @@
  * What a service loses when `stack deploy` replaces its spec. That command skips keys, files and
  * variables that `skep deploy` reads, so the same project can give it much less.
  */
-import { findDifferences } from "../../../../shared/differences.js";
-import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
-import { comparableSpec } from "../../../../shared/model/comparable-spec.js";
-import type { ConfigId, NetworkId, SecretId } from "../../../../shared/model/ids.js";
-import { networkName } from "../../../../shared/model/network.js";
-import { ROUTE_LABEL, routeAddress, routesOf } from "../../../../shared/model/route.js";
-import { SHIPPED_LABEL } from "../../../../shared/model/secret.js";
-import { type Service, serviceName } from "../../../../shared/model/service.js";
-import { settingOf } from "../../../../shared/model/settings/find-setting.js";
-import { BACKUP } from "../../../../shared/model/settings/table/backup.js";
-import { STACK_LABEL } from "../../../../shared/model/stack.js";
-import { parseStoreReference } from "../../../../shared/model/stored-image.js";
-import type { StoreView } from "../../../store/core/view.js";
-import type { AcceptedSpec } from "./service-changes.js";
+import { findDifferences } from "../../../shared/differences.js";
+import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import { comparableSpec } from "../../../shared/model/comparable-spec.js";
+import type { ConfigId, NetworkId, SecretId } from "../../../shared/model/ids.js";
+import { networkName } from "../../../shared/model/network.js";
+import { ROUTE_LABEL, routeAddress, routesOf } from "../../../shared/model/route.js";
+import { SHIPPED_LABEL } from "../../../shared/model/secret.js";
+import { type Service, serviceName } from "../../../shared/model/service.js";
+import { settingOf } from "../../../shared/model/settings/find-setting.js";
+import { BACKUP } from "../../../shared/model/settings/table/backup.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
+import { parseStoreReference } from "../../../shared/model/stored-image.js";
+import { releasesOf } from "../../releases/core/read-releases.js";
+import type { StoreView } from "../../store/core/view.js";
+import type { AcceptedSpec } from "./core/service-changes.js";
 
 /** The names of what a spec has, by kind. */
 type Parts = Readonly<Record<string, readonly string[]>>;
@@ -30,9 +31,15 @@ export function lostParts(view: StoreView, before: Service, after: Service): str
   const [old, next] = [specOf(view, before), specOf(view, after)];
   const lost = missing(ownParts(view, old), ownParts(view, next));
   // In a stack that is always read in Docker's way, only an edit of its file removes the other parts.
-  if (filesOf(view, old.template).some(({ isShipped }) => isShipped))
+  if (wasReadAsCompose(view, stack, old.template))
     lost.push(...missing(plainParts(view, old), plainParts(view, next)));
   return lost.map((part) => `${serviceName(before.frame)} loses its ${part}`);
+}
+
+/** Clients up to 0.3.0 store no release, but only their `skep deploy` ships files. */
+function wasReadAsCompose(view: StoreView, stack: string, template: TaskSpec): boolean {
+  if (releasesOf(view, stack).at(-1)?.Source?.Dialect === "compose") return true;
+  return filesOf(view, template).some(({ isShipped }) => isShipped);
 }
 
 function specOf(view: StoreView, { frame, id, revision }: Service): AcceptedSpec {
