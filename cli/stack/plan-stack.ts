@@ -77,6 +77,8 @@ function withoutData({ Data: data = "", ...Spec }: SecretSpec): PlannedFile {
 export function stackPlanPage(changes: StackChanges, plan: StackPlan): string {
   const pages = plan.Services.filter(({ Do }) => Do !== "keep").map(({ Plan }) => planPage(Plan));
   const lines = ["This deployment would:", "", ...linesOf(changes, plan)];
+  const interruptions = plan.Services.flatMap(interruptionLines);
+  if (interruptions.length > 0) pages.push(`${interruptions.join("\n")}\n`);
   return [`${lines.join("\n")}\n`, ...pages].join("\n");
 }
 
@@ -89,7 +91,8 @@ export function stackPlanSummary(changes: StackChanges, plan: StackPlan): string
   )
     return "Plan: nothing has changed\n";
   const Services = plan.Services.map((step) => ({ ...step, Changes: changesInShort(step) }));
-  return `${["Plan:", ...linesOf(changes, { ...plan, Services })].join("\n  ")}\n`;
+  const interruptions = Services.flatMap(interruptionLines);
+  return `${["Plan:", ...linesOf(changes, { ...plan, Services }), ...interruptions].join("\n  ")}\n`;
 }
 
 function linesOf({ networks, unused }: StackChanges, plan: StackPlan): string[] {
@@ -102,7 +105,6 @@ function linesOf({ networks, unused }: StackChanges, plan: StackPlan): string[] 
       `${Do === "create" && Changes.length > 0 ? "recreate" : Do} service ${Plan.Name}`,
       ...Changes.map((change) => `  ${change}`),
     ]),
-    ...plan.Services.flatMap(interruptionLines),
   ];
 }
 
