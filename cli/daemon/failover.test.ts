@@ -52,6 +52,11 @@ function skep(line: string) {
 const answerOf = (name: string) => ({ status: 0, stdout: `${name}\n`, stderr: "" });
 const kill = (daemon: FakeDaemon) => daemon[Symbol.asyncDispose]();
 
+function fromNowOn({ handlers }: FakeDaemon, answer: () => unknown): unknown {
+  handlers.set("GET /swarm", answer).set("GET /healthz", answer);
+  return answer();
+}
+
 describe("the choice of a manager", () => {
   test("two that answer at the same moment leave a connection that works", async () => {
     const answer = new Promise((resolve) => {
@@ -89,8 +94,8 @@ describe("the choice of a manager", () => {
 test.each<[string, () => unknown]>([
   ["is killed", () => kill(one)],
   ["loses its login", () => void ssh.sessionsOf("one")[0]!.destroy()],
-  ["loses its peers", () => one.handlers.set("GET /swarm", () => NO_LEADER) && NO_LEADER],
-  ["hangs", () => one.handlers.set("GET /swarm", never).set("GET /healthz", never) && never()],
+  ["loses its peers", () => fromNowOn(one, () => NO_LEADER)],
+  ["hangs", () => fromNowOn(one, never)],
 ])("a write whose manager %s goes to the next one, with the same id", async (_what, fault) => {
   one.handlers.set(CREATE, fault);
   expect(await skep("secret create key -")).toEqual(answerOf("two"));

@@ -9,6 +9,7 @@ import { buffer } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 
 import { FakeSsh } from "../../test/setup/fake-ssh.js";
+import { releaseTest } from "../../test/setup/tier.js";
 import { Client } from "./client.js";
 import { parseAddress } from "./endpoint.js";
 
@@ -47,6 +48,15 @@ test("more connections than sshd's 10 sessions share one login, which ends with 
   expect([ssh.logins, ssh.sessions.size]).toEqual([["host1"], 1]);
   client.close();
   await expect.poll(() => ssh.sessions.size).toBe(0);
+});
+
+releaseTest("the login outlasts a load test that aborts its connections", async () => {
+  const { attach, ssh, upgraded } = startHost();
+  for (let round = 0; round < 30; round++)
+    for (const connection of await Promise.all(Array.from({ length: 100 }, attach)))
+      connection.destroy();
+  await expect.poll(() => upgraded.every(({ destroyed }) => destroyed)).toBe(true);
+  expect(ssh.logins).toEqual(["host1"]);
 });
 
 test("a connection that is not read holds up no other, and loses nothing", async () => {

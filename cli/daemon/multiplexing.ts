@@ -2,7 +2,13 @@
  * Carries all connections of a command over one `skep system dial-stdio`. Each is a stream of HTTP/2,
  * which brings flow control and half-closed streams. Its trailers say whether it is complete.
  */
-import { connect, performServerHandshake, type ServerHttp2Stream } from "node:http2";
+import {
+  connect,
+  type IncomingHttpHeaders,
+  performServerHandshake,
+  type ServerHttp2Stream,
+} from "node:http2";
+import { createInterface } from "node:readline";
 import { Duplex, finished, type Readable } from "node:stream";
 
 import { pause } from "../../shared/async/signals.js";
@@ -14,8 +20,11 @@ import type { Channel } from "./channel.js";
 export const OFFER = "GET /_ping HTTP/1.1\r\nHost: skepd\r\nX-Skep-Multiplex: 1\r\n\r\n";
 const ACCEPTANCE = "HTTP/1.1 101 Switching Protocols\r\n\r\n";
 
-/** The host sends the beats, because a client's pings would wait behind its uploads. */
-const HEARTBEAT_PATH = "/heartbeat";
+/**
+ * On this stream the host sends heartbeats, because a client's pings would wait behind its uploads. The
+ * client sends the ids of streams to reset, because a server ends a session after 1,000 rapid resets.
+ */
+const CONTROL_PATH = "/control";
 const HEARTBEAT_MS = 1_000;
 const FAILURE_TRAILER = "failure";
 
@@ -33,11 +42,17 @@ export function multiplex(login: Channel): () => Channel {
   let loss = new SshError("", null) as Error;
   void login.failure.then((error) => session.destroy((loss = error ?? loss)));
 
-  const open = (path: string): Channel => {
+  const control = session.request({ ":method": "POST", ":path": CONTROL_PATH });
+  control.on("error", () => undefined).resume();
+
+  return () => {
     if (session.destroyed || session.closed) throw loss;
-    const stream = session.request({ ":method": "POST", ":path": path });
+    const stream = session.request({ ":method": "POST", ":path": "/" });
     let reported: string | undefined;
-    stream.on("trailers", (trailers) => (reported = decodeURI(String(trailers[FAILURE_TRAILER]))));
+    stream.on(
+      "trailers",
+      (trailers: IncomingHttpHeaders) => (reported = decodeURI(String(trailers[FAILURE_TRAILER]))),
+    );
     const failure = new Promise<Error | undefined>((resolve) => {
       stream.on("error", () => undefined).on("close", () => resolve(loss));
       stream.on("end", () => {
@@ -45,10 +60,12 @@ export function multiplex(login: Channel): () => Channel {
         else resolve(reported === "" ? undefined : new SshError(reported, EXIT_FAILED));
       });
     });
-    return { input: stream, output: stream, failure, close: () => void stream.destroy() };
+    const close = (): void => {
+      stream.removeAllListeners("data").resume();
+      if (!stream.closed) control.write(`${stream.id}\n`);
+    };
+    return { input: stream, output: stream, failure, close };
   };
-  open(HEARTBEAT_PATH).output.resume();
-  return () => open("/");
 }
 
 /** Consumes the offer if the input begins with it, and otherwise nothing. */
@@ -82,12 +99,22 @@ export async function serveMultiplexed(
   write(Buffer.from(ACCEPTANCE));
   const session = performServerHandshake(transportOf(input, write), SESSION);
   session.setLocalWindowSize(WINDOW_BYTES);
+  const streams = new Map<number | undefined, ServerHttp2Stream>();
   session.on("stream", (stream, headers) => {
     stream.on("error", () => undefined); // it closes, too
     if (stream.closed || stream.destroyed) return;
     stream.respond({}, { waitForTrailers: true });
-    if (headers[":path"] === HEARTBEAT_PATH) void sendHeartbeats(stream, daemon, clock);
-    else void relay(stream, daemon);
+    if (headers[":path"] === CONTROL_PATH) {
+      createInterface(stream)
+        .on("line", (id) => streams.get(Number(id))?.destroy(new Error("closed by the client")))
+        .on("error", () => undefined);
+      void sendHeartbeats(stream, daemon, clock);
+      return;
+    }
+    const { id } = stream;
+    streams.set(id, stream);
+    stream.on("close", () => streams.delete(id));
+    void relay(stream, daemon);
   });
   await new Promise((resolve) => {
     finished(input, { writable: false }, resolve);

@@ -33,7 +33,7 @@ ssh.stdout.on("data", (chunk) => {
 interface Fault {
   readonly login?: string;
   readonly begin?: (host: Host) => Promise<unknown>;
-  readonly end?: (host: Host) => unknown;
+  readonly end?: (host: Host) => Promise<void> | void;
 }
 
 const others = (host: Host): Host[] => HOSTS.filter((one) => one !== host);
@@ -89,15 +89,30 @@ describeIf("OpenSSH", condaObstacle(RESTIC), () => {
       await run("skep exec -i site_web cat <site/data | cmp - site/data");
       await run("skep cp site_web:/data copy; cmp copy site/data");
       await run("skep service logs site_web");
+      expect(await run("echo typed | skep run -c site/compose.yaml worker cat")).toBe("typed");
       // A killed command leaves no login behind.
       const pages = await run(`exec 3< <(exec skep port-forward site_web 8080:80); forward=$!
         trap "kill -KILL $forward" EXIT; read -r <&3
         curl -sSZ --parallel-immediate 'http://127.0.0.1:8080/version?[1-20]'`);
       expect(pages).toBe("first".repeat(20));
-      expect(laptop.lines("prompts")).toHaveLength(5);
-      expect(laptop.count(LOGIN)).toEqual([5, 0, 0]);
+      expect(laptop.lines("prompts")).toHaveLength(6);
+      expect(laptop.count(LOGIN)).toEqual([6, 0, 0]);
       expect(laptop.count(FAILED_LOGIN)).toEqual([0, 0, 0]);
       await eventuallyPasses(async () => expect(await run("ss -Htn dport = 22")).toBe(""));
+    });
+
+    test("the login outlasts Ctrl-C, which a one-off task gets", async () => {
+      await laptop.reset("host1");
+      const script = 'trap "echo bye; exit 3" INT; echo up; sleep 600 & wait';
+      const line = `exec skep run -T -i=false -c site/compose.yaml worker sh -c '${script}'`;
+      const running = laptop.program("script").start(["-qec", line, "/dev/null"]);
+      await running.waitForOutput(/up\r\n/);
+      running.send("\u0003");
+      expect(await running.finished).toMatchObject({
+        code: 3,
+        stdout: expect.stringContaining("bye"),
+      });
+      expect(laptop.count(LOGIN)).toEqual([1, 0, 0]);
     });
 
     test("with a passphrase, a lost host costs no further prompt", async () => {
@@ -191,7 +206,7 @@ describeIf("OpenSSH", condaObstacle(RESTIC), () => {
         const lose = async (): Promise<void> => {
           await deployment.waitForOutput(new RegExp(moment));
           await fault.begin?.(victim);
-          onTestFinished(async () => void (await fault.end?.(victim)));
+          onTestFinished(() => fault.end?.(victim));
           const { code, stderr, stdout } = await deployment.finished;
           expect(code, stdout + stderr).toBe(0);
           await expectSite(name);
