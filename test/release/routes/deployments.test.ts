@@ -9,6 +9,7 @@ import { useOwnLab } from "../../e2e/cluster/labs.js";
 import { ADDRESS_OF, HOSTS } from "../../e2e/cluster/test-cluster.js";
 import { developerOn } from "../../e2e/developer.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
+import { RELAXED_NODE_FLAGS } from "../../e2e/failure-detection.js";
 import { RouteClient } from "../../routes/requests.js";
 import { CADDY, importRouterImage } from "../../routes/router-image.js";
 import { condaObstacle } from "../../setup/conda.mjs";
@@ -100,6 +101,7 @@ describeIf("deployments of a routed service", condaObstacle(CADDY), () => {
 
     beforeAll(async () => {
       for (const { dockerSocket } of cluster.lab.hosts) await importRouterImage(dockerSocket);
+      await skep("swarm", "update", ...RELAXED_NODE_FLAGS);
       mkdirSync(folder);
       writeFileSync(join(folder, "answer"), ANSWER, { mode: 0o755 });
     }, LONG.timeout);
