@@ -246,6 +246,11 @@ function createRoutes(
   app.setNotFoundHandler(async (_request, reply) => {
     await sendError(reply, toErrorReply(new UnknownRouteError(), context.logger));
   });
+  serveSubjects(app, context);
+  return app;
+}
+
+function serveSubjects(app: FastifyInstance, context: ApiContext): void {
   serveSystem(app, context);
   serveClientCertificates(app, context);
   serveAudit(app, context);
@@ -272,5 +277,4 @@ function createRoutes(
   serveSecretsAndConfigs(app, context);
   serveVolumes(app, context);
   serveBackups(app, context);
-  return app;
 }

@@ -130,16 +130,16 @@ describeIf("deployments of a routed service", condaObstacle(CADDY), () => {
     });
 
     test.each<[string, Release, RegExp]>([
-      ["port in the route", { version: "3", routePort: 8080 }, /not ready: .*3000/],
+      ["port in the route", { version: "3", routePort: 8080 }, /listens on port 3000, not on 8080/],
       [
         "port in the program",
         { version: "4", startSeconds: 0, listen: "8080" },
-        /not ready: .*8080/,
+        /listens on port 8080, not on 3000/,
       ],
       [
         "address in the program",
         { version: "4", startSeconds: 0, listen: "127.0.0.1:3000" },
-        /not ready: .*127\.0\.0\.1/,
+        /listens on 127\.0\.0\.1:3000 only/,
       ],
     ])(
       "a wrong %s fails with the cause, and the old version serves",
