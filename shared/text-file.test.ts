@@ -62,6 +62,13 @@ test("--env-file creates nothing from a file of another encoding", async () => {
   expect(daemon.changes).toEqual([]);
 });
 
+test("--env-file keeps quotes as Docker does, and says so", async () => {
+  await using daemon = await FakeDaemon.start({ "POST /services/create": () => ({ ID: "s" }) });
+  const { stderr } = await createWith(daemon, Buffer.from('A="b"'));
+  expect(stderr).toContain("a.env: the value of A keeps its quotes");
+  expect(daemon.changes[0]?.body).toHaveProperty("TaskTemplate.ContainerSpec.Env", ['A="b"']);
+});
+
 function createWith(daemon: FakeDaemon, file: Uint8Array): Promise<SkepRun> {
   const line = "service create --detach --no-resolve-image --quiet --env-file a.env web";
   return runSkep(line.split(" "), {

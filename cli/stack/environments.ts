@@ -2,7 +2,7 @@
 import { BadValueError } from "../errors.js";
 import { parseEnvFile } from "./core/env-file.js";
 import type { Variables } from "./core/interpolate.js";
-import type { Problems } from "./core/problems.js";
+import { ComposeFileError, Problems } from "./core/problems.js";
 import { isEnabled } from "./core/services.js";
 import {
   byKey,
@@ -17,9 +17,14 @@ import {
 import { isMissing, type ProjectFiles, shownPath } from "./project-files.js";
 import { serviceFields } from "./schema/service.js";
 
+const INCLUDED_DIFFERENCE =
+  "may not use the .env of an included project here: write ${NAME} in `environment`";
+
 export interface EnvironmentSources {
   readonly files: ProjectFiles;
-  readonly variablesOf: (service: string) => Variables;
+  readonly variables: Variables;
+  /** The variables of the included projects, by the names of their services. */
+  readonly includedVariables: ReadonlyMap<string, Variables>;
   readonly problems: Problems;
   /** The files of other services may not exist. */
   readonly profiles: readonly string[];
@@ -35,19 +40,40 @@ export function withEnvironments(root: MapNode, sources: EnvironmentSources): Ma
     ([name, service]) =>
       [
         name,
-        isEnabled(service, sources.profiles)
-          ? withEnvironment(service, sources.variablesOf(name), sources)
-          : service,
+        isEnabled(service, sources.profiles) ? withEnvironment(service, name, sources) : service,
       ] as const,
   );
   return withEntries(root, { services: map(entries, services) });
 }
 
-function withEnvironment(
+function withEnvironment(node: YamlNode, service: string, sources: EnvironmentSources): YamlNode {
+  const included = sources.includedVariables.get(service);
+  const variables = environmentOf(node, included ?? sources.variables, sources);
+  if (variables.size === 0) return node;
+  const ofCompose = included ? withoutIncludedVariables(node, sources) : variables;
+  const entries = [...variables].map(([name, value]) => {
+    const isSame = textOf(ofCompose.get(name)) === textOf(value);
+    return [name, isSame ? value : { ...value, difference: INCLUDED_DIFFERENCE }] as const;
+  });
+  const environment = map(entries.toSorted(byKey), entryOf(node, "environment") ?? node);
+  return serviceFields.merge(node, map([["environment", environment]], node), "specification");
+}
+
+function withoutIncludedVariables(node: YamlNode, sources: EnvironmentSources): MapNode["entries"] {
+  try {
+    return environmentOf(node, sources.variables, { ...sources, problems: new Problems() });
+  } catch (error) {
+    // An env_file requires one of them.
+    if (error instanceof ComposeFileError) return new Map();
+    throw error;
+  }
+}
+
+function environmentOf(
   node: YamlNode,
   callers: Variables,
   sources: EnvironmentSources,
-): YamlNode {
+): MapNode["entries"] {
   const given = entryOf(node, "environment");
   const own = new Map<string, YamlNode>();
   const known = new Map(callers);
@@ -56,10 +82,7 @@ function withEnvironment(
     own.set(name, scalar(value ?? null, written));
     if (value !== undefined && !known.has(name)) known.set(name, value);
   }
-  const variables = new Map([...variablesOfFiles(node, known, sources), ...own]);
-  if (variables.size === 0) return node;
-  const environment = map([...variables].toSorted(byKey), given ?? node);
-  return serviceFields.merge(node, map([["environment", environment]], node), "specification");
+  return new Map([...variablesOfFiles(node, known, sources), ...own]);
 }
 
 function variablesOfFiles(

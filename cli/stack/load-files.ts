@@ -5,6 +5,7 @@
 import { dirname, isAbsolute, resolve } from "node:path";
 
 import { BadValueError } from "../errors.js";
+import { warnOfTaggedObjects } from "./core/differences.js";
 import { resolveExtends } from "./core/extends.js";
 import { interpolateFile, type Variables } from "./core/interpolate.js";
 import { hasFormatV3, mergeFiles, withoutEmptied } from "./core/merge-files.js";
@@ -41,7 +42,6 @@ interface LoaderOptions {
 export class FileLoader {
   readonly #options: LoaderOptions;
   readonly #rules: MergeRules;
-  /** The variables of the included projects, by the names of their services. */
   readonly #includedVariables = new Map<string, Variables>();
 
   constructor(options: LoaderOptions) {
@@ -62,9 +62,8 @@ export class FileLoader {
     const [first, ...later] = layers;
     if (first === undefined) throw new ComposeFileError(`${set.paths.join(", ")} is empty`);
     const isFormatV3 = dialect === "stack" && layers.every(hasFormatV3);
-    const variablesOf = (name: string): Variables =>
-      this.#includedVariables.get(name) ?? set.variables;
-    const sources = { files, variablesOf, problems, isFormatV3 };
+    const includedVariables = this.#includedVariables;
+    const sources = { files, variables: set.variables, includedVariables, problems, isFormatV3 };
     // The including project can still change the `env_file` of an included service.
     const isLeft = keepsVariables || (set.includedBy.length > 0 && !isFormatV3);
     const merged = mergeFiles([first, ...later], {
@@ -134,9 +133,13 @@ export class FileLoader {
     const node = entryOf(file, "include");
     let result = withEntries(file, { include: undefined });
     for (const item of node?.kind === "list" ? node.items : []) {
-      const included = withoutReplaced(this.#included(item, set), written);
-      const sections = [...included.entries].filter(([key]) => INCLUDED_SECTIONS.has(key));
-      result = composeFile.merge(map(sections, file), result, this.#rules);
+      const { entries } = this.#included(item, set);
+      const included = map(
+        [...entries].filter(([key]) => INCLUDED_SECTIONS.has(key)),
+        file,
+      );
+      warnOfTaggedObjects(included, written, this.#options.problems);
+      result = composeFile.merge(withoutReplaced(included, written), result, this.#rules);
     }
     return result;
   }

@@ -17,7 +17,8 @@ import {
 
 import { missingQuotes } from "../../shared/yaml-hints.js";
 import { isNestedTooDeeply } from "../../shared/yaml-nesting.js";
-import { ComposeFileError, located, noBreakSpaceHint } from "./core/problems.js";
+import { hasTags } from "./core/merge-tags.js";
+import { ComposeFileError, located, noBreakSpaceHint, Problems } from "./core/problems.js";
 import {
   list,
   map,
@@ -51,16 +52,17 @@ const MERGE_TAGS: Readonly<Record<string, MergeTag>> = {
 
 /**
  * @param file for positions
+ * @param problems for warnings
  * @returns one value per document that is not empty
  * @throws ComposeFileError
  */
-export function parseYaml(text: string, file: string): YamlNode[] {
+export function parseYaml(text: string, file: string, problems = new Problems()): YamlNode[] {
   if (text.length > TEXT_LENGTH_MAX) {
     throw new ComposeFileError(`${file} is larger than ${TEXT_LENGTH_MAX / 2 ** 20} MiB`);
   }
   if (isNestedTooDeeply(text)) throw new ComposeFileError(`${file} is nested too deeply`);
   const lineCounter = new LineCounter();
-  const reader = new TreeReader(file, lineCounter);
+  const reader = new TreeReader(file, lineCounter, problems);
   const documents = parseAllDocuments(text, {
     lineCounter,
     logLevel: "silent",
@@ -90,12 +92,14 @@ interface Expanded {
 class TreeReader {
   readonly #file: string;
   readonly #lines: LineCounter;
+  readonly #problems: Problems;
   readonly #anchors = new Map<string, Expanded>();
   #values = 0;
   #characters = 0;
   #depth = 0;
 
-  constructor(file: string, lines: LineCounter) {
+  constructor(file: string, lines: LineCounter, problems: Problems) {
+    this.#problems = problems;
     this.#file = file;
     this.#lines = lines;
   }
@@ -174,6 +178,12 @@ class TreeReader {
         throw new ComposeFileError(located(at, `${name} is already set on line ${before.at.line}`));
       }
       own.set(name, read);
+    }
+    for (const [name, inherited] of merged) {
+      const value = own.get(name);
+      if (value === undefined || (value.tag !== "reset" && !hasTags(inherited))) continue;
+      const effect = value.tag === "reset" ? "keeps that value despite !reset" : "applies its tags";
+      this.#problems.warn(value.at, `${name} is also set by <<: unlike Skep, Compose ${effect}`);
     }
     return map([...merged, ...own], where);
   }

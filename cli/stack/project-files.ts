@@ -41,7 +41,7 @@ export class ProjectFiles {
    * @throws ComposeFileError, BadValueError if the file cannot be read
    */
   documents(path: string, label = path === STDIN ? "standard input" : path): YamlNode[] {
-    return parseYaml(this.#text(path), label);
+    return parseYaml(this.#text(path), label, this.#problems);
   }
 
   /**

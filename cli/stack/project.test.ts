@@ -238,6 +238,19 @@ describe("an error names file, line and what was expected:", () => {
     );
   });
 
+  test.each([
+    ["x-schedule: @daily", "@"],
+    ["x-schedule: { cron: @every 1h }", "@"],
+    ["x-schedule: * * * * *", "*"],
+    ["x-schedule: */5 * * * *", "*"],
+    ["x-route: *.shop.test:80", "*"],
+    ["x-route: [a.test:80, *.shop.test:80]", "*"],
+    ["environment: { HOSTS: * }", "*"],
+  ])("%s", (line, first) => {
+    const files = { "compose.yml": `services:\n  web:\n    ${line}\n    image: web\n` };
+    expect(errorOf({ files })).toContain(`yml:3: a value that begins with ${first} needs quotes`);
+  });
+
   test("a service without an image", () => {
     const files = { "compose.yml": "services:\n  web:\n    build: ." };
     expect(errorOf({ files })).toBe(

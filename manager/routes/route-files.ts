@@ -40,5 +40,7 @@ function textOf(name: string, file: Config | Secret | undefined): string {
   const bytes = Buffer.from(file.data, "base64");
   if (bytes.length > FILE_BYTES_MAX)
     throw new InvalidArgumentError(`the ${name} is larger than ${FILE_BYTES_MAX / KIB} KiB`);
+  if (bytes.includes(0))
+    throw new InvalidArgumentError(`the ${name} is binary or UTF-16: save it as text in UTF-8`);
   return new TextDecoder().decode(bytes);
 }

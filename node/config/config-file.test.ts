@@ -64,6 +64,8 @@ test.each<[content: string, message: string]>([
   ["socket:\n  path: /a", "1: socket needs a value, or a list of values"],
   ["engine: auto\nsocket:\n", "2: socket needs a value"],
   ["socket: /a\nengine: auto\nsocket: /b", "3: socket is already set on line 1"],
+  ["socket: *.sock", "1: a value that begins with * needs quotes"],
+  ["socket: @skep", "1: a value that begins with @ needs quotes"],
   ["engine=auto", '1: expected lines such as "data-dir: value"'],
   ["engine: auto\nsocket=/a", "2: Implicit map keys need to be followed by map values"],
   [

@@ -105,15 +105,18 @@ class ProjectGenerator {
 
   /** @param services with those that each may extend */
   #document(services: Choices, objectsPercent: number, more: readonly string[] = []): string {
+    const defaults = this.#serviceKeys();
     const lines = [
       ...this.#some(20, ['version: "3.8"', `name: ${this.#pick(NAMES)}`]),
       ...more,
       "x-variables: &variables { E: shared, OWN: '%' }",
       // Compose also merges extensions, and refuses a list in place of a mapping.
       `x-defaults-${this.#random.below(1000)}: &defaults`,
-      ...indented(["tty: true", ...this.#serviceKeys()]),
+      ...indented(["tty: true", ...defaults]),
       "services:",
-      ...indented(Object.entries(services).flatMap(([name, bases]) => this.#service(name, bases))),
+      ...indented(
+        Object.entries(services).flatMap(([name, bases]) => this.#service(name, bases, defaults)),
+      ),
       ...this.#some(objectsPercent, Object.entries(OBJECTS)).flatMap(([section, objects]) => [
         `${section}:`,
         ...indented(Object.entries(objects).map(([name, all]) => `${name}: ${this.#pick(all)}`)),
@@ -122,18 +125,24 @@ class ProjectGenerator {
     return this.#text(lines);
   }
 
-  #service(name: string, bases: readonly string[]): string[] {
+  #service(name: string, bases: readonly string[], defaults: readonly string[]): string[] {
     // It uses all objects, because Compose prints no others.
     if (name === "db") {
       const mounts =
         'volumes: ["data:/a", "logs:/b"], secrets: [key, token], configs: [site, page]';
       return [`db: { image: db, networks: [front, back], ${mounts} }`];
     }
+    const own = this.#serviceKeys();
+    // A tag on a key that `<<` sets too has a warning, and effects on other services.
+    const isShadowed = this.#keys.some((key) => {
+      const both = [...defaults, ...own].filter((line) => line.startsWith(`${key}:`));
+      return both.length > 1 && both.join().includes("!");
+    });
     const lines = [
-      ...this.#some(25, ["<<: *defaults"]),
+      ...this.#some(isShadowed ? 0 : 35, ["<<: *defaults"]),
       ...(bases.length > 0 && this.#chance(40) ? [`extends: ${this.#pick(bases)}`] : []),
       `image: ${name}:${this.#random.below(10)}`,
-      ...this.#serviceKeys(),
+      ...own,
     ];
     return [`${name}:`, ...indented(lines)];
   }
@@ -144,7 +153,6 @@ class ProjectGenerator {
         (this.#chance(2) ? WARNED_KEYS[key] : undefined) ?? SERVICE_KEYS[key]!,
       );
       if (this.#chance(7)) return `${key}: !reset ${this.#pick(["null", "[]", ""])}`;
-      if (this.#chance(1)) return `${key}:`;
       // Compose does not look for tags within a value that has one.
       const isOverride = /^[[{][^!]*$/.test(value) && this.#chance(12);
       return `${key}: ${isOverride ? "!override " : ""}${value}`;

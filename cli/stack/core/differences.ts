@@ -1,7 +1,8 @@
-/** Warns of the values that Skep does not take as Compose does, if they are left after merging. */
+/** Warns of what Skep does not take as Compose does. */
 import type { Problems } from "./problems.js";
-import type { YamlNode } from "./yaml-tree.js";
+import { entryOf, type MapNode, type YamlNode } from "./yaml-tree.js";
 
+/** @param node merged, so that a value that has been replaced gives no warning */
 export function warnOfDifferences(node: YamlNode, path: string, problems: Problems): void {
   if (node.difference !== undefined)
     problems.warn(node.at, `${path} differs from Compose, which ${node.difference}`);
@@ -10,4 +11,20 @@ export function warnOfDifferences(node: YamlNode, path: string, problems: Proble
   else if (node.kind === "map")
     for (const [key, value] of node.entries)
       if (!key.startsWith("x-")) warnOfDifferences(value, path ? `${path}.${key}` : key, problems);
+}
+
+/** Compose applies the tags of an including file only to the keys of an included object. */
+export function warnOfTaggedObjects(
+  included: MapNode,
+  written: YamlNode,
+  problems: Problems,
+): void {
+  const difference = "ignores a tag on a whole included object";
+  for (const [section, objects] of included.entries) {
+    const own = entryOf(written, section);
+    for (const name of objects.kind === "map" ? objects.entries.keys() : []) {
+      const tagged = [own, entryOf(own, name)].find((node) => node?.tag);
+      if (tagged) warnOfDifferences({ ...tagged, difference }, `${section}.${name}`, problems);
+    }
+  }
 }

@@ -139,6 +139,8 @@ test("the secret of a route must have users, and stays while the route uses it",
   const refusal = await create("web", "shop.test:80,auth=plain");
   expect(refusal).toContain("line 1 of the secret plain is not USER:HASH");
   expect(revealed(refusal, "hunter2")).toEqual([]);
+  await storeSecret("/secrets/create", "wide", Buffer.from(`ann:${HASH}`, "utf16le").toString());
+  expect(await create("web", "shop.test:80,auth=wide")).toContain("wide is binary or UTF-16");
   await storeSecret("/secrets/create", "users", `\ufeff# staff\r\nann:${HASH}\r\n\r\n`);
   expect(await create("web", "shop.test:80,auth=users")).toBe("accepted");
   expect(await remove("/secrets/users")).toContain(

@@ -5,23 +5,35 @@ import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 
+import { FINDINGS, valuesAt } from "../../compose/findings.js";
 import { generateProject } from "../../compose/generate.js";
 import { type Meaning, meaningOf } from "../../compose/meaning.js";
 import { HOME, readWithSkep, type Sample, type SkepReading } from "../../compose/sample.js";
 import { ProjectFolder } from "../../project-folder.js";
-import { condaObstacle, DOCKER_29, provideConda } from "../../setup/conda.mjs";
+import { condaObstacle, provideConda } from "../../setup/conda.mjs";
 import { describeIf } from "../../setup/requirements.js";
+
+/** 5.5.1 has a bug: a service cannot return to a value that the service that it extends has changed. */
+const COMPOSE = { name: "docker-compose-5.1.4", packages: ["docker-compose=5.1.4"] };
 
 /** Such as `17` or `1-5000`. */
 const SEEDS = process.env["SKEP_COMPOSE_SEEDS"] ?? "1-1000";
 const [FIRST = 1, LAST = FIRST] = SEEDS.split("-").map(Number);
 
-describeIf("Compose 5", condaObstacle(DOCKER_29), () => {
+describeIf("Compose 5", condaObstacle(COMPOSE), () => {
   let program: string;
   const refusals: string[] = [];
 
   beforeAll(async () => {
-    program = join(await provideConda(DOCKER_29), "bin/docker-compose");
+    program = join(await provideConda(COMPOSE), "bin/docker-compose");
+  });
+
+  test.for(FINDINGS)("confirms the finding: %s", ([_name, sample, expected, warning]) => {
+    using folder = new ProjectFolder(sample.files);
+    const verdict = readWithCompose(program, sample, folder.path);
+    if (typeof verdict === "string") expect.fail(verdict);
+    if (warning === undefined) expect(valuesAt(verdict, expected)).toEqual(expected);
+    else expect(valuesAt(verdict, expected)).not.toEqual(expected);
   });
 
   test.each(Array.from({ length: LAST - FIRST + 1 }, (_, index) => FIRST + index))(
