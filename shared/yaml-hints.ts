@@ -2,7 +2,7 @@
 
 const QUOTED_OR_COMMENT = /"[^"]*"|'[^']*'|(?:^|\s)#.*/g;
 /** A name after `*` is probably meant as an alias. */
-const RESERVED_START = /(?:^\s*(?:-\s+)?|:\s+|[[,]\s*)([@`%]|\*(?![\w-]))/;
+const RESERVED_START = /(?:^\s*(?:-\s+)?|:\s+|[[,]\s*)(@|\*(?![\w-]))/;
 
 /** @returns why a line with a value such as `@daily` or `*.example.com` is not valid */
 export function missingQuotes(line: string): string | undefined {

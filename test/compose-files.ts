@@ -10,13 +10,15 @@ export interface Setup {
   readonly files: Readonly<Record<string, string>>;
   readonly env?: Readonly<Record<string, string>>;
   readonly profiles?: readonly string[];
+  readonly service?: string;
 }
 
-export function load({ files, env = {}, profiles = [] }: Setup): Project {
+export function load({ files, env = {}, profiles = [], service }: Setup): Project {
   const texts = new Map(Object.entries(files).map(([name, text]) => [`/app/${name}`, text]));
   return loadProject(
     {
       files: [...texts.keys()].filter((path) => path.startsWith("/app/compose")),
+      service,
       stackName: undefined,
       env: { HOME: "/root", ...env },
       dialect: "stack",

@@ -171,6 +171,11 @@ services:
   expect(names({})).toEqual(["always"]);
   expect(names({ profiles: ["ci"] })).toEqual(["always", "test"]);
   expect(names({ env: { COMPOSE_PROFILES: "debug,test" } })).toEqual(["always", "debug", "test"]);
+  expect(names({ service: "test" })).toEqual(["always", "test"]);
+  expect(load({ files, env: { COMPOSE_PROFILES: "debug" } })).toMatchObject({
+    files: ["/app/compose.yml"],
+    profiles: ["debug"],
+  });
   expect(names({ profiles: ["*"] })).toEqual(["always", "debug", "test"]);
 });
 

@@ -14,7 +14,6 @@ import {
 } from "../core/shape.js";
 import {
   entryOf,
-  list,
   map,
   type MapNode,
   scalar,

@@ -37,6 +37,7 @@ export function keyPairOf(stored: Secret | StoredRecord): KeyPair | string {
 export function readKeyPair(text: string): KeyPair | string {
   const blocks = text.match(CERTIFICATES);
   const keyBlock = KEY.exec(text)?.[0];
+  if (blocks === null && text.includes("\0")) return "is binary or UTF-16; save it as PEM in UTF-8";
   if (blocks === null) return "has no certificate in PEM format";
   if (ENCRYPTED.test(text)) return "has an encrypted key; decrypt it with `openssl pkey`";
   if (keyBlock === undefined)

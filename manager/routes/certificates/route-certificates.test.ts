@@ -60,6 +60,7 @@ test.each([
   ["does not exist", PAIR, "example.com:80,cert=absent"],
   ["belongs to the router", PAIR, "example.com:80,cert=Skep.Router.root"],
   ["has no certificate in PEM format", "hello", undefined],
+  ["is binary or UTF-16", Buffer.from(PAIR, "utf16le").toString(), undefined],
   ["has no private key", certificatePem, undefined],
   ["has an encrypted key", certificatePem + encrypted("pkcs8"), undefined],
   ["has an encrypted key", certificatePem + encrypted("sec1"), undefined],
