@@ -1,7 +1,7 @@
 /** Splits a command as Compose does: `#` begins no comment, and `\` escapes any character. */
 import { ComposeFileError } from "./problems.js";
 
-const PART = /\s+|'([^']*)'|"((?:[^"\\]|\\[^])*)"|`[^`]*`|\$\([^)]*\)|\\[^]|[^]/g;
+const PART = /\s+|'([^']*)'|"((?:[^"\\]|\\[^])*)"|`[^`]*`|\$\([^()]*\)|\\[^]|[^]/g;
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", t: "\t" };
 
 export interface CommandWords {

@@ -37,9 +37,10 @@ export const ports = distinct({
   merge(base, over, rules) {
     if (rules === "v3" || base.kind !== "list" || over.kind !== "list")
       return portList.merge(base, over, rules);
-    const kept = base.items.filter((old) => !over.items.some((item) => collide(old, item)));
+    const [earlier, later] = [collisionsWith(base.items), collisionsWith(over.items)];
+    const kept = base.items.filter((old) => later(old) === undefined);
     const added = over.items.map((item) => {
-      const old = base.items.find((one) => collide(one, item));
+      const old = earlier(item);
       if (old === undefined) return item;
       const difference = `also keeps ${keyOf(old)}. Skep replaces it, as both do with !override`;
       return { ...item, difference };
@@ -61,11 +62,22 @@ function keyOf(item: YamlNode): string {
   return `${[host_ip, published, target].filter(Boolean).join(":")}/${protocol}`;
 }
 
-/** The cluster publishes a port once per protocol, either on all addresses or on some. */
+/** A range has thousands of ports, so only those with the same number are compared. */
+function collisionsWith(items: readonly YamlNode[]): (item: YamlNode) => YamlNode | undefined {
+  const numberOf = (item: YamlNode): string => {
+    const { published = 0, target = 0, protocol = "tcp" } = port.valueOf(item);
+    return published === 0 ? `${target}/${protocol}` : `${published}:/${protocol}`;
+  };
+  const byNumber = new Map<string, YamlNode[]>();
+  for (const item of items)
+    byNumber.set(numberOf(item), [...(byNumber.get(numberOf(item)) ?? []), item]);
+  return (item) => byNumber.get(numberOf(item))?.find((other) => collide(item, other));
+}
+
+/** The cluster publishes a port for one target, either on all addresses or on some. */
 function collide(first: YamlNode, second: YamlNode): boolean {
   const [a, b] = [port.valueOf(first), port.valueOf(second)];
-  if (a.published !== b.published || (a.protocol ?? "tcp") !== (b.protocol ?? "tcp")) return false;
-  if (a.target !== b.target) return Boolean(a.published);
+  if (a.target !== b.target) return true;
   const isOpen = [a, b].some(({ host_ip = "" }) => ["", "0.0.0.0"].includes(host_ip));
   return isOpen && keyOf(first) !== keyOf(second);
 }
