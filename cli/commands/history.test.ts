@@ -91,7 +91,10 @@ test("a client that has lost its lease after its last change reports no success"
 
 test("Ctrl-C frees the stack at once", async () => {
   const control = new AbortController();
-  const press = (): Promise<void> => Promise.resolve(control.abort(new Error("interrupted")));
+  const press = (): Promise<void> => {
+    control.abort(new Error("interrupted"));
+    return Promise.resolve();
+  };
   const run = await shop.deploy(web("web"), "", {
     ...suspended(press),
     interrupted: control.signal,

@@ -155,6 +155,16 @@ describe("without a number", () => {
     expect(await rolledBack()).toBe("web:2");
   });
 
+  test("takes over from a service that is still rolling back by itself", async () => {
+    await shop.deployed(
+      web("crash", "deploy: { update_config: { failure_action: rollback } }"),
+      "--detach",
+    );
+    await shop.swarm.clock.advance(3000);
+    expect((await shop.service("web")).UpdateStatus?.State).toBe("rollback_started");
+    expect(await rolledBack()).toBe("web:2");
+  });
+
   test("undoes a change by hand, which stays in the history", async () => {
     await shop.output("service update --no-resolve-image --image web:fix myshop_web");
     expect([await rolledBack(), await rolledBack()]).toEqual(["web:2", "web:1"]);

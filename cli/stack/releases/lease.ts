@@ -84,7 +84,12 @@ export class Lease implements Disposable {
     const { client, clock, interrupted } = this.#outer;
     const route = "POST /skep/v1/stacks/:id/deployments/:deployment/end";
     const call = { ...this.#path, body };
-    if (!interrupted.aborted) return await this.#persist(() => client.request(route, call));
+    this.#renewal?.cancel();
+    try {
+      return await this.#persist(() => client.request(route, call));
+    } catch (error) {
+      if (!interrupted.aborted) throw error;
+    }
     const limit = new AbortController();
     const timer = clock.after(END_AFTER_INTERRUPTION_MS, () =>
       limit.abort(new UnavailableError("the manager does not answer")),

@@ -85,7 +85,9 @@ export function restoreService(
   const { newRevision } = change;
   const isSameFrame =
     canonicalText(comparableSpec(frame)) === canonicalText(comparableSpec(present.frame));
-  if (newRevision === undefined && isSameFrame && !isUpdatePaused(present.update)) return [];
+  // The same spec continues a paused update, and the service's own rollback, as an update that can succeed.
+  const hasFailed = isUpdatePaused(present.update) || present.update?.state === "rollback_started";
+  if (newRevision === undefined && isSameFrame && !hasFailed) return [];
   const undoes = newRevision && same && same.number !== present.revision;
   return [
     undoes ? { ...change, newRevision: { ...newRevision, rollbackOf: same.number } } : change,
