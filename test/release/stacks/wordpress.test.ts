@@ -15,13 +15,15 @@ import { patienceMs } from "../../setup/patience.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { expectSuccess, SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 
+const DEPLOY = ["deploy", "--resolve-image=never", "-c"];
+
 describeWithLab("WordPress", () => {
   const cluster = useOwnLab({ hosts: 1, managers: 1 });
   const skep = (...words: string[]) => developerOn(cluster.lab, { engine: "host1" }).run(words);
 
   beforeAll(async () => {
     await importBlogImages(cluster, "host1");
-    expectSuccess(await skep("deploy", "-c", BLOG_FILE, "blog"));
+    expectSuccess(await skep(...DEPLOY, BLOG_FILE, "blog"));
   }, SET_UP_TIMEOUT_MS);
 
   async function specs(): Promise<unknown[]> {
@@ -41,7 +43,7 @@ describeWithLab("WordPress", () => {
       folder.write(file, readFileSync(join(folder.path, file), "utf8").replace(from, to));
     edit("compose.yaml", "true);", "true); define('WP_POST_REVISIONS', 3);");
     edit("nginx/default.conf", "client_max_body_size", "client_max_body");
-    return await skep("deploy", "-c", folder.composeFile, "blog");
+    return await skep(...DEPLOY, folder.composeFile, "blog");
   }
 
   test(
@@ -67,7 +69,7 @@ describeWithLab("WordPress", () => {
       await serves(author);
       expect([await specs(), await database()]).toEqual(before);
       expect(history).toMatch(/succeeded +rollback to 1\n2 .* failed +cron, nginx, wordpress\n/);
-      expect((await skep("deploy", "-c", BLOG_FILE, "blog")).stdout).toMatch(
+      expect((await skep(...DEPLOY, BLOG_FILE, "blog")).stdout).toMatch(
         /nothing has changed.*still at release 3/s,
       );
     },
