@@ -138,9 +138,14 @@ class ProjectGenerator {
       const both = [...defaults, ...own].filter((line) => line.startsWith(`${key}:`));
       return both.length > 1 && both.join().includes("!");
     });
+    // Compose ignores a tag on an entry that the extended service has in a list.
+    const tagsEntry = [...defaults, ...own].some((line) =>
+      /^(depends_on|networks): {.*!/.test(line),
+    );
+    const isExtending = bases.length > 0 && !tagsEntry && this.#chance(40);
     const lines = [
       ...this.#some(isShadowed ? 0 : 35, ["<<: *defaults"]),
-      ...(bases.length > 0 && this.#chance(40) ? [`extends: ${this.#pick(bases)}`] : []),
+      ...(isExtending ? [`extends: ${this.#pick(bases)}`] : []),
       `image: ${name}:${this.#random.below(10)}`,
       ...own,
     ];

@@ -35,7 +35,8 @@ function flattened(path: string, given: unknown): [string, string][] {
   const value = inOneNotation(path, given);
   const own: [string, string][] = NAMED.test(path) ? [[path, "present"]] : [];
   if (value === null) return own.length > 0 ? own : [[path, "null"]];
-  if (typeof value !== "object") return [[path, String(value as string)]];
+  if (typeof value === "string") return [[path, value]];
+  if (typeof value !== "object") return [[path, JSON.stringify(value)]];
   const below = Object.entries(value).flatMap(([key, one]) => flattened(`${path}.${key}`, one));
   return [...own, ...below];
 }

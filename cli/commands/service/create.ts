@@ -5,7 +5,6 @@ import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client, RequestOptions } from "../../daemon/client.js";
-import { readEnvFile } from "../../stack/read-env-file.js";
 import { collectVariables } from "../../flags/key-values.js";
 import { withServiceSettings } from "../../flags/settings.js";
 import { checkLeaderKnowsSchedules } from "../../operations/check-schedule.js";
@@ -20,6 +19,7 @@ import {
 } from "../../operations/resolve-references.js";
 import { waitForRoutes } from "../../operations/routes.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
+import { readEnvFile } from "../../stack/read-env-file.js";
 import { CREATE_FLAGS, type CreateFlags } from "./create-flags.js";
 import { withOptionFlags } from "./option-flags.js";
 import { specFromFlags } from "./spec-from-flags.js";

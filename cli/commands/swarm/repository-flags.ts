@@ -2,9 +2,9 @@
 import type { RepositoryRequest } from "../../../shared/docker-api/backups.js";
 import { DEFAULT_RESTIC_IMAGE } from "../../../shared/model/backup.js";
 import type { CommandContext } from "../../context.js";
-import { readEnvFile } from "../../stack/read-env-file.js";
 import { type Flag, type FlagSet, type FlagValues, text } from "../../flags/flag.js";
 import { omitUndefined } from "../../omit-undefined.js";
+import { readEnvFile } from "../../stack/read-env-file.js";
 import { readPassphrase } from "./backup-key.js";
 
 const file = (summary: string): Flag<string> => text(summary, { completion: { kind: "files" } });
