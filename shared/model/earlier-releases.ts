@@ -42,3 +42,8 @@ export function earlierRollbackCause(message: string): RollbackCause | undefined
 export function earlierIsHeldBack(message: string): boolean {
   return message === "waiting for its volumes";
 }
+
+/** A status is stored without `notReady` while a manager has not announced that it reads format 9. */
+export function earlierIsNotReady(message: string): boolean {
+  return message === "not ready";
+}

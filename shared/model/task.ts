@@ -2,7 +2,7 @@
  * A task: one run of a service's slot on one node. It refers to its service's revision instead of
  * copying the spec, which keeps it small. Tasks never move to another node; they are replaced.
  */
-import { earlierIsHeldBack } from "./earlier-releases.js";
+import { earlierIsHeldBack, earlierIsNotReady } from "./earlier-releases.js";
 import type { NodeId, ServiceId, TaskId } from "./ids.js";
 import type { NetworkAddresses } from "./network.js";
 import { type DesiredState, observedRank, type ObservedState } from "./task-state.js";
@@ -110,7 +110,11 @@ export interface NotReady {
  * state `ready` is something else: Docker's word for a container that has not been started.
  */
 export function isReady({ status }: Task): boolean {
-  return status.state === "running" && status.notReady === undefined;
+  return (
+    status.state === "running" &&
+    status.notReady === undefined &&
+    !earlierIsNotReady(status.message)
+  );
 }
 
 /** The status of a task that its node will never report again. */

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
 import { wasRequestedByUser } from "../../../shared/model/rollback.js";
-import { isHeldBack } from "../../../shared/model/task.js";
+import { isHeldBack, isReady } from "../../../shared/model/task.js";
 import { ProtoWriter } from "../../../shared/rpc/proto-writer.js";
 import { sampleNode, sampleService, sampleTask } from "../../../test/samples/objects.js";
 import { decodeCommand } from "../command-codec.js";
@@ -49,3 +49,23 @@ test.each([
     expect(decodeCommand(tx.finish().data).format).toBe(format);
   },
 );
+
+test("a task is not ready also beside a manager that has not announced its release", () => {
+  const tables = new Tables();
+  const node = sampleNode({ release: { Version: "any", StateFormat: 1 } });
+  tables.setNode(node.id, undefined, { ...node, manager: { memberId: "1.a", address: "" } });
+  const task = sampleTask({ node: node.id, state: "running" });
+  const notReady = { reason: "command", isOverdue: false } as const;
+
+  const tx = new HeadTransaction(new Head(tables), { atMs: 0 }, new ProtoWriter());
+  tx.apply({ kind: "create-service", ...sampleService() });
+  tx.apply({ kind: "create-task", task });
+  tx.apply({
+    kind: "observe-task",
+    taskId: task.id,
+    status: { ...task.status, message: "not ready", notReady },
+  });
+
+  expect(tx.view.tasks().map(isReady)).toEqual([false]);
+  expect(decodeCommand(tx.finish().data).format).toBe(1);
+});

@@ -11,7 +11,7 @@ const FORMAT = 9;
 
 /** Leaves these fields out unless the state already has their format, and every manager reads it. */
 export function fitToFormat(change: Change, head: Head): Change {
-  // A leader of an earlier release accepts the labels of a readiness check, which newer agents apply.
+  // This field may raise the format, but an agent's report must not be refused because of it.
   if (
     change.kind === "observe-task" &&
     change.status.notReady &&

@@ -148,5 +148,5 @@ function addressesOn({ networkId }: OverlayNetwork, { addresses = [] }: Task): r
 /** The task is running, healthy, ready, and not stopping. */
 export function isServing(task: Task | undefined): boolean {
   if (task?.status.state !== "running" || task.status.container?.isUnhealthy === true) return false;
-  return shouldRun(task.desired) && task.status.notReady === undefined;
+  return shouldRun(task.desired) && task.status.error === undefined;
 }

@@ -25,6 +25,7 @@ import {
   USER_REQUESTS,
   type UserRequest,
 } from "./user-requests.js";
+import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
 
 export interface RunReport {
   readonly seed: number;
@@ -179,6 +180,7 @@ class Run {
       engine.disconnect();
       engine.description = {
         Hostname: name,
+        Release: { StateFormat: STATE_FORMAT },
         Platform: { OS: "linux", Architecture: "x86_64" },
         Engine: { Plugins: [{ Type: "Network", Name: "overlay" }] },
         Resources: {

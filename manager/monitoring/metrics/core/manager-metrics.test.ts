@@ -82,6 +82,23 @@ test("a task on a node that is down counts as lost, and not as running", async (
   expect(samplesOf(metrics, "skep_tasks")).toMatchObject({ running: 1, lost: 1 });
 });
 
+test("a task that is not ready counts by its reason, and not as running", async () => {
+  const { store } = createMemoryStore({ clock: new ManualClock() });
+  const node = sampleNode();
+  const task = sampleTask({ node: node.id, state: "running" });
+  const status = { ...task.status, notReady: { reason: "other-port", isOverdue: false } } as const;
+  await store.update((tx) => {
+    tx.apply({ kind: "create-service", ...sampleService() });
+    tx.apply({ kind: "create-node", node });
+    tx.apply({ kind: "create-task", task: { ...task, status } });
+  });
+  const metrics = clusterMetrics({ view: store.committed, sessions: 1, waiting: new Map() });
+  expect(samplesOf(metrics, "skep_service_tasks_running")).toEqual({ web: 0 });
+  expect(metrics.find(({ name }) => name === "skep_service_tasks_not_ready")?.samples).toEqual([
+    { value: 1, labels: { service: "web", reason: "other-port" } },
+  ]);
+});
+
 test("without a manager every metric keeps its description", () => {
   for (const metrics of [raftMetrics(undefined), clusterMetrics(undefined)]) {
     expect(metrics.length).toBeGreaterThan(0);
