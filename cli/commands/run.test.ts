@@ -1,7 +1,6 @@
 // One-off tasks in a simulated swarm. It has no containers to attach to, so `skep run` detaches.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
-import { listRecords } from "../../manager/records/core/read-records.js";
 import { ProjectFolder } from "../../test/project-folder.js";
 import type { SkepRun } from "../../test/setup/run-skep.js";
 import { SimulatedSwarm } from "../../test/setup/simulated-swarm.js";
@@ -85,7 +84,11 @@ test("a deployment leaves it alone, ps shows it, and it goes with its stack", as
   expect(await skep("stack rm myshop")).toMatchObject({ status: 0 });
   await swarm.clock.advance(5_000);
   const view = swarm.api.store.committed;
-  expect([view.services(), view.tasks(), listRecords(view, "one-off")]).toEqual([[], [], []]);
+  expect([
+    view.services(),
+    view.tasks(),
+    view.records().filter(({ kind }) => kind === "one-off"),
+  ]).toEqual([[], [], []]);
 });
 
 test("a service of an inactive profile gets its own objects, and changes no deployed one", async () => {

@@ -62,7 +62,7 @@ function serveCreation(app: FastifyInstance, context: ApiContext): void {
     const { Service: name = "" } = sent;
     const sentAuth = readRegistryAuth(request);
     const id = newId<ServiceId>(context.random);
-    const created = await writerFor(request, context).update(
+    const created = await writerFor(request, context).update<{ ID: string }>(
       (tx) => {
         const { atMs, view } = tx;
         checkReadableByManagers(view, ONE_OFF_FORMAT);
@@ -75,7 +75,7 @@ function serveCreation(app: FastifyInstance, context: ApiContext): void {
         for (const change of planServiceCredential(view, id, { auth })) tx.apply(change);
         const facts = { epoch: epochOf(view), slot: `${name}.${source?.slot ?? 1}`, renewals: 0 };
         createRecord(tx, { kind: "one-off", key: id, facts });
-        return { ID: id as string };
+        return { ID: id };
       },
       idempotent(request, "create-one-off", ({ objectId: ID = "" }) => ({ ID })),
     );

@@ -99,7 +99,27 @@ describeIf("Compose", condaObstacle(DOCKER_29), () => {
       const expected = await shell(compose, script);
       expect(expected).toMatchObject({ code });
       const { stderr, ...result } = await withSkep(script);
-      expect({ ...result, stderr: stderr.replace(/^Waiting for .*\n/gm, "") }).toEqual(expected);
+      expect({ ...result, stderr: stderr.replace(/^Waiting for .*\n/gm, "") }).toEqual({
+        ...expected,
+        // Compose adds an empty line after a failure.
+        stderr: expected.stderr.replace(/\n\n$/, "\n"),
+      });
+    });
+
+    test.each(["/dev/null", "../random"])(
+      "a slow reader gets all output, with the input %s",
+      async (input) => {
+        const script = `$TOOL run -q web head -c 900000 /dev/zero <${input} | (head -c 1 >/dev/null; sleep 5; wc -c)`;
+        expect(await withSkep(script)).toEqual({ code: 0, stdout: "899999\n", stderr: "" });
+      },
+    );
+
+    test("a volume that it creates belongs to the service", async () => {
+      await skep.output(["run", "-p", "fresh", "web", "true"]);
+      expect(await cluster.engineOn("host2").output(["volume", "inspect", "fresh_data"])).toContain(
+        '"skep.slot": "fresh_web.1"',
+      );
+      await skep.output(["stack", "rm", "fresh"]);
     });
 
     test("a command that cannot start fails with the reason", async () => {
