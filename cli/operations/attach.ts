@@ -64,21 +64,18 @@ export async function connectStreams(
   if (source === undefined) connection.end();
   else source.pipe(connection);
   try {
+    const chunks = chunksOf(connection, interrupted);
     if (tty)
-      for await (const chunk of connection as AsyncIterable<Buffer>) {
+      for await (const chunk of chunks) {
         stdout.write(chunk);
         await stdout.drained();
       }
     else
-      for await (const { stream, text: bytes } of logFrames(connection as AsyncIterable<Buffer>)) {
+      for await (const { stream, text: bytes } of logFrames(chunks, failIncomplete)) {
         const output = stream === "stdout" ? stdout : stderr;
         output.write(bytes);
         await output.drained();
       }
-  } catch (error) {
-    interrupted.throwIfAborted();
-    // A command that ends with unread input breaks the connection too: its status says whether it has ended.
-    if (error instanceof ClusterError) throw error;
   } finally {
     connected.abort();
     source?.unpipe(connection).pause();
@@ -87,6 +84,21 @@ export async function connectStreams(
     restore();
     await finished(connection).catch(() => undefined);
   }
+}
+
+/** A command that ends with unread input breaks the connection, so that alone is no failure. */
+async function* chunksOf(connection: Duplex, interrupted: AbortSignal): AsyncIterable<Buffer> {
+  try {
+    yield* connection as AsyncIterable<Buffer>;
+  } catch (error) {
+    interrupted.throwIfAborted();
+    if (error instanceof ClusterError) throw error;
+    if (connection.readableLength > 0) failIncomplete();
+  }
+}
+
+function failIncomplete(): never {
+  throw lost("its output is incomplete");
 }
 
 /** The engine refuses it until the command has started, and after its end. */

@@ -17,7 +17,11 @@ export interface LogFrame {
 
 const STREAMS = ["stdout", "stdout", "stderr", "error"] as const;
 
-export async function* logFrames(answer: AsyncIterable<Buffer>): AsyncIterable<LogFrame> {
+/** @param onCut called if the stream ends within a frame */
+export async function* logFrames(
+  answer: AsyncIterable<Buffer>,
+  onCut?: () => void,
+): AsyncIterable<LogFrame> {
   let rest = Buffer.alloc(0);
   for await (const chunk of answer) {
     const data = Buffer.concat([rest, chunk]);
@@ -31,4 +35,5 @@ export async function* logFrames(answer: AsyncIterable<Buffer>): AsyncIterable<L
     }
     rest = data.subarray(at);
   }
+  if (rest.length > 0) onCut?.();
 }

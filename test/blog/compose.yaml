@@ -51,6 +51,18 @@ services:
       - html:/var/www/html
       - uploads:/var/www/html/wp-content/uploads
 
+  cli:
+    image: wordpress:6.1-fpm
+    pull_policy: missing
+    profiles: [tools]
+    depends_on: [db]
+    user: www-data
+    entrypoint: php
+    environment: *wordpress
+    volumes:
+      - html:/var/www/html
+      - uploads:/var/www/html/wp-content/uploads
+
 volumes:
   db_data:
   html:

@@ -74,4 +74,16 @@ describeWithLab("WordPress", () => {
       );
     },
   );
+
+  test("`skep run cli` finds the author's posts and uploads", async () => {
+    const script = `<?php require 'wp-load.php';
+      $name = get_posts(['s' => 'note-'])[0]->post_title;
+      echo "$name ", file_get_contents(glob("wp-content/uploads/*/*/$name.txt")[0]);
+      exit(3);`;
+    const words = ["run", "--rm", "-c", BLOG_FILE, "-p", "blog", "cli"];
+    expect(await cluster.skepOn("host1").run(words, script)).toMatchObject({
+      code: 3,
+      stdout: expect.stringMatching(/^(note-\d+) \1$/),
+    });
+  });
 });
