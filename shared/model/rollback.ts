@@ -3,7 +3,7 @@ import { earlierRollbackCause } from "./earlier-releases.js";
 import type { RollbackCause } from "./rollback-cause.js";
 import type { UpdateProgress } from "./service.js";
 
-export function wasAborted(update: UpdateProgress): boolean {
+function wasAborted(update: UpdateProgress): boolean {
   const cause = causeOf(update);
   return cause === "user-abort" || cause === "canary-errors";
 }

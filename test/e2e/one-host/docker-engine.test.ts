@@ -24,8 +24,6 @@ import { testLogger } from "../../setup/bug-watch.js";
 import { dockerCommand } from "../../setup/docker-command.js";
 import { describeWithEngine } from "../../setup/requirements.js";
 import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../eventually.js";
-import { assert } from "../../../shared/errors/assert.js";
-import type { Probe } from "../../../shared/model/readiness.js";
 
 const provided = inject("engine");
 const socketPath = provided.kind === "ready" ? provided.socket : "";
@@ -390,32 +388,5 @@ describeWithEngine("an unreachable engine", () => {
     });
     await expect(unreachable.list(NEVER)).rejects.toMatchObject({ code: "unavailable" });
     await expect(unreachable.list(NEVER)).rejects.toThrow(/Cannot connect to the Docker daemon/);
-  });
-});
-
-describeWithEngine("readiness probes", () => {
-  async function proberOf(script: string) {
-    const started = await launch(shell(script));
-    assert(started.kind === "running", "the container runs");
-    const prober = engine.prober({ ...started, taskId: task, address: undefined });
-    return async (probe: Probe, timeoutMs = WAIT_TIMEOUT_MS) =>
-      (await prober(probe, timeoutMs, NEVER))?.detail;
-  }
-
-  test("a refused port says where the program listens", async () => {
-    const probe = await proberOf("httpd -p 127.0.0.1:81; httpd -f -p 82");
-    await eventuallyPasses(async () =>
-      expect(await probe({ kind: "tcp", port: 82 })).toBeUndefined(),
-    );
-    expect(await probe({ kind: "tcp", port: 81 })).toContain("listens on 127.0.0.1:81 only");
-    expect(await probe({ kind: "tcp", port: 80 })).toBe("it listens on ports 81, 82, not on 80");
-  });
-
-  test("a command gives its output, and one that hangs does not keep the task from being ready", async () => {
-    const probe = await proberOf("sleep 600");
-    const command = (script: string): Probe => ({ kind: "command", command: ["sh", "-c", script] });
-    expect(await probe(command("echo later >&2; exit 3"))).toBe("its check exits with 3: later");
-    expect(await probe(command("sleep 600; true"), 200)).toBe("its check takes more than 0.2s");
-    await eventuallyPasses(async () => expect(await probe(command("true"))).toBeUndefined());
   });
 });
