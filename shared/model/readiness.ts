@@ -3,12 +3,10 @@ import type { ServiceFrame } from "../docker-api/service-spec.js";
 import type { TaskSpec } from "../docker-api/task-spec.js";
 import { routeAddress, routesOf } from "./route.js";
 import { READY } from "./settings/table/ready.js";
+import { distinctPorts, type RoutePorts } from "./route-ports.js";
 
 /** The releases that read this format of the state also know readiness. */
 export const READINESS_FORMAT = 9;
-
-/** The port of each route to the tasks, by `routeAddress`. */
-export type RoutePorts = Readonly<Record<string, number>>;
 
 export function routePortsOf(frame: ServiceFrame | undefined): RoutePorts {
   return Object.fromEntries(
@@ -16,10 +14,6 @@ export function routePortsOf(frame: ServiceFrame | undefined): RoutePorts {
       route.target.kind === "tasks" ? [[routeAddress(route), route.target.port] as const] : [],
     ),
   );
-}
-
-export function distinctPorts(routePorts: RoutePorts = {}): number[] {
-  return [...new Set(Object.values(routePorts))].sort((a, b) => a - b);
 }
 
 /** No probe has an address: that is always the task's own. */

@@ -4,12 +4,6 @@
  */
 import type { ServiceFrame } from "../../../../shared/docker-api/service-spec.js";
 import {
-  distinctPorts,
-  READINESS_FORMAT,
-  type RoutePorts,
-  routePortsOf,
-} from "../../../../shared/model/readiness.js";
-import {
   compareRevisions,
   type Revision,
   revisionHash,
@@ -19,6 +13,8 @@ import { isScheduled } from "../../../../shared/model/schedule.js";
 import { isJob, type Service } from "../../../../shared/model/service.js";
 import { isReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { distinctPorts, type RoutePorts } from "../../../../shared/model/route-ports.js";
+import { READINESS_FORMAT, routePortsOf } from "../../../../shared/model/readiness.js";
 
 /** @param next a revision without ports, for the service with this `frame` */
 export function withRoutePorts(view: StoreView, next: Revision, frame: ServiceFrame): Revision {
