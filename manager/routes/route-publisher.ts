@@ -17,8 +17,8 @@ import { recordChange } from "../records/core/read-records.js";
 import type { StoreEvent } from "../store/core/change.js";
 import type { StoreReader, StoreWatcher, Watch } from "../store/store-access.js";
 import { changesRoutes, routerService } from "./core/claimed-routes.js";
-import { routeTable } from "./route-table.js";
 import { changesFormerPorts } from "./core/former-ports.js";
+import { routeTable } from "./route-table.js";
 
 const BATCH_DELAY_MS = 50;
 /** Each table costs a reload, so a new route waits this long for its local certificate. */

@@ -1,15 +1,15 @@
 /** Makes the table that routers serve from the state. */
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import { canaryRevision, canarySettings } from "../../shared/model/canary.js";
+import { routeAddress } from "../../shared/model/route.js";
 import type { RouteTable, ServedCertificate, ServedRoute } from "../../shared/model/route-table.js";
 import type { Service } from "../../shared/model/service.js";
 import { routerSettings } from "../../shared/model/settings/table/router.js";
 import type { StoreView } from "../store/core/view.js";
 import { routeCertificates } from "./certificates/route-certificates.js";
 import { claimedRoutes } from "./core/claimed-routes.js";
-import { isInvalidPunycode, readRouteFiles } from "./route-files.js";
 import { formerPorts } from "./core/former-ports.js";
-import { routeAddress } from "../../shared/model/route.js";
+import { isInvalidPunycode, readRouteFiles } from "./route-files.js";
 
 export function routeTable(
   view: StoreView,

@@ -9,9 +9,9 @@ import type { Fence } from "./fence.js";
 import type { ServiceId, TaskId } from "./ids.js";
 import type { NodeNetworks } from "./node-networks.js";
 import type { RegistryCredential } from "./registry-credential.js";
+import type { RoutePorts } from "./route-ports.js";
 import type { Config, Secret } from "./secret.js";
 import type { Task } from "./task.js";
-import type { RoutePorts } from "./route-ports.js";
 
 /** The service data at one revision that an agent needs to run its tasks. */
 export interface TaskTemplate {

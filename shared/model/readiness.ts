@@ -2,8 +2,8 @@
 import type { ServiceFrame } from "../docker-api/service-spec.js";
 import type { TaskSpec } from "../docker-api/task-spec.js";
 import { routeAddress, routesOf } from "./route.js";
-import { READY } from "./settings/table/ready.js";
 import { distinctPorts, type RoutePorts } from "./route-ports.js";
+import { READY } from "./settings/table/ready.js";
 
 /** The releases that read this format of the state also know readiness. */
 export const READINESS_FORMAT = 9;

@@ -6,8 +6,8 @@ import type { EndpointPortConfig } from "../docker-api/endpoint.js";
 import type { TaskSpec } from "../docker-api/task-spec.js";
 import { comparableSpec } from "./comparable-spec.js";
 import type { ServiceId } from "./ids.js";
-import { formatHash, stableHash } from "./stable-hash.js";
 import { distinctPorts, type RoutePorts } from "./route-ports.js";
+import { formatHash, stableHash } from "./stable-hash.js";
 
 export interface HostPortConfig extends EndpointPortConfig {
   /** The addresses from the service's label (`bound-ports.ts`). The default is all of the host's. */

@@ -9,6 +9,7 @@ import type { StoreAccess, Transaction } from "../../manager/store/store-access.
 import type { ContainerSpec, HealthConfig } from "../../shared/docker-api/container-spec.js";
 import { ProposalDroppedError } from "../../shared/errors/cluster-error.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
+import { hasReadinessSettings } from "../../shared/model/readiness.js";
 import { serviceName } from "../../shared/model/service.js";
 import { nonZeroExit, type Task, type TaskStatus, waitsForHold } from "../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
@@ -16,7 +17,6 @@ import type { Clock, Timer } from "../../shared/ports/clock.js";
 import { nextStep as stepOfAgent } from "../../worker/agent/core/task-machine.js";
 import { CheckedContainer } from "./checked-container.js";
 import { ProbedContainers } from "./probed-containers.js";
-import { hasReadinessSettings } from "../../shared/model/readiness.js";
 
 /** Time from assigned to ready, and from ready to running. */
 const STEP_MS = 50;

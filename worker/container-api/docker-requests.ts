@@ -27,11 +27,11 @@ import {
 } from "../../shared/http-proxy.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { taskOf } from "../engine/docker/container-labels.js";
+import { addressOf, type InspectedContainer } from "../engine/docker/container-state.js";
 import type { EngineIdentity } from "../engine/engine.js";
 import type { ContainerRequests } from "./container-api.js";
 import { probeNamespace } from "./namespace-probe.js";
 import { connectToPort, parsePort } from "./port-connection.js";
-import { addressOf, type InspectedContainer } from "../engine/docker/container-state.js";
 
 export interface DockerRequestsOptions {
   readonly client: EngineClient;

@@ -12,10 +12,10 @@ import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import type { TaskDependencies, TaskTemplate } from "../../shared/model/assignment.js";
 import type { ClusterId, NetworkId, NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";
 import type { ImageRequest } from "../../shared/model/image-request.js";
+import type { Probe } from "../../shared/model/readiness.js";
 import type { GenericShare } from "../../shared/model/task.js";
 import type { LogLines, LogOptions } from "../../shared/model/task-log.js";
 import type { TaskObservation } from "./core/observation.js";
-import type { Probe } from "../../shared/model/readiness.js";
 import type { ProbeFailure } from "./core/probe-failure.js";
 
 /** The owner of an engine's tasks: several agents may share one engine. */

@@ -7,6 +7,7 @@ import {
 } from "../../../shared/model/container-options.js";
 import { managersObstacle } from "../../../shared/model/option-support.js";
 import { OPTION } from "../../../shared/model/settings/table/option.js";
+import { READY } from "../../../shared/model/settings/table/ready.js";
 import type { CommandContext } from "../../context.js";
 import { BadValueError, UsageError } from "../../errors.js";
 import {
@@ -28,7 +29,6 @@ import {
 import type { ParsedMount } from "../../flags/mount.js";
 import { settingFlags, withSettingFlags } from "../../flags/settings.js";
 import { editByKey, ifEdited, keyOfPair } from "./edit-lists.js";
-import { READY } from "../../../shared/model/settings/table/ready.js";
 
 function items(name: "devices" | "tmpfs", summary: string): Flag<string[]> {
   return repeatable("list", summary, (input) => {

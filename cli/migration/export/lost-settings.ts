@@ -8,6 +8,7 @@ import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { backupSettingsOf } from "../../../shared/model/backup-policy.js";
 import { comparableSpec } from "../../../shared/model/comparable-spec.js";
 import { containerOptions } from "../../../shared/model/container-options.js";
+import { hasReadinessSettings } from "../../../shared/model/readiness.js";
 import { ROUTE_LABEL, routesOf, routeUrl } from "../../../shared/model/route.js";
 import { SETTINGS } from "../../../shared/model/settings/settings.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
@@ -16,7 +17,6 @@ import { requestedImage } from "../../stack/specs/image-name.js";
 import { IMAGE_LABEL, scopedName } from "../../stack/specs/stack-names.js";
 import { type StackService, stackSpec } from "../../stack/specs/stack-spec.js";
 import { serviceKey } from "./stack-file.js";
-import { hasReadinessSettings } from "../../../shared/model/readiness.js";
 
 /** One line per setting; `- ` is missing in the file, `+ ` is added. */
 export function lostSettings(

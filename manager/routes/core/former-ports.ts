@@ -1,13 +1,13 @@
 /** While a route's new port is rolled out, the tasks that have not been replaced serve the former one. */
+import { routePortsOf } from "../../../shared/model/readiness.js";
 import { isRouted } from "../../../shared/model/route.js";
+import { distinctPorts } from "../../../shared/model/route-ports.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import { isOnDownNode } from "../../store/core/task-counts.js";
 import type { StoreView } from "../../store/core/view.js";
-import { distinctPorts } from "../../../shared/model/route-ports.js";
-import { routePortsOf } from "../../../shared/model/readiness.js";
 
 /** The former ports of the service's routes, by `routeAddress`. */
 export function formerPorts(view: StoreView, service: Service): ReadonlyMap<string, number[]> {

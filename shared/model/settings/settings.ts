@@ -9,11 +9,11 @@ import { CANARY } from "./table/canary.js";
 import { NODE } from "./table/node.js";
 import { OPTION } from "./table/option.js";
 import { PUBLISH } from "./table/publish.js";
+import { READY } from "./table/ready.js";
 import { ROUTE } from "./table/route.js";
 import { ROUTER } from "./table/router.js";
 import { CRONJOB, SCHEDULE } from "./table/schedule.js";
 import { VOLUMES } from "./table/volumes.js";
-import { READY } from "./table/ready.js";
 
 export const GROUPS: readonly Group[] = [
   ROUTE,

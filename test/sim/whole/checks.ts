@@ -7,10 +7,10 @@ import { FenceCheck } from "./fence-check.js";
 import { GenericsCheck } from "./generics-check.js";
 import { NetworkStateCheck } from "./network-state-check.js";
 import { PlacementCheck } from "./placement-check.js";
+import { ReadinessCheck } from "./readiness-check.js";
 import { RestartCheck } from "./restart-check.js";
 import { SlotCheck } from "./slot-check.js";
 import { UpdateCheck } from "./update-check.js";
-import { ReadinessCheck } from "./readiness-check.js";
 
 export function checksOf(context: CheckContext): readonly Check[] {
   AssignmentCheck.attach(context);

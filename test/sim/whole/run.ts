@@ -6,6 +6,7 @@ import type { StoreEvent } from "../../../manager/store/core/change.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { seededRandom } from "../../../shared/ports/random.js";
+import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
 import { RaftConsensus } from "../agreement/raft-consensus.js";
 import { newNode, SimCluster, type SimClusterOptions } from "../cluster/sim-cluster.js";
 import type { SimWorker } from "../cluster/sim-worker.js";
@@ -25,7 +26,6 @@ import {
   USER_REQUESTS,
   type UserRequest,
 } from "./user-requests.js";
-import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
 
 export interface RunReport {
   readonly seed: number;

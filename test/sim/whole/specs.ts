@@ -7,10 +7,10 @@ import type {
 } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { CANARY_LABELS } from "../../../shared/model/canary.js";
+import { READY } from "../../../shared/model/settings/table/ready.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { pick } from "../pick.js";
 import { ENDING_IMAGES, isProbed, LONG_RUNNING_IMAGES } from "./images.js";
-import { READY } from "../../../shared/model/settings/table/ready.js";
 
 const NS_PER_MS = 1e6;
 const MEBIBYTE = 2 ** 20;

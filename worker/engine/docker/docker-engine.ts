@@ -50,6 +50,7 @@ import { containerConfig } from "./container-config.js";
 import { ContainerCreator } from "./container-creator.js";
 import { taskLabels } from "./container-labels.js";
 import { readContainerLog } from "./container-log.js";
+import { containerProber } from "./container-prober.js";
 import { type ContainerInspect, observationOf } from "./container-state.js";
 import { readContainerUsage } from "./container-usage.js";
 import {
@@ -66,7 +67,6 @@ import { configuredNetwork, OverlayNetworks, type PreparedNetworks } from "./ove
 import { requireApi, requireOptions } from "./required-api.js";
 import { TaskContainers } from "./task-containers.js";
 import type { VolumeList } from "./volume-list.js";
-import { containerProber } from "./container-prober.js";
 
 /** Added to a task's grace period: after it the engine kills the container and cleans up. */
 const STOP_MARGIN_MS = 60_000;

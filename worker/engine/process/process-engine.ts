@@ -38,12 +38,12 @@ import { planLaunch } from "./core/launch-plan.js";
 import { readGroupUsage } from "./group-usage.js";
 import { refuseOnHostError, retryOnHostError } from "./host-errors.js";
 import { readOutputLog } from "./output-log.js";
+import { processProber } from "./process-prober.js";
 import { listTaskFolders, TaskFolder, WORK_DIR } from "./task-folder.js";
 import { truncateOutput } from "./task-output.js";
 import { writeTaskFiles } from "./task-variables.js";
 import { resolveUser } from "./user.js";
 import { spawnWrapper } from "./wrapper.js";
-import { processProber } from "./process-prober.js";
 
 /** The newest part of a task's output is kept: enough to see why it failed. */
 const OUTPUT_BYTES = 8 * 1024 * 1024;

@@ -20,9 +20,9 @@ import {
 } from "../../../../shared/model/node.js";
 import { managersObstacle } from "../../../../shared/model/option-support.js";
 import { matchesPlatform, platformsOf } from "../../../../shared/model/platform.js";
-import type { StoreView } from "../../../store/core/view.js";
 import { hasReadinessSettings, READINESS_FORMAT } from "../../../../shared/model/readiness.js";
 import { checkReadableByManagers } from "../../../store/core/manager-formats.js";
+import type { StoreView } from "../../../store/core/view.js";
 
 /** Maximum number of nodes in an error message. */
 const NODES_SHOWN = 3;

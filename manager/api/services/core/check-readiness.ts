@@ -3,18 +3,18 @@ import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js"
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
 import { nodeHostname, readableFormat } from "../../../../shared/model/node.js";
-import { routesOf } from "../../../../shared/model/route.js";
-import { isScheduled } from "../../../../shared/model/schedule.js";
-import { isJob, type Service } from "../../../../shared/model/service.js";
-import { READY } from "../../../../shared/model/settings/table/ready.js";
-import type { StoreView } from "../../../store/core/view.js";
-import { distinctPorts } from "../../../../shared/model/route-ports.js";
 import {
   hasReadinessSettings,
   READINESS_FORMAT,
   readinessCheck,
   routePortsOf,
 } from "../../../../shared/model/readiness.js";
+import { routesOf } from "../../../../shared/model/route.js";
+import { distinctPorts } from "../../../../shared/model/route-ports.js";
+import { isScheduled } from "../../../../shared/model/schedule.js";
+import { isJob, type Service } from "../../../../shared/model/service.js";
+import { READY } from "../../../../shared/model/settings/table/ready.js";
+import type { StoreView } from "../../../store/core/view.js";
 
 /** @throws InvalidArgumentError */
 export function checkReadiness(spec: ServiceSpec): void {

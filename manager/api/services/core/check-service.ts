@@ -16,9 +16,9 @@ import { MalformedRequestError } from "../../core/malformed-request.js";
 import { checkCanaries } from "./check-canaries.js";
 import { checkEndpoint } from "./check-endpoint.js";
 import { checkPlaceholders } from "./check-placeholders.js";
+import { checkReadiness } from "./check-readiness.js";
 import { checkSchedule } from "./check-schedule.js";
 import { checkTaskTemplate } from "./check-task-template.js";
-import { checkReadiness } from "./check-readiness.js";
 
 /** Upper limit of tasks that a cluster is designed for. */
 const REPLICAS_MAX = 1_000_000;

@@ -3,18 +3,18 @@
  * the former tasks keep their requests until others are ready on it.
  */
 import type { ServiceFrame } from "../../../../shared/docker-api/service-spec.js";
+import { READINESS_FORMAT, routePortsOf } from "../../../../shared/model/readiness.js";
 import {
   compareRevisions,
   type Revision,
   revisionHash,
 } from "../../../../shared/model/revision.js";
 import { isRouted } from "../../../../shared/model/route.js";
+import { distinctPorts, type RoutePorts } from "../../../../shared/model/route-ports.js";
 import { isScheduled } from "../../../../shared/model/schedule.js";
 import { isJob, type Service } from "../../../../shared/model/service.js";
 import { isReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { distinctPorts, type RoutePorts } from "../../../../shared/model/route-ports.js";
-import { READINESS_FORMAT, routePortsOf } from "../../../../shared/model/readiness.js";
 
 /** @param next a revision without ports, for the service with this `frame` */
 export function withRoutePorts(view: StoreView, next: Revision, frame: ServiceFrame): Revision {

@@ -11,10 +11,10 @@ import { hasSpreadEffect } from "../../../../shared/model/spread-label.js";
 import { backupWarnings } from "../../../backups/core/check-policies.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { portsOfSkepd } from "./check-endpoint.js";
+import { readinessWarnings } from "./check-readiness.js";
 import { scheduleWarnings } from "./check-schedule.js";
 import { policyWarnings } from "./policy-warnings.js";
 import { volumeWarnings } from "./volume-warnings.js";
-import { readinessWarnings } from "./check-readiness.js";
 
 /** @param view with the service as it was just created or updated */
 export function serviceWarnings(view: StoreView, id: ServiceId, before?: Service): string[] {

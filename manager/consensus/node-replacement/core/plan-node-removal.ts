@@ -1,10 +1,10 @@
 /** The changes that remove a node from the cluster, for a user or for the node that replaces it. */
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
 import { effectiveRole, type Node } from "../../../../shared/model/node.js";
+import { orphanedStatus } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { orphanedStatus } from "../../../../shared/model/task.js";
 
 export type RemovalMode = "only-if-down" | "forced";
 

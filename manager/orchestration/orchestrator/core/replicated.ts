@@ -3,12 +3,12 @@
  * a slot are handled by `repair-slot.ts`.
  */
 import type { NodeId } from "../../../../shared/model/ids.js";
+import { isReady } from "../../../../shared/model/task.js";
 import type { ServiceContext } from "./service-context.js";
 import { compareSlots, isHeld, latestTask, type Slot } from "./slot.js";
 import { removeSlot, type SlotPlan, vacantNumbers } from "./slot-plan.js";
 import { isInterrupted } from "./stop-slot.js";
 import { isOutdated } from "./updater/slot-progress.js";
-import { isReady } from "../../../../shared/model/task.js";
 
 /** @param slots all slots of the service, ordered by number */
 export function planReplicatedSlots(
