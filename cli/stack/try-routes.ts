@@ -1,5 +1,4 @@
 /** Lets routers send a request to each route of a deployment. That needs no DNS record and no open port. */
-import { Limiter } from "../../shared/async/limiter.js";
 import type { RouteList, RouteProbe, RouterStatus } from "../../shared/docker-api/routes.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { routesOf, routeUrl } from "../../shared/model/route.js";
@@ -14,14 +13,13 @@ import { ofStack } from "./stack-objects.js";
 
 /** Enough to notice hosts that cannot reach each other. */
 const ROUTERS_TRIED = 3;
-const ROUTES_AT_ONCE = 4;
 /** An application may answer 503 for a while after it has opened its port. */
 const REPEAT_MS = 30_000;
 const SERVER_ERROR = 500;
 
 type Result = RouteProbe & { readonly host: string };
 
-/** @throws PartialFailureError with the cause for each route that does not answer */
+/** @throws PartialFailureError with the cause, at the first route that does not answer */
 export async function tryRoutes(
   context: CommandContext,
   stack: string,
@@ -38,19 +36,16 @@ export async function tryRoutes(
   const routers = list.Routers.filter(({ State }) => State === "ready").slice(0, ROUTERS_TRIED);
   if (urls.length > 0 && routers.length === 0)
     throw new PartialFailureError(["no router is ready, so no route answers; see `skep route ls`"]);
-  const deadlineMs = context.clock.nowMs() + REPEAT_MS;
-  const limiter = new Limiter(ROUTES_AT_ONCE);
-  const tryRoute = async (url: string): Promise<string[]> => {
-    const results = await Promise.all(routers.map((one) => probe(context, one, url, deadlineMs)));
-    const failures = results.filter(({ Outcome }) => Outcome === "failed");
+  for (const url of urls) {
+    const results = await Promise.all(routers.map((router) => probe(context, router, url)));
+    const failures = causes(results.filter(({ Outcome }) => Outcome === "failed"));
+    if (failures.length > 0)
+      throw new PartialFailureError(
+        failures.map((one) => printable(`${url} does not work ${one}`)),
+      );
     const warning = warningOf(results);
     if (warning !== undefined) printLine(context.stderr, printable(`WARNING: ${url} ${warning}`));
-    return causes(failures).map((cause) => printable(`${url} does not work ${cause}`));
-  };
-  const failures = await Promise.all(
-    urls.map((url) => limiter.run(() => tryRoute(url), context.interrupted)),
-  );
-  if (failures.flat().length > 0) throw new PartialFailureError(failures.flat());
+  }
 }
 
 function shouldAnswer(spec: ServiceSpec): boolean {
@@ -61,9 +56,9 @@ async function probe(
   context: CommandContext,
   { Hostname: host, NodeID: id }: RouterStatus,
   url: string,
-  deadlineMs: number,
 ): Promise<Result> {
   const { client, clock } = context;
+  const deadlineMs = clock.nowMs() + REPEAT_MS;
   const poller = new Poller(context);
   const ask = (): Promise<RouteProbe> =>
     client
