@@ -197,7 +197,7 @@ export class Client {
 
   /** For work that can begin again as a whole, such as a push: an upload cannot be repeated by itself. */
   repeatAfterLoss<T>(work: () => Promise<T>): Promise<T> {
-    return this.#failover?.transfer(work) ?? work();
+    return this.#failover?.transfer(work, () => this.request("GET /swarm")) ?? work();
   }
 
   async #upgrade(route: ApiRoute, options: SentOptions): Promise<Duplex> {

@@ -110,8 +110,11 @@ export class Failover {
     }
   }
 
-  /** Begins work of several requests again if it fails, and its manager has failed meanwhile. */
-  async transfer<T>(work: () => Promise<T>): Promise<T> {
+  /**
+   * Begins work of several requests again if it fails, and its manager has failed meanwhile.
+   * @param findManager runs before that, because relayed requests take any idle connection
+   */
+  async transfer<T>(work: () => Promise<T>, findManager: () => Promise<unknown>): Promise<T> {
     for (let count = 1; ; count++) {
       const { failures } = this.#link;
       try {
@@ -120,6 +123,7 @@ export class Failover {
         const isLoss = error instanceof ClusterError && this.#link.failures > failures;
         if (!isLoss || this.#hasGivenUp || count === TRANSFERS_MAX) throw error;
       }
+      await findManager();
     }
   }
 
