@@ -6,7 +6,7 @@ import { BadValueError } from "../errors.js";
 import { parseEnvFile } from "./core/env-file.js";
 import type { Variables } from "./core/interpolate.js";
 import { ComposeFileError, type Problems } from "./core/problems.js";
-import type { YamlNode } from "./core/yaml-tree.js";
+import type { Position, YamlNode } from "./core/yaml-tree.js";
 import { parseYaml } from "./parse-yaml.js";
 
 export const STDIN = "-";
@@ -73,6 +73,18 @@ export class ProjectFiles {
       }
     }
     return new Map([...found, ...known]);
+  }
+
+  /** Where the env files that have been read so far refer to a variable. */
+  usesOf(name: string): Position[] {
+    const use = new RegExp(`^[^#']*\\$\\{?${name}\\b`);
+    return [...this.#shared].flatMap(([path, text]) =>
+      text
+        .split("\n")
+        .flatMap((line, index) =>
+          use.test(line) ? { file: shownPath(path), line: index + 1 } : [],
+        ),
+    );
   }
 
   #text(path: string): string {

@@ -73,6 +73,12 @@ export function loadProject(source: FileSource, profiles: readonly string[]): Pr
   const { paths, folder } = found;
   if (paths.length === 0)
     throw new UsageError("this folder has no compose.yaml: specify a Compose file with -c");
+  if (dialect === "compose" && stackName !== undefined)
+    for (const at of files.usesOf(PROJECT_NAME))
+      problems.warn(
+        at,
+        `${PROJECT_NAME} is ${stackName} here, whereas Compose ignores -p in this file`,
+      );
 
   const documents = paths.flatMap((path) => files.documents(path));
   const name =

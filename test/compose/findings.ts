@@ -106,6 +106,12 @@ const CHOICE_OF_FILES: readonly Finding[] = [
     merged([`name: a\n${web("user: $COMPOSE_PROJECT_NAME")}`, "name: ${A:-b}"]),
     { ".user": "b" },
   ],
+  [
+    "-p in .env",
+    stages("A=$COMPOSE_PROJECT_NAME", { flags: { "project-name": "p" } }),
+    { ".user": "dev-p" },
+    "Compose ignores -p",
+  ],
   ["capitals in a name", merged([`name: Shop\n${web()}`]), { name: "Shop" }, "makes it shop"],
 ];
 

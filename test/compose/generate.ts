@@ -62,12 +62,17 @@ class ProjectGenerator {
     };
     if (!("COMPOSE_FILE" in env || "COMPOSE_ENV_FILES" in env) && this.#chance(10))
       return { files, env, cwd: "app" };
+    // With a given name, this has a warning, and effects on any value.
+    const usesName = Object.entries(files).some(
+      ([path, text]) =>
+        /^(\.\/\w|deploy\/)?\.env$/.test(path) && text.includes("{COMPOSE_PROJECT_NAME}"),
+    );
     const flags = {
       ...(this.#chance(50) && { "compose-file": paths }),
       ...(this.#chance(20) && { profile: [this.#pick(["debug", "ci", "*"])] }),
       ...(this.#chance(15) && { "env-file": ["b.env", ...this.#some(50, [".env"])] }),
       ...(this.#chance(10) && { "project-directory": "." }),
-      ...(this.#chance(10) && { "project-name": "given" }),
+      ...(this.#chance(10) && !usesName && { "project-name": "given" }),
     };
     return { files, env, flags };
   }
