@@ -74,7 +74,9 @@ function outputOf(stream: NodeJS.WriteStream): OutputStream {
     isClosed = true;
   });
   return {
-    write: (text) => void (isClosed || stream.write(text)),
+    write: (text) => {
+      if (!isClosed) stream.write(text);
+    },
     drained: async () => {
       // A write that has failed reports it in a later turn.
       if (!isClosed && (stream.writableNeedDrain || stream.errored !== null))

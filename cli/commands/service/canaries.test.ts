@@ -98,32 +98,38 @@ test("a rotation begins no hold, and ends none", async () => {
   expect(await images(swarm)).toBe("web:1 web:1 web:1 web:2");
 });
 
-function compose(image: string, canary: string): string {
-  const deploy = `{ replicas: 2, labels: [skep.route=a.test:80], update_config: { ${canary} } }`;
+function compose(image: string, canary: string, labels = ""): string {
+  const deploy = `{ replicas: 2, labels: [${labels}], update_config: { ${canary} } }`;
   return `services: { web: { image: "${image}", deploy: ${deploy} }, proxy: { image: proxy, depends_on: [web] } }`;
 }
 
 test("a deployment returns at its canaries, and the same file again changes nothing", async () => {
   await using swarm = await SimulatedSwarm.start();
   await swarm.deploy(compose("web:1", "canary: 1"));
-  const file = compose("web:2", "x-canary: { share: 10, header: A=b, max_errors: 5% }");
+  const file = compose("web:2", "x-canary: 1");
   expect((await swarm.deploy(file, "--plan")).stdout).toContain("canary of revision 2");
   const { status, stdout } = await swarm.deploy(file, "--detach=false");
   expect(status).toBe(0);
   expect(stdout).toContain("run `skep service promote shop_web`");
   expect(await images(swarm, "shop_web")).toBe("web:1 web:1 web:2");
-  expect((await swarm.service("shop_web")).Spec.Labels).toMatchObject({
-    "skep.canary": "1",
-    "skep.canary.share": "10",
-    "skep.canary.header": "A=b",
-    "skep.canary.max-errors": "5%",
-  });
   const changes = swarm.api.changeCount;
   expect(await swarm.deploy(file, "--detach=false")).toMatchObject({
     status: 0,
     stdout: expect.stringContaining("run `skep service promote shop_web`"),
   });
   expect(swarm.api.changeCount).toBe(changes);
+});
+
+test("the settings of x-canary become labels", async () => {
+  await using swarm = await SimulatedSwarm.start();
+  const canary = "x-canary: { share: 10, header: A=b, max_errors: 5% }";
+  await swarm.deploy(compose("web:1", canary, "skep.route=a.test:80"));
+  expect((await swarm.service("shop_web")).Spec.Labels).toMatchObject({
+    "skep.canary": "1",
+    "skep.canary.share": "10",
+    "skep.canary.header": "A=b",
+    "skep.canary.max-errors": "5%",
+  });
 });
 
 test.each([
