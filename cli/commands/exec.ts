@@ -26,7 +26,7 @@ export const execCommand = defineCommand({
     detach: toggle("Do not wait for the command", { short: "d" }),
     env: repeatable("list", "Set environment variables", parseVariable, { short: "e" }),
     interactive: toggle(
-      "Pass standard input on (default: at a terminal, with -T, and for a short name)",
+      "Pass standard input on; -T and a short name imply it (default: at a terminal)",
       { short: "i" },
     ),
     privileged: toggle("Give extended privileges to the command"),
