@@ -40,7 +40,8 @@ const others = (host: Host): Host[] => HOSTS.filter((one) => one !== host);
 
 describeIf("OpenSSH", condaObstacle(RESTIC), () => {
   describeWithLab("commands over SSH", () => {
-    const cluster = useOwnLab({ hosts: 4 });
+    // The laptop needs `ssh` and `script`, which the systems of other engines lack.
+    const cluster = useOwnLab({ hosts: 4, engine: "installed" });
     const laptop = new Laptop(cluster);
     const skep = (line: string) => laptop.program("skep").output(line.split(" "));
 
