@@ -102,3 +102,44 @@ test.each([
   });
   expect((await swarm.deploy(stack(options), "--plan")).stderr).toMatch(warning);
 });
+
+describe("other data at a mount point", () => {
+  async function warningsOf(before: string, after: string, keys = ""): Promise<string> {
+    await using swarm = await SimulatedSwarm.start();
+    const file = (mounts: string, more = ""): string =>
+      `{ services: { db: { image: db, volumes: [${mounts}], ${more} } }, volumes: { a: , b: } }`;
+    await swarm.deploy(file(before));
+    return (await swarm.deploy(file(after, keys), "--plan")).stderr;
+  }
+
+  test.each([
+    ["a:/data", "b:/data", 'volume "shop_b" at /data in place of volume "shop_a"'],
+    ["a:/data/", "b:/data", 'volume "shop_b" at /data in place of volume "shop_a"'],
+    ["a:/data, b:/x", "b:/data, a:/x", 'volume "shop_a" at /x in place of volume "shop_b"'],
+    ["/srv:/data", "a:/data", 'volume "shop_a" at /data in place of /srv of its host'],
+    ["a:/data", "/data", 'an anonymous volume at /data in place of volume "shop_a"'],
+    ["a:/data", "", 'no mount at /data in place of volume "shop_a"'],
+    [
+      "a:/data",
+      "{ type: volume, source: a, target: /data, volume: { subpath: x } }",
+      'x in volume "shop_a" at /data in place of volume "shop_a"',
+    ],
+  ])("is announced from [%s] to [%s]", async (before, after, warning) => {
+    expect(await warningsOf(before, after)).toContain(`shop_db gets ${warning}`);
+  });
+
+  test("is announced if the service is created again in another mode", async () => {
+    expect(await warningsOf("a:/data", "b:/data", "deploy: { mode: global }")).toContain(
+      'shop_db gets volume "shop_b"',
+    );
+  });
+
+  test.each([
+    ["a:/data", "a:/data:ro, b:/more"],
+    ["a:/data", "a:/moved"],
+    ["/data", "a:/data"],
+    ["/one:/etc/db:ro", "/other:/etc/db:ro"],
+  ])("is not announced from [%s] to [%s]", async (before, after) => {
+    expect(await warningsOf(before, after)).toBe("");
+  });
+});

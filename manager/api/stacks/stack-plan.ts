@@ -55,6 +55,7 @@ import { mapInSteps, type Steps } from "../run-in-slices.js";
 import { checkFileSpec } from "../secrets/core/file-changes.js";
 import { earlierVersions, planNewVersion, usersOf } from "../secrets/core/rotation.js";
 import { checkIsCurrent } from "../secrets/rotate.js";
+import { mountsByService, mountWarnings } from "../services/core/mount-warnings.js";
 import { policyWarnings } from "../services/core/policy-warnings.js";
 import { lostParts } from "../services/lost-parts.js";
 import { acceptSpec, createChange, updateChange } from "../services/service-request.js";
@@ -94,6 +95,7 @@ class StackDryRun {
   /** @throws ClusterError the error of the first change that is refused, with its object's name */
   *run({ Remove, Networks, Secrets, Configs, Services = [] }: StackPlanRequest): Steps<StackPlan> {
     const before = this.#state.view.services();
+    const mounts = mountsByService(this.#state.view);
     yield* mapInSteps(Remove ?? [], (id) => this.#removeService(id));
     yield* mapInSteps(Networks ?? [], (one) =>
       about("network", one.Name, () => this.#createNetwork(one)),
@@ -114,6 +116,7 @@ class StackDryRun {
       ...new Set(
         steps.flatMap(({ Plan }) => Plan.Warnings).filter((one) => !this.#interim.has(one)),
       ),
+      ...mountWarnings(this.#state.view, mounts),
       ...policyWarnings(this.#state.view, before),
       ...namedLabelWarnings("network", Networks ?? []),
       ...namedLabelWarnings("secret", Secrets?.map(({ Spec = {} }) => Spec) ?? []),
