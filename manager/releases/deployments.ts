@@ -88,8 +88,12 @@ export function beginDeployment(
 function recordFoundStack(tx: Transaction, stack: string, content: StackContent): void {
   const latest = releaseRecords(tx.view, stack).at(-1);
   const confirmed = isStackRunning(tx.view, stack) && { WasRunning: true };
-  if (latest !== undefined && isUnconfirmed(latest.facts, content.digest))
-    updateRecord<"release">(tx, latest, { release: { ...latest.facts.release, ...confirmed } });
+  if (latest !== undefined && isUnconfirmed(latest.facts, content.digest)) {
+    const { release } = latest.facts;
+    // Its client did not wait to see which services complete.
+    const Services = release.IsTooLarge === true ? [] : content.Services;
+    updateRecord<"release">(tx, latest, { release: { ...release, ...confirmed, Services } });
+  }
   if (content.specs.length === 0 || !isUnrecorded(historyOf(tx.view, stack), content.digest))
     return;
   const release = { ...nextRelease(tx, stack, "found"), ...confirmed };

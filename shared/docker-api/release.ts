@@ -31,7 +31,7 @@ export type ReleaseSource = Static<typeof ReleaseSource>;
 const ReleasedService = reply(
   /** `Digest` is the same for specs that differ at most in their replicas, restarts and commit. */
   { Name: Text, Revision: Uint64, Image: Text, Digest: Text },
-  /** A job without a schedule, or a service whose tasks have completed for good. */
+  /** `RunsOnce`: a job without a schedule, or another migration. */
   { RunsOnce: Flag, HasRegistryAuth: Flag },
 );
 export type ReleasedService = Static<typeof ReleasedService>;
@@ -133,7 +133,7 @@ export interface RollbackPlan {
   readonly Target: Release;
   readonly Files: readonly ReleasedFile[];
   readonly Services: readonly RollbackStep[];
-  /** The services that the target does not have. */
+  /** The services that the target does not have, or has only as migrations. */
   readonly Remove: readonly { readonly ID: string; readonly Name: string }[];
   /** They go first if they have a port, a route or resources that another service needs, and otherwise last. */
   readonly RemovesFirst: boolean;

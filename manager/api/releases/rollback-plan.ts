@@ -14,12 +14,13 @@ import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { assert } from "../../../shared/errors/assert.js";
 import { ClusterError, FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
-import { type Service, serviceName } from "../../../shared/model/service.js";
+import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { isServing } from "../../networks/state/core/service-endpoints.js";
 import type { ExplainContext } from "../../orchestration/explain/core/explain-service.js";
 import { SimulatedState } from "../../orchestration/explain/core/simulated-state.js";
+import { hasCompleted } from "../../releases/core/migrations.js";
 import { servicesOf } from "../../releases/core/stack-content.js";
 import { releasedSpecs } from "../../releases/release-records.js";
 import { applyChange } from "../../store/core/apply/change.js";
@@ -89,10 +90,11 @@ class RollbackDryRun {
   *run(removal: "first" | "last"): Steps<RollbackPlan> {
     const { target } = this.#input;
     const before = [...this.#present.values()];
-    const { jobs, removed, restored } = rollbackOrder(this.#state, target);
+    const specs = releasedSpecs(this.#state, target);
+    const { jobs, removed, restored } = rollbackOrder(this.#state, target, specs);
     if (removal === "first") this.#remove(removed);
     const Files = (yield* mapInSteps(target.Files, (file) => this.#restoreFile(file))).flat();
-    yield* this.#restoreAll(restored);
+    yield* this.#restoreAll(restored, specs);
     if (removal === "last") this.#remove(removed);
     return {
       Target: target,
@@ -101,7 +103,11 @@ class RollbackDryRun {
       Remove: removed.map(({ frame, id }) => ({ ID: id, Name: serviceName(frame) })),
       RemovesFirst: removal === "first",
       Jobs: jobs,
-      Warnings: [...policyWarnings(this.#state, before), ...this.#warnings(Files)],
+      Warnings: [
+        ...policyWarnings(this.#state, before),
+        ...this.#warnings(Files),
+        ...jobs.flatMap((name) => this.#migrationWarnings(name)),
+      ],
     };
   }
 
@@ -129,10 +135,8 @@ class RollbackDryRun {
   }
 
   /** A service whose port or route a later one still has is tried again after the others. */
-  *#restoreAll(order: RollbackOrder["restored"]): Steps<void> {
-    const specs = new Map(
-      releasedSpecs(this.#state, this.#input.target).map((spec) => [spec.Name, spec]),
-    );
+  *#restoreAll(order: RollbackOrder["restored"], released: readonly ServiceSpec[]): Steps<void> {
+    const specs = new Map(released.map((spec) => [spec.Name, spec]));
     yield* mapInSteps([...order], ([name, needed]) => this.#restore(specs.get(name) ?? {}, needed));
     for (const [name, dependencies] of [...order].reverse()) {
       if (this.#steps.has(name)) continue;
@@ -206,6 +210,16 @@ class RollbackDryRun {
     } finally {
       draft.rollback();
     }
+  }
+
+  /** It may be a server, which the user expects to be rolled back. */
+  #migrationWarnings(name: string): string[] {
+    const service = this.#present.get(name);
+    if (service === undefined || isJob(service.frame) || hasCompleted(this.#state, service))
+      return [];
+    return [
+      `${name} counts as a migration, although it has not completed, and is not rolled back: if it is a server, use \`skep service rollback\`, and give it restart: always`,
+    ];
   }
 
   #warnings(files: RollbackPlan["Files"]): string[] {

@@ -21,8 +21,9 @@ import { isGlobal, isJob, type Service, serviceName } from "../../../shared/mode
 import { formatHash, stableHash } from "../../../shared/model/stable-hash.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { isReady } from "../../../shared/model/task.js";
-import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
+import { shouldRun } from "../../../shared/model/task-state.js";
 import type { StoreView } from "../../store/core/view.js";
+import { hasCompleted, runsOnce } from "./migrations.js";
 
 export interface StackContent {
   readonly Services: ReleasedService[];
@@ -65,21 +66,12 @@ export function stackContent(view: StoreView, stack: string): StackContent {
   return { Services, Files, specs, digest };
 }
 
-/** Whether an update would run it again. A migration may also be a service that is not restarted. */
-export function runsOnce(view: StoreView, { frame, id, revision }: Service): boolean {
-  if (isScheduled(frame)) return false;
-  if (isJob(frame)) return true;
-  const { Condition = "any" } = view.revision(id, revision)?.template.RestartPolicy ?? {};
-  if (Condition === "any") return false;
-  const states = view.tasksOfService(id).map(({ status }) => status.state);
-  return states.includes("complete") && states.every(isTerminal);
-}
-
 /** Whether no update is unfinished, and each service that should have a ready task has one. */
 export function isStackRunning(view: StoreView, stack: string): boolean {
   return servicesOf(view, stack).every((service) => {
     const { frame, id, update } = service;
-    if (isScheduled(frame) || runsOnce(view, service)) return true;
+    if (isScheduled(frame) || isJob(frame)) return true;
+    if (runsOnce(view, service) && hasCompleted(view, service)) return true;
     if (update && !["completed", "rollback_completed"].includes(update.state)) return false;
     const tasks = view.tasksOfService(id).filter(({ desired }) => shouldRun(desired));
     const wanted = isGlobal(service) ? tasks.length : frame.Mode?.Replicated?.Replicas;

@@ -1,7 +1,10 @@
 /** Which services a rollback restores and in which order, which it removes, and which it leaves alone. */
 import type { Release, ReleaseDependency } from "../../../../shared/docker-api/release.js";
+import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
+import { hasWorked } from "../../../../shared/model/release.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
-import { runsOnce, servicesOf } from "../../../releases/core/stack-content.js";
+import { lifetimeOf, presentLifetime, runsOnce } from "../../../releases/core/migrations.js";
+import { servicesOf } from "../../../releases/core/stack-content.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 export interface RollbackOrder {
@@ -11,16 +14,28 @@ export interface RollbackOrder {
   readonly jobs: readonly string[];
 }
 
-export function rollbackOrder(view: StoreView, target: Release): RollbackOrder {
-  const released = new Set(target.Services.map(({ Name }) => Name));
+/** @param specs those of the target */
+export function rollbackOrder(
+  view: StoreView,
+  target: Release,
+  specs: readonly ServiceSpec[],
+): RollbackOrder {
+  const released = new Map(specs.map((spec) => [serviceName(spec), lifetimeOf(spec)]));
   const jobs = new Set(target.Services.filter(({ RunsOnce }) => RunsOnce).map(({ Name }) => Name));
   const removed: Service[] = [];
   for (const service of servicesOf(view, target.Stack)) {
     const name = serviceName(service.frame);
-    // A server whose broken version exits with 0 is no migration. Only a client that waited has shown which it is.
-    const isKnown = released.has(name) && target.Outcome === "succeeded";
-    if (!isKnown && runsOnce(view, service)) jobs.add(name);
-    else if (!released.has(name)) removed.push(service);
+    const lifetime = released.get(name);
+    if (runsOnce(view, service)) {
+      // A server whose broken version exits with 0 is no migration. A release that has worked shows which it is.
+      if (lifetime === undefined || (lifetime === "unknown" && !hasWorked(target))) jobs.add(name);
+    } else if (
+      lifetime === undefined ||
+      (jobs.has(name) && presentLifetime(view, service) !== lifetime)
+    ) {
+      // A former migration that now repeats cannot be restored without running it.
+      removed.push(service);
+    }
   }
   const order = new Map<string, readonly ReleaseDependency[]>();
   for (const { DependsOn, Name } of target.Source?.Services ?? []) {
@@ -32,7 +47,8 @@ export function rollbackOrder(view: StoreView, target: Release): RollbackOrder {
     );
     order.set(Name, [...new Map(needed.map((one) => [JSON.stringify(one), one])).values()]);
   }
-  for (const name of released) if (!order.has(name)) order.set(name, []);
+  for (const name of released.keys()) if (!order.has(name)) order.set(name, []);
   const restored = new Map([...order].filter(([name]) => released.has(name) && !jobs.has(name)));
+  for (const { frame } of removed) jobs.delete(serviceName(frame));
   return { restored, removed, jobs: [...jobs].sort() };
 }

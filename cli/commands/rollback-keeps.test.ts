@@ -1,0 +1,73 @@
+// What a rollback leaves as it is, in a simulated swarm.
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+
+import type { TaskId } from "../../shared/model/ids.js";
+import { ReleasedProject, web } from "../../test/setup/released-project.js";
+
+let shop: ReleasedProject;
+beforeEach(async () => {
+  shop = await ReleasedProject.start();
+});
+afterEach(() => shop[Symbol.asyncDispose]());
+
+async function detached(compose: string): Promise<void> {
+  await shop.deployed(compose, "--detach");
+  await shop.swarm.clock.advance(30_000);
+}
+
+async function exit(name: string, code: number): Promise<void> {
+  for (const id of await shop.taskIds(name)) await shop.swarm.hosts.end(id as TaskId, code);
+}
+
+describe("migrations", () => {
+  const file = (tag: number, keys = 'image: slow, restart: "no"'): string =>
+    `${web(`web:${tag}`)}  migrate: { command: "${tag}", ${keys} }`;
+
+  test.each([true, false])("a slow one does not run again (completed: %s)", async (completes) => {
+    for (const tag of [1, 2]) {
+      await shop.deployed(file(tag));
+      if (completes) await exit("migrate", 0);
+    }
+    const tasks = await shop.taskIds("migrate");
+    const { stderr } = await shop.swarm.skep("rollback -p myshop");
+    expect([await shop.image(), await shop.taskIds("migrate")]).toEqual(["web:1", tasks]);
+    expect(stderr.includes("myshop_migrate counts as a migration")).toBe(!completes);
+  });
+
+  test("one that was added is not stopped", async () => {
+    for (const compose of [web("web:1"), file(2)]) await shop.deployed(compose);
+    expect(await shop.output("rollback -p myshop")).toContain("leave job myshop_migrate");
+  });
+
+  test("one that is retried on failure is known by its completion", async () => {
+    await detached(file(1, "image: once, restart: on-failure"));
+    await detached(file(2, "image: slow, restart: on-failure"));
+    expect(await shop.output("rollback -p myshop")).toContain("leave job myshop_migrate");
+  });
+
+  test.each(["restart: on-failure", 'restart: "no", ports: ["80:80"]'])(
+    "a server with %s that exits with 0 is none",
+    async (keys) => {
+      for (const image of ["web:1", "once"]) await detached(web(image, keys));
+      await shop.output("rollback -p myshop");
+      expect(await shop.image()).toBe("web:1");
+    },
+  );
+
+  test("a release whose server has exited with 0 has not worked", async () => {
+    for (const image of ["web:1", "once", "web:3"])
+      await detached(web(image, 'restart: on-failure, ports: ["80:80"]'));
+    await shop.output("rollback -p myshop");
+    expect(await shop.image()).toBe("web:1");
+  });
+
+  test.each(["x-schedule: '@daily'", "restart: always", "restart: on-failure"])(
+    "one that has since got %s is removed",
+    async (keys) => {
+      await shop.deployed(file(1, "image: once, deploy: { mode: replicated-job }"));
+      await shop.deployed(file(2, `image: slow, ${keys}`));
+      await shop.output("rollback -p myshop");
+      expect(shop.state.serviceByName("myshop_migrate")).toBeUndefined();
+    },
+  );
+});

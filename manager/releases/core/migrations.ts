@@ -1,0 +1,37 @@
+/** Tells migrations from servers. While they run, only their specs differ. */
+import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { isRouted } from "../../../shared/model/route.js";
+import { isScheduled } from "../../../shared/model/schedule.js";
+import { isJob, type Service } from "../../../shared/model/service.js";
+import { isTerminal } from "../../../shared/model/task-state.js";
+import type { StoreView } from "../../store/core/view.js";
+
+/** `unknown`: both servers and migrations are commonly restarted on failure. */
+type Lifetime = "once" | "repeated" | "unknown";
+
+export function lifetimeOf(spec: ServiceSpec): Lifetime {
+  if (isScheduled(spec)) return "repeated";
+  if (isJob(spec)) return "once";
+  const { Condition = "any" } = spec.TaskTemplate?.RestartPolicy ?? {};
+  const { Ports = [] } = spec.EndpointSpec ?? {};
+  if (Condition === "any" || Ports.length > 0 || isRouted(spec)) return "repeated";
+  return Condition === "none" ? "once" : "unknown";
+}
+
+export function presentLifetime(view: StoreView, { frame, id, revision }: Service): Lifetime {
+  return lifetimeOf({ ...frame, TaskTemplate: view.revision(id, revision)?.template ?? {} });
+}
+
+export function runsOnce(view: StoreView, service: Service): boolean {
+  const lifetime = presentLifetime(view, service);
+  return lifetime === "once" || (lifetime === "unknown" && hasCompleted(view, service));
+}
+
+export function hasCompleted(view: StoreView, { id }: Service): boolean {
+  const tasks = view.tasksOfService(id);
+  const newest = tasks.reduce((highest, { revision }) => Math.max(highest, revision), 0);
+  return (
+    tasks.every(({ status }) => isTerminal(status.state)) &&
+    tasks.some(({ revision, status }) => revision === newest && status.state === "complete")
+  );
+}
