@@ -6,6 +6,7 @@ import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import type { TaskId } from "../../shared/model/ids.js";
 import type { Task } from "../../shared/model/task.js";
 import type { Clock } from "../../shared/ports/clock.js";
+import { sleepOn } from "../../shared/ports/sleep-on.js";
 import { nextStep, type StatusChange } from "../../worker/agent/core/task-machine.js";
 import { type ReadinessWatch, watchReadiness } from "../../worker/agent/readiness-watch.js";
 import { refused } from "../../worker/engine/core/probe-failure.js";
@@ -26,7 +27,13 @@ export class ProbedContainers {
   readonly #clock: Clock;
 
   constructor(clock: Clock) {
-    this.#clock = clock;
+    // The sleep of a `SleepingClock` would make time pass.
+    this.#clock = {
+      nowMs: () => clock.nowMs(),
+      wallMs: () => clock.wallMs(),
+      after: (delayMs, callback) => clock.after(delayMs, callback),
+      sleep: (delayMs, signal) => sleepOn(clock, delayMs, signal),
+    };
   }
 
   start(task: Task, spec: TaskSpec, warmUpMs: number, onChange: () => void): void {

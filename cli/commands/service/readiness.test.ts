@@ -1,6 +1,7 @@
 // Readiness from the flags and Compose files to what commands report, in a simulated swarm.
 import { afterEach, beforeEach, expect, test } from "vitest";
 
+import type { TaskId } from "../../../shared/model/ids.js";
 import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
 
 const CREATE = "service create --detach --no-resolve-image --name web";
@@ -53,4 +54,17 @@ test("a deployment fails with the cause, and what depends on the service is not 
   expect(stdout + stderr).toContain("not deployed, because it needs web");
   for (const line of ["service ps shop_web", "service explain shop_web", "route ls"])
     expect((await swarm.skep(line)).stdout).toContain(cause);
+});
+
+test("a new task that exits with 0 before it is ready leaves the old one running", async () => {
+  await swarm.skep(`${CREATE} --ready-port 80 --update-order start-first v1`);
+  await swarm.clock.advance(1_000);
+  const [old] = await swarm.tasks("web");
+  await swarm.skep("service update --detach --no-resolve-image --image sick web");
+  await swarm.clock.advance(1_000);
+  const next = (await swarm.tasks("web")).find(({ ID }) => ID !== old!.ID);
+  await swarm.hosts.end(next!.ID as TaskId, 0);
+  await swarm.clock.advance(10_000);
+  expect((await swarm.service("web")).UpdateStatus?.State).toBe("paused");
+  expect(await swarm.tasks("web")).toContainEqual(old);
 });

@@ -3,6 +3,7 @@
  * node is lost or no longer eligible, starts a prepared task when its delay is over, and finishes
  * start-first replacements.
  */
+import { readinessCheck } from "../../../../shared/model/readiness.js";
 import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY, type RestartHistory } from "./action.js";
@@ -65,7 +66,7 @@ function finishReplacement(
   slot: Slot,
   context: ServiceContext,
 ): Repair {
-  const isUp = isReady(newest) || newest.status.state === "complete";
+  const isUp = isReady(newest) || hasCompletedUnchecked(newest, context);
   const obsolete = older.filter(
     (old) =>
       isUp ||
@@ -83,6 +84,13 @@ function finishReplacement(
   const deadlinesMs = older.flatMap((old) => context.drainDeadlineInMs(old) ?? []);
   if (room.includes("check-again")) deadlinesMs.push(ROOM_WAIT_MS);
   return withWakeUp(deadlinesMs, repairTask(newest, slot, context));
+}
+
+/** Without a readiness check, a short task may end before it is reported as running. */
+function hasCompletedUnchecked(task: Task, context: ServiceContext): boolean {
+  if (task.status.state !== "complete") return false;
+  const { routePorts, template = {} } = context.view.revision(task.serviceId, task.revision) ?? {};
+  return context.isCompleted(task) || readinessCheck(template, routePorts) === undefined;
 }
 
 /** The drain deadline has passed. */

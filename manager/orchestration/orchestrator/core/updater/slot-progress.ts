@@ -86,25 +86,28 @@ export function isNeededByUpdate(task: Task, service: Service): boolean {
  * last change of the service do not count against a resumed update.
  */
 function hasFailed(task: Task, service: Service, { monitorMs }: UpdateSettings): boolean {
-  const { state, atMs } = task.status;
-  if (state !== "failed" && state !== "rejected" && state !== "complete") return false;
+  if (!hasEndedByItself(task)) return false;
   if (!shouldRun(task.desired) && task.version <= service.version) return false;
   // Both timestamps are from the task's host.
-  return task.ranAtMs === undefined || atMs - task.ranAtMs <= monitorMs;
+  return task.ranAtMs === undefined || task.status.atMs - task.ranAtMs <= monitorMs;
+}
+
+function hasEndedByItself({ status: { state } }: Task): boolean {
+  return state === "failed" || state === "rejected" || state === "complete";
 }
 
 /**
  * The task has completed, and is meant to: it is not restarted, and its predecessor has ended by itself
- * too. A server that exits with 0 at its start replaces a task that had to be stopped.
+ * too. A server that exits with 0 at its start replaces a task that was stopped, or still runs.
  */
 function hasRunOnce(task: Task, slot: Slot, context: ServiceContext): boolean {
   if (task.status.state !== "complete" || (context.policyOf(task).Condition ?? "any") === "any")
     return false;
-  const former = slot.past.findLast(
+  const former = [...slot.past, ...slot.active].findLast(
     ({ ranAtMs, revision, status }) =>
       revision !== task.revision && (status.state !== "shutdown" || ranAtMs !== undefined),
   );
-  return former !== undefined && former.status.state !== "shutdown";
+  return former !== undefined && hasEndedByItself(former);
 }
 
 /**
