@@ -14,8 +14,13 @@ export const DEFAULT_ORDER_LABEL = "skep.default-order";
 /** The managers that read this format of the state also know the label. */
 export const DEFAULT_ORDER_FORMAT = 9;
 
-/** Files of the host that containers use, and do not keep data in. */
-const SYSTEM_FILES = /^\/(?:dev|etc|proc|run|sys|var\/run)\/|\.sock$/;
+/** Files of the host that hold no data of a container. Others beside them may, such as `/etc/pihole`. */
+const SYSTEM_FILES = [
+  /^\/(?:proc|sys)(?:\/|$)/,
+  /^\/dev\/(?:log|null|random|urandom|zero)$/,
+  /^\/etc\/(?:group|hostname|hosts|localtime|machine-id|passwd|resolv\.conf|timezone)$/,
+  /\.sock$/,
+];
 
 /** @param spec without the API's defaults @returns `spec` itself if it gets no default */
 export function withDefaultOrder(spec: ServiceSpec): ServiceSpec {
@@ -49,6 +54,6 @@ export function dataMounts(template: TaskSpec | undefined): Mount[] {
     ({ Type: type = "volume", Source: source = "", ReadOnly: isReadOnly }) =>
       isReadOnly !== true &&
       source !== "" &&
-      (type === "volume" || (type === "bind" && !SYSTEM_FILES.test(source))),
+      (type === "volume" || (type === "bind" && !SYSTEM_FILES.some((file) => file.test(source)))),
   );
 }
