@@ -11,6 +11,9 @@ import { isJob } from "./service.js";
 /** Which orders of the service are such a default: `update`, `rollback`, or both with a comma. */
 export const DEFAULT_ORDER_LABEL = "skep.default-order";
 
+export const ORDER_KINDS = ["update", "rollback"] as const;
+type OrderKind = (typeof ORDER_KINDS)[number];
+
 /** The managers that read this format of the state also know the label. */
 export const DEFAULT_ORDER_FORMAT = 9;
 
@@ -40,7 +43,27 @@ export function withDefaultOrder(spec: ServiceSpec): ServiceSpec {
   };
 }
 
-export function hasDefaultOrder({ Labels }: ServiceFrame, of: "rollback" | "update"): boolean {
+/** A default ends when the tasks begin to write to a volume, whichever client edits the service. */
+export function withSafeOrder(frame: ServiceFrame, template: TaskSpec): ServiceFrame {
+  if (writtenMount(template) === undefined) return frame;
+  const { RollbackConfig: rollback, UpdateConfig: update } = frame;
+  const Order = "stop-first";
+  return {
+    ...withChosenOrders(frame, ORDER_KINDS),
+    ...(hasDefaultOrder(frame, "update") && { UpdateConfig: { ...update, Order } }),
+    ...(hasDefaultOrder(frame, "rollback") && { RollbackConfig: { ...rollback, Order } }),
+  };
+}
+
+/** Marks these orders as no longer being a default. */
+export function withChosenOrders(spec: ServiceSpec, chosen: readonly OrderKind[]): ServiceSpec {
+  const { [DEFAULT_ORDER_LABEL]: label, ...others } = spec.Labels ?? {};
+  if (label === undefined) return spec;
+  const left = ORDER_KINDS.filter((of) => hasDefaultOrder(spec, of) && !chosen.includes(of)).join();
+  return { ...spec, Labels: left === "" ? others : { ...others, [DEFAULT_ORDER_LABEL]: left } };
+}
+
+export function hasDefaultOrder({ Labels }: ServiceFrame, of: OrderKind): boolean {
   return Labels?.[DEFAULT_ORDER_LABEL]?.split(",").includes(of) === true;
 }
 

@@ -8,6 +8,7 @@ import type {
   ResourceRequirements,
   TaskSpec,
 } from "../../../shared/docker-api/task-spec.js";
+import { ORDER_KINDS, withChosenOrders } from "../../../shared/model/default-order.js";
 import { portKey } from "../../../shared/model/port-key.js";
 import { storedLabel } from "../../../shared/model/settings/find-setting.js";
 import { UsageError } from "../../errors.js";
@@ -23,7 +24,9 @@ import type { UpdateFlags } from "./update-flags.js";
  * Networks, secrets and configs are resolved by the daemon and edited in `update.ts`.
  * @throws UsageError
  */
-export function editedSpec(before: ServiceSpec, flags: UpdateFlags): ServiceSpec {
+export function editedSpec(stored: ServiceSpec, flags: UpdateFlags): ServiceSpec {
+  const chosen = ORDER_KINDS.filter((kind) => flags[`${kind}-order`] !== undefined);
+  const before = withChosenOrders(stored, chosen);
   const labels = {
     add: flags["label-add"],
     remove: flags["label-rm"]?.flatMap((label) => [label, storedLabel(label)]),

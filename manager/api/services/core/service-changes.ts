@@ -12,6 +12,7 @@ import {
 } from "../../../../shared/errors/cluster-error.js";
 import { BOUND_PORTS_LABEL, boundPort, boundPorts } from "../../../../shared/model/bound-ports.js";
 import { canaryRevision } from "../../../../shared/model/canary.js";
+import { withSafeOrder } from "../../../../shared/model/default-order.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { overlayTargets } from "../../../../shared/model/network.js";
 import {
@@ -48,7 +49,7 @@ export interface AcceptedSpec {
 
 export function splitSpec(spec: ServiceSpec): AcceptedSpec {
   const { TaskTemplate: template = {}, ...frame } = spec;
-  return { frame, template };
+  return { frame: withSafeOrder(frame, template), template };
 }
 
 /**
@@ -179,7 +180,10 @@ export function planRollbackToRevision(
   const name = serviceName(service.frame);
   if (revision === undefined) throw new NotFoundError("revision", `${target} of ${name}`);
   checkCanReturn(view, service, target);
-  const frame = withHostPorts(service.frame, revision.hostPorts ?? []);
+  const frame = withSafeOrder(
+    withHostPorts(service.frame, revision.hostPorts ?? []),
+    revision.template,
+  );
   const change = planServiceUpdate(view, service, { frame, template: revision.template }, planned);
   const { newRevision } = change;
   if (newRevision === undefined) {

@@ -1,5 +1,6 @@
 /** Chooses the spec that the tasks beside the canaries keep, and that an abort returns to. */
 import { canaryRevision } from "../../../../shared/model/canary.js";
+import { withSafeOrder } from "../../../../shared/model/default-order.js";
 import { hashWithoutPlacement, type Revision } from "../../../../shared/model/revision.js";
 import type { PreviousService, Service } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
@@ -35,5 +36,6 @@ export function stableSpec(view: StoreView, service: Service): PreviousService {
   const known = [service, previous].find((one) =>
     most.some(({ number }) => number === one?.revision),
   );
-  return known ?? { frame: withHostPorts(frame, newest.hostPorts ?? []), revision: newest.number };
+  const fitted = withSafeOrder(withHostPorts(frame, newest.hostPorts ?? []), newest.template);
+  return known ?? { frame: fitted, revision: newest.number };
 }
