@@ -52,7 +52,7 @@ export function readinessCheck(
     probes.unshift(
       path === undefined
         ? { kind: "tcp", port }
-        : { kind: "http", port, path, hostHeader: hostOf(routePorts, port) },
+        : { kind: "http", port, path, hostHeader: hostsOf(routePorts, port)[0] ?? "localhost" },
     );
   if (cmd !== undefined) probes.push({ kind: "command", command: cmd });
   if (probes.length === 0) return undefined;
@@ -64,8 +64,9 @@ export function hasReadinessSettings({ ContainerSpec }: TaskSpec): boolean {
   return READY.settings.some(({ label }) => ContainerSpec?.Labels?.[label] !== undefined);
 }
 
-function hostOf(routePorts: RoutePorts, port: number): string {
-  const isOfPort = (address: string): boolean =>
-    routePorts[address] === port && !address.startsWith("*");
-  return Object.keys(routePorts).find(isOfPort)?.replace(/\/.*/, "") ?? "localhost";
+/** The names that a check of this port can send as `Host`. */
+export function hostsOf(routePorts: RoutePorts, port: number): string[] {
+  return Object.keys(routePorts)
+    .filter((address) => routePorts[address] === port && !address.startsWith("*"))
+    .map((address) => address.replace(/\/.*/, ""));
 }

@@ -1,12 +1,12 @@
 /**
  * A revision: one version of a service's task template, stored once. A service's revisions are its
- * history. Scaling or relabelling a service creates none, unless a route gets a new port.
+ * history. Scaling or relabelling a service creates none, unless its routes need another check.
  */
 import type { EndpointPortConfig } from "../docker-api/endpoint.js";
 import type { TaskSpec } from "../docker-api/task-spec.js";
 import { comparableSpec } from "./comparable-spec.js";
 import type { ServiceId } from "./ids.js";
-import { distinctPorts, type RoutePorts } from "./route-ports.js";
+import type { RoutePorts } from "./route-ports.js";
 import { formatHash, stableHash } from "./stable-hash.js";
 
 export interface HostPortConfig extends EndpointPortConfig {
@@ -29,6 +29,8 @@ export interface Revision {
   readonly mesh?: "published";
   /** Its tasks are ready only while these accept connections. Earlier formats of the state lack it. */
   readonly routePorts?: RoutePorts;
+  /** The ports that were last routed to the revisions without `routePorts`, whose tasks may still run. */
+  readonly earlierRoutePorts?: RoutePorts;
   /**
    * `User-Agent` of the client that created it; absent if the cluster did or the client sent none.
    */
@@ -53,7 +55,8 @@ export function revisionHash(
     template,
     ...(hostPorts.length > 0 && { hostPorts }),
     ...(mesh !== undefined && { mesh }),
-    ...(routePorts !== undefined && { routePorts: distinctPorts(routePorts) }),
+    // The order counts, because a check sends the first name.
+    ...(routePorts !== undefined && { routePorts: Object.entries(routePorts) }),
   };
   return formatHash(stableHash(hashed));
 }
@@ -61,7 +64,7 @@ export function revisionHash(
 /** The same for revisions that differ at most in their placement. */
 export function hashWithoutPlacement({ template, hostPorts, mesh, routePorts }: Revision): string {
   const { Placement: _, ...rest } = template;
-  return comparableHash({ rest, hostPorts, mesh, routePorts: distinctPorts(routePorts) });
+  return comparableHash({ rest, hostPorts, mesh, routePorts: Object.entries(routePorts ?? {}) });
 }
 
 export type RevisionDifference = "none" | "placement" | "container";

@@ -126,7 +126,7 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
     Change: 42,
     NotReady: 2,
     RemoveRecord: 1,
-    Revision: 10,
+    Revision: 11,
     SnapshotItem: 15,
     StoredRecord: 10,
     Task: 17,

@@ -16,10 +16,12 @@ export function formerPorts(view: StoreView, service: Service): ReadonlyMap<stri
     .tasksOfService(service.id)
     .filter((task) => mayServe(task) && !isOnDownNode(view, task));
   const previous = new Map(Object.entries(routePortsOf(service.previous?.frame)));
+  const earlier =
+    view.revision(service.id, service.revision)?.earlierRoutePorts ?? Object.fromEntries(previous);
   for (const number of new Set(tasks.map(({ revision }) => revision))) {
     if (number === service.revision) continue;
     // A revision of an earlier release has no ports, and no revision has the routes that came later.
-    const { routePorts = Object.fromEntries(previous) } = view.revision(service.id, number) ?? {};
+    const { routePorts = earlier } = view.revision(service.id, number) ?? {};
     const own = new Set(Object.values(routePorts));
     const routes = Object.entries(routePortsOf(service.frame)).map(([address, port]) => {
       const former = [previous.get(address), routePorts[address]].find((one) => own.has(one ?? 0));

@@ -11,19 +11,18 @@ import {
   canaryRevision,
   canarySettings,
 } from "../../../../shared/model/canary.js";
-import { COMMIT_LABEL } from "../../../../shared/model/commit-label.js";
 import { overlayTargets } from "../../../../shared/model/network.js";
 import {
   compareRevisions,
   hashWithoutPlacement,
   type Revision,
-  revisionHash,
 } from "../../../../shared/model/revision.js";
 import { ROUTE_LABEL } from "../../../../shared/model/route.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import type { ChangeOf } from "../../../store/core/change.js";
 import { checkReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { withCommitOf } from "./kept-commit.js";
 import { stableSpec } from "./stable-spec.js";
 
 type Update = ChangeOf<"update-service">;
@@ -78,20 +77,6 @@ function needsCanaries(before: Revision | undefined, after: Revision | undefined
   const hash = (one: Revision): string =>
     hashWithoutPlacement({ ...one, mesh: "published", routePorts: {} });
   return hash(before) !== hash(after);
-}
-
-/** `skep deploy` labels each template with its commit, also one that returns to the stable template. */
-function withCommitOf(stable: Revision | undefined, next: Revision): Revision {
-  const { ContainerSpec: container } = next.template;
-  const commit = stable?.template.ContainerSpec?.Labels?.[COMMIT_LABEL];
-  const { [COMMIT_LABEL]: _own, ...others } = container?.Labels ?? {};
-  const Labels = commit === undefined ? others : { ...others, [COMMIT_LABEL]: commit };
-  const template = { ...next.template, ContainerSpec: { ...container, Labels } };
-  return {
-    ...next,
-    template,
-    hash: revisionHash(template, next.hostPorts, next.mesh, next.routePorts),
-  };
 }
 
 function withRoutesOf({ Labels: labels }: ServiceFrame, stable: ServiceFrame): ServiceFrame {

@@ -39,7 +39,7 @@ import { missingFiles } from "../../../store/core/missing-files.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { checkAddressesKnown, checkPortsFree, checkPortsOfSkepd } from "./check-endpoint.js";
 import { checkScheduleChange } from "./check-schedule.js";
-import { withRoutePorts } from "./route-ports.js";
+import { fitToTasks } from "./kept-tasks.js";
 
 /** A completed and validated spec. */
 export interface AcceptedSpec {
@@ -279,7 +279,7 @@ function makeRevision(
     ...(mesh === undefined ? {} : { mesh }),
     hash: revisionHash(template, hostPorts, mesh),
   };
-  return withRoutePorts(view, revision, frame);
+  return fitToTasks(view, revision, frame);
 }
 
 function isOnHost(port: EndpointPortConfig): boolean {
