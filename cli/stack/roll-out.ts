@@ -15,6 +15,7 @@ import { createDisplay, NO_DISPLAY, type ProgressDisplay } from "../output/progr
 import { Poller } from "../output/progress/poller.js";
 import { UNAVAILABLE_ROW } from "../output/progress/wait-for-service.js";
 import {
+  awaitingRepairs,
   justDeployed,
   nextStep,
   observed,
@@ -139,7 +140,8 @@ class Rollout<T extends Ordered> {
           : observed(state, observation, clock.nowMs());
       this.#states.set(name, next);
     }
-    for (const [name, state] of withoutCrashing(this.#states)) this.#states.set(name, state);
+    for (const [name, state] of withoutCrashing(awaitingRepairs(this.#states)))
+      this.#states.set(name, state);
   }
 
   async #checkTimeout(): Promise<void> {

@@ -60,6 +60,21 @@ export function readinessCheck(
   return { probes, intervalMs, timeoutMs, retries, deadlineMs };
 }
 
+/**
+ * Without a deadline, only what looks like a mistake becomes overdue. Some programs open a port for
+ * metrics or debugging before their main one, so that case gets more time.
+ */
+export const OVERDUE_AFTER_MS: Partial<Record<string, number>> = {
+  "other-address": 15_000,
+  "other-port": 60_000,
+};
+
+/** A change may repair a task that was not ready before it. The task gets its deadline again, and one more check. */
+export function repairTimeMs(template: TaskSpec | undefined, reason = ""): number {
+  const { deadline, interval } = READY.read(template?.ContainerSpec?.Labels);
+  return (deadline ?? OVERDUE_AFTER_MS[reason] ?? 0) + interval;
+}
+
 export function hasReadinessSettings({ ContainerSpec }: TaskSpec): boolean {
   return READY.settings.some(({ label }) => ContainerSpec?.Labels?.[label] !== undefined);
 }

@@ -170,6 +170,23 @@ export function withoutCrashing(states: ServiceStates): ServiceStates {
   );
 }
 
+/** Tasks that were not ready before the deployment may need another service, so their time begins after it. */
+export function awaitingRepairs(states: ServiceStates): ServiceStates {
+  const isOtherStarting = [...states.values()].some(
+    (state) =>
+      state.kind === "deployed" &&
+      state.lastError === "" &&
+      !state.convergence.earlierUnready?.size,
+  );
+  if (!isOtherStarting) return states;
+  return new Map(
+    [...states].map(([name, state]): [string, ServiceState] => {
+      if (state.kind !== "deployed") return [name, state];
+      return [name, { ...state, convergence: { ...state.convergence, repairSinceMs: undefined } }];
+    }),
+  );
+}
+
 function isRunning({ Status: { State: state } }: Task): boolean {
   return state === "running" || state === "complete";
 }

@@ -4,7 +4,7 @@
  */
 import { backOffMs } from "../../../shared/core/back-off.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
-import type { ReadinessCheck } from "../../../shared/model/readiness.js";
+import { OVERDUE_AFTER_MS, type ReadinessCheck } from "../../../shared/model/readiness.js";
 import type { NotReady, TaskStatus } from "../../../shared/model/task.js";
 import type { ProbeFailure } from "../../engine/core/probe-failure.js";
 
@@ -22,15 +22,6 @@ const NEW_DETAIL_AFTER_MS = 60_000;
 /** An update waits for the first success, so these checks are closer than the interval. */
 const WHILE_STARTING = { firstMs: 50, limitMs: 1_000 };
 const CLOSE_CHECKS_MAX = 120;
-
-/**
- * Without a deadline, only what looks like a mistake becomes overdue. Some programs open a port for
- * metrics or debugging before their main one, so that case gets more time.
- */
-const OVERDUE_AFTER_MS: Partial<Record<NotReady["reason"], number>> = {
-  "other-address": 15_000,
-  "other-port": 60_000,
-};
 
 export class ReadinessTracker {
   current: Readiness;

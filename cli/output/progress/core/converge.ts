@@ -5,6 +5,7 @@
 import { NS_PER_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import type { Service, UpdateStatus } from "../../../../shared/docker-api/service-spec.js";
 import type { Task } from "../../../../shared/docker-api/task.js";
+import { repairTimeMs } from "../../../../shared/model/readiness.js";
 import { nextRunText, utcTime } from "../../../../shared/model/schedule-text.js";
 import { countTasks, type Observation, unreadyTasks } from "./count-tasks.js";
 import { type ProgressRow, reasonText } from "./rows.js";
@@ -23,6 +24,10 @@ export interface Convergence {
   readonly completeSinceMs: number | undefined;
   /** Whether a task has failed after all were running. */
   readonly failedOnce: boolean;
+  /** The tasks that have not been ready since the first observation. The change may yet repair them. */
+  readonly earlierUnready?: ReadonlySet<string>;
+  /** The start of their time for that; undefined if it begins with the next observation. */
+  readonly repairSinceMs?: number | undefined;
 }
 
 export type Verdict =
@@ -50,10 +55,15 @@ export function startConvergence(
 
 export function checkConvergence(
   observation: Observation,
-  before: Convergence,
+  last: Convergence,
   nowMs: number,
 ): ConvergenceCheck {
   const { service } = observation;
+  const unready = unreadyTasks(observation);
+  const earlierUnready = new Set(
+    unready.map(({ ID }) => ID).filter((id) => last.earlierUnready?.has(id) ?? true),
+  );
+  const before = { ...last, earlierUnready, repairSinceMs: last.repairSinceMs ?? nowMs };
   const scheduled = describeSchedule(service);
   if (scheduled !== undefined)
     return {
@@ -70,8 +80,10 @@ export function checkConvergence(
   );
   const shownRows = [...updateRows(status), ...rows];
   const message = status?.Message ?? "";
-  const unready = unreadyTasks(observation);
-  const overdue = overdueMessage(service, unready);
+  const hasHadTime = ({ ID, Spec, Status }: Task): boolean =>
+    !earlierUnready.has(ID) ||
+    nowMs - before.repairSinceMs >= repairTimeMs(Spec, Status.NotReady?.Reason);
+  const overdue = overdueMessage(service, unready.filter(hasHadTime));
   if (overdue !== undefined) return failed(overdue, shownRows, before);
   if (state === "paused") return failed(`service update paused: ${message}`, shownRows, before);
   if (state === "rollback_paused")

@@ -165,7 +165,10 @@ function slotsInProgress(
   let inProgress = 0;
   let wakeInMs: number | undefined;
   for (const { progress } of states) {
-    if (progress.kind === "starting") inProgress++;
+    if (progress.kind === "starting") {
+      inProgress++;
+      wakeInMs = earliestWakeUp(wakeInMs, progress.dueInMs).wakeInMs;
+    }
     if (progress.kind !== "settled" || progress.agoMs >= delayMs) continue;
     inProgress++;
     wakeInMs = Math.min(delayMs - progress.agoMs, wakeInMs ?? delayMs);

@@ -3,6 +3,7 @@
  * of the current revision that are not restarts: every update and rollback has its own revision,
  * and these tasks are kept until the update has ended.
  */
+import { repairTimeMs } from "../../../../../shared/model/readiness.js";
 import type { Service } from "../../../../../shared/model/service.js";
 import { isReady, type Task } from "../../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../../shared/model/task-state.js";
@@ -16,7 +17,7 @@ export type SlotProgress =
   /** Already ran the new template before the update. */
   | { readonly kind: "untouched" }
   /** The new task is not ready, and has not ended. */
-  | { readonly kind: "starting"; readonly overdue?: Task }
+  | { readonly kind: "starting"; readonly overdue?: Task; readonly dueInMs?: number }
   | {
       /** The new task is ready or has ended. */
       readonly kind: "settled";
@@ -37,8 +38,8 @@ export function slotProgress(
 ): SlotProgress {
   if (isOutdated(slot, context)) return OUTDATED;
   const task = taskOfUpdate(slot, context.service);
-  if (task === undefined) return isStarting(slot) ? starting(slot) : UNTOUCHED;
-  if (!isSettledTask(task)) return starting(slot);
+  if (task === undefined) return isStarting(slot) ? starting(slot, context) : UNTOUCHED;
+  if (!isSettledTask(task)) return starting(slot, context);
   const agoMs = context.time.nowMs - settledMs(task);
   const failed = hasFailed(task, context.service, rules) && !hasRunOnce(task, slot, context);
   return { kind: "settled", task, agoMs, failed };
@@ -49,9 +50,14 @@ export function isOutdated(slot: Slot, context: ServiceContext): boolean {
   return latest !== undefined && !context.isCurrent(latest);
 }
 
-function starting({ active }: Slot): SlotProgress {
+function starting({ active }: Slot, { service, time, view }: ServiceContext): SlotProgress {
   const task = active.at(-1);
-  return task?.status.notReady?.isOverdue === true ? { kind: "starting", overdue: task } : STARTING;
+  if (task?.status.notReady?.isOverdue !== true) return STARTING;
+  const { template } = view.revision(service.id, task.revision) ?? {};
+  const dueInMs =
+    service.updatedAtMs + repairTimeMs(template, task.status.notReady.reason) - time.atMs;
+  const mayBeRepaired = task.version <= service.version && dueInMs > 0;
+  return mayBeRepaired ? { kind: "starting", dueInMs } : { kind: "starting", overdue: task };
 }
 
 function isSettledTask(task: Task): boolean {
