@@ -24,13 +24,14 @@ export const deployCommand = defineCommand({
       throw new UsageError("the argument names the stack, as -p does: give only one of them");
     const stackName = argument ?? flags["project-name"];
     // Help and completion start faster without what reads Compose files.
-    const { checkStackName } = await import("../stack/check-stack-name.js");
+    const { checkRenamedStack, checkStackName } = await import("../stack/check-stack-name.js");
     const { deploy } = await import("../stack/deploy.js");
     const { readProject } = await import("../stack/read-project.js");
     const { fullReport } = await import("../stack/reports.js");
     const reading = { stackName, dialect: "compose", interpolation: "replace-variables" } as const;
     const project = readProject(context, flags, reading);
     if (argument !== undefined) await checkStackName(context, project, flags);
+    if (stackName === undefined) await checkRenamedStack(context, project, flags);
     await deploy(context, { project, flags, report: fullReport(context, flags) });
   },
 });

@@ -1,4 +1,5 @@
-/** In `docker compose up nginx` the argument is a service, but in `skep deploy nginx` it is the stack. */
+/** Keeps `skep deploy` from creating a second stack of a project, with empty volumes, by mistake. */
+import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { STACK_LABEL } from "../../shared/model/stack.js";
 import { type CommandContext, printLine } from "../context.js";
 import { UsageError } from "../errors.js";
@@ -7,8 +8,10 @@ import { findCurrentStack } from "./current-stack.js";
 import type { FileFlags } from "./file-flags.js";
 import type { Project } from "./project.js";
 import { scopedName } from "./specs/stack-names.js";
+import { ofStack } from "./stack-objects.js";
 
 /**
+ * In `docker compose up nginx` the argument is a service, but in `skep deploy nginx` it is the stack.
  * @param project with the name that the argument has given it
  * @throws UsageError if a name that is a service's would deploy the project a second time
  */
@@ -46,4 +49,42 @@ export async function checkStackName(
       `to create a second stack, run: skep deploy -p ${name}`,
     ].join("\n  "),
   );
+}
+
+/**
+ * A project has the name of its first file's folder, so `COMPOSE_FILE` can rename one that is deployed.
+ * @throws UsageError if only that would create a second stack
+ */
+export async function checkRenamedStack(
+  context: CommandContext,
+  { model, name, variables }: Project,
+  flags: FileFlags,
+): Promise<void> {
+  if (flags["compose-file"] !== undefined || !variables.get("COMPOSE_FILE")) return;
+  const exists = async (stack: string): Promise<boolean> =>
+    (await context.client.request("GET /services", ofStack(stack))).length > 0;
+  const usual = stackOfDefaultFile(context, flags);
+  if (usual === undefined || usual === name || !(await exists(usual))) return;
+  const problem = `COMPOSE_FILE makes this the stack ${name}, and not ${usual}, which has its own volumes`;
+  if (model.name !== undefined || (await exists(name))) {
+    printLine(context.stderr, `WARNING: ${problem}`);
+    return;
+  }
+  throw new UsageError(
+    [
+      `${problem}:`,
+      `to update the stack ${usual}, set COMPOSE_PROJECT_NAME=${usual}`,
+      `to create a second stack, run: skep deploy -p ${name}`,
+    ].join("\n  "),
+  );
+}
+
+function stackOfDefaultFile(context: CommandContext, flags: FileFlags): string | undefined {
+  try {
+    return findCurrentStack({ ...context, env: { ...context.env, COMPOSE_FILE: "" } }, flags);
+  } catch (error) {
+    // The errors of a file that is not deployed do not matter.
+    if (error instanceof ClusterError) return undefined;
+    throw error;
+  }
 }

@@ -56,15 +56,31 @@ export function findFiles(choice: FileChoice, files: ProjectFiles): FoundFiles {
     ? { paths: choice.files, notes: [] }
     : (namedFiles(early, files) ?? defaultFile(start, files));
   const folder = folderOf(paths);
-  const hasMore = folder !== start && envFiles.length === 0 && !isDisabled;
-  const variables = hasMore ? files.variables(folder, [], early) : early;
-  const unused =
-    variables.has("COMPOSE_FILE") && !early.has("COMPOSE_FILE")
-      ? [
-          `COMPOSE_FILE of ${join(folder, ".env")} applies only if you run the command in its folder`,
-        ]
-      : [];
-  return { paths, folder, envFiles, variables, notes: [...notes, ...unused] };
+  const readsDotenv = envFiles.length === 0 && !isDisabled;
+  const variables = readsDotenv && folder !== start ? files.variables(folder, [], early) : early;
+  const isSearched = choice.files === undefined && !early.has("COMPOSE_FILE");
+  if (isSearched && readsDotenv && paths[0] !== undefined)
+    checkFoldersAbove(start, resolve(paths[0]), (above) => files.variables(above, [], early));
+  return { paths, folder, envFiles, variables, notes };
+}
+
+/**
+ * Compose passes over the `COMPOSE_FILE` of these folders, which would deploy other files from a subfolder.
+ * @param found the default file, in `folder` or above it
+ */
+function checkFoldersAbove(
+  folder: string,
+  found: string,
+  variablesIn: (folder: string) => Variables,
+): void {
+  if (folder === dirname(found)) return;
+  const above = dirname(folder);
+  const named = variablesIn(above).get("COMPOSE_FILE");
+  if (named && resolve(above, named) !== found)
+    throw new UsageError(
+      `COMPOSE_FILE of ${join(above, ".env")} applies only in its folder: run the command there, or name the files with -c`,
+    );
+  checkFoldersAbove(above, found, variablesIn);
 }
 
 type Paths = Pick<FoundFiles, "paths" | "notes">;

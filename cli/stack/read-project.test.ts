@@ -5,10 +5,15 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 
 import { FINDINGS, valuesAt } from "../../test/compose/findings.js";
-import { readWithSkep } from "../../test/compose/sample.js";
+import { readWithSkep, type Sample } from "../../test/compose/sample.js";
 import { ProjectFolder } from "../../test/project-folder.js";
 
 const WEB = "services: { web: { image: web } }";
+
+function warningsOf(sample: Sample): string {
+  using folder = new ProjectFolder(sample.files);
+  return readWithSkep(sample, folder.path).warnings;
+}
 
 test.for(FINDINGS)("%s", ([_name, sample, expected, warning]) => {
   using folder = new ProjectFolder(sample.files);
@@ -37,11 +42,17 @@ test.each([".env", "optional.env"])("%s is not skipped if it cannot be read", (n
   expect(() => readWithSkep({ files }, folder.path)).toThrow(`cannot read ${folder.path}/${name}`);
 });
 
-test.each([
-  [{ ".env": "COMPOSE_FILE=prod.yaml" }, "applies only if you run the command in its folder"],
-  [{ "compose.yaml": `x-check: \${A:?}\n${WEB}` }, "refuse x-check: the variable A is required"],
-])("%j gives a warning in a subfolder", (more, warning) => {
-  const files = { "compose.yaml": WEB, "app/page": "", ...more };
-  using folder = new ProjectFolder(files);
-  expect(readWithSkep({ files, cwd: "app" }, folder.path).warnings).toContain(warning);
+test("an extension that Compose would refuse gives a warning", () => {
+  const files = { "compose.yaml": `x-check: \${A:?}\n${WEB}` };
+  expect(warningsOf({ files })).toContain("refuse x-check: the variable A is required");
+});
+
+test.each([".env", "app/.env"])("a subfolder does not pass over COMPOSE_FILE of %s", (path) => {
+  const files = { "compose.yaml": WEB, "app/src/page": "", [path]: "COMPOSE_FILE=prod.yaml" };
+  expect(() => warningsOf({ files, cwd: "app/src" })).toThrow(`Shop/${path} applies only in its`);
+});
+
+test("a subfolder accepts a COMPOSE_FILE that names the default file", () => {
+  const files = { "compose.yaml": WEB, "app/page": "", ".env": "COMPOSE_FILE=./compose.yaml" };
+  expect(warningsOf({ files, cwd: "app" })).toBe("Reading ../compose.yaml\n");
 });

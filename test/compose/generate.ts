@@ -60,7 +60,9 @@ class ProjectGenerator {
       EMPTY: "",
       ...Object.fromEntries(shell.flatMap(Object.entries<string | undefined>)),
     };
-    if (!("COMPOSE_FILE" in env || "COMPOSE_ENV_FILES" in env) && this.#chance(10))
+    // In a subfolder, Skep refuses the COMPOSE_FILE of `.env` that Compose passes over.
+    const namesFiles = settings.some((one) => "COMPOSE_FILE" in one);
+    if (!(namesFiles || "COMPOSE_ENV_FILES" in env) && this.#chance(10))
       return { files, env, cwd: "app" };
     // With a given name, this has a warning, and effects on any value.
     const usesName = Object.entries(files).some(
