@@ -2,12 +2,18 @@
 import { type Dirent, existsSync, readdirSync, readFileSync } from "node:fs";
 import { posix, resolve } from "node:path";
 
+import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import { encodeHeader, padding } from "../../shared/tar/tar-header.js";
 import { decodeText } from "../../shared/text-file.js";
 import { packFiles } from "../archive/pack-files.js";
 import { BadValueError } from "../errors.js";
 import type { BuildFiles, BuildSettings } from "./build-request.js";
-import { cleanPath, parseIgnoreRules, pathPattern } from "./core/path-patterns.js";
+import {
+  cleanPath,
+  type IgnoreRules,
+  parseIgnoreRules,
+  pathPattern,
+} from "./core/path-patterns.js";
 
 /** The Dockerfile travels under this name, because it may be outside the context or inline. */
 export const PACKED_DOCKERFILE = ".dockerfile.skep";
@@ -54,6 +60,41 @@ export function copiedEnvFiles(
     (path) =>
       !rules.ignores(path) && !named.includes(path) && patterns.some((one) => one.test(path)),
   );
+}
+
+/** What these sources of `COPY` include, without naming it, only because other rules replace those of the context. */
+export function copiedDespiteIgnoreFile(
+  context: string,
+  { ignoreFile, rules }: BuildFiles,
+  sources: readonly string[],
+): string[] {
+  const unused = resolve(context, IGNORE_FILE);
+  const replaced = ignoreFile === unused ? undefined : rulesIfValid(unused);
+  if (replaced === undefined) return [];
+  const patterns = sources
+    .map((source) => cleanPath(source) || "*")
+    .filter((source) => /[*?[]/.test(source) || !replaced.ignores(source))
+    .flatMap((source) => pathPattern(source) ?? []);
+  const below = (folder: string): string[] =>
+    entriesOf(resolve(context, folder)).flatMap((entry) => {
+      const path = posix.join(folder, entry.name);
+      if (rules.ignores(path) && !(entry.isDirectory() && rules.hasExceptions)) return [];
+      if (!entry.isDirectory())
+        return replaced.ignores(path) && patterns.some((one) => one.test(path)) ? path : [];
+      const found = below(path);
+      return found.length > 1 && replaced.ignores(path) ? path : found;
+    });
+  return below("");
+}
+
+/** A file that no builder reads must not fail the build. */
+function rulesIfValid(path: string): IgnoreRules | undefined {
+  try {
+    return existsSync(path) ? parseIgnoreRules(readIfPresent(path).text, path) : undefined;
+  } catch (error) {
+    if (error instanceof InvalidArgumentError) return undefined;
+    throw error;
+  }
 }
 
 /** For the classic builder. As with `docker build`, all files belong to root. @throws BadValueError */

@@ -3,11 +3,18 @@
  * by Skep's own tags: the name in the Dockerfile may give an earlier build, another platform or a registry's copy.
  */
 import { STORE_HOST } from "../../../shared/model/stored-image.js";
-import { copiedEnvFiles, readBuildFiles } from "../../images/build-context.js";
+import {
+  copiedDespiteIgnoreFile,
+  copiedEnvFiles,
+  readBuildFiles,
+} from "../../images/build-context.js";
 import { type BuildRequest, isRemoteContext } from "../../images/build-request.js";
 import { type ImageUse, inputsOf, withImages } from "../../images/core/dockerfile.js";
 import { ComposeFileError } from "../core/problems.js";
 import type { PlannedBuild } from "./plan-builds.js";
+
+/** A rule such as `*.log` can match hundreds of files. */
+const PATHS_SHOWN = 20;
 
 export interface BuildStep {
   readonly build: PlannedBuild;
@@ -87,6 +94,12 @@ function localStep(
     (path) =>
       `the build of ${service} copies ${path}: if it has secrets, add it to ${files.ignoreFile}`,
   );
+  const exposed = copiedDespiteIgnoreFile(request.context, files, sources);
+  const more = exposed.length > PATHS_SHOWN ? ` and ${exposed.length - PATHS_SHOWN} more` : "";
+  if (exposed.length > 0)
+    warnings.push(
+      `the build of ${service} copies what .dockerignore excludes (${exposed.slice(0, PATHS_SHOWN).join(", ")}${more}): only ${files.ignoreFile} applies, so add the rules there`,
+    );
   return { request: { ...request, platform, files, hasBases }, warnings };
 }
 

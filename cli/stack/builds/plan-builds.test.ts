@@ -158,5 +158,21 @@ test.each([
 ])("%s warns of the files of variables that it includes (%#)", async (copy, rules, paths) => {
   const files = { Dockerfile: `FROM x\n${copy}`, "api/.env.local": "", ".env.example": "" };
   const [step] = await stepsOf({ web: { build: "." } }, { ...files, ...rules });
-  expect(step?.warnings.map((warning) => /copies (\S+):/.exec(warning)?.[1])).toEqual(paths);
+  expect(step?.warnings.flatMap((warning) => /copies (\S+):/.exec(warning)?.[1] ?? [])).toEqual(
+    paths,
+  );
+});
+
+test.each([
+  ["COPY . .", "*.pem\n.git", "other", [".git, key.pem"]],
+  ["COPY . .", "*.pem\n.git", ".git/*", ["key.pem"]],
+  ["COPY *.pem .", "*.pem\n.git", "", ["key.pem"]],
+  ["COPY . .", "*.pem", "key.pem", []],
+  ["COPY key.pem .", "*.pem", "", []],
+  ["COPY . .", "[", "", []],
+])("%s warns if %j is replaced by %j beside the Dockerfile: %j", async (copy, all, own, paths) => {
+  const files = { Dockerfile: `FROM x\n${copy}`, "key.pem": "", ".git/a": "", ".git/b": "" };
+  const rules = { ".dockerignore": all, "Dockerfile.dockerignore": own };
+  const [step] = await stepsOf({ web: { build: "." } }, { ...files, ...rules });
+  expect(step?.warnings.flatMap((one) => /excludes \((.*)\)/.exec(one)?.[1] ?? [])).toEqual(paths);
 });
