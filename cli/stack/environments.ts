@@ -19,6 +19,8 @@ import { serviceFields } from "./schema/service.js";
 
 const INCLUDED_DIFFERENCE =
   "may not use the .env of an included project here: write ${NAME} in `environment`";
+const USES_ENVIRONMENT =
+  "uses a variable of the service's `environment` in an env_file, unlike in Skep 0.3.0";
 
 export interface EnvironmentSources {
   readonly files: ProjectFiles;
@@ -50,7 +52,9 @@ function withEnvironment(node: YamlNode, service: string, sources: EnvironmentSo
   const included = sources.includedVariables.get(service);
   const variables = environmentOf(node, included ?? sources.variables, sources);
   if (variables.size === 0) return node;
-  const ofCompose = included ? withoutIncludedVariables(node, sources) : variables;
+  const ofCompose = included
+    ? unlessRequired(() => environmentOf(node, sources.variables, silent(sources)))
+    : variables;
   const entries = [...variables].map(([name, value]) => {
     const isSame = textOf(ofCompose.get(name)) === textOf(value);
     return [name, isSame ? value : { ...value, difference: INCLUDED_DIFFERENCE }] as const;
@@ -59,11 +63,16 @@ function withEnvironment(node: YamlNode, service: string, sources: EnvironmentSo
   return serviceFields.merge(node, map([["environment", environment]], node), "specification");
 }
 
-function withoutIncludedVariables(node: YamlNode, sources: EnvironmentSources): MapNode["entries"] {
+function silent(sources: EnvironmentSources): EnvironmentSources {
+  return { ...sources, problems: new Problems() };
+}
+
+/** @param read uses only some of the variables */
+function unlessRequired(read: () => MapNode["entries"]): MapNode["entries"] {
   try {
-    return environmentOf(node, sources.variables, { ...sources, problems: new Problems() });
+    return read();
   } catch (error) {
-    // An env_file requires one of them.
+    // An env_file requires one of the others.
     if (error instanceof ComposeFileError) return new Map();
     throw error;
   }
@@ -82,7 +91,12 @@ function environmentOf(
     own.set(name, scalar(value ?? null, written));
     if (value !== undefined && !known.has(name)) known.set(name, value);
   }
-  return new Map([...variablesOfFiles(node, known, sources), ...own]);
+  const ofFiles = variablesOfFiles(node, known, sources).filter(([name]) => !own.has(name));
+  const plain = unlessRequired(() => new Map(variablesOfFiles(node, callers, silent(sources))));
+  for (const [name, value] of ofFiles)
+    if (plain.has(name) && textOf(plain.get(name)) !== textOf(value))
+      sources.problems.warn(value.at, `the value of ${name} ${USES_ENVIRONMENT}`);
+  return new Map([...ofFiles, ...own]);
 }
 
 function variablesOfFiles(

@@ -12,6 +12,7 @@ export function readEnvFile(
 ): Variables {
   const source = { file, format, variables: variablesOf(context.env), problems: new Problems() };
   const found = parseEnvFile(context.readText(file), source);
+  for (const warning of source.problems.warnings) printLine(context.stderr, warning);
   for (const [name, value] of found) {
     if (format !== "raw" || !/^(["']).*\1$/.test(value)) continue;
     const warning = `the value of ${name} keeps its quotes, as with Docker and unlike with Compose`;

@@ -56,3 +56,9 @@ test("a subfolder accepts a COMPOSE_FILE that names the default file", () => {
   const files = { "compose.yaml": WEB, "app/page": "", ".env": "COMPOSE_FILE=./compose.yaml" };
   expect(warningsOf({ files, cwd: "app" })).toBe("Reading ../compose.yaml\n");
 });
+
+test("an env_file that takes a variable from the service's environment gives a warning", () => {
+  const compose = "services: { web: { image: web, env_file: a, environment: [B=new] } }";
+  const files = { "compose.yaml": compose, a: "B=old\nA=$B\nC=c" };
+  expect(warningsOf({ files })).toMatch(/^compose.yaml:1: the value of A uses .*\n$/);
+});

@@ -86,3 +86,25 @@ test.each([
 ] as const)("the format %s refuses %j", (format, text, message) => {
   expect(() => parse(text, { format })).toThrow(message);
 });
+
+test.each([
+  ["compose", 'A="top\\by"', "escape"],
+  ["compose", 'A="top\\0101"', "escape"],
+  ["compose", "A=\u00a0top", "white space"],
+  ["literal", "A=top #1", "comment"],
+  ["literal", 'A="top" #1"', "comment"],
+] as const)("the format %s warns of %j, which 0.3.0 read in another way", (format, text, cause) => {
+  const problems = new Problems();
+  parse(text, { format, problems });
+  expect(problems.warnings).toEqual([expect.stringMatching(`^app.env:1: .* of A .*${cause}`)]);
+  expect(problems.warnings.join()).not.toContain("top");
+});
+
+test.each([
+  ["compose", "A=\"\\\\b\\n\\$\" # c\nB=\\b # c\nC='\\b'"],
+  ["literal", 'A="\\b #1" \nB=a#1 '],
+] as const)("the format %s does not warn of %j", (format, text) => {
+  const problems = new Problems();
+  parse(text, { format, problems });
+  expect(problems.warnings).toEqual([]);
+});

@@ -50,6 +50,8 @@ export function parseEnvFile(text: string, source: EnvFile): Variables {
   const known = new Map([...earlier, ...variables]);
   for (const line of assignments(text, source)) {
     const { name, value: written } = line;
+    const change = changedReading(line, format);
+    if (change !== undefined) problems.warn(line.at, `the value of ${name} ${change}`);
     const isTemplate = format === "compose" && written !== undefined;
     const value = isTemplate ? expanded(line, known, problems) : (written ?? variables.get(name));
     if (value === undefined) continue;
@@ -63,6 +65,8 @@ export function parseEnvFile(text: string, source: EnvFile): Variables {
 interface Assignment {
   readonly at: Position;
   readonly name: string;
+  /** All of its lines, as they are written. */
+  readonly text: string;
   /** Without its quotes and its comment; undefined for a name alone. */
   readonly value: string | undefined;
   readonly quote?: string | undefined;
@@ -79,12 +83,13 @@ function* assignments(text: string, { file, format, problems }: EnvFile): Genera
         const hint = /^\s*[^\s=]+\s[^=]*=/.test(first) ? ", without white space in the name" : "";
         throw new ComposeFileError(located(at, `expected NAME=value${hint}`));
       }
-      if (format === "raw" || value === undefined) yield { at, name, value };
-      else if (!/^["']/.test(value)) yield withoutComment({ at, name, value }, problems);
+      if (format === "raw" || value === undefined) yield { at, name, text: first, value };
+      else if (!/^["']/.test(value))
+        yield withoutComment({ at, name, text: first, value }, problems);
       else {
         const [whole, quote, inner] = quoted(rest.slice(length - value.length), format, at);
-        yield { at, name, value: inner, quote };
         length += whole.length - value.length;
+        yield { at, name, text: rest.slice(0, length), value: inner, quote };
         line += whole.split("\n").length - 1;
       }
     }
@@ -99,11 +104,32 @@ function quoted(text: string, format: EnvFile["format"], at: Position): RegExpEx
   throw new ComposeFileError(located(at, `${expected}, and only a comment can follow`));
 }
 
-function withoutComment({ at, name, value = "" }: Assignment, problems: Problems): Assignment {
+function withoutComment(
+  { at, name, text, value = "" }: Assignment,
+  problems: Problems,
+): Assignment {
   const comment = /[ \t]#/.exec(value);
   if (comment?.[0] === "\t#")
     problems.warn(at, `Compose takes a comment after a tab as a part of ${name}: use a space`);
-  return { at, name, value: value.slice(0, comment?.index).trimEnd() };
+  return { at, name, text, value: value.slice(0, comment?.index).trimEnd() };
+}
+
+/** A password that an upgrade changes would lock a service out of its database. */
+function changedReading(
+  { text, value = "", quote = "" }: Assignment,
+  format: EnvFile["format"],
+): string | undefined {
+  if (format === "raw") return undefined;
+  const written = text.replace(/^[^=:]*[=:]?[ \t]*/, "");
+  if (format === "literal")
+    return written.trim() === quote + value + quote
+      ? undefined
+      : "ends before a comment, which Skep 0.3.0 kept (give the comment its own line, or put it within the quotes)";
+  if (/^\s/.test(written))
+    return "loses unusual white space at its start, which Skep 0.3.0 kept (write it in single quotes to keep it)";
+  if (quote === '"' && value.match(ESCAPE)?.some((escape) => /[abfv0]/.test(escape)))
+    return "has an escape that becomes another character, unlike in Skep 0.3.0 (write \\\\ to keep the backslash)";
+  return undefined;
 }
 
 function expanded(
