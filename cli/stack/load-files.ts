@@ -10,6 +10,7 @@ import { resolveExtends } from "./core/extends.js";
 import { interpolateFile, type Variables } from "./core/interpolate.js";
 import { hasFormatV3, mergeFiles, withoutEmptied } from "./core/merge-files.js";
 import { type Layer, withoutReplaced, withoutTags } from "./core/merge-tags.js";
+import { warnOfMerge } from "./core/merge-warnings.js";
 import { ComposeFileError, type Problems } from "./core/problems.js";
 import type { Dialect, MergeRules, Reading } from "./core/shape.js";
 import { entryOf, map, type MapNode, withEntries, type YamlNode } from "./core/yaml-tree.js";
@@ -139,6 +140,7 @@ export class FileLoader {
         file,
       );
       warnOfTaggedObjects(included, written, this.#options.problems);
+      warnOfMerge(included, written, "", this.#options.problems);
       result = composeFile.merge(withoutReplaced(included, written), result, this.#rules);
     }
     return result;

@@ -62,3 +62,30 @@ test("an env_file that takes a variable from the service's environment gives a w
   const files = { "compose.yaml": compose, a: "B=old\nA=$B\nC=c" };
   expect(warningsOf({ files })).toMatch(/^compose.yaml:1: the value of A uses .*\n$/);
 });
+
+const web = (keys: string): string => `services: { db: { image: a }, web: { image: a, ${keys} } }`;
+
+/** The ways in which keys change earlier ones. */
+function layered(base: string, keys: string): Sample[] {
+  return [
+    `${web(base)}\n---\n${web(keys)}`,
+    `include: [base.yaml]\n${web(keys)}`,
+    `include: [base.yaml]\n---\n${web(keys)}`,
+    web(`extends: { file: base.yaml, service: web }, ${keys}`),
+  ].map((text) => ({ files: { "compose.yaml": text, "base.yaml": web(base) } }));
+}
+
+test.each([
+  [
+    "condition: service_healthy",
+    "[db]",
+    /: services.web.depends_on.db loses `condition: service_healthy`/,
+  ],
+  ["required: false", "[db]", /loses `required: false`/],
+  ["condition: service_started", "[db]", /^$/],
+  ["condition: service_healthy", "!override [db]", /^$/],
+  ["condition: service_healthy", "{ db: { condition: service_started } }", /^$/],
+])("a dependency with %s, and later %s, gives the warnings %s", (setting, later, warning) => {
+  for (const sample of layered(`depends_on: { db: { ${setting} } }`, `depends_on: ${later}`))
+    expect(warningsOf(sample)).toMatch(warning);
+});

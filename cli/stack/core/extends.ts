@@ -1,5 +1,6 @@
 /** Resolves `extends`: a service takes the keys that it does not set from another service. */
 import { type Layer, withoutReplaced } from "./merge-tags.js";
+import { warnOfMerge } from "./merge-warnings.js";
 import type { Problems } from "./problems.js";
 import type { MergeRules, Shape } from "./shape.js";
 import { entryOf, type MapNode, textOf, withEntries, type YamlNode } from "./yaml-tree.js";
@@ -54,5 +55,6 @@ function resolveService(service: YamlNode, place: Place): YamlNode {
   }
   const inherited = resolveService(found, { name, layer, context, levels: [...levels, service] });
   const written = entryOf(entryOf(place.layer.written, "services"), place.name);
+  warnOfMerge(inherited, written, `services.${place.name}`, context.problems);
   return context.service.merge(withoutReplaced(inherited, written), own, context.rules);
 }

@@ -3,6 +3,7 @@
  * stack`, which loses some values that today's specification keeps.
  */
 import { hasTags, type Layer, withoutReplaced } from "./merge-tags.js";
+import { warnOfMerge } from "./merge-warnings.js";
 import type { Problems } from "./problems.js";
 import type { MergeRules } from "./shape.js";
 import { byKey, entryOf, map, type MapNode, textOf, type YamlNode } from "./yaml-tree.js";
@@ -23,7 +24,10 @@ export function mergeFiles(layers: readonly [Layer, ...Layer[]], context: MergeC
   const { composeFile, problems } = context;
   const merged = (some: readonly Layer[], rules: MergeRules): MapNode =>
     some.reduce(
-      (base, { file, written }) => composeFile.merge(withoutReplaced(base, written), file, rules),
+      (base, { file, written }) => {
+        warnOfMerge(base, written, "", problems);
+        return composeFile.merge(withoutReplaced(base, written), file, rules);
+      },
       map([], layers[0].file),
     );
   const today = context.withEnvironments(merged(layers, context.rules));

@@ -1,0 +1,43 @@
+/** Warns where a merge has a result that its author may not expect. */
+import type { Problems } from "./problems.js";
+import { entryOf, type ListNode, textOf, type YamlNode } from "./yaml-tree.js";
+
+const DEPENDENCY_DEFAULTS = { condition: "service_started", required: "true" };
+
+/**
+ * @param base in canonical form
+ * @param written what changes it, with its tags
+ */
+export function warnOfMerge(
+  base: YamlNode | undefined,
+  written: YamlNode | undefined,
+  path: string,
+  problems: Problems,
+): void {
+  if (base === undefined || written === undefined || written.tag !== undefined) return;
+  if (written.kind === "list" && /^services\..*\.depends_on$/.test(path))
+    warnOfLostConditions(base, written, path, problems);
+  for (const [key, value] of written.kind === "map" ? written.entries : []) {
+    const place = path ? `${path}.${key}` : key;
+    warnOfMerge(entryOf(base, key), value, place, problems);
+  }
+}
+
+function warnOfLostConditions(
+  base: YamlNode,
+  names: ListNode,
+  path: string,
+  problems: Problems,
+): void {
+  for (const item of names.items.filter(({ tag }) => tag !== "reset")) {
+    const name = textOf(item) ?? "";
+    for (const [key, usual] of Object.entries(DEPENDENCY_DEFAULTS)) {
+      const before = textOf(entryOf(entryOf(base, name), key)) ?? usual;
+      if (before === usual) continue;
+      problems.warn(
+        item.at,
+        `${path}.${name} loses \`${key}: ${before}\`, because a name in a list sets the defaults: to keep it, remove ${name} from this list`,
+      );
+    }
+  }
+}
