@@ -132,6 +132,12 @@ export class FileLoader {
   /** A file takes precedence over those that it includes, and an earlier one of these over a later one. */
   #withIncluded({ file, written }: Layer, set: FileSet): MapNode {
     const node = entryOf(file, "include");
+    const tagged = entryOf(written, "include");
+    if (tagged?.tag !== undefined)
+      this.#options.problems.warn(
+        tagged.at,
+        `!${tagged.tag} on include has no effect: what earlier files include stays, so use !reset on its services`,
+      );
     let result = withEntries(file, { include: undefined });
     for (const item of node?.kind === "list" ? node.items : []) {
       const { entries } = this.#included(item, set);

@@ -89,3 +89,18 @@ test.each([
   for (const sample of layered(`depends_on: { db: { ${setting} } }`, `depends_on: ${later}`))
     expect(warningsOf(sample)).toMatch(warning);
 });
+
+test("a tag on include, which removes no earlier file, gives a warning", () => {
+  const compose = `include: [base.yaml]\n---\ninclude: !reset []\n${WEB}`;
+  const files = { "compose.yaml": compose, "base.yaml": WEB };
+  expect(warningsOf({ files })).toContain("compose.yaml:3: !reset on include has no effect");
+});
+
+test.each([
+  ["[A=a]", /services.web.environment.A differs from Compose/],
+  ["{ A: a }", /^$/],
+  ["[B=b]", /^$/],
+])("!reset of a variable after %s gives the warnings %s", (before, warning) => {
+  for (const sample of layered(`environment: ${before}`, "environment: { A: !reset null }"))
+    expect(warningsOf(sample)).toMatch(warning);
+});

@@ -141,6 +141,23 @@ const MERGING: readonly Finding[] = [
     "services.web differs from Compose",
   ],
   [
+    "a tag on include",
+    merged([INCLUDE, `include: !reset []\n${web()}`], PART),
+    { ".user": "part" },
+  ],
+  [
+    "!reset of an entry of an included list",
+    merged([INCLUDE + web("labels: { a: !reset null }")], { "part/a.yaml": web("labels: [a=1]") }),
+    { ".labels.a": undefined },
+    "labels.a differs from Compose",
+  ],
+  [
+    "!reset of an entry of merged mappings",
+    webs("labels: { a: 1 }", "labels: { b: 1 }", "labels: { a: !reset null }"),
+    { ".labels.a": undefined },
+    "labels.a differs from Compose",
+  ],
+  [
     "!reset with extends",
     merged([web("ports: [81]"), web(`${EXTENDS}, ports: !reset []`)], BASE),
     { ".ports.80/tcp": undefined, ".ports.81/tcp": undefined },

@@ -222,7 +222,12 @@ export function pairs<T>(value: Shape<T>): Shape<ReadonlyMap<string, T>> {
           ? ([entry, scalar(null, item)] as const)
           : ([entry.slice(0, equals), scalar(entry.slice(equals + 1), item)] as const);
       });
-      return mapping.read(map(entries, node), reading);
+      return listed(mapping.read(map(entries, node), reading));
     },
+    merge: (base, over, rules) => listed(mapping.merge(base, over, rules)),
   };
+}
+
+function listed(node: YamlNode): YamlNode {
+  return node.kind === "map" ? { ...node, isListInCompose: true } : node;
 }

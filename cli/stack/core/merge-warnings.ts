@@ -2,6 +2,7 @@
 import type { Problems } from "./problems.js";
 import { entryOf, type ListNode, textOf, type YamlNode } from "./yaml-tree.js";
 
+const KEEPS_ENTRY = "can ignore !reset on an entry of a list or of merged mappings";
 const DEPENDENCY_DEFAULTS = { condition: "service_started", required: "true" };
 
 /**
@@ -19,6 +20,13 @@ export function warnOfMerge(
     warnOfLostConditions(base, written, path, problems);
   for (const [key, value] of written.kind === "map" ? written.entries : []) {
     const place = path ? `${path}.${key}` : key;
+    if (
+      value.tag === "reset" &&
+      base.kind === "map" &&
+      base.isListInCompose &&
+      base.entries.has(key)
+    )
+      problems.warn(value.at, `${place} differs from Compose, which ${KEEPS_ENTRY}`);
     warnOfMerge(entryOf(base, key), value, place, problems);
   }
 }

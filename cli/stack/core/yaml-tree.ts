@@ -31,6 +31,8 @@ export interface ListNode extends Located {
 
 export interface MapNode extends Located {
   readonly kind: "map";
+  /** Compose has a list of `NAME=value` here: it was written so, or is the result of a merge. */
+  readonly isListInCompose?: true;
   readonly entries: ReadonlyMap<string, YamlNode>;
 }
 
@@ -100,6 +102,10 @@ export function byKey(a: readonly [string, unknown], b: readonly [string, unknow
 /** Writes a node as text, for comparisons. */
 export function withoutPositions(node: YamlNode): string {
   return JSON.stringify(node, (key, value: unknown) =>
-    key === "at" || key === "difference" ? undefined : value instanceof Map ? [...value] : value,
+    ["at", "difference", "isListInCompose"].includes(key)
+      ? undefined
+      : value instanceof Map
+        ? [...value]
+        : value,
   );
 }
