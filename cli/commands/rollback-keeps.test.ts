@@ -71,3 +71,36 @@ describe("migrations", () => {
     },
   );
 });
+
+describe("the present backup policy", () => {
+  const DATA = "image: db, volumes: [data:/data]";
+
+  test.each([
+    ["across a change of mode", `db: { ${DATA}, deploy: { mode: global } }`],
+    ["if an added service has it", `a: { ${DATA}, depends_on: [db] }, db: { ${DATA} }`],
+    ["if a renamed service has it, and is removed first", `a: { ${DATA}, ports: ["80:80"] }`],
+  ])("stays %s", async (_, services) => {
+    for (const former of ["", "x-backup: { keep: 1 }"]) {
+      await shop.deployed(
+        `services: { db: { ${DATA}, ports: ["80:80"] } }\nvolumes: { data: { ${former} } }`,
+      );
+      await shop.deployed(
+        `services: { ${services} }\nvolumes: { data: { x-backup: { keep: 30 } } }`,
+        "--prune",
+      );
+      await shop.output("rollback -p myshop");
+      const { Labels } = (await shop.service("db")).Spec;
+      expect(Labels).toMatchObject({ "skep.backup.myshop_data.keep": "30" });
+    }
+  });
+
+  test("stays with the service to which it has moved", async () => {
+    for (const policy of ["service: a, keep: 1", "service: b, keep: 30"])
+      await shop.deployed(
+        `services: { a: { ${DATA} }, b: { ${DATA} } }\nvolumes: { data: { x-backup: { ${policy} } } }`,
+      );
+    const before = shop.state.services();
+    await shop.output("rollback -p myshop");
+    expect(shop.state.services()).toEqual(before);
+  });
+});

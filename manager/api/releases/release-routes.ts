@@ -41,6 +41,7 @@ import { type ApiContext, readCommitted } from "../api-context.js";
 import { disconnection, idempotent, pathId, readJson, userAgentOf } from "../request-input.js";
 import { type RequestWithId, serve } from "../route-handler.js";
 import { dryRunner } from "../stacks/dry-runner.js";
+import { specsToRestore } from "./core/present-policies.js";
 import { restoreFile, restoreService } from "./core/restore-changes.js";
 import { planRollback } from "./rollback-plan.js";
 
@@ -128,7 +129,9 @@ function restoreChanges(
   if (target === undefined) throw new FailedPreconditionError("this deployment is no rollback");
   const file = target.Files.find((one) => one.Kind === Kind && one.Name === Name && one.IsCurrent);
   if (file !== undefined) return restoreFile(view, target, file);
-  const spec = releasedSpecs(view, target).find((one) => Kind === "service" && one.Name === Name);
+  const spec = specsToRestore(view, target, releasedSpecs).find(
+    (one) => Kind === "service" && one.Name === Name,
+  );
   if (spec === undefined) throw new NotFoundError(Kind, `${Name} of release ${target.Number}`);
   return restoreService(view, target, {
     spec,

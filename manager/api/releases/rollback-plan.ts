@@ -38,6 +38,7 @@ import { policyWarnings } from "../services/core/policy-warnings.js";
 import { modeOf, splitSpec } from "../services/core/service-changes.js";
 import { interruptionOf } from "../stacks/core/interruption.js";
 import { namedSpec } from "../stacks/core/stack-changes.js";
+import { specsToRestore } from "./core/present-policies.js";
 import { kindOf, restoreFile, restoreService } from "./core/restore-changes.js";
 import { type RollbackOrder, rollbackOrder } from "./core/rollback-order.js";
 
@@ -94,7 +95,7 @@ class RollbackDryRun {
     const { jobs, removed, restored } = rollbackOrder(this.#state, target, specs);
     if (removal === "first") this.#remove(removed);
     const Files = (yield* mapInSteps(target.Files, (file) => this.#restoreFile(file))).flat();
-    yield* this.#restoreAll(restored, specs);
+    yield* this.#restoreAll(restored, specsToRestore(this.#state, target, releasedSpecs));
     if (removal === "last") this.#remove(removed);
     return {
       Target: target,

@@ -1,9 +1,7 @@
 /** The spec that a rollback gives a service: that of the release, except for what is no part of a release. */
 import type { Release } from "../../../../shared/docker-api/release.js";
-import type { ServiceFrame, ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
+import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
-import { backupLabel, backupSettingsOf } from "../../../../shared/model/backup-policy.js";
-import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { withStoredImage } from "../../../images/core/image-use.js";
 import { releasesOf } from "../../../releases/core/read-releases.js";
@@ -24,8 +22,7 @@ export function restoredSpec(view: StoreView, target: Release, spec: ServiceSpec
   const { Replicated } = present.frame.Mode ?? {};
   const keepsScale =
     Replicated && frame.Mode?.Replicated && !isScaledByFile(view, target, serviceName(frame));
-  const Labels = withPresentPolicies({ frame, template }, present.frame);
-  return { frame: { ...frame, Labels, ...(keepsScale && { Mode: { Replicated } }) }, template };
+  return { frame: { ...frame, ...(keepsScale && { Mode: { Replicated } }) }, template };
 }
 
 /** As in a deployment, a service that a user has scaled keeps its size unless a file sets it. */
@@ -61,20 +58,4 @@ function withExternalFiles(
       container,
     );
   return { ...template, ContainerSpec };
-}
-
-/** An earlier policy could end the backups of a volume, or delete those that the present one keeps. */
-function withPresentPolicies(
-  { frame, template }: AcceptedSpec,
-  present: ServiceFrame,
-): Record<string, string> {
-  const labels = new Map(Object.entries(frame.Labels ?? {}));
-  for (const [volume, settings] of backupSettingsOf(present.Labels)) {
-    if (!localVolumes(template).includes(volume)) continue;
-    for (const name of Object.keys(backupSettingsOf(frame.Labels).get(volume) ?? {}))
-      labels.delete(backupLabel(volume, name));
-    for (const [name, value = ""] of Object.entries(settings))
-      labels.set(backupLabel(volume, name), value);
-  }
-  return Object.fromEntries(labels);
 }
