@@ -104,3 +104,35 @@ describe("the present backup policy", () => {
     expect(shop.state.services()).toEqual(before);
   });
 });
+
+test("no change of mode loses the registry login of a service", async () => {
+  const file = (mode: string): string => web("registry.test/web", `deploy: { mode: ${mode} }`);
+  const withLogin = (mode: string, auths: object): Promise<unknown> =>
+    shop.deploy(file(mode), "--with-registry-auth", {
+      env: { DOCKER_CONFIG: "/docker" },
+      files: {
+        [shop.folder.composeFile]: file(mode),
+        "/docker/config.json": JSON.stringify({ auths }),
+      },
+    });
+  const auths = { "registry.test": { auth: btoa("me:secret") } };
+  for (const mode of ["replicated", "global"])
+    expect(await withLogin(mode, auths)).toMatchObject({ status: 0 });
+  const before = shop.state.services();
+  const refused = {
+    status: 1,
+    stderr: expect.stringContaining("its login for registry.test") as unknown,
+  };
+  expect(await shop.swarm.skep("rollback -p myshop")).toMatchObject(refused);
+  expect(await shop.deploy(file("replicated"))).toMatchObject(refused);
+  expect(await withLogin("replicated", {})).toMatchObject(refused);
+  expect(shop.state.services()).toEqual(before);
+  const registryCredential = {
+    ...shop.state.registryCredential(before[0]!.id)!,
+    id: "registry.test",
+  };
+  await shop.swarm.api.store.update((tx) =>
+    tx.apply({ kind: "put-registry-credential", registryCredential }),
+  );
+  await shop.output("rollback -p myshop");
+});

@@ -38,7 +38,11 @@ export async function planStack(
   for (const { dependencies, spec } of await resolveServices(NAMES_AS_IDS, stack.services)) {
     const followed = dependencies.filter(({ restarts }) => restarts);
     const RestartWith = followed.map(({ name }) => scopedName(stack.name, name));
-    Services.push({ Spec: await deployer.complete(spec), RestartWith });
+    Services.push({
+      Spec: await deployer.complete(spec),
+      RestartWith,
+      LosesLogin: deployer.losesLogin(spec),
+    });
   }
   const replaced = stack.services.map(({ spec }) => deployer.inOtherMode(spec));
   const body: StackPlanRequest = {

@@ -4,6 +4,7 @@ import type { ServiceStep } from "../../shared/docker-api/stack-plan.js";
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { containerOptions, withOptionLabels } from "../../shared/model/container-options.js";
 import { parseStoreReference } from "../../shared/model/stored-image.js";
+import { encodeRegistryAuth } from "../../shared/registry-auth-header.js";
 import { type CommandContext, printLine } from "../context.js";
 import { inspectService, updateRequest } from "../operations/apply-update.js";
 import { checkLeaderKnowsSchedules } from "../operations/check-schedule.js";
@@ -15,6 +16,8 @@ import type { DeployedService } from "./roll-out.js";
 import { requestedImage } from "./specs/image-name.js";
 import { IMAGE_LABEL } from "./specs/stack-names.js";
 import { storedCopyOf, unshippedWarning } from "./unshipped-images.js";
+
+const NO_LOGIN = encodeRegistryAuth("{}");
 
 export interface DeployerOptions {
   /** The services of the stack. */
@@ -77,6 +80,14 @@ export class ServiceDeployer {
   inOtherMode(spec: ServiceSpec): Service | undefined {
     const before = this.#existing(spec);
     return before && modeOf(before.Spec) !== modeOf(spec) ? before : undefined;
+  }
+
+  /** Whether the service is created again, and this client has no login to send with it. */
+  losesLogin(spec: ServiceSpec): boolean {
+    return (
+      this.inOtherMode(spec) !== undefined &&
+      [undefined, NO_LOGIN].includes(this.#registryAuth(spec))
+    );
   }
 
   /** With the image's digest, and with what the service has now where the file says nothing. */

@@ -16,6 +16,8 @@ const PlannedService = struct({
   Spec: ServiceSpec,
   /** Names of earlier services: if their tasks are replaced, so are those of this one. */
   RestartWith: TextList,
+  /** It is removed, and created again without a registry credential. */
+  LosesLogin: Flag,
 });
 
 /** The fields are in the order of the changes. */

@@ -36,6 +36,7 @@ import { mapInSteps, type Steps } from "../run-in-slices.js";
 import { usersOf } from "../secrets/core/rotation.js";
 import { policyWarnings } from "../services/core/policy-warnings.js";
 import { modeOf, splitSpec } from "../services/core/service-changes.js";
+import { checkKeepsLogin } from "../stacks/core/check-login.js";
 import { interruptionOf } from "../stacks/core/interruption.js";
 import { namedSpec } from "../stacks/core/stack-changes.js";
 import { specsToRestore } from "./core/present-policies.js";
@@ -154,7 +155,14 @@ class RollbackDryRun {
     const [view, Name] = [this.#state, serviceName(spec)];
     const present = this.#present.get(Name);
     const replaced = present && modeOf(present.frame) !== modeOf(spec) ? present : undefined;
-    if (replaced && view.service(replaced.id)) this.#remove([replaced]);
+    if (replaced && view.service(replaced.id)) {
+      const checked = this.#check(`service ${Name}`, () => {
+        checkKeepsLogin(view, spec);
+        return [];
+      });
+      if (checked === undefined) return;
+      this.#remove([replaced]);
+    }
     const before = view.serviceByName(Name);
     const follows = dependencies.some((one) => one.Restarts && this.#replaced.has(one.Name));
     const forceUpdate =
@@ -232,7 +240,7 @@ class RollbackDryRun {
           `service ${serviceName(frame)} is not rolled back, and keeps its version of the ${file.Kind} ${file.Name}`,
         );
     for (const { HasRegistryAuth, Image, Name } of this.#input.target.Services) {
-      if (HasRegistryAuth && ["create", "replace"].includes(this.#steps.get(Name)?.Do ?? ""))
+      if (HasRegistryAuth && this.#steps.get(Name)?.Do === "create")
         warnings.push(
           `the registry credential of ${Name} was removed with the service: if ${Image} cannot be pulled, run \`skep registry login\``,
         );

@@ -59,6 +59,7 @@ import { mountsByService, mountWarnings } from "../services/core/mount-warnings.
 import { policyWarnings } from "../services/core/policy-warnings.js";
 import { lostParts } from "../services/lost-parts.js";
 import { acceptSpec, createChange, updateChange } from "../services/service-request.js";
+import { checkKeepsLogin } from "./core/check-login.js";
 import { interruptionOf } from "./core/interruption.js";
 import { hasFailedForGood, namedSpec } from "./core/stack-changes.js";
 import { dryRunner } from "./dry-runner.js";
@@ -96,6 +97,9 @@ class StackDryRun {
   *run({ Remove, Networks, Secrets, Configs, Services = [] }: StackPlanRequest): Steps<StackPlan> {
     const before = this.#state.view.services();
     const mounts = mountsByService(this.#state.view);
+    for (const { LosesLogin, Spec = {} } of Services)
+      if (LosesLogin === true)
+        about("service", Spec.Name, () => checkKeepsLogin(this.#state.view, Spec));
     yield* mapInSteps(Remove ?? [], (id) => this.#removeService(id));
     yield* mapInSteps(Networks ?? [], (one) =>
       about("network", one.Name, () => this.#createNetwork(one)),
