@@ -102,7 +102,7 @@ describe("`deploy --rollback`", () => {
 
   test("leaves a first deployment for its user to look at", async () => {
     const { stderr } = await shop.deploy(web("crash"), "--rollback");
-    expect(stderr).toContain("no earlier release is known to have worked");
+    expect(stderr).toContain("nothing was undone");
     expect(await shop.history()).toEqual(["1 failed +web"]);
   });
 
@@ -277,4 +277,31 @@ test("rotations keep the secrets of releases, and a rollback without one changes
   ]);
   await shop.output("rollback -p myshop 1");
   expect(shop.state.secretByName("myshop_key")?.data).toBe(btoa("a"));
+});
+
+describe("`deploy --rollback` undoes only its own change", () => {
+  test("after a detached release that has not worked yet, also past a failure", async () => {
+    await shop.deployed(web("web:1"));
+    await shop.deployed(web("web:2"), "--detach");
+    expect((await shop.deploy(web("missing"))).stderr).toContain("skep rollback -p myshop 2\n");
+    await shop.deploy(web("crash"), "--rollback");
+    expect(await shop.image()).toBe("web:2");
+  });
+
+  test("after a change by hand that is still under way", async () => {
+    await shop.deployed(web("web:1"));
+    await shop.output("service update -d --no-resolve-image --image web:2 myshop_web");
+    await shop.deploy(web("missing"), "--rollback");
+    expect(await shop.image()).toBe("web:2");
+  });
+
+  test.each([
+    ["api:1", "was rolled back to release 1"],
+    ["api:2", "nothing was undone"],
+  ])("and promotes no canaries that were deployed with %s", async (api, result) => {
+    const file = (tag: number, image: string): string =>
+      `${web(`web:${tag}`, "deploy: { labels: { skep.canary: '1' } }")}  api: { image: "${image}" }`;
+    for (const compose of [file(1, "api:1"), file(2, api)]) await shop.deployed(compose);
+    expect((await shop.deploy(file(2, "missing"), "--rollback")).stderr).toContain(result);
+  });
 });

@@ -20,11 +20,11 @@ import type { Transaction } from "../store/store-access.js";
 import {
   addsToHistory,
   chooseTarget,
-  defaultTarget,
   expiredReleases,
   type History,
   isUnconfirmed,
   isUnrecorded,
+  undoTarget,
 } from "./core/history.js";
 import { releaseKey, releaseRecords, releasesOf } from "./core/read-releases.js";
 import {
@@ -90,7 +90,7 @@ function recordFoundStack(tx: Transaction, stack: string, content: StackContent)
   const confirmed = isStackRunning(tx.view, stack) && { WasRunning: true };
   if (latest !== undefined && isUnconfirmed(latest.facts, content.digest)) {
     const { release } = latest.facts;
-    // Its client did not wait to see which services complete.
+    // Its client did not wait to see which services complete, and which canaries are promoted.
     const Services = release.IsTooLarge === true ? [] : content.Services;
     updateRecord<"release">(tx, latest, { release: { ...release, ...confirmed, Services } });
   }
@@ -179,7 +179,7 @@ export function endLease(
     const content = stackContent(tx.view, stack);
     const { digest } = content;
     if (digest !== facts.digest || addsToHistory(historyOf(tx.view, stack), { release, digest }))
-      storeRelease(tx, { id: facts.id, release }, content);
+      storeRelease(tx, { id: facts.id, release, formerDigest: facts.digest }, content);
   }
   for (const release of expiredReleases(historyOf(tx.view, stack)))
     if (release.Number !== facts.release.RollbackOf)
@@ -190,8 +190,7 @@ function resultOf(view: StoreView, { id, stack }: Deployer): DeploymentResult {
   const history = historyOf(view, stack);
   const [own, latest] = [history.find((entry) => entry.id === id), history.at(-1)];
   if (own === undefined) return { IsStored: false, ...(latest && { Release: latest.release }) };
-  const target =
-    own === latest && hasFailed(own.release) ? defaultTarget(history, own.digest) : undefined;
+  const target = own === latest && hasFailed(own.release) ? undoTarget(history) : undefined;
   const canReturn = target !== undefined && target.Services.length > 0;
   return { IsStored: true, Release: own.release, ...(canReturn && { RollbackTo: target.Number }) };
 }

@@ -32,7 +32,7 @@ const ReleasedService = reply(
   /** `Digest` is the same for specs that differ at most in their replicas, restarts and commit. */
   { Name: Text, Revision: Uint64, Image: Text, Digest: Text },
   /** `RunsOnce`: a job without a schedule, or another migration. */
-  { RunsOnce: Flag, HasRegistryAuth: Flag },
+  { RunsOnce: Flag, HasRegistryAuth: Flag, HasCanaries: Flag },
 );
 export type ReleasedService = Static<typeof ReleasedService>;
 

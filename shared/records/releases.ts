@@ -9,7 +9,12 @@ export const RELEASE_KINDS = {
   deployment: Type.Object({ id: Text, release: Release, digest: Text, renewals: Uint64 }),
   /**
    * Its key is `STACK/NUMBER`, and its private part has the specs of the services as compressed JSON.
-   * `id` is that of its deployment.
+   * `id` is that of its deployment, and `formerDigest` that of the stack when the deployment began.
    */
-  release: Type.Object({ id: Type.Optional(Text), release: Release, digest: Text }),
+  release: Type.Object({
+    id: Type.Optional(Text),
+    release: Release,
+    digest: Text,
+    formerDigest: Type.Optional(Text),
+  }),
 };

@@ -51,7 +51,10 @@ export async function deployRelease(
   if (IsStored !== true || release?.Outcome !== "failed")
     throw failure(`Nothing was undone: see \`skep history -p ${stack}\`.`);
   const failed = `Release ${release.Number} of ${stack} has failed`;
-  if (to === undefined) throw failure(`${failed}, and no earlier release is known to have worked.`);
+  if (to === undefined)
+    throw failure(
+      `${failed}, and nothing was undone, because no release restores the stack as it was: see \`skep history -p ${stack}\`.`,
+    );
   if (flags.rollback !== true)
     throw failure(`${failed}. To undo it, run: ${rollbackCommandLine(context, stack, to)}`);
   printLine(context.stderr, ending.error.message);

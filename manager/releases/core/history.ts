@@ -31,6 +31,30 @@ export function defaultTarget(history: History, digest: string): Release | undef
   return newestWorking(history, (entry) => !present.includes(effectOf(entry)));
 }
 
+/** The release from which the failures at the end of the history began, even if it is not known to have worked. */
+export function undoTarget(history: History): Release | undefined {
+  const failed = history.at(-1);
+  const at = history.slice(0, -1).findLastIndex(({ digest }) => digest === failed?.formerDigest);
+  const start = history[at]?.release;
+  if (start === undefined || failed?.release.RollbackOf !== undefined)
+    return defaultTarget(history, failed?.digest ?? "");
+  if (hasFailed(start)) return undoTarget(history.slice(0, at + 1));
+  // A rollback to canaries would promote them. An earlier release will do if it differs in nothing else.
+  const stable = history
+    .slice(0, at + 1)
+    .findLast(
+      ({ release }) =>
+        !hasFailed(release) && release.Services.every(({ HasCanaries }) => HasCanaries !== true),
+    )?.release;
+  const isSame =
+    stable?.Services.length === start.Services.length &&
+    start.Services.every(
+      ({ Digest, HasCanaries }) =>
+        HasCanaries === true || stable.Services.some((one) => one.Digest === Digest),
+    );
+  return isSame ? stable : undefined;
+}
+
 function newestWorking(history: History, isWanted: (entry: Entry) => boolean): Release | undefined {
   let limit = Infinity;
   for (const entry of history.toReversed()) {

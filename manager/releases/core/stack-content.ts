@@ -5,6 +5,7 @@
 import type { ReleasedFile, ReleasedService } from "../../../shared/docker-api/release.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import { canaryRevision } from "../../../shared/model/canary.js";
 import { COMMIT_LABEL } from "../../../shared/model/commit-label.js";
 import { comparableSpec } from "../../../shared/model/comparable-spec.js";
 import type { ConfigId, NetworkId, SecretId } from "../../../shared/model/ids.js";
@@ -60,6 +61,7 @@ export function stackContent(view: StoreView, stack: string): StackContent {
     Image: spec.TaskTemplate?.ContainerSpec?.Image ?? "",
     Digest: specDigest(spec, own),
     ...(runsOnce(view, service) && { RunsOnce: true }),
+    ...(canaryRevision(service) !== undefined && { HasCanaries: true }),
     ...(Boolean(view.registryCredential(service.id)?.auth) && { HasRegistryAuth: true }),
   }));
   const digest = formatHash(stableHash([Services.map(({ Digest }) => Digest), Files]));
