@@ -136,3 +136,21 @@ test("no change of mode loses the registry login of a service", async () => {
   );
   await shop.output("rollback -p myshop");
 });
+
+describe("tasks that have the content of the release stay", () => {
+  const file = (
+    image: string,
+  ): string => `${web(image, "deploy: { update_config: { order: start-first } }")}
+  proxy: { image: proxy, depends_on: { web: { condition: service_started, restart: true } } }`;
+
+  test.each(["web", "proxy"])(
+    "of %s, after a restart and an update that replaced none",
+    async (name) => {
+      await shop.deployed(file("web"));
+      const tasks = await shop.taskIds(name);
+      await shop.output("service update -d --force myshop_web");
+      await shop.deploy(file("missing"), "--rollback");
+      expect(await shop.taskIds(name)).toEqual(tasks);
+    },
+  );
+});

@@ -192,7 +192,8 @@ class RollbackDryRun {
     const plan = dryRunChange(this.#input, () => change, this.#simulation);
     for (const { Reason } of plan.Waiting)
       this.waiting.push(`tasks of ${name} would wait: ${Reason}`);
-    if (plan.Revision !== before?.revision) this.#replaced.add(name);
+    if (plan.Revision !== before?.revision && (plan.Totals.Created > 0 || serving.length === 0))
+      this.#replaced.add(name);
     if (before === undefined) return { Do: "create", Differences: [] };
     const Differences = findDifferences(old, namedSpec(view, findService(view, before.id)));
     const Interruption = interruptionOf(splitSpec(spec), serving, plan);

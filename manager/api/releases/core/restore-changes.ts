@@ -8,6 +8,7 @@ import { isKnownAs } from "../../../../shared/model/secret.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import { isServing } from "../../../networks/state/core/service-endpoints.js";
 import { planServiceCredential } from "../../../orchestration/orchestrator/core/updater/service-credential.js";
 import { isUpdatePaused } from "../../../orchestration/orchestrator/core/updater/update-settings.js";
 import { templateDigest } from "../../../releases/core/stack-content.js";
@@ -69,9 +70,14 @@ export function restoreService(
   checkOfStack(present.frame.Labels, target);
   // The tasks that a failed update has left are kept only if the template is exactly theirs.
   const digest = templateDigest(restored.template);
-  const same = view
-    .revisions(present.id)
-    .findLast((one) => templateDigest(one.template) === digest);
+  const alike = view.revisions(present.id).filter((one) => templateDigest(one.template) === digest);
+  const serving = new Set(
+    view
+      .tasksOfService(present.id)
+      .filter(isServing)
+      .map(({ revision }) => revision),
+  );
+  const same = alike.findLast(({ number }) => serving.has(number)) ?? alike.at(-1);
   const template = {
     ...(same ?? restored).template,
     ...(forceUpdate !== undefined && { ForceUpdate: forceUpdate }),
