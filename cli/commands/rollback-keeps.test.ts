@@ -154,3 +154,27 @@ describe("tasks that have the content of the release stay", () => {
     },
   );
 });
+
+test("an unchanged dependency that does not run holds nothing up, and is reported", async () => {
+  const file = (
+    tag: number,
+  ): string => `${web(`web:${tag}`, "depends_on: { db: { condition: service_healthy } }")}
+  db: { image: db, deploy: { placement: { constraints: [node.hostname==n2] } } }`;
+  await shop.deployed(file(1));
+  await shop.deployed(`${file(2)}\n  added: { image: added }`);
+  await shop.output("node update --availability drain n2");
+  const { status, stderr } = await shop.swarm.skep("rollback -p myshop --timeout 20s");
+  expect([await shop.image(), shop.state.serviceByName("myshop_added")]).toEqual([
+    "web:1",
+    undefined,
+  ]);
+  expect([status, stderr]).toEqual([1, expect.stringContaining("db: 0 out of 1 tasks")]);
+});
+
+test("an unchanged server that has failed for good is started again", async () => {
+  for (const tag of [1, 2])
+    await shop.deployed(`${web(`web:${tag}`)}  db: { image: db, restart: "no", ports: ["80:80"] }`);
+  await exit("db", 1);
+  await shop.output("rollback -p myshop");
+  expect(await shop.taskIds("db")).toHaveLength(1);
+});

@@ -114,26 +114,34 @@ async function carryOut(
       await restore({ Kind: "service", Name, ...(ForceUpdate !== undefined && { ForceUpdate }) });
     return { id: (before ?? (await inspectService(client, Name))).ID, before };
   };
+  const run = (steps: readonly RollbackStep[]): Promise<void> =>
+    rollOut(context, {
+      stack,
+      services: steps.map((step) => ({
+        step,
+        name: shortName(stack, step.Name),
+        // One service that fails is no reason to leave the others at the newer release.
+        dependencies: step.DependsOn.map(({ Condition, Name, Restarts }) => ({
+          name: shortName(stack, Name),
+          condition: Condition,
+          restarts: Restarts,
+          isRequired: false,
+        })),
+      })),
+      progress: flags.quiet === true ? "quiet" : "shown",
+      timeoutMs: timeoutMsOf(flags),
+      deploy: ({ step }) => deploy(step),
+    });
+  const awaited = new Set(
+    plan.Services.flatMap(({ DependsOn }) => DependsOn.map(({ Name }) => Name)),
+  );
+  // Unchanged services must run in the end, but do not hold up the removal of others.
+  const last = plan.Services.filter(({ Do, Name }) => Do === "keep" && !awaited.has(Name));
   if (plan.RemovesFirst) await removeAdded(context, plan);
   for (const { Kind, Name } of plan.Files) await restore({ Kind, Name });
-  await rollOut(context, {
-    stack,
-    services: plan.Services.map((step) => ({
-      step,
-      name: shortName(stack, step.Name),
-      // One service that fails is no reason to leave the others at the newer release.
-      dependencies: step.DependsOn.map(({ Condition, Name, Restarts }) => ({
-        name: shortName(stack, Name),
-        condition: Condition,
-        restarts: Restarts,
-        isRequired: false,
-      })),
-    })),
-    progress: flags.quiet === true ? "quiet" : "shown",
-    timeoutMs: timeoutMsOf(flags),
-    deploy: ({ step }) => deploy(step),
-  });
+  await run(plan.Services.filter((step) => !last.includes(step)));
   if (!plan.RemovesFirst) await removeAdded(context, plan);
+  await run(last.map((step) => ({ ...step, DependsOn: [] })));
   const specs = (await client.request("GET /services", ofStack(stack))).map(({ Spec }) => Spec);
   await finishDeployment(context, { stack, specs, isDetached: false, output: "summary" });
 }

@@ -38,7 +38,7 @@ import { policyWarnings } from "../services/core/policy-warnings.js";
 import { modeOf, splitSpec } from "../services/core/service-changes.js";
 import { checkKeepsLogin } from "../stacks/core/check-login.js";
 import { interruptionOf } from "../stacks/core/interruption.js";
-import { namedSpec } from "../stacks/core/stack-changes.js";
+import { hasFailedForGood, namedSpec } from "../stacks/core/stack-changes.js";
 import { specsToRestore } from "./core/present-policies.js";
 import { kindOf, restoreFile, restoreService } from "./core/restore-changes.js";
 import { type RollbackOrder, rollbackOrder } from "./core/rollback-order.js";
@@ -166,7 +166,7 @@ class RollbackDryRun {
     const before = view.serviceByName(Name);
     const follows = dependencies.some((one) => one.Restarts && this.#replaced.has(one.Name));
     const forceUpdate =
-      before && follows
+      before && (follows || hasFailedForGood(view, before))
         ? 1 + (view.revision(before.id, before.revision)?.template.ForceUpdate ?? 0)
         : undefined;
     const restore = { spec, forceUpdate, newId: newId<ServiceId>(random), atMs: time.atMs };
@@ -179,9 +179,20 @@ class RollbackDryRun {
         Do: "replace",
         Interruption: "it is removed and created again, to change its mode",
       }),
-      DependsOn: dependencies.filter((one) => this.#steps.has(one.Name)),
+      DependsOn: this.#awaited(dependencies),
       ...(forceUpdate !== undefined && { ForceUpdate: forceUpdate }),
     });
+  }
+
+  /** A service that does not change holds up no other: it may be broken by the very release that is undone. */
+  #awaited(dependencies: readonly ReleaseDependency[]): ReleaseDependency[] {
+    const awaited = dependencies.flatMap((one) => {
+      const step = this.#steps.get(one.Name);
+      if (step === undefined) return [];
+      const isUpdating = this.#present.get(one.Name)?.update?.state === "updating";
+      return step.Do === "keep" && !isUpdating ? step.DependsOn : one;
+    });
+    return [...new Set(awaited)];
   }
 
   #simulate(change: Change, spec: ServiceSpec): Omit<RollbackStep, "DependsOn" | "Name"> {
