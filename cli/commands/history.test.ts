@@ -122,3 +122,9 @@ test("with a manager of an earlier release, a deployment works and says what it 
   expect((await shop.deployed(web("web"))).stderr).toContain("is not stored as a release");
   await shop.output("stack rm myshop");
 });
+
+test("`stack rm --detach=false` waits until the tasks have stopped", async () => {
+  await shop.deployed(web("web"));
+  await shop.output("stack rm --detach=false myshop");
+  expect(shop.state.tasks().map(({ status }) => status.state)).not.toContain("running");
+});

@@ -1,17 +1,13 @@
 /** The mode of a service is fixed, as in Docker, so a deployment removes the service and creates it again. */
 import { MINUTE_MS, NS_PER_MS } from "../../shared/core/time.js";
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
-import type { Task } from "../../shared/docker-api/task.js";
 import { type CommandContext, printLine } from "../context.js";
-import type { Client } from "../daemon/client.js";
 import { PartialFailureError } from "../errors.js";
-import { filterQuery } from "../flags/filter.js";
 import { Poller } from "../output/progress/poller.js";
+import { liveTasks } from "./live-tasks.js";
 
 /** Beyond the grace period: for requests under way, and until a silent node counts as down. */
 const STOP_MARGIN_MS = 5 * MINUTE_MS;
-
-const ENDED = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
 
 export function modeOf({ Mode: mode = {} }: ServiceSpec): string {
   if (mode.GlobalJob) return "global-job";
@@ -39,16 +35,4 @@ export async function removeAndWait(context: CommandContext, { ID, Spec }: Servi
     poller.adjustInterval("same");
     await poller.wait();
   }
-}
-
-/** No filter knows a removed service, but the names of its tasks begin with its id. */
-async function liveTasks(client: Client, id: string): Promise<Task[]> {
-  const tasks = await client.request("GET /tasks", {
-    query: { filters: filterQuery({ name: [id] }) },
-  });
-  const nodes = await client.request("GET /nodes");
-  const live = new Set(nodes.flatMap(({ ID, Status }) => (Status.State === "down" ? [] : ID)));
-  return tasks.filter(
-    ({ NodeID = "", Status }) => live.has(NodeID) && !ENDED.includes(Status.State),
-  );
 }

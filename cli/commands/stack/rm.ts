@@ -6,10 +6,9 @@ import { namesOf } from "../../flags/completion-sources.js";
 import { toggle } from "../../flags/numbers.js";
 import { unless } from "../../optional-answer.js";
 import { Poller } from "../../output/progress/poller.js";
+import { liveTasks } from "../../stack/live-tasks.js";
 import { removeObjects } from "../../stack/remove-objects.js";
-import { ofStack, oneOffsOf, stackQuery } from "../../stack/stack-objects.js";
-
-const ENDED = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
+import { ofStack, oneOffsOf } from "../../stack/stack-objects.js";
 
 export const removeCommand = defineCommand({
   name: "rm",
@@ -21,16 +20,17 @@ export const removeCommand = defineCommand({
   flags: { detach: toggle("Do not wait for stack removal (default true)", { short: "d" }) },
   async run(context, { flags, args }) {
     const failures: string[] = [];
-    for (const stack of args) {
-      failures.push(...(await removeStack(context, stack)));
-      if (flags.detach === false) await waitForTasks(context, stack);
-    }
+    for (const stack of args) failures.push(...(await removeStack(context, stack, flags)));
     if (failures.length > 0) throw new PartialFailureError(failures);
   },
 });
 
 /** @returns a message per failure */
-async function removeStack(context: CommandContext, stack: string): Promise<string[]> {
+async function removeStack(
+  context: CommandContext,
+  stack: string,
+  { detach }: { readonly detach?: boolean | undefined },
+): Promise<string[]> {
   const { client, stderr } = context;
   // This is first, because it also ends a deployment that would go on creating objects.
   await unless("missing", client.request("DELETE /skep/v1/stacks/:id/releases", { id: stack }));
@@ -53,8 +53,9 @@ async function removeStack(context: CommandContext, stack: string): Promise<stri
     readonly ID: string;
     readonly Spec: { readonly Name?: string };
   }) => ({ id, name: spec.Name ?? id });
-  return [
-    ...(await removeObjects(context, "service", services.map(named))),
+  const ofServices = await removeObjects(context, "service", services.map(named));
+  const failures = [
+    ...ofServices,
     ...(await removeObjects(context, "secret", secrets.map(named))),
     ...(await removeObjects(context, "config", configs.map(named))),
     ...(await removeObjects(
@@ -63,14 +64,14 @@ async function removeStack(context: CommandContext, stack: string): Promise<stri
       networks.map(({ Id: id, Name: name }) => ({ id, name })),
     )),
   ];
+  // The tasks of a service that could not be removed would never stop.
+  if (detach === false && ofServices.length === 0)
+    for (const { ID } of services) await waitForTasks(context, ID);
+  return failures;
 }
 
-async function waitForTasks(context: CommandContext, stack: string): Promise<void> {
+async function waitForTasks(context: CommandContext, serviceId: string): Promise<void> {
   const poller = new Poller(context);
-  const query = { filters: stackQuery(stack) };
-  for (;;) {
-    const tasks = await poller.observe(() => context.client.request("GET /tasks", { query }));
-    if (tasks?.every(({ Status: status }) => ENDED.includes(status.State)) === true) return;
+  while ((await poller.observe(() => liveTasks(context.client, serviceId)))?.length !== 0)
     await poller.wait();
-  }
 }

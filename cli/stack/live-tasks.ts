@@ -1,0 +1,18 @@
+/** Finds the tasks of a removed service that have not stopped yet. */
+import type { Task } from "../../shared/docker-api/task.js";
+import type { Client } from "../daemon/client.js";
+import { filterQuery } from "../flags/filter.js";
+
+const ENDED = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
+
+/** No filter knows a removed service, but the names of its tasks begin with its id. */
+export async function liveTasks(client: Client, id: string): Promise<Task[]> {
+  const tasks = await client.request("GET /tasks", {
+    query: { filters: filterQuery({ name: [id] }) },
+  });
+  const nodes = await client.request("GET /nodes");
+  const live = new Set(nodes.flatMap(({ ID, Status }) => (Status.State === "down" ? [] : ID)));
+  return tasks.filter(
+    ({ NodeID = "", Status }) => live.has(NodeID) && !ENDED.includes(Status.State),
+  );
+}
