@@ -305,3 +305,11 @@ describe("`deploy --rollback` undoes only its own change", () => {
     expect((await shop.deploy(file(2, "missing"), "--rollback")).stderr).toContain(result);
   });
 });
+
+test("warns if a mount point gets another volume", async () => {
+  for (const name of ["old", "new"])
+    await shop.deployed(`${web("web", `volumes: [${name}:/data]`)}volumes: { ${name}: {} }`);
+  expect((await shop.swarm.skep("rollback -p myshop --plan")).stderr).toMatch(
+    /WARNING: .*myshop_new/,
+  );
+});

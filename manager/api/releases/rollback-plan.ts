@@ -34,6 +34,7 @@ import { dryRunChange } from "../explain/core/dry-run-change.js";
 import { checkRouterObjects } from "../routes/check-routes.js";
 import { mapInSteps, type Steps } from "../run-in-slices.js";
 import { usersOf } from "../secrets/core/rotation.js";
+import { mountsByService, mountWarnings } from "../services/core/mount-warnings.js";
 import { policyWarnings } from "../services/core/policy-warnings.js";
 import { modeOf, splitSpec } from "../services/core/service-changes.js";
 import { checkKeepsLogin } from "../stacks/core/check-login.js";
@@ -92,6 +93,7 @@ class RollbackDryRun {
   *run(removal: "first" | "last"): Steps<RollbackPlan> {
     const { target } = this.#input;
     const before = [...this.#present.values()];
+    const mounts = mountsByService(this.#state);
     const specs = releasedSpecs(this.#state, target);
     const { jobs, removed, restored } = rollbackOrder(this.#state, target, specs);
     if (removal === "first") this.#remove(removed);
@@ -107,6 +109,7 @@ class RollbackDryRun {
       Jobs: jobs,
       Warnings: [
         ...policyWarnings(this.#state, before),
+        ...mountWarnings(this.#state, mounts),
         ...this.#warnings(Files),
         ...jobs.flatMap((name) => this.#migrationWarnings(name)),
       ],
