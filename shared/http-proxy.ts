@@ -5,6 +5,7 @@
  * independent pipes, because one direction may end before the other: `docker run -i` closes its
  * input and continues to read.
  */
+import { once } from "node:events";
 import {
   type ClientRequest,
   type IncomingMessage,
@@ -14,12 +15,15 @@ import {
 } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { buffer } from "node:stream/consumers";
+import { buffer, json } from "node:stream/consumers";
 
+import { CommandRelay, type CommandState } from "./command-relay.js";
 import type { VersionedPath } from "./docker-api/core/versioned-path.js";
+import { MARKED_END_HEADER } from "./docker-api/stream-frame.js";
 import type { EngineClient } from "./engine/engine-client.js";
 import type { ErrorCode } from "./errors/cluster-error.js";
 import { pipeInBatches } from "./pipe-in-batches.js";
+import { systemClock } from "./ports/system-clock.js";
 
 /** The engine behind a proxy: that of this host, or of another one. */
 export interface ProxiedEngine {
@@ -63,6 +67,11 @@ export interface EngineResponse {
   readonly status: number;
   readonly headers: OutgoingHttpHeaders;
   readonly body: Buffer;
+}
+
+interface Inspected {
+  readonly Running?: boolean;
+  readonly State?: Inspected;
 }
 
 /** Headers about one connection, not about the message (RFC 9110 §7.6.1). */
@@ -156,9 +165,13 @@ export class HttpProxy {
         sendBody(request, { socket, head }, engineRequest);
         socket.once("close", () => engineRequest.destroy());
         engineRequest.on("upgrade", (answer, engineSocket, engineHead) => {
-          socket.write(headOf(answer));
-          socket.write(engineHead);
-          join(socket, engineSocket);
+          engineSocket.unshift(engineHead);
+          // The first proxy on the way back marks the end: that of the host, unless its release is too old.
+          const marks =
+            MARKED_END_HEADER in request.headers && !(MARKED_END_HEADER in answer.headers);
+          socket.write(headOf(answer, marks ? [`${MARKED_END_HEADER}: 1`] : []));
+          if (marks) this.#relayCommand(socket, engineSocket, target);
+          else join(socket, engineSocket);
         });
         engineRequest.on("response", (answer) =>
           respond((response) => this.#relay(answer, response)),
@@ -170,6 +183,23 @@ export class HttpProxy {
       },
       (error: unknown) => respond((response) => this.#fail(response, error)),
     );
+  }
+
+  #relayCommand(client: Duplex, engine: Duplex, { path }: VersionedPath): void {
+    const inspection = [...path.split("/", 3), "json"].join("/");
+    const readState = (): Promise<CommandState> => this.#stateOf(inspection).catch(() => "unknown");
+    void new CommandRelay({ client, clock: systemClock, engine, readState }).run();
+  }
+
+  /** @param path inspects a container or an exec instance */
+  async #stateOf(path: string): Promise<CommandState> {
+    const request = await this.#engine.open({ path, headers: { ...KEPT_OPEN, host: "docker" } });
+    request.on("error", () => undefined).end();
+    const [answer] = (await once(request, "response")) as [IncomingMessage];
+    const { socket } = answer;
+    const body = (await json(answer).finally(() => socket.destroy())) as Inspected;
+    if (answer.statusCode !== 200) return "unknown";
+    return (body.State ?? body).Running === true ? "running" : "ended";
   }
 
   async #open(
@@ -284,13 +314,13 @@ function upgradeHeaders(request: IncomingMessage): OutgoingHttpHeaders {
   return { connection: "Upgrade", upgrade: request.headers.upgrade ?? "tcp" };
 }
 
-/** The status line and headers of the engine's upgrade response, unchanged. */
-function headOf(answer: IncomingMessage): string {
+/** The status line and headers of the engine's upgrade response. */
+function headOf(answer: IncomingMessage, added: readonly string[]): string {
   const lines = [`HTTP/1.1 ${answer.statusCode ?? 101} ${answer.statusMessage ?? ""}`];
   for (let i = 0; i + 1 < answer.rawHeaders.length; i += 2) {
     lines.push(`${answer.rawHeaders[i] ?? ""}: ${answer.rawHeaders[i + 1] ?? ""}`);
   }
-  return `${lines.join("\r\n")}\r\n\r\n`;
+  return `${[...lines, ...added].join("\r\n")}\r\n\r\n`;
 }
 
 /**

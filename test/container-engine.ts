@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Transform } from "node:stream";
+import { type Duplex, Transform } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
 
 import { reply } from "./scripted-engine.js";
@@ -34,6 +34,9 @@ export class ContainerEngine implements AsyncDisposable {
   openExecs = 0;
   /** Newer engines answer an upload and hang up at the archive's trailer, here after so many bytes. */
   hangUpAfterBytes: number | undefined;
+  /** Serves the connection of an exec instance, in place of the capitals. */
+  onExec: ((socket: Duplex) => void) | undefined;
+  isExecRunning = false;
   #archive = Buffer.alloc(0);
   /** Of the last exec instance. */
   #hasTerminal = false;
@@ -56,7 +59,8 @@ export class ContainerEngine implements AsyncDisposable {
           done(null, this.#hasTerminal ? output : Buffer.concat([header, output]));
         },
       });
-      socket.pipe(capitals).pipe(socket);
+      if (this.onExec === undefined) socket.pipe(capitals).pipe(socket);
+      else this.onExec(socket);
     });
   }
 
@@ -85,7 +89,12 @@ export class ContainerEngine implements AsyncDisposable {
     const [first] = this.containers;
     const container = this.containers.find(({ Id, Name }) => Id === id || Name === id);
     if (kind === "exec" && id === "e1") {
-      reply(response, 200, { ID: id, ContainerID: first?.Id, Running: false, ExitCode: 7 });
+      reply(response, 200, {
+        ID: id,
+        ContainerID: first?.Id,
+        Running: this.isExecRunning,
+        ExitCode: 7,
+      });
     } else if (container === undefined) {
       reply(response, 404, { message: `No such container: ${id ?? ""}` });
     } else if (action === "json") {

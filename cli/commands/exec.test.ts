@@ -2,9 +2,12 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Duplex } from "node:stream";
 
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 
+import { frameHeader } from "../../shared/docker-api/stream-frame.js";
+import { acceptUpgrade, sendJson } from "../../shared/http-proxy.js";
 import { runSkep, type SkepRun } from "../../test/setup/run-skep.js";
 import { TaskContainers } from "../../test/task-containers.js";
 
@@ -51,6 +54,53 @@ test("exec has a status of its own if the command could not run", async () => {
     status: 125,
     stderr: expect.stringContaining("node host1 is not available"),
   });
+});
+
+const FRAME = Buffer.concat([frameHeader("stdout", 4), Buffer.from("part")]);
+const INCOMPLETE = { status: 125, stderr: expect.stringContaining("its output is incomplete") };
+
+/** @param onOutput is called when output has arrived */
+function exec(flag: string, onOutput: () => void): Promise<SkepRun> {
+  const stdio = new Duplex({ read: () => undefined, write: onOutput });
+  return runSkep(["exec", flag, "web.1", "dump"], { socketPath: containers.api.socketPath, stdio });
+}
+
+test.each(["-T", "-t"])("exec %s fails if its tunnel is cut between frames", async (flag) => {
+  containers.engine.onExec = (socket) => socket.write(FRAME);
+  const open = vi.spyOn(containers.nodes.tunnels, "open");
+  const cut = () => open.mock.settledResults.forEach(({ value }) => (value as Duplex).destroy());
+  expect(await exec(flag, cut)).toMatchObject(INCOMPLETE);
+});
+
+test.each([
+  ["end", { status: 0, stderr: "" }],
+  ["destroy", INCOMPLETE],
+] as const)("exec recognizes the %s of a stream of an earlier release", async (how, result) => {
+  let stream: Duplex;
+  containers.nodes.stopAgent(containers.nodeId);
+  await containers.nodes.startAgent(containers.nodeId, {
+    handle: ({ method }, response) =>
+      sendJson(response, method === "POST" ? 201 : 200, { Id: "e1", Running: false, ExitCode: 0 }),
+    upgrade: (_request, { socket }) => {
+      stream = socket;
+      acceptUpgrade(socket);
+      socket.write(FRAME);
+    },
+  });
+  expect(await exec("-T", () => void stream[how]())).toMatchObject(result);
+});
+
+test("exec fails if the engine ends the output of a command that runs", async () => {
+  containers.engine.isExecRunning = true;
+  expect(await skep(["exec", "web.1", "dump"])).toMatchObject(INCOMPLETE);
+});
+
+test("exec has all output of a command that leaves its input unread", async () => {
+  const frames = Buffer.concat(Array.from({ length: 100_000 }, () => FRAME));
+  containers.engine.onExec = (socket) =>
+    socket.once("readable", () => socket.write(frames, () => socket.destroy()));
+  const { status, stdout } = await skep(["exec", "-i", "web.1", "head"], "y".repeat(20e6));
+  expect([status, stdout.length]).toEqual([7, 400_000]);
 });
 
 test("cp packs a file under its new name, and unpacks it again", async () => {

@@ -7,6 +7,7 @@ import { collectVariables, parseVariable } from "../flags/key-values.js";
 import { toggle } from "../flags/numbers.js";
 import {
   connectStreams,
+  MARKED_END,
   TERMINAL_FLAGS,
   untilEnded,
   wantsTerminal,
@@ -63,7 +64,8 @@ export const execCommand = defineCommand({
         await client.request("POST /exec/:id/start", start);
         return;
       }
-      await connectStreams(context, await client.hijack("POST /exec/:id/start", start), {
+      const connection = await client.with(MARKED_END).hijack("POST /exec/:id/start", start);
+      await connectStreams(context, connection, {
         interactive,
         tty,
         resize: (query) => client.request("POST /exec/:id/resize", { id, query }),

@@ -86,6 +86,8 @@ export interface Download {
   readonly content: AsyncIterable<Buffer>;
 }
 
+export type Hijacked = Duplex & { readonly headers: IncomingHttpHeaders };
+
 export class Client {
   readonly #options: ClientOptions;
   readonly #connector: Connector;
@@ -190,8 +192,8 @@ export class Client {
   async hijack<R extends RouteWith<"connection">>(
     route: R,
     options: RouteInput<NoInfer<R>>,
-  ): Promise<Duplex> {
-    const send = (): Promise<Duplex> => this.#upgrade(route, options);
+  ): Promise<Hijacked> {
+    const send = (): Promise<Hijacked> => this.#upgrade(route, options);
     return await (this.#failover?.request(route, send, this.#options.signal) ?? send());
   }
 
@@ -200,7 +202,7 @@ export class Client {
     return this.#failover?.transfer(work, () => this.request("GET /swarm")) ?? work();
   }
 
-  async #upgrade(route: ApiRoute, options: SentOptions): Promise<Duplex> {
+  async #upgrade(route: ApiRoute, options: SentOptions): Promise<Hijacked> {
     const { body } = options;
     const { endpoint, headers, signal } = this.#options;
     signal.throwIfAborted();
@@ -220,8 +222,8 @@ export class Client {
       },
     });
     const unlisten = onAbort(signal, () => outgoing.destroy(signal.reason as Error));
-    return await new Promise<Duplex>((resolve, reject) => {
-      outgoing.on("upgrade", (_response, socket, head) => {
+    return await new Promise<Hijacked>((resolve, reject) => {
+      outgoing.on("upgrade", (response, socket, head) => {
         if (head.length > 0) socket.unshift(head);
         // An error is followed by the end of the connection.
         socket.on("error", () => undefined);
@@ -229,7 +231,7 @@ export class Client {
           "close",
           onAbort(signal, () => socket.destroy(signal.reason as Error)),
         );
-        resolve(socket);
+        resolve(Object.assign(socket, { headers: response.headers }));
       });
       outgoing.on("response", (response) => {
         this.#observe(response);

@@ -9,7 +9,7 @@ import { ONE_OFF_LEASE_MS } from "../../shared/model/one-off.js";
 import { nonZeroExit } from "../../shared/model/task.js";
 import { type CommandContext, printLine } from "../context.js";
 import { CommandLostError, CommandStatusError, UsageError } from "../errors.js";
-import { connectStreams, type Streams, untilEnded } from "../operations/attach.js";
+import { connectStreams, MARKED_END, type Streams } from "../operations/attach.js";
 import { isUnknownRoute, unless } from "../optional-answer.js";
 import { Poller } from "../output/progress/poller.js";
 
@@ -87,7 +87,7 @@ async function runAttached(
   streams: Streams,
 ): Promise<OneOffStatus> {
   const { client } = context;
-  const connection = await client.hijack("POST /containers/:id/attach", {
+  const connection = await client.with(MARKED_END).hijack("POST /containers/:id/attach", {
     id: taskId,
     query: { stream: true, stdin: streams.interactive, stdout: true, stderr: true },
   });
@@ -102,11 +102,6 @@ async function runAttached(
     // The stream of a lost node never ends, so the cluster's verdict must not wait for it.
     const verdict = started.then(() => until(context, id, ["exited"]));
     await Promise.race([Promise.all([copying, started]), verdict.then(() => copying)]);
-    // A stream also ends when a connection on its way is closed.
-    await untilEnded(
-      context,
-      async () => (await client.request("GET /containers/:id/json", { id: taskId })).State,
-    );
     return await until(context, id, ["exited"]);
   } finally {
     connection.destroy();

@@ -15,7 +15,7 @@ test("output that ends within a frame is a failure", async () => {
     stdout,
     interrupted: new AbortController().signal,
   } as unknown as CommandContext;
-  const connection = new PassThrough();
+  const connection = Object.assign(new PassThrough(), { headers: {} });
   for (const part of [frameHeader("stdout", 5), "whole", frameHeader("stdout", 5), "cut"])
     connection.write(part);
   const streams = { interactive: false, tty: false, resize: () => Promise.resolve() };

@@ -3,9 +3,10 @@ import type { Duplex } from "node:stream";
 import { finished } from "node:stream/promises";
 
 import { childController, pause } from "../../shared/async/signals.js";
-import { logFrames } from "../../shared/docker-api/stream-frame.js";
+import { logFrames, MARKED_END_HEADER } from "../../shared/docker-api/stream-frame.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import type { CommandContext } from "../context.js";
+import type { Hijacked } from "../daemon/client.js";
 import { CommandLostError, CommandStatusError } from "../errors.js";
 import type { FlagSet, FlagValues } from "../flags/flag.js";
 import { toggle } from "../flags/numbers.js";
@@ -15,6 +16,9 @@ const STATUS_ATTEMPTS = 20;
 const STATUS_DELAY_MS = 50;
 const RESIZE_ATTEMPTS = 200;
 const RESIZE_DELAY_MS = 50;
+
+/** The options of a client that opens a connection for `connectStreams`. */
+export const MARKED_END = { headers: { [MARKED_END_HEADER]: "1" } };
 
 export const TERMINAL_FLAGS = {
   "no-tty": toggle("Give the command no terminal", { short: "T", aliases: ["no-TTY"] }),
@@ -48,7 +52,7 @@ type Resize = (size: { readonly h: number; readonly w: number }) => Promise<unkn
 /** Resolves at the end of the output. @throws ClusterError, the reason of an interruption */
 export async function connectStreams(
   context: CommandContext,
-  connection: Duplex,
+  connection: Hijacked,
   { interactive, resize, tty }: Streams & { readonly resize: Resize },
 ): Promise<void> {
   const { input, interrupted, stderr, stdout } = context;
@@ -64,7 +68,8 @@ export async function connectStreams(
   if (source === undefined) connection.end();
   else source.pipe(connection);
   try {
-    const chunks = chunksOf(connection, interrupted);
+    const received = chunksOf(connection, interrupted);
+    const chunks = MARKED_END_HEADER in connection.headers ? untilMarkedEnd(received) : received;
     if (tty)
       for await (const chunk of chunks) {
         stdout.write(chunk);
@@ -92,9 +97,17 @@ async function* chunksOf(connection: Duplex, interrupted: AbortSignal): AsyncIte
     yield* connection as AsyncIterable<Buffer>;
   } catch (error) {
     interrupted.throwIfAborted();
-    if (error instanceof ClusterError) throw error;
+    if (error instanceof ClusterError) throw lost(`its output is incomplete (${error.message})`);
     if (connection.readableLength > 0) failIncomplete();
   }
+}
+
+async function* untilMarkedEnd(received: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+  for await (const { text: bytes } of logFrames(received)) {
+    if (bytes.length === 0) return;
+    yield bytes;
+  }
+  failIncomplete();
 }
 
 function failIncomplete(): never {

@@ -1,11 +1,13 @@
 // Commands for containers, given to a manager for a task on another host: the official docker CLI
 // must print and return the same as on that host's own engine; skep has its own.
+import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
@@ -140,6 +142,23 @@ describeWithLab("containers of tasks on other hosts", () => {
     const command = ["sh", "-c", "echo first; sort; echo last >&2; exit 5"];
     const result = await skep.run(["run", "-q", "-p", "box-app", "tool", ...command], "b\na\n");
     expect(result).toEqual({ code: 5, stdout: "first\na\nb\n", stderr: "last\n" });
+  });
+
+  test("a reader that stalls beyond the end of a command gets all output", async () => {
+    // It exits once all buffers are full, with the number of blocks that it has written.
+    const fill = `(while printf %4096s; do echo >>/blocks; done) & n=0
+      while sleep 1; [ "$n" != "$(wc -l </blocks)" ]; do n=$(wc -l </blocks); done
+      kill -9 $!; exit $((n % 100))`;
+    const stalled = '("$@" </dev/null; echo $? >&2) | (sleep 12; wc -c)';
+    const commands = [
+      ["exec", "box-web.1"],
+      ["run", "-q", "-p", "box-app", "tool"],
+    ].map(async (words) => {
+      const line = ["-c", stalled, "sh", ...programOf("skep"), ...words, "sh", "-c", fill];
+      const { stderr, stdout } = await promisify(execFile)("sh", line);
+      expect.soft(stderr, words[0]).toBe(`${Math.floor(Number(stdout) / 4096) % 100}\n`);
+    });
+    await Promise.all(commands);
   });
 
   test("skep forwards TCP and UDP ports", async () => {
