@@ -4,6 +4,7 @@ import { posix, resolve } from "node:path";
 import { Readable } from "node:stream";
 
 import type { PathStat } from "../../shared/docker-api/engine-bodies.js";
+import { TarReader } from "../../shared/tar/tar-reader.js";
 import {
   chooseTarget,
   type CopyDestination,
@@ -100,10 +101,14 @@ async function copyFromTask(
   });
   if (destination === "-") {
     if (stdout.isTerminal) throw new UsageError("refusing to write an archive to the terminal");
+    // An engine that fails to read a file ends its response as usual.
+    const reader = new TarReader({ entry: () => undefined });
     for await (const chunk of content) {
+      reader.write(chunk);
       stdout.write(chunk);
       await stdout.drained();
     }
+    reader.end();
     return;
   }
   const { mode } = isLink ? await requireStat(client, remote, path) : found;

@@ -111,6 +111,18 @@ test("cp packs a file under its new name, and unpacks it again", async () => {
   expect(readFileSync(to, "utf8")).toBe("content");
 });
 
+test("cp to the standard output fails if the engine ends the archive early", async () => {
+  writeFileSync(join(folder, "from"), "content");
+  await skep(["cp", join(folder, "from"), "web.1:/tmp"]);
+  const whole = await skep(["cp", "web.1:/from", "-"]);
+  expect(whole).toMatchObject({ status: 0, stderr: "" });
+  await skep(["cp", "-", "web.1:/tmp"], whole.stdout.slice(0, -1024));
+  expect(await skep(["cp", "web.1:/from", "-"])).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining("the tar archive is incomplete"),
+  });
+});
+
 test("cp needs one path in a task and one here", async () => {
   for (const paths of [
     ["a", "b"],
