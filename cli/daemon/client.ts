@@ -231,6 +231,7 @@ export class Client {
           "close",
           onAbort(signal, () => socket.destroy(signal.reason as Error)),
         );
+        this.#connector.link?.keep(socket);
         resolve(Object.assign(socket, { headers: response.headers }));
       });
       outgoing.on("response", (response) => {

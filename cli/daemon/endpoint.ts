@@ -43,6 +43,8 @@ export interface Link {
   /** Lets `ready` choose again, which may keep the host. */
   suspect(): void;
   open(): Duplex;
+  /** Lets a connection outlast the choice of another host, for as long as its own host answers. */
+  keep(socket: Duplex): void;
   close(): void;
 }
 

@@ -1,5 +1,5 @@
 /**
- * The connections of a command through SSH. All lead to one host, which is chosen again after a failure
+ * The connections of a command through SSH. New ones lead to one host, which is chosen again after a failure
  * or a silence. A silent host keeps its connections until another one answers, so a short outage of the
  * user's own network ends nothing.
  */
@@ -36,8 +36,8 @@ export class SshLink implements Link {
   readonly #env: Environment;
   readonly #choose: Choose;
   readonly #logins = new Map<string, SshLogin>();
-  /** The connections to the current host. */
-  readonly #sockets = new Set<Duplex>();
+  readonly #sockets = new Map<Duplex, SshLogin>();
+  readonly #kept = new WeakSet<Duplex>();
   #current: SshLogin | undefined;
   #choosing: Promise<SshLogin> | undefined;
   #isSuspected = false;
@@ -62,7 +62,7 @@ export class SshLink implements Link {
   open(): Duplex {
     const socket: Duplex = new ChannelSocket(
       this.ready().then((login) => {
-        if (!socket.destroyed) this.#sockets.add(socket);
+        if (!socket.destroyed) this.#sockets.set(socket, login);
         return login.open();
       }),
     );
@@ -72,9 +72,13 @@ export class SshLink implements Link {
     return socket.on("close", () => this.#sockets.delete(socket));
   }
 
+  keep(socket: Duplex): void {
+    this.#kept.add(socket);
+  }
+
   close(): void {
     this.#isClosed = true;
-    for (const socket of this.#sockets) socket.destroy();
+    for (const socket of this.#sockets.keys()) socket.destroy();
     for (const login of this.#logins.values()) login.close();
   }
 
@@ -82,16 +86,22 @@ export class SshLink implements Link {
     const { kind, login } = await this.#choose((address, options) =>
       this.#loginTo(address, options),
     );
-    if (login !== this.#current) {
-      for (const socket of this.#sockets) socket.destroy(new SshError("the host was lost", null));
-      this.#sockets.clear();
+    for (const [socket, own] of this.#sockets) {
+      if (own === login || (this.#kept.has(socket) && !own.isSilent)) continue;
+      this.#sockets.delete(socket);
+      socket.destroy(new SshError("the host was lost", null));
     }
     // While no manager works, the next choice needs the same logins again.
     if (kind === "manager")
-      for (const other of this.#logins.values()) if (other !== login) other.close();
+      for (const other of this.#logins.values())
+        if (other !== login && !this.#isInUse(other)) other.close();
     if (this.reached !== "manager") this.reached = kind;
     this.#isSuspected = false;
     return (this.#current = login);
+  }
+
+  #isInUse(login: SshLogin): boolean {
+    return [...this.#sockets.values()].includes(login);
   }
 
   #loginTo(address: string, sshOptions: readonly string[] = []): SshLogin {
@@ -100,7 +110,7 @@ export class SshLink implements Link {
     if (known?.hasEnded === false) return known;
     known?.close();
     const onSilence = (): void => {
-      if (login !== this.#current) return;
+      if (login !== this.#current && !this.#isInUse(login)) return;
       this.suspect();
       this.ready().catch(() => undefined); // the next request reports it
     };

@@ -34,6 +34,7 @@ export class SshLogin {
   /** An open connection that is not in use. */
   #spare: Channel | undefined;
   #hasEnded = false;
+  #isSilent = false;
 
   constructor(target: SshTarget, { env, onSilence, sshOptions }: LoginOptions) {
     const args = [...sshOptions, ...SESSION_OPTIONS, ...sshArguments(target)];
@@ -43,6 +44,10 @@ export class SshLogin {
 
   get hasEnded(): boolean {
     return this.#hasEnded;
+  }
+
+  get isSilent(): boolean {
+    return this.#isSilent;
   }
 
   /** @throws SshError */
@@ -82,8 +87,15 @@ export class SshLogin {
       return;
     }
     this.#openStream = multiplex(first);
-    const silence = setTimeout(onSilence, SILENCE_MS);
-    first.output.on("data", () => silence.refresh()).on("close", () => clearTimeout(silence));
+    const silence = setTimeout(() => {
+      this.#isSilent = true;
+      onSilence();
+    }, SILENCE_MS);
+    first.output.on("close", () => clearTimeout(silence));
+    first.output.on("data", () => {
+      this.#isSilent = false;
+      silence.refresh();
+    });
   }
 
   /** Closes the channel with this login. */
