@@ -46,6 +46,16 @@ test("ps shows the current tasks, and why one restarts", async () => {
   expect((await skep("ps web")).stdout).toContain("non-zero exit (1)");
 });
 
+test("ps names tasks by slot or host, and shows a schedule before its first run", async () => {
+  await swarm.deploy(`${FILE}  agent: { image: web, deploy: { mode: global } }`, "-d");
+  await swarm.clock.advance(5_000);
+  expect((await skep("ps --format {{.Name}} agent cron migrate")).stdout).toBe(
+    "agent.manager1\nagent.n1\nagent.n2\nmigrate.1\n",
+  );
+  expect((await skep("ps")).stdout).toMatch(/\ncron is scheduled: next run .*02-29/);
+  expect((await skep("ps -q cron")).stdout).toBe("");
+});
+
 test("restart waits for new tasks, and runs a migration only if it is named", async () => {
   const [web, migrate, seed] = [await idsOf("web"), await idsOf("migrate"), await idsOf("seed")];
   expect(await skep("restart")).toMatchObject({ status: 0, stderr: "" });

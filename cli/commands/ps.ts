@@ -3,12 +3,13 @@ import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
 import { boundPorts } from "../../shared/model/bound-ports.js";
 import { ONE_OFF_LABEL } from "../../shared/model/one-off.js";
+import { nextRunText, utcTime } from "../../shared/model/schedule-text.js";
 import { ANY_ARGUMENTS, defineCommand } from "../command.js";
 import { printLine } from "../context.js";
 import { PROJECT_SERVICES } from "../flags/completion-sources.js";
 import { filterQuery } from "../flags/filter.js";
 import { toggle } from "../flags/numbers.js";
-import { createNameResolver, IDS_AS_NAMES } from "../output/name-resolver.js";
+import { createNameResolver, IDS_AS_NAMES, type NameResolver } from "../output/name-resolver.js";
 import { printTasks, TASK_LIST_FLAGS } from "../output/task-list.js";
 import { deployedStack, selectNamed, shortName } from "../stack/deployed-services.js";
 import { PROJECT_FLAGS } from "../stack/project-flags.js";
@@ -50,9 +51,26 @@ export const psCommand = defineCommand({
     const service = (id: string): Promise<string> => Promise.resolve(nameOf(byId.get(id)));
     const names =
       flags["no-resolve"] === true ? IDS_AS_NAMES : { ...createNameResolver(client), service };
-    await printTasks({ stdout, names, wallMs: clock.wallMs() }, shown, flags);
+    await printTasks({ stdout, names, nameTask, wallMs: clock.wallMs() }, shown, flags);
+    if (flags.quiet === true || flags.format !== undefined || flags.filter !== undefined) return;
+    for (const one of named)
+      if (one.ScheduleStatus !== undefined)
+        printLine(
+          stdout,
+          `${nameOf(one)} is scheduled: ${nextRunText(one.ScheduleStatus, utcTime)}`,
+        );
   },
 });
+
+/** The API counts the slots of a job from 0, but `skep exec` and `--index` count from 1. */
+async function nameTask(
+  { JobIteration, NodeID = "", ServiceID = "", Slot }: Task,
+  names: NameResolver,
+): Promise<string> {
+  const service = await names.service(ServiceID);
+  if (Slot === undefined) return `${service}.${await names.node(NodeID)}`;
+  return `${service}.${JobIteration === undefined ? Slot : Slot + 1}`;
+}
 
 /** The newest task of each slot and all that run. While a slot restarts, the failure before it says why. */
 function currentTasks(tasks: readonly Task[]): Task[] {

@@ -42,18 +42,20 @@ interface TaskRow {
 interface TaskListContext {
   readonly stdout: OutputStream;
   readonly names: NameResolver;
+  /** In place of the names that Docker gives tasks. */
+  readonly nameTask?: typeof taskName;
   readonly wallMs: number;
 }
 
 export async function printTasks(
-  { stdout, names, wallMs }: TaskListContext,
+  { stdout, names, nameTask = taskName, wallMs }: TaskListContext,
   tasks: readonly Task[],
   flags: FlagValues<typeof TASK_LIST_FLAGS>,
 ): Promise<void> {
   const rows = await Promise.all(
     tasks.map(async (task) => ({
       task,
-      name: await taskName(task, names),
+      name: await nameTask(task, names),
       nodeName: await names.node(task.NodeID ?? ""),
     })),
   );
