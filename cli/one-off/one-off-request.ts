@@ -11,6 +11,7 @@ import { currentStack } from "../stack/current-stack.js";
 import { findNamed } from "../stack/deployed-services.js";
 import { readEnvFile } from "../stack/read-env-file.js";
 import { ofStack } from "../stack/stack-objects.js";
+import { outlastElection } from "./outlast-election.js";
 import type { RunFlags } from "./run-flags.js";
 import type { OneOff } from "./run-one-off.js";
 import { specFromFile } from "./spec-from-file.js";
@@ -32,7 +33,9 @@ export async function oneOffOf(context: CommandContext, line: RunLine): Promise<
     throw new UsageError("standard input is no terminal: leave out -t, or add --interactive=false");
   const variables = variablesOf(context, flags);
   const stack = currentStack(context, flags);
-  const existing = await context.client.request("GET /services", ofStack(stack));
+  const existing = await outlastElection(context, () =>
+    context.client.request("GET /services", ofStack(stack)),
+  );
   const deployed = flags.build === true ? undefined : findNamed(stack, existing, service);
   // Standard output belongs to the command.
   const aside = { ...context, stdout: context.stderr };

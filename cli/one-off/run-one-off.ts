@@ -12,6 +12,7 @@ import { CommandLostError, CommandStatusError, UsageError } from "../errors.js";
 import { connectStreams, MARKED_END, type Streams } from "../operations/attach.js";
 import { isUnknownRoute, unless } from "../optional-answer.js";
 import { Poller } from "../output/progress/poller.js";
+import { outlastElection } from "./outlast-election.js";
 
 const RENEWAL_PERIOD_MS = ONE_OFF_LEASE_MS / 6;
 /** A shorter wait needs no explanation. */
@@ -50,8 +51,7 @@ export async function runOneOff(context: CommandContext, oneOff: OneOff): Promis
       isQuiet ? undefined : reporter(context),
     );
     if (streams === undefined) {
-      await client.request("POST /skep/v1/one-offs/:id/start", { id, query: { detach: true } });
-      await until(context, id, ["running", "exited"]);
+      await start(context, id, { detach: true });
       stays = true;
       printLine(stdout, Name);
       return;
@@ -68,17 +68,31 @@ export async function runOneOff(context: CommandContext, oneOff: OneOff): Promis
   }
 }
 
-async function create(
-  { client }: CommandContext,
-  { registryAuth, request }: OneOff,
-): Promise<string> {
-  const headers = registryAuth === undefined ? {} : { "x-registry-auth": registryAuth };
+async function create(context: CommandContext, { registryAuth, request }: OneOff): Promise<string> {
+  const headers = {
+    "x-skep-request-id": crypto.randomUUID(),
+    ...(registryAuth !== undefined && { "x-registry-auth": registryAuth }),
+  };
   try {
-    return (await client.request("POST /skep/v1/one-offs", { body: request, headers })).ID;
+    const { ID } = await outlastElection(context, () =>
+      context.client.request("POST /skep/v1/one-offs", { body: request, headers }),
+    );
+    return ID;
   } catch (cause) {
     if (!isUnknownRoute(cause)) throw cause;
     throw new UsageError("`skep run` needs a newer release of Skep on every manager", { cause });
   }
+}
+
+async function start(
+  context: CommandContext,
+  id: string,
+  query: { readonly detach?: true } = {},
+): Promise<void> {
+  await outlastElection(context, () =>
+    context.client.request("POST /skep/v1/one-offs/:id/start", { id, query }),
+  );
+  await until(context, id, ["running", "exited"]);
 }
 
 async function runAttached(
@@ -87,17 +101,17 @@ async function runAttached(
   streams: Streams,
 ): Promise<OneOffStatus> {
   const { client } = context;
-  const connection = await client.with(MARKED_END).hijack("POST /containers/:id/attach", {
-    id: taskId,
-    query: { stream: true, stdin: streams.interactive, stdout: true, stderr: true },
-  });
+  const connection = await outlastElection(context, () =>
+    client.with(MARKED_END).hijack("POST /containers/:id/attach", {
+      id: taskId,
+      query: { stream: true, stdin: streams.interactive, stdout: true, stderr: true },
+    }),
+  );
   const copying = connectStreams(context, connection, {
     ...streams,
     resize: (query) => client.request("POST /containers/:id/resize", { id: taskId, query }),
   });
-  const started = client
-    .request("POST /skep/v1/one-offs/:id/start", { id })
-    .then(() => until(context, id, ["running", "exited"]));
+  const started = start(context, id);
   try {
     // The stream of a lost node never ends, so the cluster's verdict must not wait for it.
     const verdict = started.then(() => until(context, id, ["exited"]));
@@ -126,7 +140,7 @@ async function until(
     return status;
   };
   for (;;) {
-    const status = await poller.observe(read);
+    const status = await outlastElection(context, () => poller.observe(read));
     if (status !== undefined && states.includes(status.State)) return status;
     if (status?.State === "failed" || status?.State === "exited")
       throw new CommandLostError(`${status.Name} has failed: ${status.Message}`);

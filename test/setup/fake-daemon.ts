@@ -3,10 +3,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Duplex } from "node:stream";
 import { text } from "node:stream/consumers";
 
 import type { ErrorCode } from "../../shared/errors/cluster-error.js";
 import { ERROR_CODE_HEADER } from "../../shared/errors/status-codes.js";
+import { acceptUpgrade, responseOn } from "../../shared/http-proxy.js";
 
 export interface RecordedRequest {
   readonly method: string;
@@ -18,7 +20,7 @@ export interface RecordedRequest {
   readonly body: unknown;
 }
 
-/** Returns the JSON of the response, or an `ErrorResponse`. */
+/** Returns the JSON of the response, an `ErrorResponse`, or for an upgrade a function that takes the connection. */
 export type RequestHandler = (request: RecordedRequest) => unknown;
 
 export class ErrorResponse {
@@ -47,6 +49,10 @@ export class FakeDaemon {
     this.handlers = new Map(Object.entries(handlers));
     this.#server = createServer((request, response) => {
       void this.#serve(request, response);
+    });
+    this.#server.on("upgrade", (request, socket) => {
+      socket.on("error", () => undefined);
+      void this.#serve(request, responseOn(request, socket));
     });
   }
 
@@ -90,6 +96,11 @@ export class FakeDaemon {
       answer === undefined
         ? new ErrorResponse(404, `no answer for ${request.method} ${request.path}`)
         : await answer(request);
+    if (typeof value === "function") {
+      acceptUpgrade(incoming.socket);
+      (value as (connection: Duplex) => void)(incoming.socket);
+      return;
+    }
     if (value instanceof ErrorResponse) {
       response.statusCode = value.status;
       if (value.code !== undefined) response.setHeader(ERROR_CODE_HEADER, value.code);
