@@ -53,6 +53,7 @@ export class SimulatedEngine implements Engine {
   behaviourOf: (run: TaskRun) => ContainerBehaviour = () => DEFAULT_BEHAVIOUR;
   /** Called when a container's process starts. */
   onStarted: (taskId: TaskId) => void = () => undefined;
+  onStopSignal: (taskId: TaskId) => void = () => undefined;
   /** Called when a container runs and has passed its health check, if any. */
   onHealthy: (taskId: TaskId) => void = () => undefined;
   /** `full`: no container can be prepared. */
@@ -206,6 +207,7 @@ export class SimulatedEngine implements Engine {
     { graceMs }: StopOptions,
     signal: AbortSignal,
   ): Promise<TaskObservation> {
+    this.onStopSignal(taskId);
     const stopMs = Math.min(graceMs, this.#lifeOf(taskId).stopMs);
     const isRunning = this.actualState(taskId).kind === "running";
     if (isRunning && stopMs > 0) await this.#clock.sleep(stopMs, signal);

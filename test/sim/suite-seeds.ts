@@ -3,6 +3,7 @@
  * a direct test with a mutant, because the run of a seed changes with the code.
  */
 import { FIRST_SMALL_NETWORK_SEED } from "./whole/networks.js";
+import { FIRST_ROUTE_SEED } from "./whole/routes.js";
 import { FIRST_CANARY_SEED } from "./whole/user-requests.js";
 
 export interface SuiteSeeds {
@@ -26,11 +27,13 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
     ...seedRange(1, 45),
     ...seedRange(FIRST_SMALL_NETWORK_SEED, 5),
     ...seedRange(FIRST_CANARY_SEED, 5),
+    ...seedRange(FIRST_ROUTE_SEED, 5),
   ],
   release: [
     ...seedRange(1, 300),
     ...seedRange(FIRST_SMALL_NETWORK_SEED, 50),
     ...seedRange(FIRST_CANARY_SEED, 50),
+    ...seedRange(FIRST_ROUTE_SEED, 50),
   ],
 };
 

@@ -13,6 +13,8 @@ import { CLUSTER_PORT } from "../../../shared/rpc/host-port.js";
 import { Agent, type AgentOptions } from "../../../worker/agent/agent.js";
 import { NodeRemovedError } from "../../../worker/agent/agent-errors.js";
 import type { SessionState } from "../../../worker/agent/manager-sessions.js";
+import type { Caddy } from "../../../worker/router/caddy.js";
+import { RequestDrain } from "../../../worker/router/request-drain.js";
 import { SimulatedEngine } from "../simulated-engine.js";
 import { AgentDisk } from "./agent-disk.js";
 import type { Network } from "./network.js";
@@ -54,6 +56,7 @@ export class SimWorker {
   hasLeft = false;
   /** The last network state that it received. */
   networks: NodeNetworks | undefined;
+  router: Pick<Caddy, "busyAddresses"> | undefined;
   /** Called at each start of the process. */
   volumeOptions: (process: ProcessClock) => Pick<AgentOptions, "holds" | "release" | "volumes"> =
     () => ({});
@@ -86,6 +89,13 @@ export class SimWorker {
     process.lagMs = this.lagMs;
     this.#process = process;
     this.#stop = new AbortController();
+    const drain = new RequestDrain({
+      networks: () => this.networks?.networks ?? [],
+      caddies: () => (this.router ? [this.router] : []),
+      clock: process,
+      logger,
+    });
+    drain.run(this.#stop.signal).catch(onFailed);
     const agent = new Agent({
       engine: new ProcessEngine(this.engine, process),
       managers,
@@ -95,7 +105,9 @@ export class SimWorker {
         update: (state, applied) => {
           this.networks = state;
           process.after(life.below(APPLIED_MS), () => {
-            if (this.networks === state) applied();
+            if (this.networks !== state) return;
+            if (this.router) drain.follow(applied);
+            else applied();
           });
           return Promise.resolve();
         },

@@ -17,6 +17,20 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
     caughtBy: "cluster simulation",
   },
   {
+    name: "a routed task is stopped with requests under way",
+    file: "manager/networks/state/core/endpoint-drains.ts",
+    find: "if (busy.length > 0) this.#busy.set",
+    replace: "if (false) this.#busy.set",
+    caughtBy: "cluster simulation",
+  },
+  {
+    name: "a routed task waits for the room of its predecessor",
+    file: "manager/orchestration/orchestrator/core/repair-slot.ts",
+    find: 'room.includes("stop")',
+    replace: "false",
+    caughtBy: "cluster simulation",
+  },
+  {
     name: "the speculative head is kept after a dropped proposal",
     file: "manager/store/proposals.ts",
     find: "if (proposal.head === this.#head) this.endHead();\n    const index",

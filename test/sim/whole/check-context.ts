@@ -207,7 +207,7 @@ export function newestBySlot(context: CheckContext, tasks: readonly Task[]): Map
 /** The revision without its placement. */
 function withoutPlacement(revision: Revision | undefined): unknown {
   if (revision === undefined) return undefined;
-  const { template, hostPorts = [], mesh } = revision;
+  const { template, hostPorts = [], mesh, routePorts } = revision;
   const { Placement: _, ...rest } = template;
-  return { template: rest, hostPorts, mesh };
+  return { template: rest, hostPorts, mesh, routePorts };
 }

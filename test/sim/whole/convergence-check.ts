@@ -3,8 +3,11 @@
  * cannot, and the engines run exactly the tasks in the store. The expected state is computed
  * independently of the orchestrator.
  */
+import { isDeepStrictEqual } from "node:util";
+
 import { CANARY_LABELS } from "../../../shared/model/canary.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
+import { hasDefaultOrder } from "../../../shared/model/default-order.js";
 import type { NetworkAddresses } from "../../../shared/model/network.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { Service } from "../../../shared/model/service.js";
@@ -30,7 +33,34 @@ export function findDeviations(context: CheckContext): readonly string[] {
     if (shouldRun(task.desired) || isTerminal(task.status.state) || !isPlaced(task)) return [];
     return context.isReachable(task.nodeId) ? [`${task.id} should have stopped`] : [];
   });
-  return [...services, ...left, ...overcommitted(context), ...checkHosts(context)];
+  return [
+    ...services,
+    ...left,
+    ...overcommitted(context),
+    ...inTheWay(context),
+    ...checkHosts(context),
+  ];
+}
+
+/** Under the default order, no update waits for room that the old task of the slot would free. */
+function inTheWay(context: CheckContext): string[] {
+  const { view } = context;
+  const needsOf = ({ revision, serviceId }: Task): unknown => {
+    const { hostPorts, template } = view.revision(serviceId, revision) ?? {};
+    return [hostPorts, template?.Placement, template?.Resources];
+  };
+  return view.services().flatMap(({ frame, id, update }) => {
+    if (update?.state !== "updating" || !hasDefaultOrder(frame, "update")) return [];
+    const wanted = view.tasksOfService(id).filter(({ desired }) => shouldRun(desired));
+    const newest = newestBySlot(context, wanted);
+    return wanted.flatMap((old) => {
+      const next = newest.get(slotName(old));
+      if (next?.status.state !== "pending" || old.status.state !== "running") return [];
+      const wouldFit =
+        context.isActive(old.nodeId!) && isDeepStrictEqual(needsOf(old), needsOf(next));
+      return wouldFit ? [`${next.id} waits for the room of ${old.id}`] : [];
+    });
+  });
 }
 
 /** Overcommitted nodes. Paused nodes keep their tasks, and drained ones are being emptied. */

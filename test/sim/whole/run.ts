@@ -14,11 +14,13 @@ import { type Check, CheckContext, TICK_MS, type Violation } from "./check-conte
 import { checksOf } from "./checks.js";
 import { findDeviations } from "./convergence-check.js";
 import { describeEvent } from "./describe-event.js";
+import { DrainCheck } from "./drain-check.js";
 import { FAULTS } from "./faults.js";
 import { behaviourOf } from "./images.js";
 import { MANAGER_FAULTS } from "./manager-faults.js";
 import { networkRequests } from "./networks.js";
 import type { Plan, PlannedEvent } from "./plan.js";
+import { hasRoutes, ROUTE_REQUESTS } from "./routes.js";
 import {
   CANARY_REQUESTS,
   create,
@@ -85,7 +87,8 @@ class Run {
     this.#plan = plan;
     this.#cluster = cluster;
     this.#context = new CheckContext(cluster, print);
-    this.#checks = checksOf(this.#context);
+    const ofRoutes = hasRoutes(plan.seed) ? [new DrainCheck(this.#context)] : [];
+    this.#checks = [...checksOf(this.#context), ...ofRoutes];
     cluster.store.watch(({ events }) => this.#committed(events));
     cluster.consensus.onViolation = (property, detail) =>
       this.#context.reportViolation(property, detail);
@@ -217,7 +220,7 @@ class Run {
   #runEvent({ kind, number }: PlannedEvent): void {
     const random = seededRandom(`whole ${this.#plan.seed}/happening ${number}`);
     const fault = FAULTS[kind] ?? MANAGER_FAULTS[kind];
-    const request = USER_REQUESTS[kind] ?? CANARY_REQUESTS[kind];
+    const request = USER_REQUESTS[kind] ?? CANARY_REQUESTS[kind] ?? ROUTE_REQUESTS[kind];
     if (request !== undefined) this.#request(request, `${number} ${kind}`);
     if (fault === undefined) return;
     const { lastsMs, begin } = fault;

@@ -6,10 +6,11 @@
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import type { UpdateConfig } from "../../../shared/docker-api/service-spec.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
+import { DEFAULT_ORDER_LABEL } from "../../../shared/model/default-order.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { Service } from "../../../shared/model/service.js";
-import type { Task } from "../../../shared/model/task.js";
+import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
 import { type Check, type CheckContext, newestBySlot, slotName } from "./check-context.js";
 import { missingGenerics } from "./generic-holdings.js";
@@ -140,6 +141,8 @@ export class UpdateCheck implements Check {
     if (order !== "start-first" && isMade) return;
     if (next.status.state === "running" || next.status.state === "complete") return;
     if (this.#isEvicted(old, next)) return;
+    // The default order gives way if the new task has no room.
+    if (service.frame.Labels?.[DEFAULT_ORDER_LABEL] && !isPlaced(next) && next.status.error) return;
     const detail = `${old.id} runs at ${slotName(old)} and is stopped (${eligibility}), ${next.id} is ${next.status.state}`;
     this.#context.reportViolation("start-first, the old is stopped once the new runs", detail);
   }
@@ -250,7 +253,7 @@ export class UpdateCheck implements Check {
     const { monitorMs, maxFailureRatio, config } = settingsOf(service);
     if (config.FailureAction === "continue") return false;
     const failed = [...this.#progress.of(service).firsts].filter(([, first]) => {
-      return !first.isIgnored && hasFailed(first, monitorMs);
+      return !first.isIgnored && hasFailed(first, monitorMs) && !this.#progress.mayRunOnce(first);
     });
     if (failed.length === 0) return false;
     const tasks = this.#context.view.tasksOfService(service.id);

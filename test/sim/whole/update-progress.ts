@@ -3,7 +3,7 @@
  * not restarts, whatever created them: their results count for the new template.
  */
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
-import type { ServiceId } from "../../../shared/model/ids.js";
+import type { ServiceId, TaskId } from "../../../shared/model/ids.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
@@ -15,6 +15,8 @@ const SELF_ENDED: readonly string[] = ["complete", "failed", "rejected"];
 /** The newest task of an update in a slot. */
 export interface UpdatedTask {
   task: Task;
+  /** The task of another template that it replaced. */
+  readonly replacedId: TaskId | undefined;
   /** Filling a vacant slot does not count towards the parallelism. */
   readonly countsAs: "taken" | "none";
   /** When it ran or had ended, according to the command that reported it (wall clock, ms). */
@@ -73,7 +75,30 @@ export class UpdateTracker {
     const { firsts } = this.of(service);
     const known = firsts.get(slotName(made));
     const countsAs = making.kind === "renews" ? "taken" : (known?.countsAs ?? "none");
-    firsts.set(slotName(made), { task: made, countsAs, arrivedAtMs: undefined, isIgnored: false });
+    const replacedId = making.kind === "renews" ? making.replaced.id : known?.replacedId;
+    firsts.set(slotName(made), {
+      task: made,
+      replacedId,
+      countsAs,
+      arrivedAtMs: undefined,
+      isIgnored: false,
+    });
+  }
+
+  /** A task that completes for good is no failure after one that ended by itself, unless it replaced a server. */
+  mayRunOnce({ replacedId, task }: UpdatedTask): boolean {
+    const { tasks, view } = this.#context;
+    const { Condition } =
+      view.revision(task.serviceId, task.revision)?.template.RestartPolicy ?? {};
+    if (task.status.state !== "complete" || Condition === "any") return false;
+    const replaced = replacedId && tasks.get(replacedId)?.task;
+    if (replaced?.ranAtMs !== undefined) return SELF_ENDED.includes(replaced.status.state);
+    return [...tasks.values()].some(
+      ({ task: other }) =>
+        slotName(other) === slotName(task) &&
+        other.revision !== task.revision &&
+        SELF_ENDED.includes(other.status.state),
+    );
   }
 
   /** @param stopped the task that the same command stopped in its slot */
