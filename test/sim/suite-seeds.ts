@@ -44,6 +44,12 @@ export const VOLUME_SEEDS: Omit<SuiteSeeds, "main"> = {
   release: seedRange(1, 300),
 };
 
+/** Of deployments and rollbacks that compete for one stack. */
+export const RELEASE_SEEDS: Omit<SuiteSeeds, "main"> = {
+  gate: seedRange(600_000, 4),
+  release: seedRange(600_000, 20),
+};
+
 /** For each kind of faults in the simulation of agents. */
 export const AGENT_SEEDS: SuiteSeeds = {
   main: seedRange(0, 1),
