@@ -15,7 +15,7 @@ export type History = readonly Entry[];
  * what one of them has undone.
  * @param digest of the stack as it is now
  */
-export function defaultTarget(history: History, digest: string): Release | undefined {
+function defaultTarget(history: History, digest: string): Release | undefined {
   const latest = history.at(-1);
   if (latest === undefined) return undefined;
   const { release } = latest;
