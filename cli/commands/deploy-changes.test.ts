@@ -168,7 +168,7 @@ describe("a change of mode", () => {
     await deploy("deploy: { mode: global }");
     swarm.hosts.disconnect(swarm.nodeId("n2"));
     const { status, stderr } = await deploy("");
-    expect([status, stderr]).toEqual([1, expect.stringContaining("its tasks do not stop")]);
+    expect([status, stderr]).toEqual([1, expect.stringContaining("myshop_web do not stop")]);
     expect(swarm.api.store.committed.services()).toEqual([]);
   });
 

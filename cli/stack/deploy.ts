@@ -1,6 +1,8 @@
 /** Deploys the stack of a project: its networks, secrets and configs, then its services. */
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { StackPlan } from "../../shared/docker-api/stack-plan.js";
+import { gainedSources, handOverWarnings } from "../../shared/model/hand-overs.js";
+import { serviceName } from "../../shared/model/service.js";
 import { type CommandContext, printLine } from "../context.js";
 import { PartialFailureError, UsageError } from "../errors.js";
 import { idsIn } from "../operations/resolve-references.js";
@@ -11,6 +13,7 @@ import { removeUnusedFiles } from "./compose/unused-files.js";
 import { withDefaultOrders } from "./default-orders.js";
 import { type DeployFlags, timeoutMsOf } from "./deploy-flags.js";
 import { createNetworks, deployFiles, missingNetworks, unusedServices } from "./deploy-objects.js";
+import { awaitFormerWriters, checkNoneRenamed } from "./former-writers.js";
 import { planStack, type StackChanges, stackPlanPage } from "./plan-stack.js";
 import type { Project } from "./project.js";
 import { deployRelease } from "./releases/deploy-release.js";
@@ -111,6 +114,8 @@ interface PlannedDeployment {
   readonly changes: StackChanges;
   readonly plan: StackPlan;
   readonly deployer: ServiceDeployer;
+  /** The volumes and folders that a service begins to write to. */
+  readonly gained: readonly string[];
 }
 
 async function planDeployment(context: CommandContext, source: Source): Promise<PlannedDeployment> {
@@ -132,18 +137,26 @@ async function planDeployment(context: CommandContext, source: Source): Promise<
   const unused = flags.prune === true ? unusedServices(stack, existing) : [];
   const networks = await missingNetworks(client, stack.name, stack.networks);
   const plan = await planStack(client, { stack, unused, networks }, deployer);
-  for (const warning of source.report.warnings(plan)) printLine(stderr, warning);
-  return { changes: { stack, unused, networks }, plan, deployer };
+  const change = {
+    before: existing.map(({ Spec }) => Spec),
+    after: stack.services.map(({ spec }) => spec),
+  };
+  if (flags.prune !== true) checkNoneRenamed(change);
+  const removed = unused.map(({ Spec }) => serviceName(Spec));
+  for (const warning of [...source.report.warnings(plan), ...handOverWarnings(change, removed)])
+    printLine(stderr, warning);
+  return { changes: { stack, unused, networks }, plan, deployer, gained: gainedSources(change) };
 }
 
 async function applyPlan(
   context: CommandContext,
-  { changes: { networks, stack, unused }, deployer, plan }: PlannedDeployment,
+  { changes: { networks, stack, unused }, deployer, gained, plan }: PlannedDeployment,
   { commit, flags, stack: read }: Source,
 ): Promise<void> {
   const removed = unused.map(({ ID: id, Spec: spec }) => ({ id, name: spec.Name ?? id }));
   const failures = await removeObjects(context, "service", removed);
   if (failures.length > 0) throw new PartialFailureError(failures);
+  await awaitFormerWriters(context, gained);
   await createNetworks(context, networks);
   await deployFiles(context, stack, "secret", plan.Secrets);
   await deployFiles(context, stack, "config", plan.Configs);

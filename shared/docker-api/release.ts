@@ -135,8 +135,10 @@ export interface RollbackPlan {
   readonly Services: readonly RollbackStep[];
   /** The services that the target does not have, or has only as migrations. */
   readonly Remove: readonly { readonly ID: string; readonly Name: string }[];
-  /** They go first if they have a port, a route or resources that another service needs, and otherwise last. */
+  /** They go first if they have a port, a route, data or resources that another service needs, and otherwise last. */
   readonly RemovesFirst: boolean;
+  /** The volumes and folders that a service begins to write to. Removed tasks must have left them. */
+  readonly GainedSources: readonly string[];
   /** The services that run once. They stay as they are. */
   readonly Jobs: readonly string[];
   readonly Warnings: readonly string[];

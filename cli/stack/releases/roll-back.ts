@@ -11,6 +11,7 @@ import { PartialFailureError } from "../../errors.js";
 import { inspectService } from "../../operations/apply-update.js";
 import { type DeployFlags, timeoutMsOf } from "../deploy-flags.js";
 import { finishDeployment } from "../finish-deployment.js";
+import { awaitFormerWriters } from "../former-writers.js";
 import { removeAndWait } from "../mode-change.js";
 import { removeObjects } from "../remove-objects.js";
 import { type DeployedService, rollOut } from "../roll-out.js";
@@ -138,6 +139,7 @@ async function carryOut(
   // Unchanged services must run in the end, but do not hold up the removal of others.
   const last = plan.Services.filter(({ Do, Name }) => Do === "keep" && !awaited.has(Name));
   if (plan.RemovesFirst) await removeAdded(context, plan);
+  await awaitFormerWriters(context, plan.GainedSources);
   for (const { Kind, Name } of plan.Files) await restore({ Kind, Name });
   await run(plan.Services.filter((step) => !last.includes(step)));
   if (!plan.RemovesFirst) await removeAdded(context, plan);

@@ -13,6 +13,11 @@ import type {
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { assert } from "../../../shared/errors/assert.js";
 import { ClusterError, FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
+import {
+  dataHandOvers,
+  gainedSources,
+  handOverWarnings,
+} from "../../../shared/model/hand-overs.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
@@ -21,7 +26,7 @@ import { isServing } from "../../networks/state/core/service-endpoints.js";
 import type { ExplainContext } from "../../orchestration/explain/core/explain-service.js";
 import { SimulatedState } from "../../orchestration/explain/core/simulated-state.js";
 import { hasCompleted } from "../../releases/core/migrations.js";
-import { servicesOf } from "../../releases/core/stack-content.js";
+import { servicesOf, stackContent } from "../../releases/core/stack-content.js";
 import { releasedSpecs } from "../../releases/release-records.js";
 import { applyChange } from "../../store/core/apply/change.js";
 import type { Change } from "../../store/core/change.js";
@@ -54,7 +59,7 @@ interface RollbackInput extends ExplainContext {
 export function* planRollback(input: RollbackInput): Steps<RollbackPlan> {
   // The newer version of a service may need the added services until it is replaced.
   let dryRun = new RollbackDryRun(input);
-  let plan = yield* dryRun.run("last");
+  let plan = yield* dryRun.run("last-if-safe");
   if (plan.Remove.length > 0 && dryRun.problems.size + dryRun.waiting.length > 0) {
     dryRun = new RollbackDryRun(input);
     plan = yield* dryRun.run("first");
@@ -90,26 +95,36 @@ class RollbackDryRun {
     );
   }
 
-  *run(removal: "first" | "last"): Steps<RollbackPlan> {
+  *run(removal: "first" | "last-if-safe"): Steps<RollbackPlan> {
     const { target } = this.#input;
     const before = [...this.#present.values()];
     const mounts = mountsByService(this.#state);
     const specs = releasedSpecs(this.#state, target);
     const { jobs, removed, restored } = rollbackOrder(this.#state, target, specs);
-    if (removal === "first") this.#remove(removed);
+    const change = {
+      before: stackContent(this.#state, target.Stack).specs,
+      after: specs.filter((spec) => restored.has(serviceName(spec))),
+    };
+    const removedNames = removed.map(({ frame }) => serviceName(frame));
+    const RemovesFirst =
+      removal === "first" ||
+      dataHandOvers(change).some(({ from }) => removedNames.includes(serviceName(from)));
+    if (RemovesFirst) this.#remove(removed);
     const Files = (yield* mapInSteps(target.Files, (file) => this.#restoreFile(file))).flat();
     yield* this.#restoreAll(restored, specsToRestore(this.#state, target, releasedSpecs));
-    if (removal === "last") this.#remove(removed);
+    if (!RemovesFirst) this.#remove(removed);
     return {
       Target: target,
       Files,
       Services: [...this.#steps.values()],
       Remove: removed.map(({ frame, id }) => ({ ID: id, Name: serviceName(frame) })),
-      RemovesFirst: removal === "first",
+      RemovesFirst,
+      GainedSources: gainedSources(change),
       Jobs: jobs,
       Warnings: [
         ...policyWarnings(this.#state, before),
         ...mountWarnings(this.#state, mounts),
+        ...handOverWarnings(change, removedNames),
         ...this.#warnings(Files),
         ...jobs.flatMap((name) => this.#migrationWarnings(name)),
       ],
