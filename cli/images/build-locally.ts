@@ -103,10 +103,20 @@ async function runBuild(
   const env = {
     ...context.env,
     ...build.secretVariables,
-    DOCKER_BUILDKIT: builder === "buildx" ? "1" : "0",
+    DOCKER_BUILDKIT: builder === "buildx" ? "1" : await classicSetting(context),
     // An attestation has the time of the build, so the same source would give another digest.
     BUILDX_NO_DEFAULT_ATTESTATIONS: "1",
   };
   const options = { what, isQuiet, input };
   await runProgram({ ...context, env }, ["docker", ...args, "--", place], options);
+}
+
+/**
+ * Docker 23 and later use the classic builder by themselves if buildx is missing. With "0", they
+ * would advise removing a variable that the user has not set.
+ */
+async function classicSetting(context: CommandContext): Promise<"0" | undefined> {
+  if (context.env["DOCKER_BUILDKIT"] === "0") return "0";
+  const version = await askProgram(context, ["docker", "--version"]);
+  return Number(/^Docker version (\d+)/.exec(version ?? "")?.[1]) >= 23 ? undefined : "0";
 }

@@ -68,6 +68,12 @@ export function buildSteps(
   return [...steps.values()];
 }
 
+/** Whether their images differ only in their names. */
+export function isSameBuild(one: BuildStep, other: BuildStep): boolean {
+  const textOf = ({ request }: BuildStep): string => JSON.stringify({ ...request, tags: [] });
+  return textOf(one) === textOf(other);
+}
+
 function localStep(
   build: PlannedBuild,
   { ofBuilder, platform }: { readonly platform: string; readonly ofBuilder: string },

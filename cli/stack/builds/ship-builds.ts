@@ -11,7 +11,7 @@ import { buildOnNode } from "../../images/build-on-node.js";
 import { putIndex } from "../../images/manifests.js";
 import { pushImage, requireImageStore } from "../../images/push-image.js";
 import { createDisplay, NO_DISPLAY } from "../../output/progress/display.js";
-import { type BuildStep, buildSteps } from "./build-steps.js";
+import { type BuildStep, buildSteps, isSameBuild } from "./build-steps.js";
 import type { PlannedBuild } from "./plan-builds.js";
 
 /** The image that services get, by the name that they have so far. */
@@ -35,21 +35,23 @@ export async function shipBuilds(
   const steps = await stepsFor(context, builds);
   if (builder === "classic") requireClassic(steps, node);
   const pushed = new Map(builds.map(({ name }) => [name, new Map<string, string>()]));
-  for (const { build: planned, isPushed, name, request } of steps) {
-    const { service } = planned;
-    const [image, what] = [
-      `${STORE_HOST}/${name}`,
-      `the build of ${service} for ${request.platform}`,
-    ];
-    // The developer's own names must not get an image that this machine cannot run.
-    const isOwn = node !== undefined || request.platform === platformOf(machine());
-    const build = { ...request, tags: [image, ...(isOwn ? request.tags : [])] };
-    printLine(stdout, `Building ${service} for ${request.platform}`);
-    if (node === undefined) await buildLocally(context, build, { builder, isQuiet, what });
-    else
-      await context.client.repeatAfterLoss(() =>
-        buildOnNode(context, build, { node, isQuiet, what }),
-      );
+  for (const step of steps) {
+    const { build: planned, isPushed, name, request } = step;
+    const image = `${STORE_HOST}/${name}`;
+    const same = steps.filter((other) => isSameBuild(step, other));
+    if (same[0] === step) {
+      const subject = `${same.map((one) => one.build.service).join(", ")} for ${request.platform}`;
+      // The developer's own names must not get an image that this machine cannot run.
+      const isOwn = node !== undefined || request.platform === platformOf(machine());
+      const tags = same.flatMap((one) => [
+        `${STORE_HOST}/${one.name}`,
+        ...(isOwn ? one.request.tags : []),
+      ]);
+      const [build, what] = [{ ...request, tags }, `the build of ${subject}`];
+      printLine(stdout, `Building ${subject}`);
+      if (node === undefined) await buildLocally(context, build, { builder, isQuiet, what });
+      else await client.repeatAfterLoss(() => buildOnNode(context, build, { node, isQuiet, what }));
+    }
     if (!isPushed) continue;
     printLine(stdout, `Pushing ${image}`);
     const display = isQuiet ? NO_DISPLAY : createDisplay(stdout);

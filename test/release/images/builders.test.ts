@@ -68,8 +68,9 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
       const developer = developerOn(cluster.lab, { engine, env });
       const flags = builder === "--build-on" ? [builder, engine] : [];
       const deploy = ["deploy", "-c", join(folder, "compose.yaml"), ...flags];
-      const { code, stderr } = await developer.run(deploy);
+      const { code, stdout, stderr } = await developer.run(deploy);
       expect(code, stderr).toBe(0);
+      expect(stdout.match(/(?<=^Building ).*(?= for)/gm)).toEqual(["base, lib", "app"]);
       expect(stderr).toContain("the build of app copies api/.env");
       const script = "cat /version /of-lib; find /app -type f | cut -c6-";
       const run = ["run", "--rm", "skep.internal/shop/app", "sh", "-c", script];

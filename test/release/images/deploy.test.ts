@@ -88,7 +88,9 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
     });
 
     test("builds, ships, and says where the site answers", async () => {
-      const output = await deploy(on("host1"));
+      const { code, stderr, stdout: output } = await tryDeploy(on("host1"));
+      expect(code, output + stderr).toBe(0);
+      expect(stderr).not.toContain("DOCKER_BUILDKIT");
       expect(output).toMatch(
         /^Building web for linux.*: Pushed\n.*Plan:\n.*create service site_web/s,
       );
