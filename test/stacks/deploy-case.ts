@@ -93,10 +93,20 @@ export function saveResult({ folder }: StackCase, { config, ...steps }: CaseResu
 export function comparable(result: CaseResult, messages: "compared" | "ignored"): unknown {
   const config = { ...sortedLines(result.config), out: result.config.out.split("\n") };
   const steps = Object.entries<unknown>({ ...result, config }).map(([step, value]) => {
+    if (step === "changed") return [step, withSortedMounts(value)];
     const { status } = value as Partial<Output>;
     return [step, messages === "ignored" && status !== undefined ? { status } : value];
   });
   return withoutEmpty(Object.fromEntries(steps));
+}
+
+/** A second file sorts the mounts. For Skep that is no change, so a service keeps the order that it has. */
+function withSortedMounts(state: unknown): unknown {
+  return JSON.parse(JSON.stringify(state), (key, value: unknown) =>
+    key === "Mounts"
+      ? (value as { Target: string }[]).toSorted((a, b) => (a.Target < b.Target ? -1 : 1))
+      : value,
+  );
 }
 
 async function inspectAndChange(socket: string, run: StackCommand, stackCase: StackCase) {
@@ -144,8 +154,9 @@ async function deployStack(run: StackCommand, stack: string, deployment: Deploym
   const flags = ["--detach=true", "--resolve-image", "never", ...fileFlags(deployment)];
   if (deployment.prune === true) flags.push("--prune");
   const { err, ...output } = sortedLines(await run(["deploy", ...flags, stack], deployment.env));
-  // Docker Swarm has no warnings about volumes.
-  return { ...output, err: err.filter((line) => !line.includes("can corrupt a database")) };
+  // Docker Swarm has no warnings about volumes, and reads no labels of swarm-cronjob.
+  const own = /can corrupt a database|swarm\.cronjob\.registry-auth is ignored/;
+  return { ...output, err: err.filter((line) => !own.test(line)) };
 }
 
 async function createExternal(socket: string, { description }: StackCase): Promise<void> {
