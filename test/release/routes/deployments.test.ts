@@ -30,10 +30,13 @@ ENV VERSION=${version} STATUS="${status}"
 CMD ["sh", "-c", "trap exit TERM; (sleep ${startSeconds}; httpd -f -h /site -p ${listen}) & wait"]
 `;
 
-/** The query is the number of seconds that the answer takes. */
+/**
+ * The query is the number of seconds that the answer takes. `httpd` serves one request on a connection,
+ * but does not say so for a script. Without the header, a router may send it another, which is lost.
+ */
 const ANSWER = `#!/bin/sh
 sleep "\${QUERY_STRING:-0}"
-printf 'Status: %s\\r\\nContent-Length: %s\\r\\n\\r\\n%s' "$STATUS" "\${#VERSION}" "$VERSION"
+printf 'Status: %s\\r\\nConnection: close\\r\\nContent-Length: %s\\r\\n\\r\\n%s' "$STATUS" "\${#VERSION}" "$VERSION"
 `;
 
 interface Release {
