@@ -200,11 +200,11 @@ function isRunning(dir: string): boolean {
   }
 }
 
-function printLogsOfFailures(cluster: TestCluster): void {
+export function printLogsOfFailures(cluster: TestCluster, lines = LOG_TAIL_LINES): void {
   beforeEach(({ onTestFailed }) => {
     onTestFailed(() => {
       for (const { name } of cluster.lab.hosts) {
-        const tail = cluster.logOf(name).split("\n").slice(-LOG_TAIL_LINES).join("\n");
+        const tail = cluster.logOf(name).split("\n").slice(-lines).join("\n");
         console.error(`the log of ${name} ends with\n${tail}`);
       }
     });

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { SKEPD } from "../../../deploy/lab/built-programs.js";
 import { Laboratory } from "../../../deploy/lab/laboratory.js";
-import { upTestLab } from "../../e2e/cluster/labs.js";
+import { printLogsOfFailures, upTestLab } from "../../e2e/cluster/labs.js";
 import { ADDRESS_OF, TestCluster, WITH_NODE } from "../../e2e/cluster/test-cluster.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { buildFirstRelease, firstReleaseMissing } from "../../e2e/first-release.js";
@@ -64,20 +64,22 @@ class Writer {
 describeWithLab(`${HOSTS} hosts of release 0.1.0`, () => {
   describeIf("with its sources", firstReleaseMissing(), () => {
     const dir = labFolder();
+    const on = new TestCluster(dir);
     let lab: Laboratory;
-    let on: TestCluster;
     let first: string;
 
     beforeAll(async () => {
       first = join(buildFirstRelease(), "node", "main.js");
       const size = { hosts: HOSTS, managers: MANAGERS };
       lab = await upTestLab({ dir, ...size, liveRestore: "mixed", skepd: first });
-      on = new TestCluster(lab.dir);
     });
 
     afterAll(async () => {
       await Laboratory.clear(dir);
     });
+
+    // The cause of a replaced task may lie several restarts back.
+    printLogsOfFailures(on, Infinity);
 
     const containers = async (): Promise<readonly string[]> => {
       const list = ["docker", "ps", "--quiet", "--no-trunc"] as const;
