@@ -27,6 +27,8 @@ export const REFRESH_MS = 250;
 export const RELOADING = "reloading";
 
 const UUID_PREFIXES = 0x10000;
+/** With two ports, each attempt has an even chance. */
+const RETRIES_AFTER_RELOAD = 30;
 
 export function caddyConfig(table: RouteTable, directivesOf: DirectivesOf): Json {
   const routes = table.routes.toSorted(mostSpecificFirst);
@@ -223,7 +225,7 @@ function proxy(
     resolver: { addresses: [ROUTER_RESOLVER] },
     versions: { ipv4: true, ipv6: false },
   }));
-  return {
+  const handler = {
     handler: "reverse_proxy",
     dynamic_upstreams: sources.length === 1 ? sources[0] : { source: "multi", sources },
     // This outlasts the detection of a lost host. Caddy repeats only GET, and what it has not sent.
@@ -241,6 +243,27 @@ function proxy(
     },
     // Otherwise a reload closes all WebSockets.
     stream_close_delay: `${365 * DAY_MS}ms`,
+  };
+  return sources.length === 1 ? handler : outlastingReload(handler);
+}
+
+/**
+ * A reload fails the requests that pause between two attempts, as many do while a route has several ports.
+ * No task has received a request whose connection was refused, so it gets more attempts, without pauses.
+ */
+function outlastingReload(handler: Json): Json {
+  const load_balancing = { selection_policy: { policy: "random" }, retries: RETRIES_AFTER_RELOAD };
+  const refused = { "{http.error.message}": { pattern: "^dial .*connection refused$" } };
+  const failure = { status_code: "{http.error.status_code}", error: "{http.error.message}" };
+  return {
+    handler: "subroute",
+    routes: [{ handle: [handler] }],
+    errors: {
+      routes: [
+        { match: [{ vars_regexp: refused }], handle: [{ ...handler, load_balancing }] },
+        { handle: [{ handler: "error", ...failure }] },
+      ],
+    },
   };
 }
 
