@@ -3,6 +3,7 @@ import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { dataHandOvers, type SpecChange, writtenSources } from "../../shared/model/hand-overs.js";
 import { serviceName } from "../../shared/model/service.js";
 import { canonicalText } from "../../shared/model/stable-hash.js";
+import { STORE_HOST } from "../../shared/model/stored-image.js";
 import type { CommandContext } from "../context.js";
 import { UsageError } from "../errors.js";
 import { findLiveTasks, waitUntilStopped } from "./live-tasks.js";
@@ -22,10 +23,13 @@ export function checkNoneRenamed(change: SpecChange): void {
 }
 
 function programOf({ TaskTemplate: task = {} }: ServiceSpec): string {
-  const { Args = [], Command = [], Env = [], Image = "" } = task.ContainerSpec ?? {};
-  const repository = Image.replace(/[:@][^/]*$/, "");
+  const { Args = [], Command = [], Env = [], Image = "", Mounts = [] } = task.ContainerSpec ?? {};
+  // A built image has the name of its service, and another digest after each build without a cache.
+  const image = Image.startsWith(`${STORE_HOST}/`)
+    ? Mounts.map(({ Target = "" }) => Target).sort()
+    : Image.replace(/[:@][^/]*$/, "");
   const constraints = task.Placement?.Constraints ?? [];
-  return canonicalText([repository, Command, Args, Env.toSorted(), constraints]);
+  return canonicalText([image, Command, Args, Env.toSorted(), constraints]);
 }
 
 /**
