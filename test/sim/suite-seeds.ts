@@ -4,6 +4,7 @@
  */
 import { FIRST_SMALL_NETWORK_SEED } from "./whole/networks.js";
 import { FIRST_ROUTE_SEED } from "./whole/routes.js";
+import { FIRST_ONE_OFF_SEED } from "./whole/one-off-clients.js";
 import { FIRST_CANARY_SEED } from "./whole/user-requests.js";
 
 export interface SuiteSeeds {
@@ -28,12 +29,14 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
     ...seedRange(FIRST_SMALL_NETWORK_SEED, 5),
     ...seedRange(FIRST_CANARY_SEED, 5),
     ...seedRange(FIRST_ROUTE_SEED, 5),
+    ...seedRange(FIRST_ONE_OFF_SEED, 3),
   ],
   release: [
     ...seedRange(1, 300),
     ...seedRange(FIRST_SMALL_NETWORK_SEED, 50),
     ...seedRange(FIRST_CANARY_SEED, 50),
     ...seedRange(FIRST_ROUTE_SEED, 50),
+    ...seedRange(FIRST_ONE_OFF_SEED, 50),
   ],
 };
 

@@ -10,6 +10,7 @@ import { matchesNode, parseConstraints } from "../../../shared/model/constraint.
 import { hasDefaultOrder } from "../../../shared/model/default-order.js";
 import type { NetworkAddresses } from "../../../shared/model/network.js";
 import type { Node } from "../../../shared/model/node.js";
+import { isOneOff } from "../../../shared/model/one-off.js";
 import type { Service } from "../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
@@ -24,6 +25,7 @@ import { endedForGood, isStable } from "./update-progress.js";
  * retried.
  */
 const ADDRESS_RETRY_MS = 90_000;
+const ADDRESS_COOLDOWN_MS = 60_000;
 
 /** All deviations from the expected state, one per line. */
 export function findDeviations(context: CheckContext): readonly string[] {
@@ -85,6 +87,7 @@ function checkHosts(context: CheckContext): string[] {
 }
 
 function checkService(context: CheckContext, service: Service): string[] {
+  if (isOneOff(service.frame)) return [`the one-off task of ${service.id} is not removed`];
   const { Replicated: replicated, Global: global } = service.frame.Mode ?? {};
   const { ReplicatedJob: job } = service.frame.Mode ?? {};
   const tasks = context.view.tasksOfService(service.id);
@@ -174,9 +177,11 @@ function checkNew({ nowMs, tasks: known, view }: CheckContext, task: Task): stri
   if (network === undefined) return [`${id} is new, and says of it: ${error}`];
   const isOn = (all: readonly NetworkAddresses[] = []): boolean =>
     all.some(({ networkId }) => networkId === network.id);
-  const tasks = view.tasks().filter(({ status }) => !isTerminal(status.state));
+  const tasks = [...known.values()].filter(
+    ({ endedMs = nowMs }) => nowMs - endedMs < ADDRESS_COOLDOWN_MS,
+  );
   const holders =
-    tasks.filter(({ addresses }) => isOn(addresses)).length +
+    tasks.filter(({ task: { addresses } }) => isOn(addresses)).length +
     view.services().filter(({ endpoint }) => isOn(endpoint?.vips)).length;
   // Each node has an address on the network, or may need one.
   const nodes = view.nodes().length;

@@ -3,6 +3,7 @@
  * condition and attempts allow it, and not before its delay and back-off; and a task that has
  * nothing to wait for is started.
  */
+import { findRecord } from "../../../manager/records/core/read-records.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
@@ -34,6 +35,8 @@ export class RestartCheck implements Check {
   /** Restart times per slot and revision, as the policy counts them. */
   readonly #restarts = new Map<string, number[]>();
   readonly #waits = new Map<TaskId, Wait>();
+  /** When each one-off task was last seen to wait for its client. */
+  readonly #heldMs = new Map<TaskId, number>();
 
   constructor(context: CheckContext) {
     this.#context = context;
@@ -111,13 +114,15 @@ export class RestartCheck implements Check {
   }
 
   tick(): void {
-    if (this.#context.leaderHealthyForMs < STARTED_WITHIN_MS) return;
     for (const { task, createdMs, stopRequestedMs, endedMs } of this.#context.tasks.values()) {
       if (task.desired !== "ready" || stopRequestedMs !== undefined || endedMs !== undefined)
         continue;
       if (this.#context.view.service(task.serviceId) === undefined) continue;
+      const oneOff = findRecord(this.#context.view, "one-off", task.serviceId);
+      if (oneOff && !oneOff.facts.started) this.#heldMs.set(task.id, this.#context.nowMs);
+      if (this.#context.leaderHealthyForMs < STARTED_WITHIN_MS) continue;
       const { mostMs } = this.#waits.get(task.id) ?? NO_WAIT;
-      const overMs = this.#context.nowMs - createdMs - mostMs;
+      const overMs = this.#context.nowMs - (this.#heldMs.get(task.id) ?? createdMs) - mostMs;
       if (overMs < STARTED_WITHIN_MS || this.#isBlocked(task)) continue;
       const detail = `${task.id} at ${slotName(task)} should have been started ${overMs} ms ago`;
       this.#context.reportViolation("a task is started once nothing blocks it", detail);

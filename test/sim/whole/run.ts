@@ -19,6 +19,7 @@ import { FAULTS } from "./faults.js";
 import { behaviourOf } from "./images.js";
 import { MANAGER_FAULTS } from "./manager-faults.js";
 import { networkRequests } from "./networks.js";
+import { oneOffClients } from "./one-off-clients.js";
 import type { Plan, PlannedEvent } from "./plan.js";
 import { hasRoutes, ROUTE_REQUESTS } from "./routes.js";
 import {
@@ -88,7 +89,7 @@ class Run {
     this.#cluster = cluster;
     this.#context = new CheckContext(cluster, print);
     const ofRoutes = hasRoutes(plan.seed) ? [new DrainCheck(this.#context)] : [];
-    this.#checks = [...checksOf(this.#context), ...ofRoutes];
+    this.#checks = [...checksOf(this.#context), ...ofRoutes, ...oneOffClients(this.#context, plan)];
     cluster.store.watch(({ events }) => this.#committed(events));
     cluster.consensus.onViolation = (property, detail) =>
       this.#context.reportViolation(property, detail);

@@ -21,6 +21,7 @@ import type { NodeSpec } from "../../../shared/docker-api/node-spec.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
 import type { Availability, Node } from "../../../shared/model/node.js";
+import { isOneOff } from "../../../shared/model/one-off.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { pick } from "../pick.js";
@@ -165,7 +166,8 @@ function ofService(
   random: Random,
   changes: (service: Service) => readonly Change[],
 ): readonly Change[] {
-  return ofOne(view.services(), random, () => true, changes);
+  const services = view.services().filter(({ frame }) => !isOneOff(frame));
+  return ofOne(services, random, () => true, changes);
 }
 
 function ofNode(
