@@ -23,7 +23,7 @@ export class ReferenceLog {
   readonly #hashes = new Map<number, string>();
   /** Time of the state that each pending proposal is based on. */
   readonly #decidedMs = new Map<string, number>();
-  /** Pending proposals whose proposer is waiting. */
+  /** Proposals whose proposer is waiting. With a slow disk, it still waits after others have applied them. */
   readonly #waiting = new Map<string, { readonly by: string; readonly atMs: number }>();
   #commitMs = 0;
 
@@ -69,6 +69,7 @@ export class ReferenceLog {
 
   /** An acknowledged proposal must be committed, permanently. */
   acknowledged(by: string, data: Uint8Array, { index, term }: ProposalReceipt): void {
+    this.#waiting.delete(textOf(data));
     const entry = this.#entries[index - 1];
     if (entry?.term === term && textOf(entry.data) === textOf(data)) return;
     this.onViolation("what is acknowledged is committed", `${by}: entry ${index} of term ${term}`);
@@ -123,7 +124,6 @@ export class ReferenceLog {
     const text = textOf(data);
     this.#commitMs = nowMs - (this.#decidedMs.get(text) ?? nowMs);
     this.#decidedMs.delete(text);
-    this.#waiting.delete(text);
     for (const [other, atMs] of this.#decidedMs) {
       if (nowMs - atMs < PROPOSAL_TTL_MS) break;
       this.#decidedMs.delete(other);
