@@ -3,8 +3,8 @@
  * a direct test with a mutant, because the run of a seed changes with the code.
  */
 import { FIRST_SMALL_NETWORK_SEED } from "./whole/networks.js";
-import { FIRST_ROUTE_SEED } from "./whole/routes.js";
 import { FIRST_ONE_OFF_SEED } from "./whole/one-off-clients.js";
+import { FIRST_ROUTE_SEED } from "./whole/routes.js";
 import { FIRST_CANARY_SEED } from "./whole/user-requests.js";
 
 export interface SuiteSeeds {
