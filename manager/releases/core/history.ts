@@ -23,12 +23,18 @@ function defaultTarget(history: History, digest: string): Release | undefined {
   if (!hasWorked(release))
     return numbered(history, release.RollbackOf)?.release ?? newestWorking(history, () => true);
   if (latest.digest !== digest) return release;
-  let origin: Entry | undefined = latest;
-  while (origin?.release.RollbackOf !== undefined)
-    origin = numbered(history, origin.release.RollbackOf);
+  const origin = originOf(history, latest);
   if (origin === undefined) return undefined;
   const present = [effectOf(latest), effectOf(origin)];
-  return newestWorking(history, (entry) => !present.includes(effectOf(entry)));
+  return newestWorking(history, (entry) =>
+    [entry, originOf(history, entry) ?? entry].every((one) => !present.includes(effectOf(one))),
+  );
+}
+
+/** The release at which a chain of rollbacks ends, unless it has expired. */
+function originOf(history: History, entry: Entry | undefined): Entry | undefined {
+  const target = entry?.release.RollbackOf;
+  return target === undefined ? entry : originOf(history, numbered(history, target));
 }
 
 /** The release from which the failures at the end of the history began, even if it is not known to have worked. */
@@ -66,12 +72,14 @@ function newestWorking(history: History, isWanted: (entry: Entry) => boolean): R
   return undefined;
 }
 
-/** The number of replicas is a part of a release only where its file sets it. */
-function effectOf({ digest, release }: Entry): string {
-  const scaled = release.Source?.Services.filter(({ Replicas }) => Replicas !== undefined) ?? [];
+/** What a rollback restores: no migrations, and the number of replicas only where the file sets it. */
+function effectOf({ digest, release: { Files, IsTooLarge, Services, Source } }: Entry): string {
+  if (IsTooLarge === true) return digest;
+  const replicas = new Map(Source?.Services.map(({ Name, Replicas }) => [Name, Replicas]));
+  const restored = Services.filter(({ RunsOnce }) => RunsOnce !== true);
   return canonicalText([
-    digest,
-    Object.fromEntries(scaled.map(({ Name, Replicas }) => [Name, Replicas])),
+    restored.map(({ Digest, Name }) => [Digest, replicas.get(Name) ?? "any"]),
+    Files,
   ]);
 }
 
