@@ -12,6 +12,7 @@ import type {
 import { FailedPreconditionError, TooLargeError } from "../../shared/errors/cluster-error.js";
 import { canaryRevision } from "../../shared/model/canary.js";
 import { hasFailed } from "../../shared/model/release.js";
+import { serviceName } from "../../shared/model/service.js";
 import type { StoredRecord } from "../../shared/records/record.js";
 import { findRecord, listRecords } from "../records/core/read-records.js";
 import { createRecord, removeRecord, updateRecord } from "../records/write-records.js";
@@ -24,6 +25,7 @@ import {
   type History,
   isUnconfirmed,
   isUnrecorded,
+  remainsOfFailure,
   undoTarget,
 } from "./core/history.js";
 import { releaseKey, releaseRecords, releasesOf } from "./core/read-releases.js";
@@ -87,7 +89,13 @@ export function beginDeployment(
 /** A rollback must be able to return to the stack as it was, whichever commands have made it so. */
 function recordFoundStack(tx: Transaction, stack: string, content: StackContent): void {
   const latest = releaseRecords(tx.view, stack).at(-1);
-  const confirmed = isStackRunning(tx.view, stack) && { WasRunning: true };
+  const rolledBack = servicesOf(tx.view, stack)
+    .filter(({ update }) => update?.state === "rollback_completed")
+    .map(({ frame }) => serviceName(frame));
+  const works =
+    isStackRunning(tx.view, stack) &&
+    !remainsOfFailure(historyOf(tx.view, stack), content.Services, rolledBack);
+  const confirmed = works && { WasRunning: true };
   if (latest !== undefined && isUnconfirmed(latest.facts, content.digest)) {
     const { release } = latest.facts;
     // Its client did not wait to see which services complete, and which canaries are promoted.

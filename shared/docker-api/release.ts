@@ -71,7 +71,7 @@ export const Release = reply(
     /** A rollback has that of its target, and a found release that of its predecessor without the commit. */
     Source: ReleaseSource,
     RollbackOf: Uint64,
-    /** No client saw it succeed, but its services ran when the next deployment began. */
+    /** No client saw it succeed, but its services ran when the next deployment began, and it is no remainder of a failure. */
     WasRunning: Flag,
     /** Its services and files are not stored, so no rollback can return to it. */
     IsTooLarge: Flag,

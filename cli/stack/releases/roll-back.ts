@@ -9,6 +9,7 @@ import type {
 import { type CommandContext, printLine } from "../../context.js";
 import { PartialFailureError } from "../../errors.js";
 import { inspectService } from "../../operations/apply-update.js";
+import { unless } from "../../optional-answer.js";
 import { type DeployFlags, timeoutMsOf } from "../deploy-flags.js";
 import { finishDeployment } from "../finish-deployment.js";
 import { awaitFormerWriters } from "../former-writers.js";
@@ -89,8 +90,25 @@ export async function rollBack(context: CommandContext, rollback: Rollback): Pro
     throw new PartialFailureError([
       ending.error.message,
       `The rollback has failed. To try it again, run: ${rollbackCommandLine(context, stack, to)}`,
+      ...(ending.result === undefined ? [] : await otherChoice(context, stack, to)),
     ]);
   printLine(context.stdout, resultLine(ending.result));
+}
+
+async function otherChoice(
+  context: CommandContext,
+  stack: string,
+  tried: number,
+): Promise<string[]> {
+  const releases = await unless(
+    "failed",
+    context.client.request("GET /skep/v1/stacks/:id/releases", { id: stack }),
+  );
+  const last = releases?.findLast(({ Outcome }) => Outcome === "succeeded");
+  if (last === undefined || [last.Number, last.RollbackOf].includes(tried)) return [];
+  return [
+    `To return to the last release that succeeded, run: ${rollbackCommandLine(context, stack, last.Number)}`,
+  ];
 }
 
 async function carryOut(

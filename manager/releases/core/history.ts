@@ -1,5 +1,5 @@
 /** Decides what the history of a stack stores and keeps, and to which release a rollback returns. */
-import type { Release } from "../../../shared/docker-api/release.js";
+import type { Release, ReleasedService } from "../../../shared/docker-api/release.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { hasFailed, hasWorked, RELEASES_KEPT } from "../../../shared/model/release.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
@@ -21,7 +21,9 @@ function defaultTarget(history: History, digest: string): Release | undefined {
   const { release } = latest;
   // The services may have rolled back by themselves, so the target can equal the present stack.
   if (!hasWorked(release))
-    return numbered(history, release.RollbackOf)?.release ?? newestWorking(history, () => true);
+    return (
+      numbered(history, wantedBy(history, release))?.release ?? newestWorking(history, () => true)
+    );
   if (latest.digest !== digest) return release;
   const origin = originOf(history, latest);
   if (origin === undefined) return undefined;
@@ -67,9 +69,15 @@ function newestWorking(history: History, isWanted: (entry: Entry) => boolean): R
     const { release } = entry;
     if (release.Number > limit) continue;
     if (hasWorked(release) && isWanted(entry)) return release;
-    limit = release.RollbackOf ?? limit;
+    limit = wantedBy(history, release) ?? limit;
   }
   return undefined;
+}
+
+/** The target of a rollback. One that has never worked is given up when the rollback to it fails. */
+function wantedBy(history: History, { Outcome, RollbackOf }: Release): number | undefined {
+  const target = numbered(history, RollbackOf)?.release;
+  return Outcome === "failed" && target && !hasWorked(target) ? undefined : RollbackOf;
 }
 
 /** What a rollback restores: no migrations, and the number of replicas only where the file sets it. */
@@ -127,6 +135,30 @@ export function isUnrecorded(history: History, digest: string): boolean {
 /** Whether no client has seen how this release, which the stack still has, turned out. */
 export function isUnconfirmed(latest: Entry, digest: string): boolean {
   return latest.digest === digest && !hasWorked(latest.release) && !hasFailed(latest.release);
+}
+
+/**
+ * Whether the stack is what remains of a release that has failed, or was taken back in part. Its tasks may
+ * all run, although its routes do not answer or its versions do not fit each other.
+ * @param rolledBack the names of the services whose last update was a rollback
+ */
+export function remainsOfFailure(
+  history: History,
+  present: readonly ReleasedService[],
+  rolledBack: readonly string[],
+): boolean {
+  const deployed = history.findLast(
+    ({ release }) => release.Outcome !== "found" || hasWorked(release),
+  )?.release;
+  if (deployed === undefined || hasWorked(deployed)) return false;
+  return (
+    hasFailed(deployed) ||
+    deployed.Services.some(
+      ({ Digest, HasCanaries, Name }) =>
+        (HasCanaries === true || rolledBack.includes(Name)) &&
+        !present.some((one) => one.Digest === Digest),
+    )
+  );
 }
 
 /** Whether a deployment that has changed nothing is worth a release. A new commit alone is not. */
