@@ -84,11 +84,14 @@ export function defineCommand<F extends FlagSet>(definition: CommandDefinition<F
 
 function checkArguments(args: readonly string[], count: ArgumentCount, commandPath: string): void {
   if (args.length >= count.min && args.length <= count.max) return;
-  throw new UsageError(`'${commandPath}' ${requirement(count)} (see '${commandPath} --help')`);
+  throw new UsageError(
+    `'${commandPath}' ${requirement(count, args.length)} (see '${commandPath} --help')`,
+  );
 }
 
-function requirement({ min, max }: ArgumentCount): string {
+function requirement({ min, max }: ArgumentCount, given: number): string {
   if (max === 0) return "accepts no arguments";
-  const noun = min === 1 ? "argument" : "arguments";
-  return min === max ? `requires ${min} ${noun}` : `requires at least ${min} ${noun}`;
+  const [bound, limit] = given < min ? ["at least", min] : ["at most", max];
+  const noun = limit === 1 ? "argument" : "arguments";
+  return min === max ? `requires ${limit} ${noun}` : `requires ${bound} ${limit} ${noun}`;
 }

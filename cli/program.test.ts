@@ -99,6 +99,7 @@ describe("a usage error prints one line with a hint to stderr", () => {
       1,
       "'skep service create' requires at least 1 argument (see 'skep service create --help')",
     ],
+    ["deploy a b", 1, "'skep deploy' requires at most 1 argument (see 'skep deploy --help')"],
     ["service ls x", 1, "'skep service ls' accepts no arguments (see 'skep service ls --help')"],
     [
       "service update",
