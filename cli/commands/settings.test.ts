@@ -63,6 +63,10 @@ test.each<[Keys, RegExp]>([
     /skep.a of a config/,
   ],
   [{ service: "x-schedule: { cron: '@daily', timezone: Berlin }" }, /:2: .*unknown time zone/],
+  [
+    { service: "x-schedule: '@daily', deploy: { update_config: { delay: 1s } }" },
+    /:2: .*x-schedule makes the service a job/,
+  ],
   [{ volume: "x-backup: { timezone: UTC, time_zone: UTC }" }, /has both timezone and time_zone/],
 ])("both commands name the right form for %j", async (keys, message) => {
   using folder = new ProjectFolder({ "compose.yaml": compose(keys) });

@@ -54,6 +54,12 @@ export function serviceSpec(
   const { stack } = context;
   const problem = serviceNameProblem(scopedName(stack, name));
   if (problem !== undefined) throw new ComposeFileError(problem);
+  if ("x-schedule" in service && deploy.update_config !== undefined)
+    throw new ComposeFileError(
+      "x-schedule makes the service a job, which cannot have update_config",
+      "deploy",
+      "update_config",
+    );
   const { Labels: labels } = withStoredLabels({ Labels: stackLabels(stack, deploy.labels) });
   const task = taskSpec(name, service, context);
   return omitUndefined({
