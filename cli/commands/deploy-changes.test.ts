@@ -87,7 +87,7 @@ describe("the same content keeps the tasks", () => {
 describe("the plan", () => {
   test.each([
     ["", "update_config.order: start-first avoids that"],
-    [VOLUME, "both would write to myshop_data"],
+    [VOLUME, "the service writes to myshop_data"],
     ["ports: [{ target: 80, published: 81, mode: host }]", "the same port"],
     ["deploy: { replicas: 2, update_config: { parallelism: 0 } }", "all of its 2 tasks"],
   ])("names the interruption of a service with %j", async (keys, why) => {

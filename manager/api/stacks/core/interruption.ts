@@ -37,7 +37,7 @@ function whyStoppedFirst({ frame, template }: AcceptedSpec, count: number): stri
   if (frame.UpdateConfig?.Order === "start-first") return `${what}, as no node has room for both`;
   if (count > 1) return `${what}; a lower update_config.parallelism avoids that`;
   const written = writtenMount(template);
-  if (written !== undefined) return `${what}, as both would write to ${written.Source ?? ""}`;
+  if (written !== undefined) return `${what}, as the service writes to ${written.Source ?? ""}`;
   if (frame.EndpointSpec?.Ports?.some(({ PublishMode }) => PublishMode === "host"))
     return `${what}, which needs the same port of a host`;
   return `${what}; update_config.order: start-first avoids that`;
