@@ -70,6 +70,7 @@ test("a long deployment renews its lease", async () => {
 test("a second deployment waits for a suspended one, which then changes nothing more", async () => {
   const second = async (): Promise<void> => {
     expect(await shop.history()).toEqual(["1 running"]);
+    expect((await shop.swarm.skep("rollback -p myshop 99")).stderr).toMatch(/^.*no release 99/);
     expect((await shop.deploy(web("web:2"), "--timeout 5s")).stderr).toContain("is still running");
     const { stderr } = await shop.deployed("services: { db: { image: db } }");
     expect(stderr).toMatch(/^Waiting for the deployment of myshop that local/);
@@ -89,17 +90,35 @@ test("a client that has lost its lease after its last change reports no success"
   expect([run.status, run.stderr]).toEqual([1, expect.stringContaining("lost its lease")]);
 });
 
-test("Ctrl-C frees the stack at once", async () => {
+test("Ctrl-C frees the stack at once, and says how to undo the deployment", async () => {
+  await shop.deployed(web("web:1"));
   const control = new AbortController();
   const press = (): Promise<void> => {
     control.abort(new Error("interrupted"));
     return Promise.resolve();
   };
-  const run = await shop.deploy(web("web"), "", {
+  const run = await shop.deploy(web("web"), "--rollback", {
     ...suspended(press),
     interrupted: control.signal,
   });
-  expect([run.status, await shop.history()]).toEqual([130, ["1 interrupted +web"]]);
+  expect([run.status, (await shop.history()).at(-1)]).toEqual([130, "2 interrupted web"]);
+  expect(run.stderr).toMatch(/was interrupted.*\nTo undo it, run: skep rollback -p myshop 1\n/);
+});
+
+test("a quiet deployment says that an update holds at its canaries", async () => {
+  await shop.deployed(web("web:1"));
+  const run = await shop.deployed(web("web:2", "deploy: { labels: { skep.canary: '1' } }"), "-q");
+  expect(run.stderr).toContain("`skep service promote myshop_web`");
+});
+
+test("a Compose file that cannot be read gets a hint at -p", async () => {
+  const { composeFile, files } = shop.folder;
+  shop.folder.write("compose.yaml", "services: [");
+  const { stderr } = await shop.swarm.skep("rollback", {
+    files,
+    env: { COMPOSE_FILE: composeFile },
+  });
+  expect(stderr).toMatch(/compose.yaml:1: .*name the stack with -p/s);
 });
 
 test("`stack rm` removes the history, and ends a running deployment", async () => {

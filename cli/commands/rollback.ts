@@ -1,5 +1,6 @@
 /** `skep rollback`: returns a project's stack to an earlier release. */
 import { AT_MOST_ONE_ARGUMENT, defineCommand } from "../command.js";
+import { UsageError } from "../errors.js";
 import { DEPLOY_FLAGS } from "../stack/deploy-flags.js";
 import { PROJECT_FLAGS } from "../stack/project-flags.js";
 import { findReleases, releaseNumber } from "../stack/releases/find-releases.js";
@@ -17,8 +18,12 @@ export const rollbackCommand = defineCommand({
     const { currentStack } = await import("../stack/current-stack.js");
     const { planRollback, rollBack } = await import("../stack/releases/roll-back.js");
     const stack = currentStack(context, flags);
-    // For its messages: an earlier manager answers the other routes only with "page not found".
-    await findReleases(context.client, stack);
+    const releases = await findReleases(context.client, stack);
+    // The manager would say so only after the wait for another deployment.
+    if (to !== undefined && !releases.some(({ Number }) => Number === to))
+      throw new UsageError(
+        `stack ${stack} has no release ${to}: choose one from \`skep history -p ${stack}\``,
+      );
     if (flags.plan === true) await planRollback(context, { stack, to, flags });
     else await rollBack(context, { stack, to, flags });
   },

@@ -1,7 +1,7 @@
 /** Finds the name that `skep deploy` gives to the stack of the current folder. */
 import type { CommandContext } from "../context.js";
 import { UsageError } from "../errors.js";
-import { Problems } from "./core/problems.js";
+import { ComposeFileError, Problems } from "./core/problems.js";
 import { chosenFiles } from "./file-flags.js";
 import { findFiles } from "./find-files.js";
 import { ProjectFiles } from "./project-files.js";
@@ -12,8 +12,15 @@ type Folder = Pick<CommandContext, "env" | "readText">;
 
 /** @throws UsageError outside a project, ComposeFileError */
 export function currentStack(context: Folder, flags: ProjectFlags): string {
-  const name = findCurrentStack(context, flags);
-  if (name !== undefined) return name;
+  try {
+    const name = findCurrentStack(context, flags);
+    if (name !== undefined) return name;
+  } catch (error) {
+    if (!(error instanceof ComposeFileError)) throw error;
+    throw new ComposeFileError(
+      `${error.message}\nTo use the deployed services without this file, name the stack with -p.`,
+    );
+  }
   throw new UsageError(
     "this folder has no compose.yaml: name the stack with -p, or its Compose file with -c",
   );

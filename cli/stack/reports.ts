@@ -2,7 +2,7 @@
 import type { DeploymentResult } from "../../shared/docker-api/release.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { StackPlan } from "../../shared/docker-api/stack-plan.js";
-import type { CommandContext } from "../context.js";
+import { type CommandContext, printLine } from "../context.js";
 import type { DeployFlags } from "./deploy-flags.js";
 import { finishDeployment } from "./finish-deployment.js";
 import { type StackChanges, stackPlanSummary } from "./plan-stack.js";
@@ -33,7 +33,10 @@ export function fullReport(context: CommandContext, flags: Flags): DeployReport 
         isDetached: flags.detach === true,
         output: "summary",
       }),
-    released: (result) => context.stdout.write(`${resultLine(result)}\n`),
+    released(result) {
+      printLine(context.stdout, resultLine(result));
+      printHolds(context, flags, result);
+    },
   };
 }
 
@@ -52,6 +55,17 @@ export function dockerReport(context: CommandContext, flags: Flags): DeployRepor
         isDetached: flags.detach === true,
         output: flags.quiet === true ? "quiet" : "routes",
       }),
-    released: () => undefined,
+    released: (result) => printHolds(context, flags, result),
   };
+}
+
+/** Without `--quiet`, the progress has said so. */
+function printHolds({ stderr }: CommandContext, flags: Flags, { Release }: DeploymentResult): void {
+  if (flags.quiet !== true || flags.detach === true) return;
+  for (const { HasCanaries, Name } of Release?.Services ?? [])
+    if (HasCanaries === true)
+      printLine(
+        stderr,
+        `An update holds at its canaries: run \`skep service promote ${Name}\` or \`skep service abort ${Name}\``,
+      );
 }

@@ -46,6 +46,15 @@ export async function deployRelease(
   });
   if (ending.kind === "done") return ending.result;
   const { IsStored, Release: release, RollbackTo: to } = ending.result ?? {};
+  if (ending.kind === "interrupted") {
+    printLine(
+      context.stderr,
+      "The deployment was interrupted, and is not rolled back. Updates that have begun continue.",
+    );
+    if (to !== undefined)
+      printLine(context.stderr, `To undo it, run: ${rollbackCommandLine(context, stack, to)}`);
+    throw ending.error;
+  }
   const failure = (advice: string): PartialFailureError =>
     new PartialFailureError([ending.error.message, advice]);
   if (IsStored !== true || release?.Outcome !== "failed")

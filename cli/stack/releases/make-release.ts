@@ -10,6 +10,11 @@ export type Prepare = (context: CommandContext) => Promise<() => Promise<void>>;
 
 export type Ending =
   | { readonly kind: "done"; readonly result: DeploymentResult }
+  | {
+      readonly kind: "interrupted";
+      readonly error: unknown;
+      readonly result: DeploymentResult | undefined;
+    }
   /** Without a result, no manager could be reached, and the lease expires. */
   | {
       readonly kind: "failed";
@@ -19,7 +24,7 @@ export type Ending =
 
 /**
  * @param planned the outcome if nothing fails, and the rollback if something does
- * @throws what `prepare` throws; the reason of Ctrl-C; FailedPreconditionError the lease was lost
+ * @throws what `prepare` throws; FailedPreconditionError the lease was lost
  */
 export async function makeRelease(
   lease: Lease,
@@ -36,11 +41,11 @@ export async function makeRelease(
     context.interrupted.throwIfAborted();
   } catch (error) {
     if (context.interrupted.aborted || !(error instanceof ClusterError)) {
-      await unless(
+      const result = await unless(
         "failed",
         lease.end({ Outcome: "interrupted", Message: "its client was stopped" }),
       );
-      throw error;
+      return { kind: "interrupted", error, result };
     }
     // The indented lines have the output of tasks, which must not be stored.
     const Message = error.message

@@ -86,6 +86,7 @@ export async function rollBack(context: CommandContext, rollback: Rollback): Pro
     return () => carryOut(leased, plan, { ...rollback, id });
   };
   const ending = await makeRelease(lease, prepare, { Outcome: "succeeded" });
+  if (ending.kind === "interrupted") throw ending.error;
   if (ending.kind === "failed")
     throw new PartialFailureError([
       ending.error.message,
