@@ -52,7 +52,7 @@ export async function pinImage(
 }
 
 /** A digest would make nodes pull an image although they have one of that name. */
-export function prefersLocalImage({ ContainerSpec }: TaskSpec = {}): boolean {
+function prefersLocalImage({ ContainerSpec }: TaskSpec = {}): boolean {
   return ["missing", "never"].includes(containerOptions(ContainerSpec).pull ?? "");
 }
 

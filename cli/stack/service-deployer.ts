@@ -9,13 +9,13 @@ import { type CommandContext, printLine } from "../context.js";
 import { inspectService, updateRequest } from "../operations/apply-update.js";
 import { checkLeaderKnowsSchedules } from "../operations/check-schedule.js";
 import { registryAuthFor } from "../operations/registry-auth.js";
-import { pinImage, prefersLocalImage, withFormerDigest } from "../operations/resolve-image.js";
+import { pinImage, withFormerDigest } from "../operations/resolve-image.js";
 import type { ImageResolution } from "./deploy-flags.js";
 import { modeOf, removeAndWait } from "./mode-change.js";
 import type { DeployedService } from "./roll-out.js";
 import { requestedImage } from "./specs/image-name.js";
 import { IMAGE_LABEL } from "./specs/stack-names.js";
-import { storedCopyOf, unshippedWarning } from "./unshipped-images.js";
+import { nameOfCopy, storedCopyOf, unshippedWarning } from "./unshipped-images.js";
 
 const NO_LOGIN = encodeRegistryAuth("{}");
 
@@ -120,24 +120,42 @@ export class ServiceDeployer {
     const { resolveImage } = this.#options;
     const { Labels: labels, TaskTemplate: former } = before?.Spec ?? {};
     const task = { ContainerSpec: { Image: requestedImage(named) } };
-    const isLocal = containerOptions(spec.TaskTemplate?.ContainerSpec).pull === "never";
+    const { pull } = containerOptions(spec.TaskTemplate?.ContainerSpec);
     const other =
-      isLocal &&
+      pull === "never" &&
       !named.includes("@") &&
       (await this.#findElsewhere(task.ContainerSpec.Image, named));
     if (other) return { ContainerSpec: { Image: other } };
-    if (prefersLocalImage(spec.TaskTemplate)) return withRunningImage(task, spec, former);
     const lookUp = (): Promise<TaskSpec> =>
       pinImage(this.#context, task, this.#registryAuth(spec), former, (image) =>
         this.#findElsewhere(image, named),
       );
-    if (this.#options.unbuilt.includes(named)) return task;
+    if (pull === "never" || this.#options.unbuilt.includes(named)) return task;
+    if (pull === "missing") return await this.#keepImage(task, former, lookUp);
     if (resolveImage === "always") return await lookUp();
     if (labels?.[IMAGE_LABEL] !== named) return resolveImage === "never" ? task : await lookUp();
     // As with Docker, the service keeps its image while the file names the same one.
     const kept = withFormerDigest(task, former);
     const image = former?.ContainerSpec?.Image;
     return kept !== task || image === undefined ? kept : { ContainerSpec: { Image: image } };
+  }
+
+  /** A service keeps the digest that it has, and gets none unless it needs the cluster's copy. */
+  async #keepImage(
+    task: TaskSpec,
+    former: TaskSpec | undefined,
+    lookUp: () => Promise<TaskSpec>,
+  ): Promise<TaskSpec> {
+    const image = task.ContainerSpec?.Image ?? "";
+    if (isStored(task) || image.includes("@")) return task;
+    for (const named of [task, { ContainerSpec: { Image: nameOfCopy(image) } }]) {
+      const kept = withFormerDigest(named, former);
+      if (kept !== named) return kept;
+    }
+    if (this.#options.resolveImage === "never") return task;
+    if ((await storedCopyOf(this.#context.client, image)) === undefined) return task;
+    const found = await lookUp();
+    return isStored(found) ? found : task;
   }
 
   /**
@@ -170,11 +188,8 @@ export class ServiceDeployer {
   }
 }
 
-/** With the pull policy `missing`, a service that has a digest keeps it. */
-function withRunningImage(task: TaskSpec, spec: ServiceSpec, former?: TaskSpec): TaskSpec {
-  const { pull } = containerOptions(spec.TaskTemplate?.ContainerSpec);
-  const isStored = parseStoreReference(task.ContainerSpec?.Image ?? "") !== undefined;
-  return pull === "missing" && !isStored ? withFormerDigest(task, former) : task;
+function isStored({ ContainerSpec }: TaskSpec): boolean {
+  return parseStoreReference(ContainerSpec?.Image ?? "") !== undefined;
 }
 
 /** A digest is pulled only where it is missing anyway, so adding that policy must not replace tasks. */

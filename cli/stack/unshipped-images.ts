@@ -5,12 +5,16 @@ import { unless } from "../optional-answer.js";
 
 const HOSTS_SHOWN = 3;
 
+export function nameOfCopy(image: string): string {
+  return `${STORE_HOST}/${storeNameOf(image)}`;
+}
+
 /** Finds what `skep image push` has stored for it. */
 export async function storedCopyOf(
   client: Client,
   image: string,
 ): Promise<{ name: string; digest: string; isOfAdmin: boolean } | undefined> {
-  const name = `${STORE_HOST}/${storeNameOf(image)}`;
+  const name = nameOfCopy(image);
   // A manager of an earlier release has neither this route nor the next.
   const images = await unless("missing", client.request("GET /skep/v1/images"));
   const found = images?.find(({ Names }) => Names.includes(name));
