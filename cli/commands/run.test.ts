@@ -72,7 +72,7 @@ test("it has the deployed settings with those of the flags, and nothing that bri
 
 test("a deployment leaves it alone, ps shows it, and it goes with its stack", async () => {
   await deploy();
-  await skep("run -d --name myshop_once web");
+  await skep("run -d --name myshop_once web serve");
   const before = await swarm.service("myshop_once");
   folder.write("shared", "2");
   await deploy("--prune");

@@ -11,6 +11,7 @@ import { currentStack } from "../stack/current-stack.js";
 import { findNamed } from "../stack/deployed-services.js";
 import { readEnvFile } from "../stack/read-env-file.js";
 import { ofStack } from "../stack/stack-objects.js";
+import { checkNoSecondServer, noteNewerSpec } from "./deployed-checks.js";
 import { outlastElection } from "./outlast-election.js";
 import type { RunFlags } from "./run-flags.js";
 import type { OneOff } from "./run-one-off.js";
@@ -36,7 +37,11 @@ export async function oneOffOf(context: CommandContext, line: RunLine): Promise<
   const existing = await outlastElection(context, () =>
     context.client.request("GET /services", ofStack(stack)),
   );
-  const deployed = flags.build === true ? undefined : findNamed(stack, existing, service);
+  const found = findNamed(stack, existing, service);
+  const isBare = line.command.length === 0 && flags.entrypoint === undefined;
+  if (found !== undefined && isBare) await checkNoSecondServer(context, found);
+  const deployed = flags.build === true ? undefined : found;
+  if (deployed !== undefined) await noteNewerSpec(context, stack, deployed);
   // Standard output belongs to the command.
   const aside = { ...context, stdout: context.stderr };
   const { Name = "", TaskTemplate: template = {} } =
