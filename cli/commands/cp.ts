@@ -29,6 +29,8 @@ const GO_SYMBOLIC_LINK = 2 ** 27;
 /** `TASK:PATH` */
 interface RemotePath {
   readonly task: string;
+  /** As the user wrote it, while `task` may become an id. */
+  readonly name: string;
   readonly path: string;
 }
 
@@ -76,8 +78,9 @@ export const cpCommand = defineCommand({
 function parseRemote(text: string): RemotePath | undefined {
   const at = text.indexOf(":");
   if (at <= 0 || /^[/.]/.test(text)) return undefined;
+  const name = text.slice(0, at);
   // Paths are relative to the root of the container.
-  return { task: text.slice(0, at), path: posix.join("/", text.slice(at + 1)) + suffixOf(text) };
+  return { name, task: name, path: posix.join("/", text.slice(at + 1)) + suffixOf(text) };
 }
 
 /** `posix.join` drops it, and it means the contents of a folder. */
@@ -134,7 +137,7 @@ async function copyToTask(
   };
   if (local === "-") {
     if (destination.kind !== "directory")
-      throw new BadValueError(`destination "${remote.task}:${remote.path}" must be a directory`);
+      throw new BadValueError(`destination "${remote.name}:${remote.path}" must be a directory`);
     await upload(input.open(), destination.path);
     return;
   }
@@ -185,7 +188,7 @@ function isDirectory(mode: number): boolean {
 async function requireStat(client: Client, remote: RemotePath, path: string): Promise<PathStat> {
   const found = await statRemote(client, remote, path);
   if (found !== undefined) return found;
-  throw new BadValueError(`no file ${path} in ${remote.task}`);
+  throw new BadValueError(`no file ${path} in ${remote.name}`);
 }
 
 /** @returns undefined if there is no such file */
@@ -214,5 +217,6 @@ async function statRemote(
 function explainFile(error: unknown): never {
   const { code, message, path } = error as NodeJS.ErrnoException;
   if (code === undefined || path === undefined) throw error;
-  throw new BadValueError(message, { cause: error });
+  const text = code === "ENOENT" ? `${path}: no such file or folder` : message;
+  throw new BadValueError(text, { cause: error });
 }

@@ -84,6 +84,7 @@ test.each([
   ["restart cron", "skep service run shop_cron"],
   ["exec web.3 sh", "shop_web has no running replica 3"],
   ["exec migrate sh", "shop_migrate has no running task"],
+  ["exec cli sh", "stack shop has no service cli (it has cron, migrate, seed, web)"],
   ["cp - web:/", "choose it with --index"],
 ])("%s says what is wrong", async (line, message) => {
   const { status, stderr } = await skep(line);

@@ -107,6 +107,14 @@ test("a service of an inactive profile gets its own objects, and changes no depl
   expect(await swarm.service("myshop_web")).toEqual(before);
 });
 
+test("--quiet leaves out the progress, but no warning", async () => {
+  await deploy();
+  folder.write("shared", "2");
+  expect((await skep("run -dq cli")).stderr).toMatch(
+    /^COMPOSE_FILE .*\nmyshop_shared has changed.*\n$/,
+  );
+});
+
 test.each([
   ["image: missing", "web", "missing"],
   [

@@ -4,7 +4,7 @@ import type { Task } from "../../shared/docker-api/task.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { type CommandContext, printLine } from "../context.js";
 import type { Client } from "../daemon/client.js";
-import { UsageError } from "../errors.js";
+import { DaemonResponseError, UsageError } from "../errors.js";
 import { filterQuery } from "../flags/filter.js";
 import type { FlagSet, FlagValues } from "../flags/flag.js";
 import { uint } from "../flags/numbers.js";
@@ -12,6 +12,7 @@ import { unless } from "../optional-answer.js";
 import { deployedStack, selectNamed } from "../stack/deployed-services.js";
 import { PROJECT_FLAGS } from "../stack/project-flags.js";
 import { scopedName } from "../stack/specs/stack-names.js";
+import { ofStack } from "../stack/stack-objects.js";
 
 /** So many are named in the message about a service with several. */
 const TASKS_SHOWN = 5;
@@ -57,7 +58,13 @@ async function impliedService(
   if (stack === undefined) return undefined;
   const own = scopedName(stack, name);
   const service = await serviceNamed(client, own);
-  if (service === undefined) return undefined;
+  if (service === undefined) {
+    if (!(await isUnknown(client, name, reference))) return undefined;
+    const services =
+      (await unless("refused", client.request("GET /services", ofStack(stack)))) ?? [];
+    // Its error lists the services that the stack has.
+    return services.length === 0 ? undefined : selectNamed(stack, services, [name])[0];
+  }
   // The engine also takes `db` for the beginning of an id.
   const local = await unless(
     "refused",
@@ -70,6 +77,14 @@ async function impliedService(
     `Using ${reference}, which is not of this project: for ${own}, add -p ${stack}`,
   );
   return undefined;
+}
+
+async function isUnknown(client: Client, name: string, reference: string): Promise<boolean> {
+  if (name.includes(".") || (await serviceNamed(client, name)) !== undefined) return false;
+  return await client.request("GET /containers/:id/json", { id: reference }).then(
+    () => false,
+    (error: unknown) => error instanceof DaemonResponseError && error.code === "not-found",
+  );
 }
 
 /** @param index a slot; the tasks of a global service are counted @throws UsageError there is none */
