@@ -32,7 +32,7 @@ test("a change by hand does not turn a failed release into one that has worked",
   await shop.deployed(web("web:1"));
   await shop.deploy(web("web:2", "x-route: shop.test:80"));
   await changeByHand("web");
-  // A refused deployment stores what it finds, and the next one finds the same.
+  // A refused deployment stores the found stack, and the next one finds the same.
   await shop.deploy(`${web("web", "secrets: [key]")}secrets: { key: { external: true } }`);
   const { stderr } = await shop.deploy(web("missing"), "--rollback");
   expect(await plan()).toContain("to release 1 ");

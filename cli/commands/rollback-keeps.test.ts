@@ -1,4 +1,4 @@
-// What a rollback leaves as it is, in a simulated swarm.
+// What a rollback leaves unchanged, in a simulated swarm.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import type { TaskId } from "../../shared/model/ids.js";

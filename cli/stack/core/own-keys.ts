@@ -25,7 +25,7 @@ export function outdentedKey(path: string): string | undefined {
   return own && intendedKey(own.key);
 }
 
-/** @returns `timezone` for `time_zone` in `x-schedule`, and any other key as it is */
+/** @returns `timezone` for `time_zone` in `x-schedule`, and any other key unchanged */
 export function settingKey(parent: string, key: string): string {
   const group = GROUPS.find(({ compose }) => compose?.key === parent);
   return group?.settings.find(({ aliases }) => aliases?.includes(key))?.key ?? key;

@@ -24,7 +24,7 @@ import { authorOf } from "./history-view.js";
 
 const RENEWAL_PERIOD_MS = LEASE_MS / 6;
 
-/** After Ctrl-C, nobody should wait for a manager that is silent: the lease also ends by itself. */
+/** After Ctrl-C, the user should not wait for a manager that is silent: the lease also ends by itself. */
 const END_AFTER_INTERRUPTION_MS = 3 * SECOND_MS;
 
 const HTTP_BAD_REQUEST = 400;

@@ -1,11 +1,11 @@
-// Random histories, beside a model that has only a pile of the versions that have worked.
+// Compares random histories with a model that has only a pile of the versions that have worked.
 import { expect, test } from "vitest";
 
 import type { Release } from "../../../shared/docker-api/release.js";
 import { seededRandom } from "../../../shared/ports/random.js";
 import { chooseTarget, type History, undoTarget } from "./history.js";
 
-/** A stack of a server and a migration, which rollbacks leave as it is. */
+/** A stack of a server and a migration, which rollbacks do not change. */
 class Stack {
   history: History = [];
   web = "";
