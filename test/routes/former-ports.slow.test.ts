@@ -9,7 +9,8 @@ import { beforeAll, expect, onTestFinished, test } from "vitest";
 
 import type { ServiceId } from "../../shared/model/ids.js";
 import { poolName } from "../../worker/network/dns/core/router-names.js";
-import { caddyConfig, type Json } from "../../worker/router/core/caddy-config.js";
+import { caddyConfig } from "../../worker/router/core/caddy-config.js";
+import type { Json } from "../../worker/router/core/caddy-responses.js";
 import { eventuallyPasses } from "../e2e/eventually.js";
 import { callApi, requestApi } from "../setup/api-client.js";
 import { condaObstacle } from "../setup/conda.mjs";

@@ -14,14 +14,9 @@ import { routeAddress } from "../../shared/model/route.js";
 import type { RouterReport, RouteTable } from "../../shared/model/route-table.js";
 import { ADMIN_SOCKET } from "../../shared/model/router.js";
 import type { Clock } from "../../shared/ports/clock.js";
-import {
-  caddyConfig,
-  type Json,
-  PROBE_PASSED,
-  probeConfig,
-  RELOADING,
-} from "./core/caddy-config.js";
+import { caddyConfig, PROBE_PASSED, probeConfig, RELOADING } from "./core/caddy-config.js";
 import { REQUEST_LOG } from "./core/caddy-logging.js";
+import type { Json } from "./core/caddy-responses.js";
 import { asCaddyfile, handlerOf, withOwnLines } from "./core/directives.js";
 import { RequestLog } from "./request-log.js";
 import type { RouterPorts } from "./router-ports.js";

@@ -3,7 +3,7 @@
  * and every private key, so only handlers that change requests and answers are accepted.
  */
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
-import type { Json } from "./caddy-config.js";
+import type { Json } from "./caddy-responses.js";
 
 /** `map` can recurse until Caddy ends, `vars` expands a client's text, and `basic_auth` has any cost. */
 const HANDLERS = new Set([
