@@ -38,7 +38,12 @@ export type RouteStatus = Static<typeof RouteStatus>;
 
 export const RouterStatus = reply(
   { NodeID: Text, Hostname: Text, State: choice("ready", "pending", "failing") },
-  { Problem: Text },
+  {
+    Problem: Text,
+    /** Whether it should get visitors. Managers before release 0.4.0 do not say. */
+    Health: choice("healthy", "unhealthy"),
+    HealthReason: Text,
+  },
 );
 export type RouterStatus = Static<typeof RouterStatus>;
 

@@ -47,6 +47,8 @@ export interface RouterReport {
   readonly sequence: number;
   /** Why it does not serve a newer one; empty if there is no such problem. */
   readonly problem: string;
+  /** Why its health URL answers 503; empty or absent if it does not. */
+  readonly unhealthy?: string;
   /** The routes whose directives or certificate Caddy has refused, by `routeAddress`. */
   readonly refused: readonly { readonly address: string; readonly problem: string }[];
   readonly traffic: readonly RevisionTraffic[];

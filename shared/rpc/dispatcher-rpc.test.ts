@@ -20,6 +20,7 @@ const UP: {
       report: {
         sequence: 7,
         problem: "",
+        unhealthy: "it is about to stop",
         refused: [{ address: "shop.test/api", problem: "the handler file_server is not allowed" }],
         traffic: [
           {

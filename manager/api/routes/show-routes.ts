@@ -20,6 +20,7 @@ import {
   routerService,
   takenPort,
 } from "../../routes/core/claimed-routes.js";
+import { routersHealth } from "../../routes/core/healthy-routers.js";
 import { readRouteFiles } from "../../routes/route-files.js";
 import type { RouterObservations } from "../../routes/route-publisher.js";
 import { taskName } from "../../store/core/task-name.js";
@@ -98,16 +99,17 @@ function showRoute(
 function findRouters(view: StoreView, observed: RouterObservations | undefined): Router[] {
   const service = routerService(view);
   if (service === undefined) return [];
-  const nodes = view.nodes().toSorted((a, b) => (nodeHostname(a) < nodeHostname(b) ? -1 : 1));
-  return nodes.flatMap((node) => {
+  return routersHealth(view, (id) => observed?.reportOf(id)).flatMap(({ node, unhealthy }) => {
     const tasks = view.tasksOfNode(node.id).filter(({ serviceId }) => serviceId === service.id);
     if (!tasks.some(({ desired }) => shouldRun(desired))) return [];
     const [State, Problem] = routerFinding(node, tasks, service, observed);
-    const shown = {
+    const shown: RouterStatus = {
       NodeID: node.id,
       Hostname: nodeHostname(node),
       State,
       ...(Problem !== "" && { Problem }),
+      Health: unhealthy === undefined ? "healthy" : "unhealthy",
+      ...(unhealthy !== undefined && { HealthReason: unhealthy }),
     };
     return [{ node, shown, isServing: node.status.state === "ready" && tasks.some(isServing) }];
   });
