@@ -1,0 +1,135 @@
+/** A real Caddy with the router's configuration, on loopback, with tasks and a DNS server in this process. */
+import { spawn } from "node:child_process";
+import { randomInt } from "node:crypto";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { createServer, type IncomingMessage, request, type RequestListener } from "node:http";
+import { request as requestHttps, type RequestOptions } from "node:https";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+
+import { AUTHORITATIVE_ANSWER, decode, encode } from "dns-packet";
+import { beforeAll, expect, onTestFinished } from "vitest";
+
+import type { ServiceId } from "../../shared/model/ids.js";
+import type { RoutedTask } from "../../shared/model/node-networks.js";
+import { parseRoute } from "../../shared/model/route.js";
+import type { RouteTable, ServedRoute } from "../../shared/model/route-table.js";
+import { ADMIN_SOCKET, ROUTER_FOLDER } from "../../shared/model/router.js";
+import { ROUTER_RESOLVER } from "../../worker/network/dns/core/router-names.js";
+import { caddyConfig } from "../../worker/router/core/caddy-config.js";
+import type { DirectivesOf } from "../../worker/router/core/caddy-handlers.js";
+import { eventuallyPasses } from "../e2e/eventually.js";
+import { requestApi } from "../setup/api-client.js";
+import { condaObstacle } from "../setup/conda.mjs";
+import { describeIf } from "../setup/requirements.js";
+import { waitFor } from "../setup/wait-for.js";
+import { temporaryFolder } from "../test-host.js";
+import { CADDY, provideCaddy } from "./router-image.js";
+
+/** Each Caddy has an address of its own, so they need not be chosen. */
+const PORTS = { http: 20_080, https: 20_443 };
+
+export function describeWithCaddy(name: string, tests: () => void): void {
+  describeIf(name, condaObstacle(CADDY), () => {
+    beforeAll(async () => {
+      await provideCaddy();
+    }, 300_000);
+    tests();
+  });
+}
+
+/** @param written as users write a route; it is served over plain HTTP unless `more` has a scheme */
+export function served(written: string, more: Partial<ServedRoute> = {}): ServedRoute {
+  const { host, path, target } = parseRoute(written);
+  return { host, path, target, scheme: "http", serviceId: "web" as ServiceId, ...more };
+}
+
+export async function startTask(listener?: RequestListener, address = "127.0.0.1", port = 0) {
+  const server = createServer(listener).listen(port, address);
+  const stop = () => server.close().closeAllConnections();
+  onTestFinished(stop);
+  await once(server, "listening");
+  return { address, port: (server.address() as AddressInfo).port, stop };
+}
+
+interface Loading {
+  readonly directivesOf?: DirectivesOf;
+  readonly edit?: (json: string) => string;
+}
+
+/** It ends with the test. `folder` stands for the router's, and `pools` has the tasks of all services. */
+export async function startCaddy() {
+  const folder = await temporaryFolder();
+  const address = `127.${randomInt(1, 255)}.${randomInt(256)}.${randomInt(1, 255)}`;
+  const pools: Pools = { main: ["127.0.0.1"], canary: ["127.0.0.1"] };
+  const resolver = await startResolver(pools);
+  const admin = join(folder, ADMIN_SOCKET);
+  const env = { HOME: folder, CADDY_ADMIN: `unix/${admin}` };
+  const child = spawn(await provideCaddy(), ["run"], { env, cwd: folder });
+  onTestFinished(() => void child.kill("SIGKILL"));
+  let log = "";
+  for (const stream of [child.stdout, child.stderr])
+    stream.on("data", (chunk) => (log += String(chunk)));
+  await eventuallyPasses(() => requestApi(admin, { path: "/config/" }));
+  return {
+    address,
+    admin,
+    folder,
+    pools,
+    ports: PORTS,
+    log: () => log,
+    logged: (part: string) => waitFor(() => expect(log).toContain(part)),
+    ask: (url: string, options?: Asking) => ask(address, url, options),
+    async load(table: Partial<RouteTable>, { directivesOf, edit = String }: Loading = {}) {
+      const empty = { routes: [], certificates: [], challengeSuffix: "", trustedProxies: [] };
+      const whole = { sequence: 1, ...empty, ...table };
+      const json = JSON.stringify(caddyConfig(whole, (route) => directivesOf?.(route)))
+        .replaceAll(ROUTER_RESOLVER, resolver)
+        .replaceAll(ROUTER_FOLDER, folder)
+        .replaceAll('":80"', `"${address}:${PORTS.http}"`)
+        .replaceAll('":443"', `"${address}:${PORTS.https}"`);
+      await requestApi(admin, { path: "/load", body: JSON.parse(edit(json)) });
+    },
+  };
+}
+
+type Asking = Omit<RequestOptions, "headers"> & {
+  readonly headers?: Record<string, string>;
+  readonly body?: string;
+};
+
+/** The name and the path are sent as they are written. */
+async function ask(address: string, url: string, { body, headers, ...options }: Asking = {}) {
+  const [, secure, host = "", path] = /^http(s)?:\/\/([^/]*)(.*)$/.exec(url) ?? [];
+  const sent = (secure ? requestHttps : request)({
+    host: address,
+    port: secure ? PORTS.https : PORTS.http,
+    path,
+    headers: { host, ...headers },
+    agent: false,
+    rejectUnauthorized: false,
+    ...options,
+  });
+  const [answer] = (await once(sent.end(body), "response")) as [IncomingMessage];
+  return { status: answer.statusCode, headers: answer.headers, text: await text(answer) };
+}
+
+type Pools = Record<RoutedTask["pool"], readonly string[]>;
+
+async function startResolver(pools: Pools): Promise<string> {
+  const socket = createSocket("udp4", (query, { address, port }) => {
+    const { id, questions = [] } = decode(query);
+    const answers = questions.flatMap(({ name }) =>
+      pools[name.startsWith("canary.") ? "canary" : "main"].map(
+        (data) => ({ type: "A", name, data }) as const,
+      ),
+    );
+    const flags = AUTHORITATIVE_ANSWER;
+    socket.send(encode({ type: "response", id, flags, questions, answers }), port, address);
+  });
+  onTestFinished(() => void socket.close());
+  await once(socket.bind(0, "127.0.0.1"), "listening");
+  return `127.0.0.1:${socket.address().port}`;
+}
