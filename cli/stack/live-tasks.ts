@@ -39,7 +39,7 @@ export async function waitUntilStopped(
   which: string,
   find: () => Promise<readonly Task[]>,
 ): Promise<void> {
-  const { clock, stderr } = context;
+  const { clock, stdout } = context;
   const poller = new Poller(context);
   const startMs = clock.nowMs();
   let graceMs: number | undefined;
@@ -47,7 +47,7 @@ export async function waitUntilStopped(
     const tasks = await poller.observe(find);
     if (tasks?.length === 0) return;
     if (tasks !== undefined && graceMs === undefined) {
-      printLine(stderr, `Waiting until ${which} have stopped`);
+      printLine(stdout, `Waiting until ${which} have stopped`);
       const periods = tasks.map(({ Spec }) => Spec.ContainerSpec?.StopGracePeriod ?? 0);
       graceMs = Math.max(...periods) / NS_PER_MS;
     }
