@@ -8,6 +8,7 @@ import { listRoutes, routerProblems } from "../operations/routes.js";
 import { compareNaturally, humanDuration } from "../output/human.js";
 import { LIST_FORMAT_FLAG, printList } from "../output/list-format.js";
 import type { ListView } from "../output/table.js";
+import { retryCommand } from "./route/retry.js";
 
 function viewAt(wallMs: number): ListView<RouteStatus> {
   return {
@@ -69,4 +70,4 @@ const rootCommand = defineCommand({
   },
 });
 
-export const ROUTE_COMMANDS: readonly Command[] = [rootCommand, listCommand];
+export const ROUTE_COMMANDS: readonly Command[] = [rootCommand, listCommand, retryCommand];

@@ -59,6 +59,7 @@ import { serveRegistries } from "./registries/registry-routes.js";
 import { serveReleases } from "./releases/release-routes.js";
 import { countEngineRequest, measureRoutes } from "./request-metrics.js";
 import { serveRouteProbe } from "./routes/probe-route.js";
+import { serveCertificateRetry } from "./routes/retry-certificates.js";
 import { serveSecretsAndConfigs } from "./secrets/file-routes.js";
 import { serveServices } from "./services/service-routes.js";
 import { serveStackPlan } from "./stacks/stack-plan.js";
@@ -264,6 +265,7 @@ function serveSubjects(app: FastifyInstance, context: ApiContext): void {
   serveExplain(app, context);
   serveDrill(app, context);
   serveRouteProbe(app, context);
+  serveCertificateRetry(app, context);
   serveStackPlan(app, context);
   serveReleases(app, context);
   serveRaft(app, context);

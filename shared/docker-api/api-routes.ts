@@ -66,7 +66,7 @@ import type {
   RollbackRequest,
 } from "./release.js";
 import type { IDResponse } from "./replies.js";
-import type { RouteList, RouteProbe } from "./routes.js";
+import type { RouteList, RouteProbe, RouteRetryRequest, RouteRetryResponse } from "./routes.js";
 import type { Secret, SecretSpec } from "./secret.js";
 import type { ServiceRevision } from "./service-history.js";
 import type {
@@ -187,6 +187,7 @@ export interface ServedRoutes {
     response: DeploymentResult;
   };
   "GET /skep/v1/routes": { response: RouteList };
+  "POST /skep/v1/routes/retry": { body: RouteRetryRequest; response: RouteRetryResponse };
   "GET /skep/v1/nodes/:id/route-probe": { response: RouteProbe };
 
   "GET /tasks": { response: readonly Task[] };

@@ -1,12 +1,17 @@
 /** `/skep/v1/routes`: the routes of all services, and the routers. An extension to Docker's API. */
 import { type Static, Type } from "@sinclair/typebox";
 
-import { choice, Int64, reply, Text, TextList, Timestamp } from "./schema.js";
+import { choice, Int64, reply, struct, Text, TextList, Timestamp } from "./schema.js";
 
 export const RouteCertificate = reply(
   { Source: choice("acme", "local", "own", "off") },
-  /** They are absent until there is a certificate. */
-  { Issuer: Text, NotAfter: Timestamp },
+  {
+    /** These two are absent until there is a certificate. */
+    Issuer: Text,
+    NotAfter: Timestamp,
+    /** With the source `acme`, since release 0.4.0. `done`: no new certificate is needed. */
+    Order: reply({ State: choice("done", "pending", "failing") }, { Problem: Text }),
+  },
 );
 export type RouteCertificate = Static<typeof RouteCertificate>;
 
@@ -53,6 +58,16 @@ export const RouteList = reply(
   { LocalRoot: Text },
 );
 export type RouteList = Static<typeof RouteList>;
+
+/** Without a host name, all that need a new certificate are retried. */
+export const RouteRetryRequest = struct({ Name: Text });
+export type RouteRetryRequest = Static<typeof RouteRetryRequest>;
+
+/** One with `LimitedUntil` is not retried, because of the authority's rate limits. */
+const RetriedCertificate = reply({ Name: Text }, { LimitedUntil: Timestamp });
+
+export const RouteRetryResponse = reply({ Certificates: Type.Array(RetriedCertificate) }, {});
+export type RouteRetryResponse = Static<typeof RouteRetryResponse>;
 
 /** The path at which a manager asks an agent to try the route in the parameter `url`. */
 export const NODE_ROUTE_PROBE_PATH = "/skep/v1/route-probe";

@@ -11,6 +11,8 @@ const FailedCheck = Type.Object({
   sinceMs: WallMs,
   /** Routers that are starting no longer explain it. */
   isLasting: Flag,
+  /** A user has asked for another check, which has no result yet. */
+  isRetried: Type.Optional(Flag),
 });
 export type FailedCheck = Static<typeof FailedCheck>;
 
@@ -30,6 +32,12 @@ const Failure = Type.Object({
   outages: Uint64,
   atMs: WallMs,
   retryAtMs: WallMs,
+  /** The times of the last failures of the kind `invalid`, oldest first. */
+  invalidMs: Type.Optional(Type.Array(WallMs)),
+  /** Until then, the authority's limits forbid also a user's retry. */
+  allowedMs: Type.Optional(WallMs),
+  /** A user has asked for another attempt, which has no result yet. */
+  isRetried: Type.Optional(Flag),
 });
 export type Failure = Static<typeof Failure>;
 export type FailureKind = Failure["kind"];

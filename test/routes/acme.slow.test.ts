@@ -186,7 +186,7 @@ describeIf("certificates from Pebble", hasApt() ? undefined : "there is no apt",
     await world.route(ROUTE);
     await world.elect();
     await problem(world, "the order has failed: The key authorization file");
-    await problem(world, "remove 127.0.0.2 from DNS");
+    await problem(world, "open port 80 of 127.0.0.2");
     expect(world.status(ROUTE).state).toBe("failing");
 
     world.intercept = () => undefined;

@@ -11,7 +11,7 @@ import type { Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import { isServing } from "../../networks/state/core/service-endpoints.js";
 import {
-  type CertificateStatus,
+  type RouteCertificates,
   routeCertificates,
 } from "../../routes/certificates/route-certificates.js";
 import {
@@ -54,9 +54,8 @@ export function showRoutes(
     const { route, service } = claimed;
     const tasks = services.get(service) ?? servingTasks(view, service, serving);
     services.set(service, tasks);
-    const certificate = certificates.of(route);
     const hasTasks = route.target.kind === "tasks";
-    return showRoute(claimed, certificate, hasTasks ? tasks.names : [], [
+    return showRoute(claimed, certificates, hasTasks ? tasks.names : [], [
       ...ownFindings(view, claimed),
       ...tlsFindings(route, lastOfHost.get(route.host) ?? route),
       ...ofRouters,
@@ -74,10 +73,12 @@ export function showRoutes(
 
 function showRoute(
   { route, service }: ClaimedRoute,
-  { problem, served, state }: CertificateStatus,
+  certificates: RouteCertificates,
   Tasks: string[],
   others: readonly Finding[],
 ): RouteStatus {
+  const { problem, served, state } = certificates.of(route);
+  const order = certificates.orderOf(route);
   const states = [state, ...others.map(([one]) => one)];
   const { target, tls } = route;
   return {
@@ -89,6 +90,9 @@ function showRoute(
     Certificate: {
       Source: tls.kind,
       ...(served && { Issuer: served.issuer, NotAfter: formatTime(served.notAfterMs) }),
+      ...(tls.kind === "acme" && {
+        Order: order ? { State: order.state, Problem: order.problem } : { State: "done" },
+      }),
     },
     State: (["failing", "pending"] as const).find((one) => states.includes(one)) ?? "ready",
     Problems: [...others.map(([, text]) => text), ...(problem === undefined ? [] : [problem])],

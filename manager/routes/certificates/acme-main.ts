@@ -127,10 +127,12 @@ async function complete(
       if (status === "invalid" || challenge === undefined) {
         const {
           detail = challenge ? "it has expired" : "it offers no HTTP challenge",
+          type,
         }: AcmeProblem = challenge?.error ?? error ?? {};
         return {
           kind: "invalid",
           lost: "order",
+          ...(type === "urn:ietf:params:acme:error:connection" && { isUnreached: true }),
           problem: `the order has failed: ${printable(detail)}`,
         };
       }

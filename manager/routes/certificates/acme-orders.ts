@@ -25,6 +25,7 @@ import {
 } from "./acme-program.js";
 import { type NameState, nextCheck, nextFailure, nextStep, recentOrders } from "./core/attempts.js";
 import { judgeRouters } from "./core/check-verdict.js";
+import { withPortAdvice } from "./core/port-advice.js";
 import { covers, readKeyPair } from "./key-pair.js";
 import { checkName, type NameCheckOptions } from "./name-check.js";
 import { acmeState } from "./name-state.js";
@@ -89,6 +90,11 @@ export class AcmeOrders {
       if (all !== this.#settings || !this.#hosts.has(host)) this.#loop.enqueue(host);
     this.#hosts = new Set(hosts);
     this.#settings = all;
+  }
+
+  /** Ends the pause of a name, or that of all names for the key of a directory. */
+  wake(key: string): void {
+    for (const host of this.#hosts.has(key) ? [key] : this.#hosts) this.#loop.enqueue(host);
   }
 
   /** @returns the time until the next pass */
@@ -234,7 +240,8 @@ export class AcmeOrders {
       const kind = step === "register" ? "acme-directory" : "certificate-status";
       const subject = step === "register" ? key : host;
       const before = findRecord(tx.view, kind, subject)?.facts.failure;
-      noteStatus(tx, kind, subject, { failure: nextFailure(before, failed, attempt, tx.atMs) });
+      const failure = nextFailure(before, withPortAdvice(tx.view, failed), attempt, tx.atMs);
+      noteStatus(tx, kind, subject, { failure });
     });
   }
 

@@ -18,6 +18,7 @@ import type { StoreEvent } from "../../store/core/change.js";
 import { AcmeOrders, type AcmeOrdersOptions } from "./acme-orders.js";
 import { planHousekeeping, REMOVABLE_KINDS, securedRoutes } from "./core/housekeeping.js";
 import { warningMs } from "./core/lifetime.js";
+import { isRetryRequest } from "./core/retry.js";
 import { keyPairOf } from "./key-pair.js";
 import { createLocalRoot, issueLocally } from "./local-authority.js";
 import { noteStatus } from "./note-status.js";
@@ -52,6 +53,8 @@ export class CertificateKeeper implements LeaderLoop {
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     const watch = this.#options.store.watch(({ events }) => {
       if (events.some((event) => this.#isAffectedBy(event))) this.#loop.enqueue("all");
+      for (const change of events.map(recordChange))
+        if (change && isRetryRequest(change)) this.#orders.wake(change.key);
     });
     try {
       this.#loop.enqueue("all");

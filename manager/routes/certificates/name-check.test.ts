@@ -24,13 +24,14 @@ async function check(
 }
 
 test.each([
-  [["127.0.0.1"], { dead: [] }],
-  [["127.0.0.3", "127.0.0.1"], { dead: ["127.0.0.3"] }],
+  [["127.0.0.1"], { dead: [], addresses: ["127.0.0.1"] }],
+  [["127.0.0.3", "127.0.0.1"], { dead: ["127.0.0.3"], addresses: ["127.0.0.1", "127.0.0.3"] }],
   [[], { problem: "a.example.com has no address in DNS", isFinal: true }],
   [
     ["127.0.0.3"],
     {
       problem: expect.stringContaining("points to 127.0.0.3 (ECONNREFUSED), where nothing answers"),
+      dead: ["127.0.0.3"],
     },
   ],
 ])("the addresses %j", async (addresses, verdict) => {
@@ -52,6 +53,7 @@ test("a silent address is given up after three seconds", async () => {
   const clock = new ManualClock();
   expect(await check(["127.0.0.2"], () => void clock.advance(3_000), clock)).toEqual({
     problem: expect.stringContaining("127.0.0.2 (timeout)"),
+    dead: ["127.0.0.2"],
   });
 });
 

@@ -8,6 +8,7 @@ import type { StoreView } from "../../store/core/view.js";
 import { type NameState, nextStep } from "./core/attempts.js";
 import { localCertificates } from "./core/housekeeping.js";
 import { warningMs } from "./core/lifetime.js";
+import { allowedMs } from "./core/retry.js";
 import { covers, keyPairOf } from "./key-pair.js";
 import { acmeState } from "./name-state.js";
 
@@ -29,9 +30,17 @@ export interface CertificateStatus {
   readonly problem?: string;
 }
 
+/** Why there is no new certificate yet. */
+export interface Obstacle {
+  readonly state: "pending" | "failing";
+  readonly problem: string;
+}
+
 export interface RouteCertificates {
   /** Valid as long as the view is. A route with `tls=off` is ready. */
   of(route: Route): CertificateStatus;
+  /** Undefined unless the route needs a new certificate from the ACME directory. */
+  orderOf(route: Route): Obstacle | undefined;
   /** Routers answer a challenge with `TOKEN.SUFFIX`. */
   readonly challengeSuffix: string;
   /** The root of the local authority as PEM, once a route has needed it. */
@@ -44,6 +53,10 @@ export function routeCertificates(view: StoreView, wallMs: number): RouteCertifi
   return {
     challengeSuffix: acme.suffix,
     localRoot: servedOf(findRecord(view, "local-root", ""))?.chainPem,
+    orderOf({ host, tls }) {
+      const state = tls.kind === "acme" ? acme.of(host) : undefined;
+      return state && isDue(state, wallMs) ? obstacleOf(state, wallMs) : undefined;
+    },
     of({ host, tls }) {
       if (tls.kind === "own") return ownStatus(view, host, tls.secret, wallMs);
       if (tls.kind === "acme") return acmeStatus(acme.of(host), wallMs);
@@ -97,23 +110,29 @@ function acmeStatus(state: NameState, wallMs: number): CertificateStatus {
   return { served, state: "failing", problem: `${status.problem}: ${obstacle.problem}` };
 }
 
-/** Why there is no new certificate yet. */
-function obstacleOf(
-  state: NameState,
-  wallMs: number,
-): { state: "pending" | "failing"; problem: string } {
+/** Whether the name would be ordered now, if nothing had failed and no limit applied. */
+function isDue(state: NameState, wallMs: number): boolean {
+  const unhindered = { ...state, account: undefined, name: undefined, usage: undefined };
+  return nextStep(unhindered, wallMs).kind !== "wait";
+}
+
+function obstacleOf(state: NameState, wallMs: number): Obstacle {
   const { directory } = state;
   const [name, usage] = [state.name?.facts, state.usage?.facts];
-  if (name?.check)
+  if (name?.check && !name.check.isRetried)
     return { state: name.check.isLasting ? "failing" : "pending", problem: name.check.problem };
   const step = nextStep(state, wallMs);
-  const failure = [usage?.failure, name?.failure].find((one) => one?.directory === directory);
+  const failure = [usage?.failure, name?.failure].find(
+    (one) => one?.directory === directory && !one.isRetried,
+  );
   // After a change of the settings, the failure says nothing about the attempt that is under way.
-  if (failure && (step.kind === "wait" || failure.settings === state.settings))
+  if (failure && (step.kind === "wait" || failure.settings === state.settings)) {
+    const offer = allowedMs(failure) > wallMs ? "" : ", or now with `skep route retry`";
     return {
       state: "failing",
-      problem: `${failure.problem}; the next attempt is at ${dateOf(failure.retryAtMs)}`,
+      problem: `${failure.problem}; the next attempt is at ${dateOf(failure.retryAtMs)}${offer}`,
     };
+  }
   const problem =
     step.kind === "wait" && step.reason === "orders"
       ? `the limit of orders is reached until ${dateOf(step.untilMs)}`

@@ -15,6 +15,7 @@ import {
   recentOrders,
 } from "./attempts.js";
 import { renewalMs, warningMs } from "./lifetime.js";
+import { planRetry } from "./retry.js";
 
 const STATE: NameState = {
   directory: "d",
@@ -80,14 +81,16 @@ describe("the limits of Let's Encrypt", () => {
   test.each<[FailedAttempt, number[]]>([
     [{ kind: "invalid", problem: "" }, [5, 10, 20, 40, 80, 160, 320, 640, 1280, 1440]],
     [{ kind: "invalid", problem: "", dead: ["192.0.2.1"] }, [5, 10, 20, 40, 60, 60]],
+    [{ kind: "invalid", problem: "", isUnreached: true }, [5, 10, 20, 40, 60, 60]],
     [{ kind: "unavailable", problem: "" }, [10, 20, 40, 80, 160, 320, 600].map((s) => s / 60)],
     [{ kind: "rate-limited", problem: "", retryAfterMs: 15 * MINUTE_MS }, [15, 15, 20]],
     [{ kind: "rate-limited", problem: "", retryAfterMs: 999 * DAY_MS }, [7 * 1440]],
   ])("%j is repeated after %j minutes", (attempt, minutes) => {
     let failure: Failure | undefined;
-    const waited = minutes.map(
-      () => (failure = nextFailure(failure, attempt, STATE, 0)).retryAtMs / MINUTE_MS,
-    );
+    const waited = minutes.map(() => {
+      failure = nextFailure(failure, attempt, STATE, failure?.retryAtMs ?? 0);
+      return (failure.retryAtMs - failure.atMs) / MINUTE_MS;
+    });
     expect(waited).toEqual(minutes);
   });
 
@@ -96,12 +99,15 @@ describe("the limits of Let's Encrypt", () => {
       kind: fc.constantFrom<FailureKind>("invalid", "invalid", "unavailable", "refused"),
       dead: fc.constantFrom([], ["192.0.2.1"]),
       settings: fc.constantFrom("s", "t"),
+      isRetried: fc.boolean(),
     });
     fc.assert(
       fc.property(fc.array(outcome, { maxLength: 60, size: "max" }), (outcomes) => {
         let [nowMs, failure] = [0, undefined as Failure | undefined];
         const failedMs = [];
-        for (const { settings, ...attempt } of outcomes) {
+        for (const { isRetried, settings, ...attempt } of outcomes) {
+          const plan = planRetry(failed(failure), nowMs);
+          if (isRetried && plan.kind === "retry") failure = plan.failure;
           const state = { ...failed(failure), settings };
           const step = nextStep(state, nowMs);
           if (step.kind === "wait") nowMs = step.untilMs;

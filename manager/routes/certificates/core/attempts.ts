@@ -10,11 +10,14 @@ import { renewalMs } from "./lifetime.js";
 
 /** Attempts at 0, 5, 15, 35 and 75 minutes: four in an hour, where five may fail. */
 const AFTER_FAILURE = { firstMs: 5 * MINUTE_MS, limitMs: DAY_MS };
-/** The authority may have picked the dead one of several addresses, and may pick another next time. */
-const WITH_DEAD_ADDRESS = { ...AFTER_FAILURE, limitMs: HOUR_MS };
+/** The leader cannot see when a port opens to the authority, which may also pick another address. */
+const WITH_CLOSED_PORT = { ...AFTER_FAILURE, limitMs: HOUR_MS };
 const AFTER_OUTAGE = { firstMs: 10 * SECOND_MS, limitMs: 10 * MINUTE_MS };
 /** The longest limit of Let's Encrypt is that of a week. */
 const RETRY_AFTER_MAX_MS = 7 * DAY_MS;
+
+/** The limit is five in an hour for each name. */
+const FAILED_VALIDATIONS_MAX = 4;
 
 /** The limit is 300. Orders count once they are stored, so the rest is for those under way. */
 const ORDERS_MAX = 250;
@@ -54,9 +57,14 @@ export function nextStep(state: NameState, nowMs: number): Step {
   if (account === undefined) return { kind: "register" };
   if (order?.facts.account === account.facts.url && order.facts.url !== undefined)
     return { kind: "complete" };
+  const allowedMs = ordersAllowedMs(usage, nowMs);
+  if (allowedMs <= nowMs) return { kind: "order" };
+  return { kind: "wait", untilMs: allowedMs, reason: "orders" };
+}
+
+export function ordersAllowedMs(usage: NameState["usage"], nowMs: number): number {
   const oldestMs = recentOrders(usage, nowMs).at(-ORDERS_MAX);
-  if (oldestMs === undefined) return { kind: "order" };
-  return { kind: "wait", untilMs: oldestMs + ORDERS_WINDOW_MS, reason: "orders" };
+  return oldestMs === undefined ? 0 : oldestMs + ORDERS_WINDOW_MS;
 }
 
 export function recentOrders(usage: NameState["usage"], nowMs: number): number[] {
@@ -67,27 +75,38 @@ export interface FailedAttempt {
   readonly kind: FailureKind;
   readonly problem: string;
   readonly retryAfterMs?: number;
-  /** The addresses of the name that did not answer the check. */
+  /** The authority could not connect for its validation. */
+  readonly isUnreached?: boolean;
+  /** The addresses of the name, and those of them that did not answer the check. */
+  readonly addresses?: readonly string[];
   readonly dead?: readonly string[];
 }
 
 export function nextFailure(
   previous: Failure | undefined,
-  { kind, problem, retryAfterMs = 0, dead = [] }: FailedAttempt,
+  { kind, problem, retryAfterMs = 0, dead = [], isUnreached = false }: FailedAttempt,
   { directory, settings }: Pick<NameState, "directory" | "settings">,
   atMs: number,
 ): Failure {
-  const before = previous?.directory === directory ? previous : { spent: 0, outages: 0 };
+  const before = previous?.directory === directory ? previous : undefined;
   const isOutage = kind === "unavailable";
-  const spent = before.spent + (isOutage ? 0 : 1);
-  const outages = isOutage ? before.outages + 1 : 0;
-  const isUnlucky = kind === "invalid" && dead.length > 0;
+  const spent = (before?.spent ?? 0) + (isOutage ? 0 : 1);
+  const outages = isOutage ? (before?.outages ?? 0) + 1 : 0;
+  const isClosed = kind === "invalid" && (isUnreached || dead.length > 0);
   const ownMs = isOutage
     ? backOffMs(AFTER_OUTAGE, outages)
-    : backOffMs(isUnlucky ? WITH_DEAD_ADDRESS : AFTER_FAILURE, spent);
-  const retryAtMs = atMs + Math.max(ownMs, Math.min(retryAfterMs, RETRY_AFTER_MAX_MS));
-  const hint = isUnlucky ? `; remove ${dead.join(", ")} from DNS, where no router answers` : "";
-  return { kind, problem: problem + hint, directory, settings, spent, outages, atMs, retryAtMs };
+    : backOffMs(isClosed ? WITH_CLOSED_PORT : AFTER_FAILURE, spent);
+  const invalidMs = [...(before?.invalidMs ?? []), ...(kind === "invalid" ? [atMs] : [])].slice(
+    -FAILED_VALIDATIONS_MAX,
+  );
+  const oldestMs = invalidMs.at(-FAILED_VALIDATIONS_MAX);
+  const demandedMs = retryAfterMs === 0 && kind === "rate-limited" ? ownMs : retryAfterMs;
+  const allowedMs = Math.max(
+    demandedMs === 0 ? 0 : atMs + Math.min(demandedMs, RETRY_AFTER_MAX_MS),
+    oldestMs === undefined ? 0 : oldestMs + HOUR_MS,
+  );
+  const times = { atMs, retryAtMs: Math.max(atMs + ownMs, allowedMs), allowedMs, invalidMs };
+  return { kind, problem, directory, settings, spent, outages, ...times };
 }
 
 /** The failure of a name without a route is kept until then, so that a new route cannot evade a limit. */

@@ -4,6 +4,7 @@ import { ROUTER_SERVICE } from "../../../../shared/model/router.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { observedRank, shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { portAdvice } from "./port-advice.js";
 
 export interface Answer {
   readonly address: string;
@@ -13,9 +14,9 @@ export interface Answer {
 
 export type Verdict =
   /** `isFinal`: no router that starts can end the problem. */
-  | { readonly problem: string; readonly isFinal?: boolean }
-  /** The name leads to the routers, except through these addresses. */
-  | { readonly dead: readonly string[] };
+  | { readonly problem: string; readonly isFinal?: boolean; readonly dead?: readonly string[] }
+  /** The name leads to the routers, except through the `dead` ones of its addresses. */
+  | { readonly dead: readonly string[]; readonly addresses?: readonly string[] };
 
 /**
  * An authority may pick any address, so one wrong answer forbids the order. A dead address does not:
@@ -28,9 +29,11 @@ export function judgeAnswers(host: string, port: number, answers: readonly Answe
     return {
       problem: `${host} points to ${list(wrong)}, where the answer on port ${port} is not from a router of this cluster`,
     };
-  const dead = answers.filter(({ kind }) => kind === "dead");
-  if (dead.length < answers.length) return { dead: dead.map(({ address }) => address) };
-  return { problem: `${host} points to ${list(dead)}, where nothing answers on port ${port}` };
+  const dead = answers.filter(({ kind }) => kind === "dead").map(({ address }) => address);
+  if (dead.length < answers.length)
+    return { dead, addresses: answers.map(({ address }) => address) };
+  const problem = `${host} points to ${list(answers)}, where nothing answers on port ${port}`;
+  return { problem, dead };
 }
 
 /** A router that takes longer, as for its image, does not hold up certificates. */
@@ -45,7 +48,7 @@ export function judgeRouters(
   checked: Verdict | undefined,
   nowMs: number,
 ): Verdict {
-  if (checked !== undefined && ("problem" in checked || checked.dead.length === 0)) return checked;
+  if (checked !== undefined && !checked.dead?.length) return checked;
   const router = view.serviceByName(ROUTER_SERVICE);
   const tasks = router === undefined ? [] : view.tasksOfService(router.id);
   const isStarting = ({ createdAtMs, desired, restartsAtMs, status }: Task): boolean =>
@@ -55,6 +58,10 @@ export function judgeRouters(
     nowMs - createdAtMs < START_MS;
   if (checked === undefined && !tasks.some(({ status }) => status.state === "running"))
     return { problem: "no router is running" };
+  if (checked !== undefined && "problem" in checked)
+    return tasks.length === 0 || tasks.some(isStarting)
+      ? checked
+      : { problem: `${checked.problem}; ${portAdvice(view, checked.dead ?? [])}` };
   return tasks.some(isStarting)
     ? { problem: "not every router has started" }
     : (checked ?? { dead: [] });

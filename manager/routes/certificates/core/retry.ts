@@ -1,0 +1,41 @@
+/**
+ * A user's request to try a certificate again. It marks the stored failures, so it survives an election,
+ * and the outcome of the attempt replaces them.
+ */
+import type { FailedCheck, Failure } from "../../../../shared/records/certificates.js";
+import type { RecordChange } from "../../../records/core/read-records.js";
+import { type NameState, ordersAllowedMs } from "./attempts.js";
+
+export type RetryPlan =
+  | { readonly kind: "limited"; readonly untilMs: number }
+  /** The facts to store for the name, and for the directory. */
+  | {
+      readonly kind: "retry";
+      readonly check: FailedCheck | undefined;
+      readonly failure: Failure | undefined;
+      readonly accountFailure: Failure | undefined;
+    };
+
+export function planRetry({ directory, name, usage }: NameState, nowMs: number): RetryPlan {
+  const failures = [name?.facts.failure, usage?.facts.failure].map((one) =>
+    one?.directory === directory ? one : undefined,
+  );
+  const untilMs = Math.max(ordersAllowedMs(usage, nowMs), ...failures.map(allowedMs));
+  if (untilMs > nowMs) return { kind: "limited", untilMs };
+  const [failure, accountFailure] = failures.map(
+    (one) => one && { ...one, retryAtMs: Math.min(one.retryAtMs, nowMs), isRetried: true },
+  );
+  const check = name?.facts.check && { ...name.facts.check, isRetried: true };
+  return { kind: "retry", check, failure, accountFailure };
+}
+
+/** From then on, the authority's limits allow another attempt. */
+export function allowedMs(failure: Failure | undefined): number {
+  return failure?.allowedMs ?? (failure?.kind === "rate-limited" ? failure.retryAtMs : 0);
+}
+
+export function isRetryRequest({ after }: RecordChange): boolean {
+  if (after?.kind === "acme-directory") return after.facts.failure?.isRetried === true;
+  if (after?.kind !== "certificate-status") return false;
+  return (after.facts.check ?? after.facts.failure)?.isRetried === true;
+}
