@@ -42,13 +42,24 @@ const Failure = Type.Object({
 export type Failure = Static<typeof Failure>;
 export type FailureKind = Failure["kind"];
 
+/** The period in which the authority wants a certificate to be renewed (RFC 9773). */
+const RenewalWindow = Type.Object({ startMs: WallMs, endMs: WallMs });
+export type RenewalWindow = Static<typeof RenewalWindow>;
+
+const RenewalInfo = Type.Object({ window: Type.Optional(RenewalWindow), askAtMs: WallMs });
+export type RenewalInfo = Static<typeof RenewalInfo>;
+
 export const CERTIFICATE_KINDS = {
   /** The root of the local authority, with its private key. The record's key is empty. */
   "local-root": struct({}),
   /** A certificate of the local authority, with its private key. The record's key is random. */
   "local-certificate": Type.Object({ hosts: TextList, notAfterMs: WallMs }),
   /** By host name: a certificate of an ACME directory, with its private key. */
-  "acme-certificate": Type.Object({ directory: Text, notAfterMs: WallMs }),
+  "acme-certificate": Type.Object({
+    directory: Text,
+    notAfterMs: WallMs,
+    renewal: Type.Optional(RenewalInfo),
+  }),
   /** By directory: the account, with its private key. */
   "acme-account": Type.Object({ url: Text, suffix: Text, email: Text }),
   /** By directory: the recent orders, and why there is no account. */

@@ -4,8 +4,8 @@ import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
 
 import { hasApt } from "../../deploy/provision/apt.mjs";
-import { MINUTE_MS } from "../../shared/core/time.js";
-import type { Clock } from "../../shared/ports/clock.js";
+import { findRecord } from "../../manager/records/core/read-records.js";
+import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../shared/core/time.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { describeIf } from "../setup/requirements.js";
 import { revealed } from "../setup/revealed.js";
@@ -15,6 +15,7 @@ import { ADD_OLD_MANAGER, migrateRecords } from "../store/old-manager.js";
 import { change } from "../store/writes.js";
 import { KeeperWorld } from "./keeper-world.js";
 import { Pebble, type PebbleOptions } from "./pebble.js";
+import { skippingClock } from "./skipping-clock.js";
 
 const HOST = "shop.example.com";
 const ROUTE = `${HOST}:3000`;
@@ -30,19 +31,6 @@ async function startPebble(
   });
   await world.configure({ acmeDirectory: pebble.directory, acmeRoots: pebble.rootsPem });
   return pebble;
-}
-
-/** Its wall clock can be put forward. */
-function skippingClock(): Clock & { skippedMs: number } {
-  return {
-    skippedMs: 0,
-    nowMs: () => systemClock.nowMs(),
-    after: (...args) => systemClock.after(...args),
-    sleep: (...args) => systemClock.sleep(...args),
-    wallMs() {
-      return systemClock.wallMs() + this.skippedMs;
-    },
-  };
 }
 
 /** @returns the id of a certificate other than `before` */
@@ -167,6 +155,25 @@ describeIf("certificates from Pebble", hasApt() ? undefined : "there is no apt",
       expect(pebble.log).toContain("POST /my-account/");
     },
   );
+
+  releaseTest("a renewal follows the authority's window, and names what it replaces", async () => {
+    const clock = skippingClock();
+    await using world = await KeeperWorld.create(clock);
+    const lifetimeSeconds = (90 * DAY_MS) / 1_000;
+    await using pebble = await startPebble(world, { hasRenewalInfo: true, lifetimeSeconds });
+    await world.route(ROUTE);
+    await world.elect();
+    const first = await issued(world);
+    const stored = () => findRecord(world.store.committed, "acme-certificate", HOST)!;
+    await waitFor(() => expect(stored().facts.renewal?.window).toBeDefined());
+    const { askAtMs, window } = stored().facts.renewal!;
+    expect(askAtMs - stored().updatedAtMs).toBe(6 * HOUR_MS);
+    clock.skippedMs = window!.endMs - clock.wallMs();
+    await world.elect();
+    await issued(world, first);
+    expect(pebble.log).toMatch(/is a replacement of/);
+    expect(world.actions()).toEqual(["issued", "issued"]);
+  });
 
   releaseTest("a certificate is renewed by itself", async () => {
     await using world = await KeeperWorld.create(systemClock);

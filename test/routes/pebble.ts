@@ -29,11 +29,14 @@ export interface PebbleOptions {
   readonly dns: { readonly all: string } | { readonly server: string } | "system";
   /** Default: five years. */
   readonly lifetimeSeconds?: number;
+  /** Runs the Pebble of Debian 13, whose window is two days wide, whatever the lifetime. */
+  readonly hasRenewalInfo?: boolean;
   /** HMAC keys in base64url by their ids. With them, accounts need a binding. */
   readonly bindings?: Readonly<Record<string, string>>;
 }
 
 const PEBBLE = { name: "pebble", packages: ["pebble"], paths: ["usr/bin"] };
+const NEWER_PEBBLE = { ...PEBBLE, name: "pebble-trixie", suite: "trixie" };
 const START_ATTEMPTS = 300;
 
 /** Pebble otherwise sleeps before it validates, and rejects nonces and reuses authorizations by chance. */
@@ -88,7 +91,8 @@ export class Pebble implements AsyncDisposable {
 
   async #start(): Promise<void> {
     const { address = "127.0.0.1", bindings, lifetimeSeconds, validationPort } = this.#options;
-    const programs = join(await provideDebianPackages(PEBBLE), "usr/bin");
+    const release = this.#options.hasRenewalInfo ? NEWER_PEBBLE : PEBBLE;
+    const programs = join(await provideDebianPackages(release), "usr/bin");
     const port = this.#options.port ?? (await closedAddress()).split(":")[1] ?? "";
     const { certificatePem, keyPem } = await selfSigned([address]);
     const [config, pair] = [join(this.#folder, "config.json"), join(this.#folder, "tls.pem")];

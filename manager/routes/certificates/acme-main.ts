@@ -10,14 +10,16 @@ import { axios, Client, crypto, type Order } from "acme-client";
 
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
-import type { AcmeReply, AcmeRequest, AcmeResults, AcmeStep } from "./acme-program.js";
+import type { AcmeFailure, AcmeReply, AcmeRequest, AcmeResults, AcmeStep } from "./acme-program.js";
 import { AcmeRefusal, AcmeTransport } from "./acme-transport.js";
 import { type AcmeProblem, failureOf } from "./core/acme-problem.js";
+import { parseWindow, type RenewalAnswer } from "./core/renewal-info.js";
 
 type Request = { [Step in AcmeStep]: AcmeRequest<Step> }[AcmeStep];
 
 interface Directory {
   readonly newOrder?: unknown;
+  readonly renewalInfo?: unknown;
   readonly meta?: { readonly externalAccountRequired?: boolean };
 }
 
@@ -41,12 +43,16 @@ async function take(request: Request): Promise<AcmeReply<AcmeStep>> {
   const directory = JSON.parse(data) as Directory | null;
   if (typeof directory?.newOrder !== "string") throw new Error("it is not an ACME directory");
   if (request.step === "register") return await register(directory, request);
+  if (request.step === "renewal") return await askRenewal(directory, request);
   const client = new Client({
     directoryUrl: request.directory,
     accountKey: request.account.keyPem,
     accountUrl: request.account.url,
   });
-  return await (request.step === "order" ? order(client, request) : complete(client, request));
+  if (request.step === "order") return await order(client, directory, request);
+  if (request.step === "complete") return await complete(client, request);
+  await client.updateAccount({ contact: contactOf(request.email) });
+  return { email: request.email };
 }
 
 async function register(
@@ -79,13 +85,23 @@ function contactOf(email: string): string[] {
 
 async function order(
   client: Client,
-  { email, host, isRepeated }: AcmeRequest<"order">,
+  { renewalInfo }: Directory,
+  { host, isRepeated, replaces }: AcmeRequest<"order">,
 ): Promise<AcmeResults["order"]> {
-  if (email !== undefined) await client.updateAccount({ contact: contactOf(email) });
   // The search only saves an order. If the account is the cause of its failure, the order reports that.
   const open = isRepeated ? await findOpenOrder(client, host).catch(() => undefined) : undefined;
-  const identifiers = [{ type: "dns", value: host }];
-  return { url: open ?? (await client.createOrder({ identifiers })).url };
+  if (open !== undefined) return { url: open };
+  const plain = { identifiers: [{ type: "dns", value: host }] };
+  if (renewalInfo !== undefined && replaces !== undefined) {
+    try {
+      const replacing = { ...plain, replaces };
+      return { url: (await client.createOrder(replacing)).url };
+    } catch (error) {
+      // An earlier order may have replaced it. Authorities differ in their errors for that.
+      if (!(error instanceof AcmeRefusal) || error.response.headers.has("retry-after")) throw error;
+    }
+  }
+  return { url: (await client.createOrder(plain)).url };
 }
 
 /** Let's Encrypt lists no orders, but it answers a repeated request with the open one. */
@@ -143,12 +159,30 @@ async function complete(
   }
 }
 
+async function askRenewal(
+  { renewalInfo }: Directory,
+  request: AcmeRequest<"renewal">,
+): Promise<AcmeResults["renewal"]> {
+  if (typeof renewalInfo !== "string") return { answers: [] };
+  const ask = async (id: string): Promise<RenewalAnswer> => {
+    try {
+      const { data, headers } = await axios.get<unknown>(`${renewalInfo.replace(/\/$/, "")}/${id}`);
+      const window = parseWindow(data);
+      const found = window ? { window } : { problem: "the answer has no valid window" };
+      return { ...found, ...retryAfter(headers["retry-after"]) };
+    } catch (error) {
+      return explain(request, error as Error);
+    }
+  };
+  return { answers: await Promise.all(request.ids.map(ask)) };
+}
+
 /** Every resource is read as an order is (RFC 8555, 6.3), of which the library needs only the URL. */
 async function read<T>(client: Client, url: string): Promise<T> {
   return (await client.getOrder({ url } as Order)) as T;
 }
 
-function explain({ directory, step }: Request, error: Error): AcmeReply<AcmeStep> {
+function explain({ directory, step }: Request, error: Error): AcmeFailure {
   if (!(error instanceof AcmeRefusal)) {
     // `fetch` has the reason in the cause.
     const { code, message = "" } = (error.cause ?? error) as Partial<NodeJS.ErrnoException>;
@@ -158,12 +192,16 @@ function explain({ directory, step }: Request, error: Error): AcmeReply<AcmeStep
   }
   const { headers, status } = error.response;
   const failure = failureOf(step, status, error.problem);
-  const after = headers.get("retry-after") ?? "";
-  const retryAfterMs = /^\d+$/.test(after)
-    ? Number(after) * SECOND_MS
-    : Date.parse(after) - systemClock.wallMs();
   const problem = `${directory} answered: ${printable(error.problem.detail ?? `status ${status}`)}`;
-  return { ...failure, problem, ...(retryAfterMs > 0 && { retryAfterMs }) };
+  return { ...failure, problem, ...retryAfter(headers.get("retry-after")) };
+}
+
+function retryAfter(header: unknown): { readonly retryAfterMs?: number } {
+  if (typeof header !== "string") return {};
+  const retryAfterMs = /^\d+$/.test(header)
+    ? Number(header) * SECOND_MS
+    : Date.parse(header) - systemClock.wallMs();
+  return retryAfterMs >= 0 ? { retryAfterMs } : {};
 }
 
 /** The text is stored, and shown in terminals. It may quote what a foreign server has answered. */

@@ -7,15 +7,14 @@ import { generateKeyPairSync } from "node:crypto";
 import { setMaxListeners } from "node:events";
 
 import { Limiter } from "../../../shared/async/limiter.js";
+import { runConcurrently } from "../../../shared/async/run-concurrently.js";
 import { HOUR_MS } from "../../../shared/core/time.js";
 import { assert } from "../../../shared/errors/assert.js";
-import type { Logger } from "../../../shared/ports/logger.js";
 import type { FailedCheck } from "../../../shared/records/certificates.js";
 import { ControlLoop } from "../../loops/control-loop.js";
 import { findRecord } from "../../records/core/read-records.js";
 import { privateText } from "../../records/private-text.js";
-import { createRecord, removeRecord, updateRecord } from "../../records/write-records.js";
-import type { StoreAccess } from "../../store/store-access.js";
+import { createRecord, updateRecord } from "../../records/write-records.js";
 import {
   type AcmeFailure,
   type AcmeReply,
@@ -23,20 +22,23 @@ import {
   type AcmeStep,
   callAcme,
 } from "./acme-program.js";
-import { type NameState, nextCheck, nextFailure, nextStep, recentOrders } from "./core/attempts.js";
+import { replacedId } from "./certificate-id.js";
+import { type NameState, nextCheck, nextStep } from "./core/attempts.js";
 import { judgeRouters } from "./core/check-verdict.js";
 import { withPortAdvice } from "./core/port-advice.js";
-import { covers, readKeyPair } from "./key-pair.js";
 import { checkName, type NameCheckOptions } from "./name-check.js";
 import { acmeState } from "./name-state.js";
 import { noteStatus } from "./note-status.js";
+import {
+  checkIssued,
+  countOrder,
+  type OrderOptions,
+  storeCertificate,
+  storeFailure,
+} from "./order-results.js";
+import { RenewalPoller } from "./renewal-poller.js";
 
-export interface AcmeOrdersOptions extends NameCheckOptions {
-  readonly store: Pick<StoreAccess, "committed" | "update" | "watch">;
-  readonly logger: Logger;
-  /** The path of the built `acme-main.ts`. */
-  readonly acmeProgram: string;
-}
+export type AcmeOrdersOptions = NameCheckOptions & OrderOptions;
 
 /** Checks mostly wait. Each program is a process of Node. */
 const NAMES_AT_ONCE = 16;
@@ -54,6 +56,7 @@ interface Attempt extends NameState {
 export class AcmeOrders {
   readonly #options: AcmeOrdersOptions;
   readonly #loop: ControlLoop<string>;
+  readonly #renewals: RenewalPoller;
   readonly #programs = new Limiter(PROGRAMS_AT_ONCE);
   /** All names share one account. */
   readonly #registrations = new Limiter(1);
@@ -62,6 +65,7 @@ export class AcmeOrders {
 
   constructor(options: AcmeOrdersOptions) {
     this.#options = options;
+    this.#renewals = new RenewalPoller(options, (host) => this.#loop.enqueue(host));
     this.#loop = new ControlLoop({
       name: "ACME orders",
       clock: options.clock,
@@ -78,8 +82,13 @@ export class AcmeOrders {
   }
 
   run(signal: AbortSignal): Promise<void> {
-    setMaxListeners(2 * NAMES_AT_ONCE, signal);
-    return this.#loop.run({ signal });
+    return runConcurrently(signal, [
+      (running) => {
+        setMaxListeners(2 * NAMES_AT_ONCE, running);
+        return this.#loop.run({ signal: running });
+      },
+      (running) => this.#renewals.run(running),
+    ]);
   }
 
   /** Sets the names. Known ones keep their schedule, unless the settings have changed. */
@@ -90,6 +99,7 @@ export class AcmeOrders {
       if (all !== this.#settings || !this.#hosts.has(host)) this.#loop.enqueue(host);
     this.#hosts = new Set(hosts);
     this.#settings = all;
+    this.#renewals.keep(hosts);
   }
 
   /** Ends the pause of a name, or that of all names for the key of a directory. */
@@ -133,9 +143,10 @@ export class AcmeOrders {
     return 0;
   }
 
-  #take(step: AcmeStep, attempt: Attempt): Promise<AcmeFailure | undefined> {
-    if (step === "register") return this.#register(attempt);
-    return step === "order" ? this.#order(attempt) : this.#complete(attempt);
+  async #take(step: AcmeStep, attempt: Attempt): Promise<AcmeFailure | undefined> {
+    if (step === "register") return await this.#register(attempt);
+    if (attempt.account?.facts.email !== attempt.email) return await this.#updateContact(attempt);
+    return await (step === "order" ? this.#order(attempt) : this.#complete(attempt));
   }
 
   async #register(attempt: Attempt): Promise<AcmeFailure | undefined> {
@@ -163,9 +174,17 @@ export class AcmeOrders {
     return undefined;
   }
 
+  async #updateContact(attempt: Attempt): Promise<AcmeFailure | undefined> {
+    const { account, email } = attempt;
+    const reply = await this.#call("contact", attempt, { account: accountOf(attempt), email });
+    if ("problem" in reply) return reply;
+    if (account) await this.#options.store.update((tx) => updateRecord(tx, account, reply));
+    return undefined;
+  }
+
   async #order(attempt: Attempt): Promise<AcmeFailure | undefined> {
     const { store } = this.#options;
-    const { directory: key, email, host } = attempt;
+    const { directory: key, host } = attempt;
     const account = accountOf(attempt);
     const order = { kind: "acme-order", key: host, facts: { account: account.url } } as const;
     const isRepeated = attempt.order?.facts.account === account.url;
@@ -174,19 +193,14 @@ export class AcmeOrders {
       const pem = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
       await store.update((tx) => createRecord(tx, { ...order, privateText: pem }));
     }
-    const contact = email === attempt.account?.facts.email ? {} : { email };
-    const reply = await this.#call("order", attempt, { account, host, isRepeated, ...contact });
+    const replaces = replacedId(attempt);
+    const reply = await this.#call("order", attempt, { account, host, isRepeated, replaces });
     if ("problem" in reply) return reply;
     await store.update((tx) => {
       // The record is gone if the route was removed meanwhile.
       const pending = findRecord(tx.view, "acme-order", host);
       if (pending) updateRecord(tx, pending, { url: reply.url });
-      const ordersMs = [
-        ...recentOrders(findRecord(tx.view, "acme-directory", key), tx.atMs),
-        tx.atMs,
-      ];
-      noteStatus(tx, "acme-directory", key, { ordersMs });
-      if (attempt.account) updateRecord(tx, attempt.account, { email });
+      countOrder(tx, key);
     });
     return undefined;
   }
@@ -203,46 +217,20 @@ export class AcmeOrders {
       keyPem,
     });
     if ("problem" in reply) return reply;
-    const pair = readKeyPair(reply.chainPem + keyPem);
-    if (typeof pair === "string" || !covers(pair, host) || pair.notAfterMs <= clock.wallMs()) {
-      const what = typeof pair === "string" ? pair : "is expired, or for another name";
-      return { kind: "invalid", lost: "order", problem: `what ${directory} has issued ${what}` };
-    }
-    const { chainPem, notAfterMs } = pair;
-    await store.update((tx) => {
-      const facts = { directory, notAfterMs };
-      createRecord(tx, {
-        kind: "acme-certificate",
-        key: host,
-        facts,
-        privateText: chainPem + keyPem,
-      });
-      removeRecord(tx, "acme-order", host);
-      removeRecord(tx, "certificate-status", host);
-    });
+    const pair = checkIssued(attempt, reply.chainPem + keyPem, clock.wallMs());
+    if ("problem" in pair) return pair;
+    await store.update((tx) => storeCertificate(tx, attempt, pair));
     logger.info({ host, directory }, "certificate issued");
     return undefined;
   }
 
   async #fail(step: AcmeStep, attempt: Attempt, failed: AcmeFailure): Promise<void> {
     const { logger, store } = this.#options;
-    const { directory: key, host } = attempt;
+    const { host } = attempt;
     logger.warn({ host, step, problem: failed.problem }, "no certificate was issued");
-    await store.update((tx) => {
-      if (failed.lost === "order") removeRecord(tx, "acme-order", host);
-      // Another name may have replaced the account already.
-      if (
-        failed.lost === "account" &&
-        findRecord(tx.view, "acme-account", key)?.uid === attempt.account?.uid
-      )
-        removeRecord(tx, "acme-account", key);
-      // Without an account, all names wait.
-      const kind = step === "register" ? "acme-directory" : "certificate-status";
-      const subject = step === "register" ? key : host;
-      const before = findRecord(tx.view, kind, subject)?.facts.failure;
-      const failure = nextFailure(before, withPortAdvice(tx.view, failed), attempt, tx.atMs);
-      noteStatus(tx, kind, subject, { failure });
-    });
+    await store.update((tx) =>
+      storeFailure(tx, attempt, attempt.account?.uid, withPortAdvice(tx.view, failed)),
+    );
   }
 
   #noteCheck(host: string, check: FailedCheck | undefined): Promise<void> {

@@ -9,6 +9,7 @@ import { join } from "node:path";
 
 import { MINUTE_MS } from "../../../shared/core/time.js";
 import type { FailedAttempt } from "./core/attempts.js";
+import type { RenewalAnswer } from "./core/renewal-info.js";
 
 interface Account {
   readonly url: string;
@@ -20,11 +21,12 @@ export interface AcmeRequests {
     readonly email: string;
     readonly binding?: { readonly kid: string; readonly hmacKey: string };
   };
+  readonly contact: { readonly account: Account; readonly email: string };
   readonly order: {
     readonly account: Account;
     readonly host: string;
-    /** The account's new contact, if it has changed. */
-    readonly email?: string;
+    /** The id of the certificate that is renewed. */
+    readonly replaces?: string | undefined;
     /** An earlier attempt may have created the order. */
     readonly isRepeated: boolean;
   };
@@ -34,12 +36,16 @@ export interface AcmeRequests {
     readonly url: string;
     readonly keyPem: string;
   };
+  readonly renewal: { readonly ids: readonly string[] };
 }
 
 export interface AcmeResults {
   readonly register: Account & { readonly suffix: string };
+  readonly contact: { readonly email: string };
   readonly order: { readonly url: string };
   readonly complete: { readonly chainPem: string };
+  /** In the order of the ids; none if the directory has no renewal information. */
+  readonly renewal: { readonly answers: readonly RenewalAnswer[] };
 }
 
 export type AcmeStep = keyof AcmeRequests;

@@ -20,6 +20,7 @@ export function certificateEvents({ after, before }: RecordChange): readonly Clu
 
 function actionsOf(before: StoredRecord | undefined, after: StoredRecord): [string, Attributes][] {
   if (after.kind === "acme-certificate" || after.kind === "local-certificate") {
+    if (before?.uid === after.uid) return [];
     const source = after.kind === "acme-certificate" ? "acme" : "local";
     return [["issued", { source, expires: new Date(after.facts.notAfterMs).toISOString() }]];
   }

@@ -9,7 +9,7 @@ export interface AcmeProblem {
 
 /** @returns `lost`: what must be created again */
 export function failureOf(
-  step: "register" | "order" | "complete",
+  step: "register" | "contact" | "order" | "complete" | "renewal",
   status: number,
   { type, detail }: AcmeProblem,
 ): { readonly kind: FailureKind; readonly lost?: "account" | "order" } {
