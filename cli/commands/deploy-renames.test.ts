@@ -1,4 +1,4 @@
-// A volume or a route that passes from one service to another, in a simulated swarm.
+// A volume that passes from one service to another, in a simulated swarm.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { ReleasedProject } from "../../test/setup/released-project.js";
@@ -83,14 +83,4 @@ describe.each(["data:/data", "/srv/data:/data"])("a database that writes to %s",
     expect((await shop.deployed(file({ db, other: db }))).stderr).not.toMatch(WARNING);
     expect(await shop.output("rollback -p myshop --plan")).toMatch(/keep .*\n +remove service/);
   });
-});
-
-test("the plans say that a new name interrupts a route", async () => {
-  const web = { image: "web", "x-route": "shop.example.com:3000" };
-  await shop.deployed(file({ web }), "--detach");
-  const { stderr } = await shop.deployed(file({ app: web }), "--detach --prune");
-  expect(stderr).toContain("shop.example.com will be interrupted: myshop_web");
-  expect((await shop.swarm.skep("rollback -p myshop --plan 1")).stderr).toContain(
-    "shop.example.com will be interrupted: myshop_app",
-  );
 });

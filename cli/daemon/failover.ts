@@ -37,6 +37,7 @@ const REPEATABLE: ReadonlySet<ApiRoute> = new Set<ApiRoute>([
   "DELETE /skep/v1/stacks/:id/releases",
   "POST /skep/v1/stacks/:id/deployments/:deployment/begin",
   "POST /skep/v1/stacks/:id/deployments/:deployment/renew",
+  "POST /skep/v1/stacks/:id/deployments/:deployment/routes",
   "POST /skep/v1/stacks/:id/deployments/:deployment/restore",
   "POST /skep/v1/stacks/:id/deployments/:deployment/end",
   "POST /configs/create",

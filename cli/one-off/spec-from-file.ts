@@ -102,7 +102,7 @@ async function provideObjects(
 ): Promise<void> {
   const { client, stderr } = context;
   const networks = await missingNetworks(client, stack.name, stack.networks);
-  const plan = await planStack(client, { stack, unused: [], networks }, deployer);
+  const plan = await planStack(client, { stack, unused: [], moves: [], networks }, deployer);
   // A rotation would restart the services that use the file.
   const isOwn = ({ Others }: FileStep): boolean => Others.length === 0;
   for (const { Name, Others } of [...plan.Secrets, ...plan.Configs].filter((one) => !isOwn(one)))

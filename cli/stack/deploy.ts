@@ -1,29 +1,26 @@
 /** Deploys the stack of a project: its networks, secrets and configs, then its services. */
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
-import type { StackPlan } from "../../shared/docker-api/stack-plan.js";
 import { gainedSources, handOverWarnings } from "../../shared/model/hand-overs.js";
 import { serviceName } from "../../shared/model/service.js";
 import { type CommandContext, printLine } from "../context.js";
-import { PartialFailureError, UsageError } from "../errors.js";
-import { idsIn } from "../operations/resolve-references.js";
-import { commitIn, commitOf, withCommit, withFormerCommit } from "./builds/commits.js";
+import { UsageError } from "../errors.js";
+import { applyPlan, type PlannedDeployment } from "./apply-plan.js";
+import { commitOf, withFormerCommit } from "./builds/commits.js";
 import { planBuilds, type PlannedBuild } from "./builds/plan-builds.js";
 import type { BuiltImages } from "./builds/ship-builds.js";
 import { removeUnusedFiles } from "./compose/unused-files.js";
 import { withDefaultOrders } from "./default-orders.js";
-import { type DeployFlags, timeoutMsOf } from "./deploy-flags.js";
-import { createNetworks, deployFiles, missingNetworks, unusedServices } from "./deploy-objects.js";
-import { awaitFormerWriters, checkNoneRenamed } from "./former-writers.js";
-import { planStack, type StackChanges, stackPlanPage } from "./plan-stack.js";
+import type { DeployFlags } from "./deploy-flags.js";
+import { missingNetworks, unusedServices } from "./deploy-objects.js";
+import { checkNoneRenamed } from "./former-writers.js";
+import { stackPlanPage } from "./plan-stack.js";
 import type { Project } from "./project.js";
 import { deployRelease } from "./releases/deploy-release.js";
-import { removeObjects } from "./remove-objects.js";
 import type { DeployReport } from "./reports.js";
-import { resolveServices } from "./resolve-services.js";
-import { type DeployedService, rollOut } from "./roll-out.js";
-import { createsRevision } from "./service-changes.js";
+import { moveWarnings } from "./route-moves/moves.js";
+import { dataObstacle, findMoves, planWithMoves } from "./route-moves/plan-moves.js";
 import { ServiceDeployer } from "./service-deployer.js";
-import { type ServiceRequest, type StackSpec, stackSpec } from "./specs/stack-spec.js";
+import { type StackSpec, stackSpec } from "./specs/stack-spec.js";
 import { ofStack } from "./stack-objects.js";
 
 interface Deployment {
@@ -56,11 +53,11 @@ export async function deploy(
     context.stdout.write(stackPlanPage(changes, plan));
     return;
   }
-  const result = await deployRelease(context, source, async (leased) => {
-    const planned = await planDeployment(leased, source);
+  const result = await deployRelease(context, source, async (leased, id) => {
+    const planned = await planDeployment(leased, source, { canMoveRoutes: id !== undefined });
     report.planned(planned.changes, planned.plan);
     return async () => {
-      await applyPlan(leased, planned, source);
+      await applyPlan(leased, planned, { ...source, id });
       await removeUnusedFiles(leased, name);
       const specs = stack.services.map(({ spec }) => spec);
       await report.deployed(name, specs);
@@ -110,15 +107,11 @@ function withSource(stack: StackSpec, { images }: Source, existing: readonly Ser
   };
 }
 
-interface PlannedDeployment {
-  readonly changes: StackChanges;
-  readonly plan: StackPlan;
-  readonly deployer: ServiceDeployer;
-  /** The volumes and folders that a service begins to write to. */
-  readonly gained: readonly string[];
-}
-
-async function planDeployment(context: CommandContext, source: Source): Promise<PlannedDeployment> {
+async function planDeployment(
+  context: CommandContext,
+  source: Source,
+  { canMoveRoutes } = { canMoveRoutes: true },
+): Promise<PlannedDeployment> {
   const { client, stderr } = context;
   const { flags, images, project } = source;
   const existing = await client.request("GET /services", ofStack(source.stack.name));
@@ -136,49 +129,21 @@ async function planDeployment(context: CommandContext, source: Source): Promise<
   });
   const unused = flags.prune === true ? unusedServices(stack, existing) : [];
   const networks = await missingNetworks(client, stack.name, stack.networks);
-  const plan = await planStack(client, { stack, unused, networks }, deployer);
   const change = {
     before: existing.map(({ Spec }) => Spec),
     after: stack.services.map(({ spec }) => spec),
   };
   if (flags.prune !== true) checkNoneRenamed(change);
   const removed = unused.map(({ Spec }) => serviceName(Spec));
-  for (const warning of [...source.report.warnings(plan), ...handOverWarnings(change, removed)])
-    printLine(stderr, warning);
-  return { changes: { stack, unused, networks }, plan, deployer, gained: gainedSources(change) };
-}
-
-async function applyPlan(
-  context: CommandContext,
-  { changes: { networks, stack, unused }, deployer, gained, plan }: PlannedDeployment,
-  { commit, flags, stack: read }: Source,
-): Promise<void> {
-  const removed = unused.map(({ ID: id, Spec: spec }) => ({ id, name: spec.Name ?? id }));
-  const failures = await removeObjects(context, "service", removed);
-  if (failures.length > 0) throw new PartialFailureError(failures);
-  await awaitFormerWriters(context, gained);
-  await createNetworks(context, networks);
-  await deployFiles(context, stack, "secret", plan.Secrets);
-  await deployFiles(context, stack, "config", plan.Configs);
-  const services = await resolveServices(idsIn(context.client), stack.services);
-  const deployService = ({ spec }: ServiceRequest): Promise<DeployedService> => {
-    const step = plan.Services.find(({ Plan }) => Plan.Name === spec.Name);
-    const given = commitIn(read.services.find((one) => one.spec.Name === spec.Name)?.spec);
-    const isNew = step !== undefined && createsRevision(step);
-    return deployer.deploy(
-      isNew ? withCommit(spec, given ?? commit) : spec,
-      step ?? { Do: "update", Forced: false },
-    );
-  };
-  if (flags.detach === true) {
-    for (const service of services) await deployService(service);
-    return;
-  }
-  await rollOut(context, {
-    stack: stack.name,
-    services,
-    progress: flags.quiet === true ? "quiet" : "shown",
-    timeoutMs: timeoutMsOf(flags),
-    deploy: deployService,
-  });
+  const moves = canMoveRoutes ? await findMoves(client, change, removed) : [];
+  const obstacle =
+    flags.detach === true ? "--detach does not wait" : dataObstacle(change, moves, removed);
+  const { changes, plan } = await planWithMoves(
+    client,
+    { stack, unused, networks, moves, obstacle },
+    deployer,
+  );
+  const warnings = [...handOverWarnings(change, removed), ...moveWarnings(changes)];
+  for (const warning of [...source.report.warnings(plan), ...warnings]) printLine(stderr, warning);
+  return { changes, plan, deployer, gained: gainedSources(change) };
 }

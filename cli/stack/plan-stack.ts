@@ -15,12 +15,13 @@ import { DaemonResponseError, UsageError } from "../errors.js";
 import { planPage } from "../output/plan-page.js";
 import { interruptionLines, withModeChange } from "./interruptions.js";
 import { NAMES_AS_IDS, resolveServices } from "./resolve-services.js";
+import { hasSwitch, moveLines, type Moves } from "./route-moves/moves.js";
 import { changesInShort } from "./service-changes.js";
 import type { ServiceDeployer } from "./service-deployer.js";
 import { scopedName } from "./specs/stack-names.js";
 import type { StackSpec } from "./specs/stack-spec.js";
 
-export interface StackChanges {
+export interface StackChanges extends Moves {
   readonly stack: StackSpec;
   /** Services that the deployment removes. */
   readonly unused: readonly Service[];
@@ -31,9 +32,11 @@ export interface StackChanges {
 /** @throws DaemonResponseError with the first change that the cluster would refuse */
 export async function planStack(
   client: Client,
-  { networks, stack, unused }: StackChanges,
+  changes: StackChanges,
   deployer: ServiceDeployer,
 ): Promise<StackPlan> {
+  const { moves, networks, stack, unused } = changes;
+  const [first, last] = hasSwitch(changes) ? [[], unused] : [unused, []];
   const Services = [];
   for (const { dependencies, spec } of await resolveServices(NAMES_AS_IDS, stack.services)) {
     const followed = dependencies.filter(({ restarts }) => restarts);
@@ -46,11 +49,12 @@ export async function planStack(
   }
   const replaced = stack.services.map(({ spec }) => deployer.inOtherMode(spec));
   const body: StackPlanRequest = {
-    Remove: [...unused, ...replaced].flatMap((service) => service?.ID ?? []),
+    Remove: [...first, ...replaced].flatMap((service) => service?.ID ?? []),
     Networks: [...networks],
     Secrets: stack.secrets.map(withoutData),
     Configs: stack.configs.map(withoutData),
     Services,
+    ...(moves.length > 0 && { RouteMoves: [...moves], RemoveLast: last.map(({ ID }) => ID) }),
   };
   const plan = await requestPlan(client, body);
   const steps = plan.Services.map((step, at) => {
@@ -99,9 +103,11 @@ export function stackPlanSummary(changes: StackChanges, plan: StackPlan): string
   return `${["Plan:", ...linesOf(changes, { ...plan, Services }), ...interruptions].join("\n  ")}\n`;
 }
 
-function linesOf({ networks, unused }: StackChanges, plan: StackPlan): string[] {
+function linesOf(changes: StackChanges, plan: StackPlan): string[] {
+  const { networks, unused } = changes;
+  const removals = unused.map(({ Spec: spec }) => `remove service ${spec.Name ?? ""}`);
   return [
-    ...unused.map(({ Spec: spec }) => `remove service ${spec.Name ?? ""}`),
+    ...(hasSwitch(changes) ? [] : removals),
     ...networks.map(({ Name: name = "" }) => `create network ${name}`),
     ...plan.Secrets.flatMap((step) => fileLines("secret", step)),
     ...plan.Configs.flatMap((step) => fileLines("config", step)),
@@ -109,6 +115,8 @@ function linesOf({ networks, unused }: StackChanges, plan: StackPlan): string[] 
       `${Do === "create" && Changes.length > 0 ? "recreate" : Do} service ${Plan.Name}`,
       ...Changes.map((change) => `  ${change}`),
     ]),
+    ...moveLines(changes),
+    ...(hasSwitch(changes) ? removals : []),
   ];
 }
 

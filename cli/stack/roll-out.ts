@@ -32,7 +32,7 @@ export interface DeployedService {
   readonly before: Service | undefined;
 }
 
-type Ordered = Omit<ServiceRequest, "spec">;
+export type Ordered = Omit<ServiceRequest, "spec">;
 
 export interface RolloutOptions<T extends Ordered> {
   /** Undefined if the services belong to several stacks, or to none. */

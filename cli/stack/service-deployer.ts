@@ -49,7 +49,7 @@ export class ServiceDeployer {
     const { client, stdout } = this.#context;
     const { Name: name = "" } = spec;
     const registryAuth = this.#registryAuth(spec);
-    const id = this.#existing(spec)?.ID;
+    const id = this.existing(spec)?.ID;
     const replaced = this.inOtherMode(spec);
     if (id === undefined || replaced !== undefined) {
       const body = await this.complete(spec);
@@ -76,9 +76,13 @@ export class ServiceDeployer {
     return { id, before };
   }
 
+  existing({ Name: name }: ServiceSpec): Service | undefined {
+    return this.#options.existing.find(({ Spec: spec }) => spec.Name === name);
+  }
+
   /** The existing service, if it must be removed before `spec` can be created. */
   inOtherMode(spec: ServiceSpec): Service | undefined {
-    const before = this.#existing(spec);
+    const before = this.existing(spec);
     return before && modeOf(before.Spec) !== modeOf(spec) ? before : undefined;
   }
 
@@ -91,7 +95,7 @@ export class ServiceDeployer {
   }
 
   /** With the image's digest, and with what the service has now where the file says nothing. */
-  async complete(spec: ServiceSpec, before = this.#existing(spec)): Promise<ServiceSpec> {
+  async complete(spec: ServiceSpec, before = this.existing(spec)): Promise<ServiceSpec> {
     await checkLeaderKnowsSchedules(this.#context.client, spec);
     const image = this.#pinned.get(spec.Name) ?? (await this.#pin(spec, before));
     this.#pinned.set(spec.Name, image);
@@ -176,10 +180,6 @@ export class ServiceDeployer {
       : `but the cluster has ${copy.name}: name that to use it`;
     printLine(stderr, `no registry gives the image ${image}, ${result}`);
     return isTaken ? `${copy.name}@${copy.digest}` : undefined;
-  }
-
-  #existing({ Name: name }: ServiceSpec): Service | undefined {
-    return this.#options.existing.find(({ Spec: spec }) => spec.Name === name);
   }
 
   #registryAuth({ TaskTemplate: task }: ServiceSpec): string | undefined {

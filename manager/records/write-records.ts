@@ -12,6 +12,8 @@ import { RECORDS_FORMAT, secretOfRecord } from "./core/records-in-secrets.js";
 /** That of the ids of all other objects. */
 const UID_LENGTH = 25;
 
+export type RecordWriter = Pick<Transaction, "apply" | "atMs" | "view">;
+
 export interface NewRecord<Kind extends RecordKind> {
   readonly kind: Kind;
   readonly key: string;
@@ -30,7 +32,7 @@ export type ChangedFacts<Kind extends RecordKind> = {
  * @throws FailedPreconditionError a manager is too old for records
  */
 export function createRecord<Kind extends RecordKind>(
-  tx: Transaction,
+  tx: RecordWriter,
   { facts, key, kind, privateText = "" }: NewRecord<Kind>,
 ): void {
   removeRecord(tx, kind, key);
@@ -52,7 +54,7 @@ export function createRecord<Kind extends RecordKind>(
  * @throws InvalidArgumentError the facts do not match the schema of the kind
  */
 export function updateRecord<Kind extends RecordKind>(
-  tx: Transaction,
+  tx: RecordWriter,
   { key, kind, uid }: { readonly kind: Kind; readonly key: string; readonly uid: string },
   changed: ChangedFacts<Kind>,
 ): void {
@@ -68,7 +70,7 @@ export function updateRecord<Kind extends RecordKind>(
 }
 
 /** Writes nothing if there is no such record. */
-export function removeRecord(tx: Transaction, kind: RecordKind, key: string): void {
+export function removeRecord(tx: RecordWriter, kind: RecordKind, key: string): void {
   const record = findRecord(tx.view, kind, key);
   if (record === undefined) return;
   if (tx.view.record(record.id)) tx.apply({ kind: "remove-record", recordId: record.id });

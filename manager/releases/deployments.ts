@@ -16,6 +16,7 @@ import { serviceName } from "../../shared/model/service.js";
 import type { StoredRecord } from "../../shared/records/record.js";
 import { findRecord, listRecords } from "../records/core/read-records.js";
 import { createRecord, removeRecord, updateRecord } from "../records/write-records.js";
+import { forgetFinishedMoves } from "../routes/route-owners.js";
 import type { StoreView } from "../store/core/view.js";
 import type { Transaction } from "../store/store-access.js";
 import {
@@ -176,6 +177,7 @@ export function endLease(
   { Message, Outcome }: DeploymentEnd,
 ): void {
   removeRecord(tx, "deployment", stack);
+  forgetFinishedMoves(tx, stack);
   if (Outcome !== "refused") {
     const holds = servicesOf(tx.view, stack).some((one) => canaryRevision(one) !== undefined);
     const release: Release = {
@@ -206,6 +208,7 @@ function resultOf(view: StoreView, { id, stack }: Deployer): DeploymentResult {
 /** This also ends a running deployment, which would otherwise create a removed stack again. */
 export function removeHistory(tx: Transaction, stack: string): void {
   removeRecord(tx, "deployment", stack);
+  removeRecord(tx, "route-owners", stack);
   for (const { key } of releaseRecords(tx.view, stack)) removeRecord(tx, "release", key);
 }
 

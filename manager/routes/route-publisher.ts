@@ -153,6 +153,6 @@ export class RoutePublisher implements RouterObservations {
 
 function changesTable(event: StoreEvent): boolean {
   const kind = recordChange(event)?.kind;
-  if (kind !== undefined) return kind in CERTIFICATE_KINDS;
+  if (kind !== undefined) return kind in CERTIFICATE_KINDS || changesRoutes(event);
   return ["cluster", "config", "secret"].includes(event.type) || changesRoutes(event);
 }

@@ -15,12 +15,15 @@ import { type RouterSettings, routerSettings } from "../../shared/model/settings
 import { nextRevision } from "../orchestration/orchestrator/core/updater/restore-revision.js";
 import type { Change } from "../store/core/change.js";
 import type { StoreView } from "../store/core/view.js";
-import { routerService } from "./core/claimed-routes.js";
+import { isMovingRoutes, routerService } from "./core/claimed-routes.js";
 
 /** @param newId for the service, if it is created @returns undefined if nothing has to change */
 export function planRouter(view: StoreView, newId: ServiceId, atMs: number): Change | undefined {
   const present = routerService(view);
-  if (!view.services().some(({ frame }) => routesOf(frame).length > 0))
+  if (
+    !view.services().some(({ frame }) => routesOf(frame).length > 0) &&
+    !(present && isMovingRoutes(view))
+  )
     return present && { kind: "remove-service", serviceId: present.id };
   const { TaskTemplate: template, ...frame } = completeServiceSpec(
     routerSpec(routerSettings(view.cluster()?.spec)),

@@ -66,7 +66,13 @@ import type {
   RollbackRequest,
 } from "./release.js";
 import type { IDResponse } from "./replies.js";
-import type { RouteList, RouteProbe, RouteRetryRequest, RouteRetryResponse } from "./routes.js";
+import type {
+  RouteList,
+  RouteProbe,
+  RouteRetryRequest,
+  RouteRetryResponse,
+  RouteSwitch,
+} from "./routes.js";
 import type { Secret, SecretSpec } from "./secret.js";
 import type { ServiceRevision } from "./service-history.js";
 import type {
@@ -178,6 +184,10 @@ export interface ServedRoutes {
     response: DeploymentLease;
   };
   "POST /skep/v1/stacks/:id/deployments/:deployment/renew": { response: undefined };
+  "POST /skep/v1/stacks/:id/deployments/:deployment/routes": {
+    body: RouteSwitch;
+    response: undefined;
+  };
   "POST /skep/v1/stacks/:id/deployments/:deployment/restore": {
     body: ObjectRestore;
     response: undefined;

@@ -1,6 +1,7 @@
 /** `/skep/v1/stacks/{name}/…`: the releases of a stack, and its one running deployment. An extension to Docker's API. */
 import { type Static, Type } from "@sinclair/typebox";
 
+import type { RouteMove } from "./routes.js";
 import { choice, Flag, reply, struct, Text, TextList, Timestamp, Uint64 } from "./schema.js";
 import type { Difference } from "./stack-plan.js";
 
@@ -112,8 +113,12 @@ export interface DeploymentResult {
 /** Returns one object to the target of the running rollback. */
 export const ObjectRestore = reply(
   { Kind: choice("service", "secret", "config"), Name: Text },
-  /** It restarts a service that follows another. */
-  { ForceUpdate: Uint64 },
+  {
+    /** It restarts a service that follows another. */
+    ForceUpdate: Uint64,
+    /** The addresses of routes that the service keeps, although the release does not give it them. */
+    KeptRoutes: TextList,
+  },
 );
 export type ObjectRestore = Static<typeof ObjectRestore>;
 
@@ -135,8 +140,10 @@ export interface RollbackPlan {
   readonly Services: readonly RollbackStep[];
   /** The services that the target does not have, or has only as migrations. */
   readonly Remove: readonly { readonly ID: string; readonly Name: string }[];
-  /** They go first if they have a port, a route, data or resources that another service needs, and otherwise last. */
+  /** They go first if they have a port, data or resources that another service needs, and otherwise last. */
   readonly RemovesFirst: boolean;
+  /** With `RemovesFirst`, they do not wait until their new services are ready. */
+  readonly RouteMoves: readonly RouteMove[];
   /** The volumes and folders that a service begins to write to. Removed tasks must have left them. */
   readonly GainedSources: readonly string[];
   /** The services that run once. They stay as they are. */

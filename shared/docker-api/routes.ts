@@ -34,12 +34,25 @@ export const RouteStatus = reply(
   {
     /**
      * The problems with which Caddy refuses the route. They last until its config or secret is corrected.
-     * Releases up to 0.3.0 do not send the field.
+     * Releases up to 0.3.0 do not send these fields.
      */
     Refusals: TextList,
+    /** Whether all routers have it. With `standby`, another service gets its requests. */
+    Delivery: choice("complete", "pending", "standby"),
   },
 );
 export type RouteStatus = Static<typeof RouteStatus>;
+
+/** The address is a host name and a path in lower case, and the others are names of services. */
+export const RouteMove = reply({ Address: Text, From: Text, To: Text }, {});
+export type RouteMove = Static<typeof RouteMove>;
+
+export const RouteSwitch = reply(
+  /** Both services of each move may have its route, and `Serving` says which one gets the requests. */
+  { Moves: Type.Array(RouteMove), Serving: choice("From", "To") },
+  {},
+);
+export type RouteSwitch = Static<typeof RouteSwitch>;
 
 export const RouterStatus = reply(
   { NodeID: Text, Hostname: Text, State: choice("ready", "pending", "failing") },

@@ -3,6 +3,7 @@ import { type Static, Type } from "@sinclair/typebox";
 
 import { NetworkCreateRequest } from "./network.js";
 import { ServicePlan } from "./plan-and-explain.js";
+import { RouteMove } from "./routes.js";
 import { choice, Flag, Int64, reply, struct, Text, TextList } from "./schema.js";
 import { SecretSpec } from "./secret.js";
 import { ServiceSpec } from "./service-spec.js";
@@ -24,11 +25,13 @@ const PlannedService = struct({
 export const StackPlanRequest = struct({
   /** Ids of services. */
   Remove: TextList,
+  RouteMoves: Type.Array(RouteMove),
   /** The networks that do not exist yet. */
   Networks: Type.Array(NetworkCreateRequest),
   Secrets: Type.Array(PlannedFile),
   Configs: Type.Array(PlannedFile),
   Services: Type.Array(PlannedService),
+  RemoveLast: TextList,
 });
 export type StackPlanRequest = Static<typeof StackPlanRequest>;
 

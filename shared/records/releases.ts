@@ -17,4 +17,8 @@ export const RELEASE_KINDS = {
     digest: Text,
     formerDigest: Type.Optional(Text),
   }),
+  /** The routes that several services of a stack may have, and which gets the requests. Its key is the stack's name. */
+  "route-owners": Type.Object({
+    owners: Type.Array(Type.Object({ address: Text, service: Text })),
+  }),
 };

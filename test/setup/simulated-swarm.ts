@@ -2,6 +2,7 @@
  * The real API and leader with the simulated hosts of the transcripts, for tests of commands that
  * wait. Time passes only while a command, or the test, sleeps.
  */
+import { RouterKeeper } from "../../manager/routes/router-keeper.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
@@ -12,6 +13,7 @@ import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { SimulatedHosts } from "../scenarios/hosts.js";
 import { lead, type Term } from "../scenarios/world.js";
 import { ApiFixture } from "./api-fixture.js";
+import { testLogger } from "./bug-watch.js";
 import { runSkep, type SkepOptions, type SkepRun } from "./run-skep.js";
 import { SleepingClock } from "./sleeping-clock.js";
 
@@ -29,6 +31,7 @@ export class SimulatedSwarm {
   readonly clock: SleepingClock;
   readonly hosts: SimulatedHosts;
   readonly #term: Term;
+  #routerKeeper: Promise<void> | undefined;
 
   private constructor(api: ApiFixture, clock: SleepingClock) {
     this.api = api;
@@ -48,8 +51,15 @@ export class SimulatedSwarm {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#term.stop.abort();
-    await this.#term.ended;
+    await Promise.all([this.#term.ended, this.#routerKeeper]);
     await this.api[Symbol.asyncDispose]();
+  }
+
+  /** The routers are tasks like any other: they report nothing, and try no route. */
+  keepRouters(): void {
+    const options = { store: this.api.store, clock: this.clock, logger: testLogger };
+    const keeper = new RouterKeeper({ ...options, random: seededRandom("routers") });
+    this.#routerKeeper = keeper.run(this.#term.stop);
   }
 
   skep(line: string, options: RunOptions = {}): Promise<SkepRun> {

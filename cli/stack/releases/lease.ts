@@ -32,12 +32,14 @@ const HTTP_BAD_REQUEST = 400;
 export class Lease implements Disposable {
   /** For the deployment's requests, which fail once the lease is lost. */
   readonly context: CommandContext;
+  readonly id: string;
   readonly #outer: CommandContext;
   readonly #path: { readonly id: string; readonly deployment: string };
   readonly #held: AbortController & Disposable;
   #renewal: Timer | undefined;
 
   constructor(context: CommandContext, stack: string, id: string = randomUUID()) {
+    this.id = id;
     this.#outer = context;
     this.#path = { id: stack, deployment: id };
     this.#held = childController(context.interrupted);

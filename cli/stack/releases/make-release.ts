@@ -6,7 +6,7 @@ import { unless } from "../../optional-answer.js";
 import type { Lease } from "./lease.js";
 
 /** It checks everything and changes nothing, and returns the function that makes the changes. */
-export type Prepare = (context: CommandContext) => Promise<() => Promise<void>>;
+export type Prepare = (context: CommandContext, leaseId?: string) => Promise<() => Promise<void>>;
 
 export type Ending =
   | { readonly kind: "done"; readonly result: DeploymentResult }
@@ -32,7 +32,7 @@ export async function makeRelease(
   planned: Pick<DeploymentEnd, "Outcome" | "RollbackID">,
 ): Promise<Ending> {
   const { context } = lease;
-  const change = await prepare(context).catch(async (error: unknown) => {
+  const change = await prepare(context, lease.id).catch(async (error: unknown) => {
     await unless("failed", lease.end({ Outcome: "refused" }));
     throw error;
   });

@@ -15,12 +15,16 @@ import { finishDeployment } from "../finish-deployment.js";
 import { awaitFormerWriters } from "../former-writers.js";
 import { removeAndWait } from "../mode-change.js";
 import { removeObjects } from "../remove-objects.js";
-import { type DeployedService, rollOut } from "../roll-out.js";
+import { type DeployedService, type Ordered, rollOut } from "../roll-out.js";
+import { hasSwitch, moveLines, type Moves, moveWarnings } from "../route-moves/moves.js";
+import { rollOutWithSwitch, setServing } from "../route-moves/switch-routes.js";
 import { changesInShort } from "../service-changes.js";
 import { ofStack } from "../stack-objects.js";
 import { resultLine, shortName, summaryOf } from "./history-view.js";
 import { Lease } from "./lease.js";
 import { makeRelease, type Prepare } from "./make-release.js";
+
+type Step = Ordered & RollbackStep;
 
 interface Rollback {
   readonly stack: string;
@@ -59,6 +63,7 @@ export async function planRollback(
       `${step.Do} service ${step.Name}`,
       ...changesInShort({ ...step, Do: "update", Changes: [] }).map((change) => `  ${change}`),
     ]),
+    ...moveLines(movesOf(plan)),
     ...(plan.RemovesFirst ? [] : removals),
     ...plan.Jobs.map((name) => `leave job ${name} as it is`),
   ];
@@ -69,7 +74,8 @@ export async function planRollback(
     stdout,
     "A rollback runs no migration again and undoes none: the data in volumes stays as it is.",
   );
-  for (const warning of plan.Warnings) printLine(stderr, `WARNING: ${warning}`);
+  for (const warning of [...plan.Warnings, ...moveWarnings(movesOf(plan))])
+    printLine(stderr, `WARNING: ${warning}`);
   return plan;
 }
 
@@ -126,45 +132,65 @@ async function carryOut(
       body,
     });
   };
-  const deploy = async ({ Do, ForceUpdate, Name }: RollbackStep): Promise<DeployedService> => {
+  const deploy = async (
+    { Do, ForceUpdate, Name }: Step,
+    kept: readonly string[] = [],
+  ): Promise<DeployedService> => {
     if (Do === "replace") await removeAndWait(context, await inspectService(client, Name));
     const before =
       Do === "create" || Do === "replace" ? undefined : await inspectService(client, Name);
     if (Do !== "keep")
-      await restore({ Kind: "service", Name, ...(ForceUpdate !== undefined && { ForceUpdate }) });
+      await restore({
+        Kind: "service",
+        Name,
+        KeptRoutes: [...kept],
+        ...(ForceUpdate !== undefined && { ForceUpdate }),
+      });
     return { id: (before ?? (await inspectService(client, Name))).ID, before };
   };
-  const run = (steps: readonly RollbackStep[]): Promise<void> =>
-    rollOut(context, {
-      stack,
-      services: steps.map((step) => ({
-        step,
-        name: shortName(stack, step.Name),
-        // One service that fails is no reason to leave the others at the newer release.
-        dependencies: step.DependsOn.map(({ Condition, Name, Restarts }) => ({
-          name: shortName(stack, Name),
-          condition: Condition,
-          restarts: Restarts,
-          isRequired: false,
-        })),
-      })),
-      progress: flags.quiet === true ? "quiet" : "shown",
-      timeoutMs: timeoutMsOf(flags),
-      deploy: ({ step }) => deploy(step),
-    });
-  const awaited = new Set(
-    plan.Services.flatMap(({ DependsOn }) => DependsOn.map(({ Name }) => Name)),
-  );
+  const progress = flags.quiet === true ? "quiet" : "shown";
+  const moves = plan.RouteMoves;
+  const rollout = { stack, id, moves, progress, timeoutMs: timeoutMsOf(flags), deploy } as const;
+  const awaited = new Set([
+    ...plan.Services.flatMap(({ DependsOn }) => DependsOn.map(({ Name }) => Name)),
+    ...moves.map(({ To }) => To),
+  ]);
+  const steps = plan.Services.map((step) => withOrder(stack, step));
   // Unchanged services must run in the end, but do not hold up the removal of others.
-  const last = plan.Services.filter(({ Do, Name }) => Do === "keep" && !awaited.has(Name));
+  const last = steps.filter(({ Do, Name }) => Do === "keep" && !awaited.has(Name));
+  await setServing(context, rollout, "From");
   if (plan.RemovesFirst) await removeAdded(context, plan);
   await awaitFormerWriters(context, plan.GainedSources);
   for (const { Kind, Name } of plan.Files) await restore({ Kind, Name });
-  await run(plan.Services.filter((step) => !last.includes(step)));
+  const services = steps.filter((step) => !last.includes(step));
+  const finish = ({ Name }: Step): Promise<void> => restore({ Kind: "service", Name });
+  if (hasSwitch(movesOf(plan))) await rollOutWithSwitch(context, { ...rollout, services, finish });
+  else await rollOut(context, { ...rollout, services });
   if (!plan.RemovesFirst) await removeAdded(context, plan);
-  await run(last.map((step) => ({ ...step, DependsOn: [] })));
+  await rollOut(context, {
+    ...rollout,
+    services: last.map((step) => ({ ...step, dependencies: [] })),
+  });
   const specs = (await client.request("GET /services", ofStack(stack))).map(({ Spec }) => Spec);
   await finishDeployment(context, { stack, specs, isDetached: false, output: "summary" });
+}
+
+function withOrder(stack: string, step: RollbackStep): Step {
+  // One service that fails is no reason to leave the others at the newer release.
+  const dependencies = step.DependsOn.map(({ Condition, Name, Restarts }) => ({
+    name: shortName(stack, Name),
+    condition: Condition,
+    restarts: Restarts,
+    isRequired: false,
+  }));
+  return { ...step, name: shortName(stack, step.Name), dependencies };
+}
+
+function movesOf({ RemovesFirst, RouteMoves: moves }: RollbackPlan): Moves {
+  return {
+    moves,
+    obstacle: RemovesFirst ? "a port, data or resources change hands too" : undefined,
+  };
 }
 
 async function removeAdded(context: CommandContext, { Remove }: RollbackPlan): Promise<void> {

@@ -8,6 +8,7 @@ import {
   type Release,
   RollbackRequest,
 } from "../../../shared/docker-api/release.js";
+import { RouteSwitch } from "../../../shared/docker-api/routes.js";
 import {
   FailedPreconditionError,
   InvalidArgumentError,
@@ -15,6 +16,7 @@ import {
   UnimplementedError,
 } from "../../../shared/errors/cluster-error.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
+import { withKeptRoutes } from "../../../shared/model/route-moves.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { findRecord } from "../../records/core/read-records.js";
 import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
@@ -31,6 +33,7 @@ import {
   renewDeployment,
 } from "../../releases/deployments.js";
 import { releasedSpecs } from "../../releases/release-records.js";
+import { switchRoutes } from "../../routes/route-owners.js";
 import type { Change } from "../../store/core/change.js";
 import { isReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -94,6 +97,13 @@ function serveDeployments(app: FastifyInstance, context: ApiContext): void {
     await writerFor(request, context).update((tx) => renewDeployment(tx, deployerOf(request)));
   });
 
+  serve(app, "POST /skep/v1/stacks/:id/deployments/:deployment/routes", async (request) => {
+    const change = readJson(request, RouteSwitch);
+    await writerFor(request, context).update((tx) =>
+      switchRoutes(tx, leaseOf(tx.view, deployerOf(request)).key, change),
+    );
+  });
+
   serve(app, "POST /skep/v1/stacks/:id/deployments/:deployment/restore", async (request) => {
     const object = readJson(request, ObjectRestore);
     await writerFor(request, context).update((tx) => {
@@ -121,7 +131,7 @@ function deployerOf(
 function restoreChanges(
   { atMs, view }: Transaction,
   deployer: Deployer,
-  { ForceUpdate: forceUpdate, Kind, Name }: ObjectRestore,
+  { ForceUpdate: forceUpdate, KeptRoutes = [], Kind, Name }: ObjectRestore,
   random: Random,
 ): readonly Change[] {
   const { RollbackOf } = leaseOf(view, deployer).facts.release;
@@ -134,7 +144,7 @@ function restoreChanges(
   );
   if (spec === undefined) throw new NotFoundError(Kind, `${Name} of release ${target.Number}`);
   return restoreService(view, target, {
-    spec,
+    spec: withKeptRoutes(spec, view.serviceByName(Name)?.frame, KeptRoutes),
     forceUpdate,
     newId: newId<ServiceId>(random),
     atMs,

@@ -10,6 +10,7 @@ import type {
   RollbackPlan,
   RollbackStep,
 } from "../../../shared/docker-api/release.js";
+import type { RouteMove } from "../../../shared/docker-api/routes.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { assert } from "../../../shared/errors/assert.js";
 import { ClusterError, FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
@@ -19,6 +20,7 @@ import {
   handOverWarnings,
 } from "../../../shared/model/hand-overs.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
+import { routeMoves } from "../../../shared/model/route-moves.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
 import type { Random } from "../../../shared/ports/random.js";
@@ -28,6 +30,8 @@ import { SimulatedState } from "../../orchestration/explain/core/simulated-state
 import { hasCompleted } from "../../releases/core/migrations.js";
 import { servicesOf, stackContent } from "../../releases/core/stack-content.js";
 import { releasedSpecs } from "../../releases/release-records.js";
+import { claimedRoutes, stackOf } from "../../routes/core/claimed-routes.js";
+import { switchRoutes } from "../../routes/route-owners.js";
 import { applyChange } from "../../store/core/apply/change.js";
 import type { Change } from "../../store/core/change.js";
 import { Draft } from "../../store/core/draft.js";
@@ -47,7 +51,7 @@ import { interruptionOf } from "../stacks/core/interruption.js";
 import { hasFailedForGood, namedSpec } from "../stacks/core/stack-changes.js";
 import { specsToRestore } from "./core/present-policies.js";
 import { kindOf, restoreFile, restoreService } from "./core/restore-changes.js";
-import { type RollbackOrder, rollbackOrder } from "./core/rollback-order.js";
+import { aroundSwitch, type RollbackOrder, rollbackOrder } from "./core/rollback-order.js";
 
 interface RollbackInput extends ExplainContext {
   readonly target: Release;
@@ -60,7 +64,10 @@ export function* planRollback(input: RollbackInput): Steps<RollbackPlan> {
   // The newer version of a service may need the added services until it is replaced.
   let dryRun = new RollbackDryRun(input);
   let plan = yield* dryRun.run("last-if-safe");
-  if (plan.Remove.length > 0 && dryRun.problems.size + dryRun.waiting.length > 0) {
+  if (
+    plan.Remove.length + plan.RouteMoves.length > 0 &&
+    dryRun.problems.size + dryRun.waiting.length > 0
+  ) {
     dryRun = new RollbackDryRun(input);
     plan = yield* dryRun.run("first");
   }
@@ -106,12 +113,15 @@ class RollbackDryRun {
       after: specs.filter((spec) => restored.has(serviceName(spec))),
     };
     const removedNames = removed.map(({ frame }) => serviceName(frame));
+    const RouteMoves = this.#beginMoves(change.after);
+    const losing = [...removedNames, ...RouteMoves.map(({ From }) => From)];
     const RemovesFirst =
       removal === "first" ||
-      dataHandOvers(change).some(({ from }) => removedNames.includes(serviceName(from)));
+      dataHandOvers(change).some(({ from }) => losing.includes(serviceName(from)));
     if (RemovesFirst) this.#remove(removed);
     const Files = (yield* mapInSteps(target.Files, (file) => this.#restoreFile(file))).flat();
-    yield* this.#restoreAll(restored, specsToRestore(this.#state, target, releasedSpecs));
+    const order = RemovesFirst ? restored : aroundSwitch(restored, RouteMoves);
+    yield* this.#restoreAll(order, specsToRestore(this.#state, target, releasedSpecs));
     if (!RemovesFirst) this.#remove(removed);
     return {
       Target: target,
@@ -119,6 +129,7 @@ class RollbackDryRun {
       Services: [...this.#steps.values()],
       Remove: removed.map(({ frame, id }) => ({ ID: id, Name: serviceName(frame) })),
       RemovesFirst,
+      RouteMoves,
       GainedSources: gainedSources(change),
       Jobs: jobs,
       Warnings: [
@@ -129,6 +140,18 @@ class RollbackDryRun {
         ...jobs.flatMap((name) => this.#migrationWarnings(name)),
       ],
     };
+  }
+
+  #beginMoves(after: readonly ServiceSpec[]): RouteMove[] {
+    const { target, time } = this.#input;
+    const owners = claimedRoutes(this.#state)
+      .filter(({ owner, service }) => owner === undefined && stackOf(service) === target.Stack)
+      .map(({ address, service }) => [address, serviceName(service.frame)] as const);
+    const Moves = routeMoves(new Map(owners), after);
+    this.#simulation.update((tx) =>
+      switchRoutes({ ...tx, ...time }, target.Stack, { Moves, Serving: "From" }),
+    );
+    return Moves;
   }
 
   #remove(services: readonly Service[]): void {
@@ -154,7 +177,7 @@ class RollbackDryRun {
     return this.#simulation.update(({ apply }) => changes?.forEach(apply)) ? [file] : [];
   }
 
-  /** A service whose port or route a later one still has is tried again after the others. */
+  /** A service whose port a later one still has is tried again after the others. */
   *#restoreAll(order: RollbackOrder["restored"], released: readonly ServiceSpec[]): Steps<void> {
     const specs = new Map(released.map((spec) => [spec.Name, spec]));
     yield* mapInSteps([...order], ([name, needed]) => this.#restore(specs.get(name) ?? {}, needed));

@@ -19,9 +19,11 @@ import { type Service, serviceName } from "../../../shared/model/service.js";
 import { ROUTES_MAX } from "../../../shared/model/settings/table/route.js";
 import { checkOwnCertificate } from "../../routes/certificates/route-certificates.js";
 import {
+  chosenOwners,
   type ClaimedRoute,
   claimedRoutes,
   routerService,
+  stackOf,
   takenPort,
 } from "../../routes/core/claimed-routes.js";
 import { isInvalidPunycode, readRouteFiles } from "../../routes/route-files.js";
@@ -109,8 +111,11 @@ function checkClaims(
   const byAddress = new Map<string, ClaimedRoute[]>();
   // For each host, one route of each certificate that the added routes must agree with.
   const certificates = new Map<string, Map<string, ClaimedRoute>>();
+  const moving = chosenOwners(view, stackOf(service));
   for (const one of all) {
-    const [address, { host }] = [routeAddress(one.route), one.route];
+    const [address, { host }] = [one.address, one.route];
+    const isSibling = one.service.id !== service.id && stackOf(one.service) === stackOf(service);
+    if (isSibling && moving.has(address)) continue;
     if (byAddress.get(address)?.push(one) === undefined) byAddress.set(address, [one]);
     if (one.service.id !== service.id && hosts.has(host)) continue;
     const ofHost = certificates.get(host) ?? new Map<string, ClaimedRoute>();

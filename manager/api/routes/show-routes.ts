@@ -49,19 +49,24 @@ export function showRoutes(
   const ofRouters = [...routerFindings(view, routers), ...portFindings(view)];
   const services = new Map<Service, ReturnType<typeof servingTasks>>();
   const all = claimedRoutes(view);
-  const lastOfHost = new Map(all.map(({ route }) => [route.host, route]));
-  const Routes = all.map((claimed) => {
+  const lastOfHost = new Map(
+    all.filter(({ owner }) => !owner).map(({ route }) => [route.host, route]),
+  );
+  const Routes = all.map((claimed): RouteStatus => {
     const { route, service } = claimed;
     const tasks = services.get(service) ?? servingTasks(view, service, serving);
     services.set(service, tasks);
     const hasTasks = route.target.kind === "tasks";
-    return showRoute(claimed, certificates, hasTasks ? tasks.names : [], [
+    const delivery = claimed.owner ? [] : deliveryFindings(route, serving, observed);
+    const isPending = delivery.some(([state]) => state === "pending");
+    const shown = showRoute(claimed, certificates, hasTasks ? tasks.names : [], [
       ...ownFindings(view, claimed),
       ...tlsFindings(route, lastOfHost.get(route.host) ?? route),
       ...ofRouters,
-      ...(claimed.owner === undefined ? deliveryFindings(route, serving, observed) : []),
+      ...delivery,
       ...(hasTasks ? tasks.findings : []),
     ]);
+    return { ...shown, Delivery: claimed.owner ? "standby" : isPending ? "pending" : "complete" };
   });
   const { localRoot: LocalRoot } = certificates;
   return {

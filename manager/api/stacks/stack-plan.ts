@@ -33,7 +33,10 @@ import { isServing } from "../../networks/state/core/service-endpoints.js";
 import type { ExplainContext } from "../../orchestration/explain/core/explain-service.js";
 import { SimulatedState } from "../../orchestration/explain/core/simulated-state.js";
 import { isUpdatePaused } from "../../orchestration/orchestrator/core/updater/update-settings.js";
+import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
+import { switchRoutes } from "../../routes/route-owners.js";
 import type { Change } from "../../store/core/change.js";
+import { isReadableByManagers } from "../../store/core/manager-formats.js";
 import { type ApiClient, clientOf } from "../access/api-client.js";
 import { checkServiceChange } from "../access/check-service-changes.js";
 import { checkService } from "../access/check-tasks.js";
@@ -94,13 +97,15 @@ class StackDryRun {
   }
 
   /** @throws ClusterError the error of the first change that is refused, with its object's name */
-  *run({ Remove, Networks, Secrets, Configs, Services = [] }: StackPlanRequest): Steps<StackPlan> {
+  *run(request: StackPlanRequest): Steps<StackPlan> {
+    const { Configs, Networks, Remove, RemoveLast = [], Secrets, Services = [] } = request;
     const before = this.#state.view.services();
     const mounts = mountsByService(this.#state.view);
     for (const { LosesLogin, Spec = {} } of Services)
       if (LosesLogin === true)
         about("service", Spec.Name, () => checkKeepsLogin(this.#state.view, Spec));
     yield* mapInSteps(Remove ?? [], (id) => this.#removeService(id));
+    this.#beginMoves(request);
     yield* mapInSteps(Networks ?? [], (one) =>
       about("network", one.Name, () => this.#createNetwork(one)),
     );
@@ -116,6 +121,7 @@ class StackDryRun {
     const steps = yield* mapInSteps(Services, ({ Spec = {}, RestartWith = [] }) =>
       about("service", Spec.Name, () => this.#putService(Spec, RestartWith)),
     );
+    yield* mapInSteps(RemoveLast, (id) => this.#removeService(id));
     const Warnings = [
       ...new Set(
         steps.flatMap(({ Plan }) => Plan.Warnings).filter((one) => !this.#interim.has(one)),
@@ -127,6 +133,13 @@ class StackDryRun {
       ...namedLabelWarnings("config", Configs?.map(({ Spec = {} }) => Spec) ?? []),
     ];
     return { ...files, Services: steps, Warnings };
+  }
+
+  #beginMoves({ RouteMoves: Moves = [], Services = [] }: StackPlanRequest): void {
+    const { time, view } = this.#state;
+    if (Moves.length === 0 || !isReadableByManagers(view, RECORDS_FORMAT)) return;
+    const stack = Services[0]?.Spec?.Labels?.[STACK_LABEL] ?? "";
+    this.#state.update((tx) => switchRoutes({ ...tx, ...time }, stack, { Moves, Serving: "From" }));
   }
 
   #removeService(reference: string): void {

@@ -4,34 +4,60 @@ import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { type Route, routeAddress, routesOf } from "../../../shared/model/route.js";
 import type { Account } from "../../../shared/model/route-table.js";
 import { HTTP_PORT, HTTPS_PORT, isRouter, ROUTER_SERVICE } from "../../../shared/model/router.js";
-import type { Service } from "../../../shared/model/service.js";
+import { type Service, serviceName } from "../../../shared/model/service.js";
 import { routerSettings } from "../../../shared/model/settings/table/router.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
+import { findRecord, listRecords, recordChange } from "../../records/core/read-records.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 
 export interface ClaimedRoute {
+  readonly address: string;
   readonly route: Route;
   readonly service: Service;
-  /** Another service that has the route too, and gets its requests. A rollback can cause that. */
+  /** Another service that has the route too, and gets its requests. A move or a rollback can cause that. */
   readonly owner?: Service;
 }
 
 /** Ordered by address. */
 export function claimedRoutes(view: StoreView): ClaimedRoute[] {
-  const owners = new Map<string, Service>();
-  return view
+  const claims = view
     .services()
     .filter(({ frame }) => routesOf(frame).length > 0)
     .sort((a, b) => a.createdAtMs - b.createdAtMs)
     .flatMap((service) =>
-      routesOf(service.frame).map((route) => {
-        const address = routeAddress(route);
-        const owner = owners.get(address);
-        if (owner === undefined) owners.set(address, service);
-        return { address, route, service, ...(owner && { owner }) };
-      }),
-    )
+      routesOf(service.frame).map((route) => ({ address: routeAddress(route), route, service })),
+    );
+  const chosen = new Map(
+    listRecords(view, "route-owners").map(({ key }) => [key, chosenOwners(view, key)]),
+  );
+  const served = new Map<string, ClaimedRoute>();
+  for (const claim of claims) {
+    const { address, service } = claim;
+    const isChosen = chosen.get(stackOf(service))?.get(address) === serviceName(service.frame);
+    if (isChosen || !served.has(address)) served.set(address, claim);
+  }
+  return claims
+    .map((claim) => {
+      const other = served.get(claim.address) ?? claim;
+      return other === claim ? claim : { ...claim, owner: other.service };
+    })
     .sort((a, b) => Number(a.address > b.address) - Number(a.address < b.address));
+}
+
+/** The addresses that move within the stack, each with the name of the service that gets its requests. */
+export function chosenOwners(view: StoreView, stack: string): ReadonlyMap<string, string> {
+  const { owners = [] } = findRecord(view, "route-owners", stack)?.facts ?? {};
+  return new Map(owners.map(({ address, service }) => [address, service]));
+}
+
+/** A route may then be without a service for a moment. */
+export function isMovingRoutes(view: StoreView): boolean {
+  return listRecords(view, "route-owners").some(({ key }) => findRecord(view, "deployment", key));
+}
+
+export function stackOf({ frame }: Service): string {
+  return frame.Labels?.[STACK_LABEL] ?? "";
 }
 
 export function routerService(view: StoreView): Service | undefined {
@@ -40,7 +66,7 @@ export function routerService(view: StoreView): Service | undefined {
 }
 
 export function changesRoutes(event: StoreEvent): boolean {
-  if (event.type !== "service") return false;
+  if (event.type !== "service") return recordChange(event)?.kind === "route-owners";
   return [event.before, event.after].some((one) => routesOf(one?.frame).length > 0);
 }
 

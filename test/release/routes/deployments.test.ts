@@ -41,6 +41,7 @@ printf 'Status: %s\\r\\nConnection: close\\r\\nContent-Length: %s\\r\\n\\r\\n%s'
 
 interface Release {
   readonly version: string;
+  readonly service?: string;
   readonly listen?: string;
   readonly startSeconds?: number;
   readonly status?: string;
@@ -56,12 +57,13 @@ describeIf("deployments of a routed service", condaObstacle(CADDY), () => {
     const skep = (...words: string[]) => cluster.skepOn("host1").output(words);
 
     function tryDeploy(release: Release) {
-      const { replicas = 1, routePort = 3000 } = release;
+      const { replicas = 1, routePort = 3000, service = "web" } = release;
       const web = { build: ".", "x-route": `shop.test:${routePort}`, deploy: { replicas } };
-      writeFileSync(join(folder, "compose.yaml"), JSON.stringify({ services: { web } }));
+      writeFileSync(join(folder, "compose.yaml"), JSON.stringify({ services: { [service]: web } }));
       writeFileSync(join(folder, "Dockerfile"), dockerfile(release));
       return developerOn(cluster.lab, { engine: "host1" }).run([
         "deploy",
+        "--prune",
         "-c",
         join(folder, "compose.yaml"),
       ]);
@@ -156,6 +158,19 @@ describeIf("deployments of a routed service", condaObstacle(CADDY), () => {
     test("no request fails when program and route move to another port", LONG, async () => {
       const release = { version: "5", startSeconds: 0, listen: "4000", routePort: 4000 };
       expect(await answersDuring(() => deploy(release))).toEqual(["200 3", "200 5"]);
+    });
+
+    test("no request fails when the service is renamed, and that is undone", LONG, async () => {
+      const release = { version: "7", service: "front", startSeconds: 5 };
+      expect(await answersDuring(() => deploy(release))).toEqual(["200 5", "200 7"]);
+      expect(await answersDuring(() => skep("rollback", "-p", "shop"))).toEqual(["200 5", "200 7"]);
+    });
+
+    test("the route returns from a renamed service that answers 503", LONG, async () => {
+      const release = { version: "8", service: "front", startSeconds: 0, status: "503 Broken" };
+      await deployFails(release, /answers 503.*The route shop.test stays with shop_web/s);
+      await eventuallyPasses(async () => expect(await order(ADDRESS_OF.host2, 0)).toBe("200 5"));
+      expect(await answersDuring(() => skep("rollback", "-p", "shop"))).toEqual(["200 5"]);
     });
 
     test("a stop waits for a request through a reload and a new leader", LONG, async () => {

@@ -5,6 +5,7 @@ import { findRecord } from "../../../manager/records/core/read-records.js";
 import { releasesOf } from "../../../manager/releases/core/read-releases.js";
 import { LEASE_MS } from "../../../shared/model/release.js";
 import { seededRandom } from "../../../shared/ports/random.js";
+import { routeHistory } from "../../routes/route-history.js";
 import { ReleasedProject, web } from "../../setup/released-project.js";
 import { runSkep, type SkepOptions, type SkepRun } from "../../setup/run-skep.js";
 import { SleepingClock } from "../../setup/sleeping-clock.js";
@@ -115,5 +116,33 @@ test.each(byTier(RELEASE_SEEDS))(
     }
     await shop.deployed(file("app:last"));
     expect(runningImages(shop)).toEqual(["app:last", "app:last"]);
+  },
+);
+
+test.each(byTier(RELEASE_SEEDS))(
+  "a route that moves always has a task, wherever its commands end (seed %i)",
+  async (seed) => {
+    const random = seededRandom(seed);
+    await using shop = await ReleasedProject.start();
+    shop.swarm.keepRouters();
+    const named = (name: string, image = "app"): string =>
+      JSON.stringify({ services: { [name]: { image, "x-route": "shop.test:80,tls=off" } } });
+    await shop.deployed(named("web0"));
+    const history = routeHistory(shop, "shop.test");
+    for (let count = 0; count < COMMANDS; count++) {
+      const [name, image] = [`web${random.below(3)}`, random.below(4) === 0 ? "missing" : "app"];
+      const client = new Client(async (options) => {
+        const { status } = await shop.deploy(named(name, image), "--prune --rollback", options);
+        if (status === 0) expect(history.at(-1)).toBe(name);
+      });
+      while ((await client.turn()) === "waits") {
+        const fault = random.below(15);
+        if (fault === 0) client.control.abort(new Error("interrupted"));
+        await shop.swarm.clock.advance(fault === 1 ? LEASE_MS : TURN_MS);
+      }
+    }
+    await shop.deployed(named("last"), "--prune");
+    expect(history).not.toContain("outage");
+    expect(findRecord(shop.state, "route-owners", "myshop")).toBeUndefined();
   },
 );

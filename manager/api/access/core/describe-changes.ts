@@ -108,7 +108,7 @@ function changesOfRecord({ after, before, key, kind, uid }: RecordChange): reado
   // It follows from an operation, or from the removal of a copy, which have entries of their own.
   if (kind === "volume") return [];
   // Its service has the entries.
-  if (kind === "one-off") return [];
+  if (kind === "one-off" || kind === "route-owners") return [];
   // Leases and notes on earlier releases are bookkeeping: a deployment's entry is that of its release.
   if (kind === "deployment" || (kind === "release" && before && after)) return [];
   if (kind === "repository") {

@@ -74,6 +74,7 @@ const ROUTE_ROLES: RouteRoles = {
   "POST /skep/v1/stacks/:id/rollback/plan": "operator",
   "POST /skep/v1/stacks/:id/deployments/:deployment/begin": "operator",
   "POST /skep/v1/stacks/:id/deployments/:deployment/renew": "operator",
+  "POST /skep/v1/stacks/:id/deployments/:deployment/routes": "operator",
   "POST /skep/v1/stacks/:id/deployments/:deployment/restore": "operator",
   "POST /skep/v1/stacks/:id/deployments/:deployment/end": "operator",
 

@@ -1,7 +1,9 @@
 /** Which services a rollback restores and in which order, which it removes, and which it leaves alone. */
 import type { Release, ReleaseDependency } from "../../../../shared/docker-api/release.js";
+import type { RouteMove } from "../../../../shared/docker-api/routes.js";
 import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import { hasWorked } from "../../../../shared/model/release.js";
+import { changedAfterSwitch } from "../../../../shared/model/route-moves.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { lifetimeOf, presentLifetime, runsOnce } from "../../../releases/core/migrations.js";
 import { servicesOf } from "../../../releases/core/stack-content.js";
@@ -51,4 +53,14 @@ export function rollbackOrder(
   const restored = new Map([...order].filter(([name]) => released.has(name) && !jobs.has(name)));
   for (const { frame } of removed) jobs.delete(serviceName(frame));
   return { restored, removed, jobs: [...jobs].sort() };
+}
+
+/** Puts the services last that change after the routes have moved. */
+export function aroundSwitch(
+  order: RollbackOrder["restored"],
+  moves: readonly RouteMove[],
+): RollbackOrder["restored"] {
+  const names = [...order].map(([name, needed]) => [name, needed.map(({ Name }) => Name)] as const);
+  const later = changedAfterSwitch(moves, new Map(names));
+  return new Map([...order].sort(([a], [b]) => Number(later.has(a)) - Number(later.has(b))));
 }
