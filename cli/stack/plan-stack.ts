@@ -13,9 +13,9 @@ import type {
 import type { Client } from "../daemon/client.js";
 import { DaemonResponseError, UsageError } from "../errors.js";
 import { planPage } from "../output/plan-page.js";
+import { hasSwitch, moveLines, type Moves } from "./core/route-moves.js";
 import { interruptionLines, withModeChange } from "./interruptions.js";
 import { NAMES_AS_IDS, resolveServices } from "./resolve-services.js";
-import { hasSwitch, moveLines, type Moves } from "./route-moves/moves.js";
 import { changesInShort } from "./service-changes.js";
 import type { ServiceDeployer } from "./service-deployer.js";
 import { scopedName } from "./specs/stack-names.js";

@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { listRecords } from "../../manager/records/core/read-records.js";
 import { routerService } from "../../manager/routes/core/claimed-routes.js";
-import { routeHistory } from "../../test/routes/route-history.js";
-import { ReleasedProject } from "../../test/setup/released-project.js";
+import { ReleasedProject } from "../setup/released-project.js";
+import { routeHistory } from "./route-history.js";
 
 let shop: ReleasedProject;
 
