@@ -94,6 +94,7 @@ describe("the flags of services", () => {
   test.each([
     ["--route-add A.test:9/x/", "a.test:1 A.test:9/x/"],
     ["--route-add b.test:3", "a.test:1 a.test/x:2,strip b.test:3"],
+    ["--route-rm Ａ.Test.", "a.test/x:2,strip"],
     ["--route-rm a.test", "a.test/x:2,strip"],
     ["--route-rm https://a.test/x/", "a.test:1"],
     ["--route-rm a.test:1 --route-rm a.test/x", undefined],

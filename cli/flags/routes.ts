@@ -1,4 +1,5 @@
 /** Routes as the values of flags, and the label that stores them. */
+import { canonicalHost } from "../../shared/model/host-name.js";
 import {
   InvalidRouteError,
   parseRoute,
@@ -27,7 +28,7 @@ export function routeFlag(summary: string): Flag<string[]> {
 export function addressOf(text: string): string {
   const address = text.replace(/^https?:\/\/|,.*/gis, "").replaceAll(/:[^/]*/g, "");
   const [host = "", path = ""] = address.replace(/\/$/, "").split(/(\/.*)/s);
-  return routeAddress({ host: host.toLowerCase(), path });
+  return routeAddress({ host: canonicalHost(host), path });
 }
 
 /**

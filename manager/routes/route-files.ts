@@ -7,7 +7,7 @@ import type { Route } from "../../shared/model/route.js";
 import type { ServedRoute } from "../../shared/model/route-table.js";
 import type { Config, Secret } from "../../shared/model/secret.js";
 import type { StoreView } from "../store/core/view.js";
-import { parseAccounts } from "./core/claimed-routes.js";
+import { parseAccounts } from "./core/accounts.js";
 
 /** Each route has its own copy in the table. */
 const FILE_BYTES_MAX = 16 * KIB;

@@ -54,7 +54,8 @@ export function routeTable(
 }
 
 function canaryOf(service: Service): Pick<ServedRoute, "canary"> {
-  if (canaryRevision(service) === undefined) return {};
+  const revision = canaryRevision(service);
+  if (revision === undefined) return {};
   const { header, share = 0 } = canarySettings(service.frame);
-  return { canary: { share, ...(header && { header }) } };
+  return { canary: { revision, share, ...(header && { header }) } };
 }

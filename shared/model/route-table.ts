@@ -27,7 +27,10 @@ export interface ServedRoute extends Pick<Route, "host" | "path"> {
   /** Lines of a Caddyfile. */
   readonly directives?: string;
   /** Set while an update of the service holds. */
-  readonly canary?: Pick<CanarySettings, "header" | "share">;
+  readonly canary?: Pick<CanarySettings, "header" | "share"> & {
+    /** The first one of the canaries. A leader before 0.4.0 leaves it out. */
+    readonly revision?: number;
+  };
 }
 
 export interface Account {

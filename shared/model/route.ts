@@ -5,6 +5,7 @@
  */
 import type { ServiceFrame } from "../docker-api/service-spec.js";
 import { InvalidArgumentError } from "../errors/cluster-error.js";
+import { canonicalHost } from "./host-name.js";
 import { readSetting } from "./settings/setting.js";
 import { ROUTE } from "./settings/table/route.js";
 
@@ -12,7 +13,7 @@ import { ROUTE } from "./settings/table/route.js";
 export const ROUTE_LABEL = ROUTE.labels.routes;
 
 export interface Route {
-  /** In lower case. `*.example.com` stands for the names with one more label. */
+  /** As `canonicalHost` gives it. `*.example.com` stands for the names with one more label. */
   readonly host: string;
   /** A prefix of whole segments without a final slash; empty for all paths. */
   readonly path: string;
@@ -31,6 +32,8 @@ export type RouteTarget =
       readonly prefix: "kept" | "stripped";
       /** `h2c` is HTTP/2 without TLS, which gRPC needs. */
       readonly protocol: "http" | "h2c";
+      /** A cookie keeps each visitor with one task. */
+      readonly sticky?: true;
     }
   /** The path after the route's prefix, and the query, are appended to `url`. */
   | { readonly kind: "redirect"; readonly url: string };
@@ -48,7 +51,9 @@ const ADDRESS = /^(?<host>[^/:]*)(?::(?<early>[^/]*))?(?<path>\/[^:]*)?(?::(?<la
 const REDIRECT = new RegExp(`^https?://(?:${LABEL}\\.)*${LABEL}(?::\\d{1,5})?(?:/[\\w.~@+=%-]+)*$`);
 const FILE_NAME = /^[a-zA-Z0-9][\w.-]*$/;
 const PORT_MAX = 65_535;
-const OPTIONS = ["auth", "caddy", "cert", "h2c", "redirect", "strip", "tls"];
+const OPTIONS = ["auth", "caddy", "cert", "h2c", "redirect", "sticky", "strip", "tls"];
+/** The options without a value. All are about tasks. */
+const SWITCHES = ["h2c", "sticky", "strip"];
 
 /** No public authority certifies these (RFC 6761, RFC 6762, RFC 8375, and ICANN's `.internal`). */
 const LOCAL_HOST = /(?:^|\.)(?:test|localhost|local|internal|example|invalid|home\.arpa)$|^[^.]+$/;
@@ -73,10 +78,10 @@ export function parseRoute(text: string): Route {
   if (/^https?:\/\//i.test(text)) refuse("leave out the scheme, as in shop.example.com:3000");
   const [address = "", ...words] = text.split(",");
   const { host: name = "", early, late, path: given = "" } = ADDRESS.exec(address)?.groups ?? {};
-  const host = name.toLowerCase();
+  const host = canonicalHost(name);
   const path = given.replace(/\/$/, "");
   if (!HOST.test(host) || host.length > HOST_LENGTH_MAX)
-    refuse("it must begin with a host name in ASCII, such as shop.example.com or *.example.com");
+    refuse("it must begin with a host name, such as shop.example.com or *.example.com");
   if (/(?:^|\.)\d+$/.test(host)) refuse("it needs a host name, not an address");
   if (!PATH.test(path)) refuse("a path is a prefix of letters, digits and . _ ~ @ + = -");
   if (early !== undefined && late !== undefined) refuse("it has two ports");
@@ -139,7 +144,7 @@ function parseOptions(words: readonly string[], refuse: Refuse): Options {
     if (!OPTIONS.includes(key))
       refuse(`${JSON.stringify(key)} is not one of the options ${OPTIONS.join(", ")}`);
     if (options.has(key)) refuse(`it has the option ${key} twice`);
-    if (["h2c", "strip"].includes(key) && word !== key) refuse(`${key} takes no value`);
+    if (SWITCHES.includes(key) && word !== key) refuse(`${key} takes no value`);
     if (["auth", "caddy", "cert"].includes(key) && !FILE_NAME.test(value))
       refuse(`${key} needs the name of a ${key === "caddy" ? "config" : "secret"}`);
     options.set(key, value);
@@ -148,10 +153,16 @@ function parseOptions(words: readonly string[], refuse: Refuse): Options {
 }
 
 function parseTarget(port: string | undefined, options: Options, refuse: Refuse): RouteTarget {
-  const url = options.get("redirect")?.replace(/\/$/, "");
+  const url = options
+    .get("redirect")
+    ?.replace(/\/$/, "")
+    .replace(
+      /^(https?:\/\/)([^/:]*)/i,
+      (_, scheme: string, host: string) => scheme.toLowerCase() + canonicalHost(host),
+    );
   if (url !== undefined) {
-    if (port !== undefined || options.has("strip") || options.has("h2c"))
-      refuse("a redirect takes no port, strip or h2c");
+    if (port !== undefined || SWITCHES.some((key) => options.has(key)))
+      refuse("a redirect takes no port, sticky, strip or h2c");
     if (!REDIRECT.test(url))
       refuse("redirect needs a URL without a query, such as https://example.com/shop");
     return { kind: "redirect", url };
@@ -163,6 +174,7 @@ function parseTarget(port: string | undefined, options: Options, refuse: Refuse)
     port: Number(port),
     prefix: options.has("strip") ? "stripped" : "kept",
     protocol: options.has("h2c") ? "h2c" : "http",
+    ...(options.has("sticky") && { sticky: true }),
   };
 }
 

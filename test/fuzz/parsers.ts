@@ -33,7 +33,7 @@ import { parseByteRange } from "../../manager/images/core/byte-range.js";
 import { parseRegistryRoute } from "../../manager/images/core/registry-route.js";
 import { scanSegment } from "../../manager/raft/log/core/scan-segment.js";
 import { decodeSnapshotHeader } from "../../manager/raft/snapshots/core/snapshot-format.js";
-import { parseAccounts } from "../../manager/routes/core/claimed-routes.js";
+import { parseAccounts } from "../../manager/routes/core/accounts.js";
 import { parseJoinToken } from "../../manager/trust/ca/core/join-token.js";
 import { splitPort } from "../../node/addresses/addresses.js";
 import { parseJoinDocument } from "../../node/automatic-join/sources/join-document.js";

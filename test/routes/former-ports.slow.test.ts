@@ -1,6 +1,7 @@
 /** A real Caddy with a route that has two ports, of which its task has one. */
 import { expect, test } from "vitest";
 
+import { waitFor } from "../setup/wait-for.js";
 import { describeWithCaddy, served, startCaddy, startTask } from "./real-caddy.js";
 
 /** Only a reload ends the pause between two attempts, and each attempt is logged. */
@@ -23,18 +24,16 @@ async function startRouter() {
 describeWithCaddy("a route with a former port", () => {
   test("loses no request in the reload that removes this port", async () => {
     const caddy = await startRouter();
-    const task = await startTask((request, response) => request.pipe(response));
-    const former = await startTask();
+    const [task, former] = [await startTask(), await startTask()];
     await caddy.load(task.port, former.port);
+    task.stop();
     former.stop();
-    const answers = Promise.all([caddy.post("a"), caddy.post("b")]);
-    await caddy.logged("connection refused");
-    await caddy.logged('"status":200');
+    const answer = caddy.post("a");
+    // The first pause follows the third attempt.
+    await waitFor(() => expect(caddy.log().match(/connection refused/g)).toHaveLength(3));
+    await startTask((request, response) => request.pipe(response), task.address, task.port);
     await caddy.load(task.port);
-    expect(await answers).toMatchObject([
-      { status: 200, text: "a" },
-      { status: 200, text: "b" },
-    ]);
+    expect(await answer).toMatchObject({ status: 200, text: "a" });
   });
 
   test("does not repeat a POST that a task has received", async () => {

@@ -54,6 +54,15 @@ export async function startTask(listener?: RequestListener, address = "127.0.0.1
   return { address, port: (server.address() as AddressInfo).port, stop };
 }
 
+/** Tasks with the same port. */
+export async function startReplicas(addresses: readonly string[], listener: RequestListener) {
+  const first = await startTask(listener, addresses[0]);
+  const tasks = [first];
+  for (const address of addresses.slice(1))
+    tasks.push(await startTask(listener, address, first.port));
+  return { port: first.port, stop: (address: string) => tasks[addresses.indexOf(address)]?.stop() };
+}
+
 interface Loading {
   readonly directivesOf?: DirectivesOf;
   readonly edit?: (json: string) => string;

@@ -8,7 +8,7 @@ import type { Endpoint, OverlayNetwork } from "../../shared/model/node-networks.
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Caddy } from "./caddy.js";
-import { REFRESH_MS } from "./core/caddy-handlers.js";
+import { REFRESH_MS } from "./core/caddy-proxy.js";
 
 interface RequestDrainOptions {
   readonly networks: () => readonly Pick<OverlayNetwork, "endpoints">[];

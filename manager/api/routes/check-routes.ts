@@ -14,7 +14,7 @@ import {
   routeTexts,
   tlsOption,
 } from "../../../shared/model/route.js";
-import { isRouter, ROUTER_SERVICE, ROUTES_FORMAT } from "../../../shared/model/router.js";
+import { isRouter, ROUTER_SERVICE } from "../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import { ROUTES_MAX } from "../../../shared/model/settings/table/route.js";
 import { checkOwnCertificate } from "../../routes/certificates/route-certificates.js";
@@ -26,6 +26,11 @@ import {
   stackOf,
   takenPort,
 } from "../../routes/core/claimed-routes.js";
+import {
+  formatOfRoutes,
+  hasNewerUserNames,
+  STICKY_FORMAT,
+} from "../../routes/core/route-formats.js";
 import { isInvalidPunycode, readRouteFiles } from "../../routes/route-files.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
@@ -86,9 +91,9 @@ export function checkServiceRoutes(
       `a service on the network ${network} cannot have a route: routers reach tasks on overlay networks`,
     );
   const known = new Set(routeTexts(before?.frame.Labels));
-  const added = routeTexts(frame.Labels)
-    .filter((text) => !known.has(text))
-    .map(parseRoute);
+  const texts = routeTexts(frame.Labels).filter((text) => !known.has(text));
+  const added = texts.map(parseRoute);
+  if (added.length > 0) checkReadableByManagers(view, formatOfRoutes(texts));
   if (added.length > 0) checkClaims(view, added, after, before);
   for (const route of added)
     checkFiles(view, withoutUnread(view, route, unread), after, after.updatedAtMs);
@@ -102,7 +107,6 @@ function checkClaims(
   before: Service | undefined,
 ): void {
   const hosts = new Set(routesOf(before?.frame).map(({ host }) => host));
-  checkReadableByManagers(view, ROUTES_FORMAT);
   checkRouterCanStart(view);
   const all = claimedRoutes(view);
   if (all.length > ROUTES_MAX)
@@ -192,7 +196,8 @@ function checkFiles(view: StoreView, route: Route, { frame }: Service, wallMs: n
   checkNotReserved(route.auth);
   if (route.tls.kind === "own") checkNotReserved(route.tls.secret);
   try {
-    readRouteFiles(view, route);
+    const { accounts = [] } = readRouteFiles(view, route);
+    if (hasNewerUserNames(accounts)) checkReadableByManagers(view, STICKY_FORMAT);
     if (route.tls.kind === "own") checkOwnCertificate(view, route, wallMs);
   } catch (cause) {
     if (!(cause instanceof InvalidArgumentError)) throw cause;

@@ -131,6 +131,20 @@ test("routes need this release on every manager", async () => {
   expect(await create("web", "shop.test:80")).toContain("update old (0.1.0) first");
 });
 
+test("what a manager of 0.3.0 cannot read is refused while there is one", async () => {
+  const old = sampleNode({ id: "old", release: { StateFormat: 8 } });
+  const node = { ...old, manager: { memberId: "2", address: "" } };
+  await api.store.update((tx) => tx.apply({ kind: "create-node", node }));
+  await storeSecret("/secrets/create", "users", `jürgen:${HASH}`);
+  const redirects = ["https://B.test", "Https://b.test", "https://b.test."];
+  for (const route of [
+    ...["a.test:80,sticky", "ü.test:80", "a.test.:80", "a.test:80,auth=users"],
+    ...redirects.map((url) => `a.test,redirect=${url}`),
+  ])
+    expect(await create("web", route)).toContain("update old");
+  expect(await create("web", "A.test/b.:80 b.test,redirect=https://a.test/B.")).toBe("accepted");
+});
+
 test("the secret of a route must have users, and stays while the route uses it", async () => {
   expect(await create("web", "shop.test:80,auth=users")).toContain(
     "the secret users does not exist",
@@ -253,4 +267,7 @@ test("the list says why a route does not work", async () => {
   } as const;
   await api.addTask("skep-router", { slot: 0, nodeId: node.id, status });
   expect(await problems()).toContain("the router on edge: port 80 is in use by nginx (pid 12)");
+  expect(await problems()).not.toContain("sticky");
+  await change("/services/web", { Labels: { "skep.route": "shop.test:80,tls=off,sticky" } });
+  expect(await problems()).toContain("the router on edge ignores sticky");
 });

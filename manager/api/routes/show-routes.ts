@@ -3,7 +3,12 @@ import type { RouteList, RouterStatus, RouteStatus } from "../../../shared/docke
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import { isRouteNetwork, type Network, networkName } from "../../../shared/model/network.js";
-import { type Node, nodeAvailability, nodeHostname } from "../../../shared/model/node.js";
+import {
+  type Node,
+  nodeAvailability,
+  nodeHostname,
+  readableFormat,
+} from "../../../shared/model/node.js";
 import { type Route, routeAddress, routeUrl, tlsOption } from "../../../shared/model/route.js";
 import { ROUTER_SERVICE } from "../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
@@ -21,6 +26,7 @@ import {
   takenPort,
 } from "../../routes/core/claimed-routes.js";
 import { routersHealth } from "../../routes/core/healthy-routers.js";
+import { STICKY_FORMAT } from "../../routes/core/route-formats.js";
 import { readRouteFiles } from "../../routes/route-files.js";
 import type { RouterObservations } from "../../routes/route-publisher.js";
 import { taskName } from "../../store/core/task-name.js";
@@ -64,6 +70,7 @@ export function showRoutes(
       ...tlsFindings(route, lastOfHost.get(route.host) ?? route),
       ...ofRouters,
       ...delivery,
+      ...stickyFindings(route, routers),
       ...(hasTasks ? tasks.findings : []),
     ]);
     return { ...shown, Delivery: claimed.owner ? "standby" : isPending ? "pending" : "complete" };
@@ -201,6 +208,14 @@ function ownFindings(view: StoreView, { owner, route }: ClaimedRoute): Finding[]
 function tlsFindings(route: Route, other: Route): Finding[] {
   const problem = `${routeAddress(other)} has ${tlsOption(other)}, and a host name has one certificate`;
   return tlsOption(route) === tlsOption(other) ? [] : [["failing", problem]];
+}
+
+function stickyFindings({ target }: Route, routers: readonly Router[]): Finding[] {
+  if (target.kind !== "tasks" || !target.sticky) return [];
+  const older = routers.filter(({ node }) => readableFormat(node) < STICKY_FORMAT);
+  if (older.length === 0) return [];
+  const hosts = listOf(older.map(({ node }) => nodeHostname(node)));
+  return [["failing", `the router on ${hosts} ignores sticky: update Skep there`]];
 }
 
 function deliveryFindings(

@@ -1,8 +1,6 @@
-/** The routes of all services, and what they need from secrets and configs. */
+/** The routes of all services. */
 import type { ServiceFrame } from "../../../shared/docker-api/service-spec.js";
-import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { type Route, routeAddress, routesOf } from "../../../shared/model/route.js";
-import type { Account } from "../../../shared/model/route-table.js";
 import { HTTP_PORT, HTTPS_PORT, isRouter, ROUTER_SERVICE } from "../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import { routerSettings } from "../../../shared/model/settings/table/router.js";
@@ -68,26 +66,6 @@ export function routerService(view: StoreView): Service | undefined {
 export function changesRoutes(event: StoreEvent): boolean {
   if (event.type !== "service") return recordChange(event)?.kind === "route-owners";
   return [event.before, event.after].some((one) => routesOf(one?.frame).length > 0);
-}
-
-/** A higher cost would let anyone keep a router's processors busy. It is that of `caddy hash-password`. */
-const ACCOUNT =
-  /^(?<username>[\w.@+-]+):(?<password>\$2[aby]\$(?:0[4-9]|1[0-4])\$[./A-Za-z0-9]{53})$/;
-
-/** @param text of the route's secret @throws InvalidArgumentError without any of the text */
-export function parseAccounts(name: string, text: string): Account[] {
-  const accounts = new Map<string, Account>();
-  for (const [at, line] of text.split("\n").entries()) {
-    if (/^\s*(?:#|$)/.test(line)) continue;
-    const { password = "", username } = ACCOUNT.exec(line.trim())?.groups ?? {};
-    if (username === undefined)
-      throw new InvalidArgumentError(
-        `line ${at + 1} of the secret ${name} is not USER:HASH with a bcrypt hash of cost 14 or less, as htpasswd -nB USER prints it`,
-      );
-    accounts.set(username, { username, password });
-  }
-  if (accounts.size === 0) throw new InvalidArgumentError(`the secret ${name} has no user`);
-  return [...accounts.values()];
 }
 
 /** With `mode=host`, a service may have a port of the router on other nodes than those chosen for it. */

@@ -5,7 +5,9 @@
 import { longestPathFirst } from "../../../shared/model/route.js";
 import type { RouteTable, ServedRoute } from "../../../shared/model/route-table.js";
 import { HTTP_PORT, HTTPS_PORT, ROUTER_FOLDER } from "../../../shared/model/router.js";
-import { type DirectivesOf, servedRoute } from "./caddy-handlers.js";
+import { withReplicaCookies } from "./caddy-affinity.js";
+import { ERROR_PAGES } from "./caddy-errors.js";
+import { type DirectivesOf, DROP_FINAL_DOT, namedRoutes, servedRoute } from "./caddy-handlers.js";
 import { challenge, redirectToHttps } from "./caddy-https.js";
 import { logging } from "./caddy-logging.js";
 import { answer, type Json } from "./caddy-responses.js";
@@ -14,7 +16,7 @@ import { answer, type Json } from "./caddy-responses.js";
 export const RELOADING = "reloading";
 
 export function caddyConfig(table: RouteTable, directivesOf: DirectivesOf): Json {
-  const routes = table.routes.toSorted(mostSpecificFirst);
+  const routes = withReplicaCookies(table.routes).toSorted(mostSpecificFirst);
   const secure = routes.filter(({ scheme }) => scheme === "https");
   const served = (route: ServedRoute): Json => servedRoute(route, directivesOf);
   const plain = [false, true].flatMap((wildcards) => {
@@ -80,7 +82,14 @@ function server(port: number, { routes: all, trustedProxies }: RouteTable, route
     listen: [`:${port}`],
     protocols: ["h1", "h2"],
     automatic_https: { disable: true },
-    routes: [RECONNECT, ...routes, { handle: [answer(404, "No route leads here.")] }],
+    routes: [
+      RECONNECT,
+      DROP_FINAL_DOT,
+      ...routes,
+      { handle: [answer(404, "No route leads here.")] },
+    ],
+    named_routes: namedRoutes(withReplicaCookies(all)),
+    errors: ERROR_PAGES,
     ...(trustedProxies.length > 0 && {
       trusted_proxies: { source: "static", ranges: trustedProxies },
       trusted_proxies_strict: 1,

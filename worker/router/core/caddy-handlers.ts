@@ -1,22 +1,34 @@
 /** The handlers with which Caddy serves one route. */
-import { DAY_MS } from "../../../shared/core/time.js";
-import type { RoutedTask } from "../../../shared/model/node-networks.js";
 import type { RouteTarget } from "../../../shared/model/route.js";
 import type { ServedRoute } from "../../../shared/model/route-table.js";
-import { poolName, ROUTER_RESOLVER } from "../../network/dns/core/router-names.js";
+import { poolName } from "../../network/dns/core/router-names.js";
+import {
+  ASSET_WITHOUT_COOKIE,
+  choosePool,
+  CHOSEN_POOL,
+  PROTECT_REPLICA_COOKIE,
+  type RouteWithCookie,
+  splitsVisitors,
+} from "./caddy-affinity.js";
+import { answeringRefusals } from "./caddy-errors.js";
+import { proxy, retry, retryRoute, type Upstreams } from "./caddy-proxy.js";
 import { answer, type Json, redirect } from "./caddy-responses.js";
 
 /** The handler that runs a route's own directives; undefined if Caddy has refused them. */
 export type DirectivesOf = (route: ServedRoute) => Json | undefined;
 
-/** For so long, Caddy keeps the addresses of a service's tasks. */
-export const REFRESH_MS = 250;
+/** A name with a final dot is the same name, but not for Caddy, nor for most applications. */
+export const DROP_FINAL_DOT: Json = {
+  match: [{ header: { Host: ["*.", "*.:*"] } }],
+  handle: [
+    {
+      handler: "headers",
+      request: { replace: { Host: [{ search_regexp: "\\.(:|$)", replace: "$1" }] } },
+    },
+  ],
+};
 
-const UUID_PREFIXES = 0x10000;
-/** With two ports, each attempt has an even chance. */
-const RETRIES_AFTER_RELOAD = 30;
-
-export function servedRoute(route: ServedRoute, directivesOf: DirectivesOf): Json {
+export function servedRoute(route: RouteWithCookie, directivesOf: DirectivesOf): Json {
   const { host, path } = route;
   return {
     match: [{ host: [host], ...(path !== "" && { path: [path, `${path}/*`] }) }],
@@ -24,17 +36,33 @@ export function servedRoute(route: ServedRoute, directivesOf: DirectivesOf): Jso
   };
 }
 
+/** The routes that the handlers of `servedRoute` invoke. */
+export function namedRoutes(routes: readonly RouteWithCookie[]): Json {
+  const named = routes.flatMap((route): [string, Json][] => {
+    const { canary, target } = route;
+    if (target.kind !== "tasks") return [];
+    const own = retryRoute(upstreamsOf(route, target));
+    if (canary === undefined) return [own];
+    const choice = { handle: [choosePool(route, canary)] };
+    return [own, retryRoute(canariesOf(route, target)), [choiceName(route), choice]];
+  });
+  return Object.fromEntries(named);
+}
+
 /** Directives may be rules of access, so a route is closed without them. */
-function handlers(route: ServedRoute, directivesOf: DirectivesOf): Json[] {
+function handlers(route: RouteWithCookie, directivesOf: DirectivesOf): Json[] {
   const { accounts, directives, path, target } = route;
   const own = directives === undefined ? undefined : directivesOf(route);
   if (target.kind === "closed" || (directives !== undefined && own === undefined))
     return [answer(503, "The configuration of this route has an error.")];
   const isStripped = path !== "" && (target.kind === "redirect" || target.prefix === "stripped");
   const http_basic = { accounts, hash: { algorithm: "bcrypt" }, hash_cache: {} };
-  return [
+  const guards = [
     ...(accounts === undefined ? [] : [{ handler: "authentication", providers: { http_basic } }]),
     ...(own === undefined ? [] : [own]),
+  ];
+  return [
+    ...(guards.length === 0 ? [] : [answeringRefusals(guards)]),
     ...(isStripped ? [strip(path)] : []),
     ...(target.kind === "redirect"
       ? [redirect(target.url)]
@@ -53,85 +81,55 @@ function forwardedHeaders({ path }: ServedRoute, { prefix }: Tasks): Json {
   };
 }
 
-function toTasks(route: ServedRoute, target: Tasks): Json[] {
-  const main = proxy(route, target, "main");
-  if (route.canary === undefined) return [main];
-  const { header, share = 0 } = route.canary;
-  // The id of a request is random, and begins with four hexadecimal digits.
-  const below = Math.round((share / 100) * UUID_PREFIXES);
-  const bound = below === UUID_PREFIXES ? "g" : below.toString(16).padStart(4, "0");
-  const match = [
-    ...(header === undefined ? [] : [{ header: { [header.name]: [header.value] } }]),
-    ...(share === 0 ? [] : [{ expression: `string({http.request.uuid}) < "${bound}"` }]),
+function toTasks(route: RouteWithCookie, target: Tasks): Json[] {
+  const { canary, replicaCookie } = route;
+  const upstreams = upstreamsOf(route, target);
+  const sticky = replicaCookie === undefined ? [] : [PROTECT_REPLICA_COOKIE];
+  if (canary === undefined) return [...sticky, proxy(upstreams)];
+  // An asset that the stable tasks lack may belong to a page of the canaries.
+  const routes = [
+    { match: [ASSET_WITHOUT_COOKIE], handle: retry(canariesOf(route, target)) },
+    { handle: [{ handler: "copy_response" }] },
   ];
-  const chosen = match.length === 0 ? [] : [{ match, handle: [proxy(route, target, "canary")] }];
+  const handle_response = [{ match: { status_code: [404] }, routes }];
   return [
     { handler: "log_append", key: "task", value: "{http.reverse_proxy.upstream.host}" },
-    { handler: "subroute", routes: [...chosen, { handle: [main] }] },
+    { handler: "invoke", name: choiceName(route) },
+    ...sticky,
+    proxy(upstreams, splitsVisitors(canary) ? { handle_response } : {}),
   ];
 }
 
-function proxy(
-  { formerPorts = [], serviceId }: ServedRoute,
-  target: Tasks,
-  pool: RoutedTask["pool"],
-): Json {
-  // A task refuses the port of another revision, and Caddy then tries the next address.
-  const sources = [target.port, ...formerPorts].map((port) => ({
-    source: "a",
-    name: `${poolName(serviceId, pool)}.`,
-    port: String(port),
-    refresh: `${REFRESH_MS}ms`,
-    resolver: { addresses: [ROUTER_RESOLVER] },
-    versions: { ipv4: true, ipv6: false },
-  }));
-  const handler = {
-    handler: "reverse_proxy",
-    dynamic_upstreams: sources.length === 1 ? sources[0] : { source: "multi", sources },
-    // This outlasts the detection of a lost host. Caddy repeats only GET, and what it has not sent.
-    load_balancing: {
-      selection_policy: { policy: "round_robin" },
-      try_duration: "5s",
-      try_interval: sources.length === 1 ? "100ms" : "10ms",
-    },
-    transport: {
-      protocol: "http",
-      dial_timeout: "1s",
-      // Servers close idle connections after 2 s or more, and a request that meets that moment is lost.
-      keep_alive: { idle_timeout: "1500ms" },
-      ...(target.protocol === "h2c" && { versions: ["h2c", "2"] }),
-    },
-    // Otherwise a reload closes all WebSockets.
-    stream_close_delay: `${365 * DAY_MS}ms`,
-  };
-  return sources.length === 1 ? handler : outlastingReload(handler);
+function choiceName({ scheme, serviceId }: ServedRoute): string {
+  return `pool ${serviceId} ${scheme}`;
+}
+
+function upstreamsOf(route: RouteWithCookie, { port, protocol }: Tasks): Upstreams {
+  const { canary, formerPorts = [], replicaCookie: cookie, serviceId } = route;
+  const name = poolName(serviceId, canary === undefined ? "main" : CHOSEN_POOL);
+  return { name, ports: [port, ...formerPorts].map(String), protocol, cookie };
+}
+
+function canariesOf(route: ServedRoute, target: Tasks): Upstreams {
+  const { ports, protocol } = upstreamsOf(route, target);
+  return { name: poolName(route.serviceId, "canary"), ports, protocol };
 }
 
 /**
- * A reload fails the requests that pause between two attempts, as many do while a route has several ports.
- * No task has received a request whose connection was refused, so it gets more attempts, without pauses.
+ * `strip_path_prefix` also merges slashes and resolves dots, as Caddy did to choose the route. That is right
+ * only for a path with dots, or with another spelling of the prefix, whose rest may then lack its slash.
  */
-function outlastingReload(handler: Json): Json {
-  const load_balancing = { selection_policy: { policy: "random" }, retries: RETRIES_AFTER_RELOAD };
-  const refused = { "{http.error.message}": { pattern: "^dial .*connection refused$" } };
-  const failure = { status_code: "{http.error.status_code}", error: "{http.error.message}" };
-  return {
-    handler: "subroute",
-    routes: [{ handle: [handler] }],
-    errors: {
-      routes: [
-        { match: [{ vars_regexp: refused }], handle: [{ ...handler, load_balancing }] },
-        { handle: [{ handler: "error", ...failure }] },
-      ],
-    },
-  };
-}
-
-/** Caddy matches the cleaned path and strips the one that was sent, so the rest may lack its slash. */
 function strip(path: string): Json {
-  return {
+  const uri = (pattern: string): Json => ({ vars_regexp: { "{http.request.uri}": { pattern } } });
+  const prefix = `(?i)^\\Q${path}\\E`;
+  const toSlash = (find: string): Json => ({
     handler: "rewrite",
-    strip_path_prefix: path,
-    path_regexp: [{ find: "^/?", replace: "/" }],
-  };
+    path_regexp: [{ find, replace: "/" }],
+  });
+  const plain = { ...uri(`${prefix}([/?]|$)`), not: [uri("^[^?]*/\\.\\.([/?]|$)")] };
+  const routes = [
+    { group: "strip", match: [plain], handle: [toSlash(`${prefix}/?`)] },
+    { group: "strip", handle: [{ ...toSlash("^/?"), strip_path_prefix: path }] },
+  ];
+  return { handler: "subroute", routes };
 }

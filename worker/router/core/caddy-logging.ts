@@ -10,6 +10,8 @@ const TRAFFIC_LOGGER = "http.log.access.traffic";
 /** A proxy with a logger encodes every request for it. Its failures are logged as `http.log.error` too. */
 const UNLOGGED = ["admin.api", "http.handlers.reverse_proxy", "http.log.access"];
 
+const ERROR_LOGGER = "http.log.error";
+
 const DELETE = { filter: "delete" };
 
 /** Requests are logged only while canaries need them counted, and without anything about clients. */
@@ -35,7 +37,13 @@ export function logging({ routes }: RouteTable): object {
   const isCounting = routes.some(({ canary }) => canary !== undefined);
   return {
     logs: {
-      default: { exclude: UNLOGGED, encoder: filtered(errorFields) },
+      default: { exclude: [...UNLOGGED, ERROR_LOGGER], encoder: filtered(errorFields) },
+      // Caddy lowers an error to the level of debugging once it has answered with a page.
+      failures: {
+        include: [ERROR_LOGGER],
+        level: "debug",
+        encoder: { ...filtered(errorFields), wrap: { format: "json", level_key: "" } },
+      },
       ...(isCounting && { traffic }),
     },
   };

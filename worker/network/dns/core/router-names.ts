@@ -17,7 +17,8 @@ export const ROUTER_RESOLVER = `${ADDRESS}:${GATEWAY_PORT}`;
 const ROUTER = "127.0.0.1";
 const ZONE = "routes";
 
-export function poolName(serviceId: ServiceId, pool: RoutedTask["pool"]): string {
+/** @param pool may be a placeholder of Caddy */
+export function poolName(serviceId: ServiceId, pool: RoutedTask["pool"] | `{${string}}`): string {
   return `${pool}.${serviceId}.${ZONE}`;
 }
 

@@ -1,0 +1,134 @@
+/**
+ * Keeps a visitor with one version while canaries have a share, and with one task on a sticky route.
+ * The cookies hold all the state, so every router decides alike.
+ */
+import { longestPathFirst } from "../../../shared/model/route.js";
+import type { ServedRoute } from "../../../shared/model/route-table.js";
+import type { Json } from "./caddy-responses.js";
+
+const REPLICA_COOKIE = "skep-replica";
+/** Each visitor is in a random bucket, and the canaries have the lowest ones. */
+const BUCKETS = 0x10000;
+
+/** A shared cache would give one visitor's cookie, or a canary's page, to all. */
+const PRIVATE = {
+  add: { "Cache-Control": ["private"] },
+  replace: {
+    "Cache-Control": [{ search_regexp: "(?i)\\b(public|s-maxage=\\d+)", replace: "private" }],
+  },
+};
+
+export interface RouteWithCookie extends ServedRoute {
+  readonly replicaCookie?: string;
+}
+
+/**
+ * Caddy's cookie stands for an address with its port, and is valid for a whole host name. So the routes of
+ * a name share one if they lead to the same port of a service. It is named after their shortest path,
+ * which stays when that port changes.
+ */
+export function withReplicaCookies(routes: readonly ServedRoute[]): RouteWithCookie[] {
+  const groupOf = ({ host, serviceId, target }: ServedRoute): string | undefined =>
+    target.kind === "tasks" && target.sticky ? `${host} ${serviceId} ${target.port}` : undefined;
+  const paths = new Map(routes.toSorted(longestPathFirst).map((one) => [groupOf(one), one.path]));
+  paths.delete(undefined);
+  return routes.map((route) => {
+    const path = paths.get(groupOf(route));
+    if (path === undefined) return route;
+    return { ...route, replicaCookie: `${REPLICA_COOKIE}${encodeURIComponent(path)}` };
+  });
+}
+
+export const PROTECT_REPLICA_COOKIE: Json = {
+  handler: "headers",
+  response: {
+    require: { headers: { "Set-Cookie": [`${REPLICA_COOKIE}*`] } },
+    add: PRIVATE.add,
+    replace: {
+      ...PRIVATE.replace,
+      "Set-Cookie": [{ search_regexp: `^${REPLICA_COOKIE}.*`, replace: "$0; HttpOnly" }],
+    },
+  },
+};
+
+/** The result of `choosePool`. */
+export const CHOSEN_POOL = "{http.vars.pool}";
+
+type Canary = NonNullable<ServedRoute["canary"]>;
+
+/** Browsers name the purpose of a request. Without a cookie, the version of the asset's page is unknown. */
+export const ASSET_WITHOUT_COOKIE: Json = {
+  header: { "Sec-Fetch-Dest": ["script", "style", "image", "font", "worker", "manifest"] },
+  vars: { "{http.regexp.visitor.pool}": [""] },
+};
+
+export function splitsVisitors({ share = 0 }: Canary): boolean {
+  return share > 0 && share < 100;
+}
+
+export function choosePool(route: ServedRoute, canary: Canary): Json {
+  const { header, share } = canary;
+  const preview = header === undefined ? [] : [{ header: { [header.name]: [header.value] } }];
+  const routes = [
+    { handle: [setPool(share === 100 ? "canary" : "main")] },
+    ...(splitsVisitors(canary)
+      ? [{ match: [{ not: preview }], handle: [byCookie(route, canary)] }]
+      : []),
+    ...preview.map((match) => ({ match: [match], handle: [setPool("canary")] })),
+    { match: [{ vars: { pool: ["canary"] } }], handle: [onResponse(PRIVATE)] },
+  ];
+  return { handler: "subroute", routes };
+}
+
+/**
+ * The cookie is `REVISION.BUCKET.POOL`. With the revision, the next canaries get other visitors. With the
+ * bucket, a changed share moves as few as possible. With the pool, it moves them only at their next page.
+ */
+function byCookie({ scheme, serviceId }: ServedRoute, { revision = 0, share = 0 }: Canary): Json {
+  const name = `skep-canary-${serviceId}`;
+  const sent = `{http.request.cookie.${name}}`;
+  const [bucket, formerPool] = ["{http.regexp.visitor.bucket}", "{http.regexp.visitor.pool}"];
+  const digits = "(?P<bucket>[0-9a-f]{4})";
+  const read = (source: string, pattern: string): Json => ({
+    vars_regexp: { [source]: { name: "visitor", pattern } },
+  });
+  const bound = Math.floor((share / 100) * BUCKETS)
+    .toString(16)
+    .padStart(4, "0");
+  const value = `${revision}.${bucket}.${CHOSEN_POOL}`;
+  const sites = scheme === "https" ? "Secure; SameSite=None" : "SameSite=Lax";
+  const add = { ...PRIVATE.add, "Set-Cookie": [`${name}=${value}; Path=/; HttpOnly; ${sites}`] };
+  const withinPage = {
+    header: { "Sec-Fetch-Dest": ["*"] },
+    not: [{ header: { "Sec-Fetch-Dest": ["document"] } }, { vars: { [formerPool]: [""] } }],
+  };
+  const isPage = { headers: { "Content-Type": ["text/html*"] } };
+  const routes = [
+    {
+      // The first that matches gives the bucket. The id of a request is random.
+      match: [
+        read(sent, `^${revision}\\.${digits}\\.(?P<pool>main|canary)$`),
+        read("{http.request.uuid}", `^${digits}`),
+      ],
+      handle: [onResponse({ require: isPage, add: { Vary: ["Cookie"] } })],
+    },
+    {
+      match: [{ expression: `${bucket} < "${bound}"`, not: [ASSET_WITHOUT_COOKIE] }],
+      handle: [setPool("canary")],
+    },
+    { match: [withinPage], handle: [setPool(formerPool)] },
+    {
+      match: [{ not: [{ vars: { pool: [formerPool] } }, ASSET_WITHOUT_COOKIE] }],
+      handle: [onResponse({ ...PRIVATE, add })],
+    },
+  ];
+  return { handler: "subroute", routes };
+}
+
+function setPool(pool: string): Json {
+  return { handler: "vars", pool };
+}
+
+function onResponse(changes: Json): Json {
+  return { handler: "headers", response: { deferred: true, ...changes } };
+}

@@ -1,0 +1,56 @@
+/** What Caddy does with its own errors. An application's response is never one, whatever its status. */
+import type { Json } from "./caddy-responses.js";
+
+const STATUS = "{http.error.status_code}";
+const TITLE = `${STATUS} {http.error.status_text}`;
+const ADVICE = "This site is not available at the moment. Please try again later.";
+const PAGE = `<!doctype html>
+<html lang="en">
+<meta name="viewport" content="width=device-width">
+<meta name="color-scheme" content="light dark">
+<title>${TITLE}</title>
+<body style="font-family: sans-serif; margin: 20vh 1em; text-align: center">
+<h1>${TITLE}</h1>
+<p>${ADVICE}</p>
+`;
+
+const SERVER_ERROR = { vars_regexp: { [STATUS]: { pattern: "^5" } } };
+/** Clients of gRPC derive their code from the status, and would read a body as a message. */
+const GETS_PAGE = { ...SERVER_ERROR, not: [{ protocol: "grpc" }] };
+
+/** The `errors` of a server. */
+export const ERROR_PAGES: Json = {
+  routes: [
+    {
+      match: [{ ...GETS_PAGE, header: { Accept: ["*text/html*"] } }],
+      handle: [page("html", PAGE)],
+    },
+    { match: [GETS_PAGE], handle: [page("plain", `${TITLE}\n${ADVICE}\n`)] },
+  ],
+};
+
+/** The last of a subroute's routes for errors: Caddy would otherwise go on to the next route. */
+export const RETHROW: Json = {
+  handle: [{ handler: "error", status_code: STATUS, error: "{http.error.message}" }],
+};
+
+/** It also gets the errors of the handlers that follow it. */
+export function onError(tried: readonly Json[], match: Json, handle: readonly Json[]): Json {
+  const errors = { routes: [{ match: [match], handle }, RETHROW] };
+  return { handler: "subroute", routes: [{ handle: tried }], errors };
+}
+
+/** Every error that reaches the server is logged, and a refusal such as 401 is no failure. */
+export function answeringRefusals(guards: readonly Json[]): Json {
+  return onError(guards, { not: [SERVER_ERROR] }, [{ handler: "static_response" }]);
+}
+
+/** It keeps the error's status, and drops the cookies that name the tasks that have failed. */
+function page(type: "html" | "plain", body: string): Json {
+  const headers = {
+    "Content-Type": [`text/${type}; charset=utf-8`],
+    "Cache-Control": ["no-store"],
+    "Set-Cookie": [],
+  };
+  return { handler: "static_response", headers, body };
+}
