@@ -1,5 +1,5 @@
 /** conda-forge's Caddy as an image with the name of the official one, which laboratories cannot pull. */
-import { mkdirSync } from "node:fs";
+import { cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 
 import { runProgram } from "../../deploy/lab/run-program.js";
@@ -10,19 +10,22 @@ import { provideConda } from "../setup/conda.mjs";
 const VERSION = /:([\d.]+)/.exec(DEFAULT_ROUTER_IMAGE)?.[1] ?? "";
 export const CADDY = { name: `caddy-${VERSION}`, packages: [`caddy=${VERSION}`] };
 
+/** `SKEP_TEST_CADDY` names another program, which is then tested under the default image's name. */
 export async function provideCaddy(): Promise<string> {
-  return join(await provideConda(CADDY), "bin", "caddy");
+  return process.env["SKEP_TEST_CADDY"] ?? join(await provideConda(CADDY), "bin", "caddy");
 }
 
-/** For `docker import`. The program has no libraries, but is started by the dynamic linker. */
+/** For `docker import`. Some builds need the C library, and all are started by the dynamic linker. */
 async function provideRouterArchive(): Promise<string> {
-  const packages = await provideConda(CADDY);
-  const folder = await provideCached(`${CADDY.name}-image`, async (scratch) => {
+  const program = await provideCaddy();
+  const [version] = (await runProgram([program, "version"])).split(/\s/);
+  const folder = await provideCached(`router-image-${version}`, async (scratch) => {
     const kept = join(scratch, "archive");
     mkdirSync(kept);
-    const [, linker = ""] =
-      /^\t\/(\S*\/ld-\S+)/m.exec(await runProgram(["ldd", process.execPath])) ?? [];
-    const files = ["-C", packages, "bin/caddy", "-C", "/", linker];
+    cpSync(program, join(scratch, "bin", "caddy"), { dereference: true });
+    const linked = await runProgram(["ldd", process.execPath]);
+    const libraries = linked.match(/(?<=\s\/)\S*\/(?:ld-|libc\.)\S+/g) ?? [];
+    const files = ["-C", scratch, "bin/caddy", "-C", "/", ...libraries];
     await runProgram(["tar", "--dereference", "-cf", join(kept, "caddy.tar"), ...files]);
     return kept;
   });
