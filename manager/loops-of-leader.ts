@@ -13,7 +13,9 @@ import { KeyRotator } from "./networks/keys/key-rotator.js";
 import type { NodeAccess } from "./node-access/node-access.js";
 import { RecordMigrator } from "./records/record-migrator.js";
 import { LeaseKeeper } from "./releases/lease-keeper.js";
+import { AddressJobKeeper } from "./routes/address-jobs/address-job-keeper.js";
 import { CertificateKeeper } from "./routes/certificates/certificate-keeper.js";
+import type { RouterObservations } from "./routes/route-publisher.js";
 import { RouterKeeper } from "./routes/router-keeper.js";
 import { RootRotator } from "./trust/ca/root-rotator.js";
 import { OperationKeeper } from "./volume-operations/operation-keeper.js";
@@ -32,13 +34,13 @@ export function loopsOfLeader(
     random,
   }: Pick<ConsensusOptions, "clock" | "logger" | "measurements" | "random">,
   { log, managers, store }: Consensus,
-  {
-    images,
-    tunnels,
-    volumes,
-  }: Pick<NodeAccess, "tunnels" | "volumes"> & { readonly images: ImageStore },
+  manager: Pick<NodeAccess, "tunnels" | "volumes"> & {
+    readonly images: ImageStore;
+    readonly routers: RouterObservations | undefined;
+  },
   shared: readonly LeaderLoop[],
 ): LeaderLoop[] {
+  const { images, tunnels, volumes } = manager;
   return [
     ...shared,
     new MembershipReconciler({
@@ -53,6 +55,13 @@ export function loopsOfLeader(
     new LeaseKeeper({ store, clock, logger }),
     new KeyRotator({ store, clock, random: random.fork("network keys"), logger }),
     new RouterKeeper({ store, clock, random: random.fork("router"), logger }),
+    new AddressJobKeeper({
+      store,
+      reportOf: (nodeId) => manager.routers?.reportOf(nodeId),
+      clock,
+      random: random.fork("address jobs"),
+      logger,
+    }),
     new RootRotator({ store, clock, random: random.fork("join tokens"), logger }),
     new CertificateKeeper({
       store,

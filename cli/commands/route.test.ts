@@ -282,10 +282,41 @@ describe("the lists", () => {
     ["router ls -q", ["id-a", "id-b"]],
     [
       "router ls",
-      ["NODE ID | HOSTNAME | STATE | PROBLEM", "id-a | a | ready", `id-b | b | failing | ${TAKEN}`],
+      [
+        "NODE ID | HOSTNAME | STATE | HEALTH | PUBLIC ADDRESSES | PROBLEM",
+        "id-a | a | ready",
+        `id-b | b | failing | ${TAKEN}`,
+      ],
     ],
   ])("`%s`", async (line, rows) => {
     expect(cells(await skep(line, [list]))).toEqual(rows);
+  });
+
+  test("`router ls` shows what was applied, but not in formats for scripts", async () => {
+    const [Addresses, AppliedAt] = [["192.0.2.1"], "2027-01-01T00:00:00Z"];
+    const applied: RouteList = {
+      Routes: [],
+      Routers: [{ ...router("a", "ready"), Health: "unhealthy", HealthReason: "why", Addresses }],
+      AddressJobs: [
+        {
+          ServiceID: "1",
+          ServiceName: "dns",
+          State: "waiting",
+          Wanted: [],
+          Applied: Addresses,
+          AppliedAt,
+          Problems: [],
+        },
+      ],
+    };
+    expect(cells(await skep("router ls", [applied])).slice(1)).toEqual([
+      "id-a | a | ready | unhealthy | 192.0.2.1 | why",
+      "",
+      "ADDRESS JOB | STATE | LAST APPLIED | AT | PROBLEMS",
+      "dns | waiting | 192.0.2.1 | 2027-01-01 00:00:00 UTC",
+    ]);
+    for (const flag of ["-q", "--format {{.ID}}"])
+      expect(cells(await skep(`router ls ${flag}`, [applied]))).toEqual(["id-a"]);
   });
 
   test("`route ca` prints the root, or says when there will be one", async () => {

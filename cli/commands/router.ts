@@ -1,5 +1,6 @@
 /** `skep router`: the proxies that serve the routes, and their settings. */
-import type { RouterStatus } from "../../shared/docker-api/routes.js";
+import type { AddressJobStatus, RouterStatus } from "../../shared/docker-api/routes.js";
+import { utcTime } from "../../shared/model/schedule-text.js";
 import { routerSettings } from "../../shared/model/settings/table/router.js";
 import { type Command, defineCommand, NO_ARGUMENTS } from "../command.js";
 import { printLine } from "../context.js";
@@ -17,22 +18,41 @@ const VIEW: ListView<RouterStatus> = {
     ID: { header: "NODE ID", of: ({ NodeID }) => NodeID },
     Hostname: { header: "HOSTNAME", of: ({ Hostname }) => Hostname },
     State: { header: "STATE", of: ({ State }) => State },
-    Problem: { header: "PROBLEM", of: ({ Problem }) => Problem ?? "" },
+    Health: { header: "HEALTH", of: ({ Health = "" }) => Health },
+    Addresses: { header: "PUBLIC ADDRESSES", of: ({ Addresses = [] }) => Addresses.join(",") },
+    Problem: {
+      header: "PROBLEM",
+      of: ({ HealthReason, Problem }) => Problem ?? HealthReason ?? "",
+    },
   },
-  columns: ["ID", "Hostname", "State", "Problem"],
+  columns: ["ID", "Hostname", "State", "Health", "Addresses", "Problem"],
+};
+
+const JOB_VIEW: ListView<AddressJobStatus> = {
+  fields: {},
+  columns: [
+    { header: "ADDRESS JOB", of: ({ ServiceName }) => ServiceName },
+    { header: "STATE", of: ({ State }) => State },
+    { header: "LAST APPLIED", of: ({ Applied }) => Applied.join(",") },
+    { header: "AT", of: ({ AppliedAt }) => (AppliedAt ? utcTime(Date.parse(AppliedAt)) : "") },
+    { header: "PROBLEMS", of: ({ Problems }) => Problems.join("; ") },
+  ],
 };
 
 const listCommand = defineCommand({
   name: "ls",
   aliases: ["list"],
-  summary: "List the routers by node",
+  summary: "List the routers by node, and what address jobs have applied",
   synopsis: "[OPTIONS]",
   arguments: NO_ARGUMENTS,
   flags: { format: LIST_FORMAT_FLAG, quiet: toggle("Only display node IDs", { short: "q" }) },
   async run({ client, stdout }, { flags: { format, quiet } }) {
-    const { Routers } = await listRoutes(client);
+    const { AddressJobs, Routers } = await listRoutes(client);
     const rows = Routers.toSorted((a, b) => compareNaturally(a.Hostname, b.Hostname));
     await printList(stdout, VIEW, rows, { format, ids: quiet === true ? "only" : "with-columns" });
+    if (AddressJobs === undefined || quiet === true || (format ?? "table") !== "table") return;
+    printLine(stdout, "");
+    await printList(stdout, JOB_VIEW, AddressJobs, { format, ids: "with-columns" });
   },
 });
 

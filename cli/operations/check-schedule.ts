@@ -1,6 +1,11 @@
 /** A leader of an earlier release would take a schedule for plain labels, and run the job at once. */
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
-import { SCHEDULE_FORMAT, SCHEDULE_LABELS } from "../../shared/model/schedule.js";
+import {
+  ADDRESS_JOB_FORMAT,
+  isAddressJob,
+  SCHEDULE_FORMAT,
+  SCHEDULE_LABELS,
+} from "../../shared/model/schedule.js";
 import type { Client } from "../daemon/client.js";
 import { PartialFailureError } from "../errors.js";
 
@@ -9,7 +14,8 @@ export async function checkLeaderKnowsSchedules(client: Client, spec: ServiceSpe
   if (spec.Labels?.[SCHEDULE_LABELS.cron] === undefined) return;
   const nodes = await client.request("GET /nodes");
   const leader = nodes.find(({ ManagerStatus }) => ManagerStatus?.Leader === true)?.Description;
-  if (leader === undefined || (leader.Release?.StateFormat ?? 1) >= SCHEDULE_FORMAT) return;
+  const format = isAddressJob(spec) ? ADDRESS_JOB_FORMAT : SCHEDULE_FORMAT;
+  if (leader === undefined || (leader.Release?.StateFormat ?? 1) >= format) return;
   throw new PartialFailureError([
     `a schedule needs a newer release of Skep on every manager; update ${leader.Hostname ?? "the leader"} first`,
   ]);

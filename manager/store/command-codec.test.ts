@@ -219,6 +219,7 @@ const CHANGES: { readonly [Kind in Change["kind"]]: readonly Extract<Change, { k
       task: { ...task, nodeId: node.id, relieves: node.id, run: 2 },
     },
     { kind: "create-task", task: { ...task, holdId: "hold" } },
+    { kind: "create-task", task: { ...task, environment: ["A=1"] } },
     { kind: "create-task", task: { ...task, nodeId: node.id, generics } },
     { kind: "create-task", task: sampleTask({ slot: 0, node: "node1", state: "running" }) },
   ],
@@ -326,7 +327,7 @@ const CHANGES: { readonly [Kind in Change["kind"]]: readonly Extract<Change, { k
 
 /** The first pattern that a change matches gives its format. */
 const FORMATS = [
-  [/-record"|holdId/, 9],
+  [/-record"|holdId|environment/, 9],
   [/-backup"|observe-schedule|"run"/, 8],
   [/-image"/, 6],
   [/crossSignedPem|clientCert/, 4],

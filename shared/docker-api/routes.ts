@@ -61,14 +61,35 @@ export const RouterStatus = reply(
     /** Whether it should get visitors. Managers before release 0.4.0 do not say. */
     Health: choice("healthy", "unhealthy"),
     HealthReason: Text,
+    /** The public addresses of its node. Absent if they are not known. */
+    Addresses: TextList,
   },
 );
 export type RouterStatus = Static<typeof RouterStatus>;
 
+export const AddressJobStatus = reply(
+  {
+    ServiceID: Text,
+    ServiceName: Text,
+    /** `waiting`: there is no address to apply. */
+    State: choice("applied", "applying", "failing", "waiting", "suspended"),
+    Wanted: TextList,
+    /** The addresses of the last run that has completed. */
+    Applied: TextList,
+    Problems: TextList,
+  },
+  { AppliedAt: Timestamp },
+);
+export type AddressJobStatus = Static<typeof AddressJobStatus>;
+
 export const RouteList = reply(
   { Routes: Type.Array(RouteStatus), Routers: Type.Array(RouterStatus) },
-  /** The root of the local authority as PEM, once a route has needed it. */
-  { LocalRoot: Text },
+  {
+    /** The root of the local authority as PEM, once a route has needed it. */
+    LocalRoot: Text,
+    /** Absent if there is none. */
+    AddressJobs: Type.Array(AddressJobStatus),
+  },
 );
 export type RouteList = Static<typeof RouteList>;
 

@@ -1,12 +1,14 @@
 /** How the command line and the dashboard describe a schedule and its runs. */
 import { goDuration, SECOND_MS, SECOND_NS } from "../core/time.js";
 import type { JobRun, ScheduleStatus } from "../docker-api/service-spec.js";
+import { ON_ROUTERS } from "./settings/table/schedule.js";
 
 /** @param time formats the time of the next run */
 export function nextRunText(
-  { NextAt, Suspended }: ScheduleStatus,
+  { NextAt, Schedule, Suspended }: ScheduleStatus,
   time: (atMs: number) => string,
 ): string {
+  if (Schedule === ON_ROUTERS && !Suspended) return "next run when the routers change";
   if (NextAt === undefined) return Suspended ? "suspended" : "no next run";
   return `next run ${time(Date.parse(NextAt))}`;
 }

@@ -2,13 +2,19 @@
  * The schedule of a job, and its runs. The settings are labels, because Docker's clients drop unknown
  * fields of a spec; those of swarm-cronjob have the same effect.
  */
+import { MINUTE_MS } from "../core/time.js";
 import type { ServiceFrame } from "../docker-api/service-spec.js";
 import type { Cron } from "./cron.js";
 import { readSetting } from "./settings/setting.js";
-import { CRONJOB, SCHEDULE } from "./settings/table/schedule.js";
+import { CRONJOB, ON_ROUTERS, SCHEDULE } from "./settings/table/schedule.js";
 
 /** The format of the state that has schedules. */
 export const SCHEDULE_FORMAT = 8;
+/** The format that has address jobs, and tasks with an environment of their own. */
+export const ADDRESS_JOB_FORMAT = 9;
+
+/** A run that hangs must end, so that it is retried. This leaves time to pull an image. */
+const ADDRESS_JOB_TIMEOUT_MS = 2 * MINUTE_MS;
 
 export const SCHEDULE_LABELS = SCHEDULE.labels;
 export const CRONJOB_LABELS = CRONJOB.labels;
@@ -51,6 +57,10 @@ export function isScheduled({ Labels = {} }: Labelled): boolean {
   return SCHEDULE_LABELS.cron in Labels || readSetting(CRONJOB.rows.enable, Labels) === true;
 }
 
+export function isAddressJob(frame: Labelled | undefined): boolean {
+  return frame?.Labels?.[SCHEDULE_LABELS.cron] === ON_ROUTERS;
+}
+
 /** Invalid settings have their defaults. Only a leader of an earlier release stores them. */
 export function scheduleOf(frame: Labelled): Schedule | undefined {
   if (!isScheduled(frame)) return undefined;
@@ -62,7 +72,7 @@ export function scheduleOf(frame: Labelled): Schedule | undefined {
     cron: { expression: cron?.expression ?? "", ...(timeZone !== undefined && { timeZone }) },
     overlap,
     maxDelayMs: maxDelay ?? Infinity,
-    timeoutMs: timeout ?? Infinity,
+    timeoutMs: timeout ?? (isAddressJob(frame) ? ADDRESS_JOB_TIMEOUT_MS : Infinity),
     isSuspended: suspended === true,
   };
 }
@@ -84,5 +94,5 @@ export function lastRunNumber(runs: readonly Run[] = []): number {
 
 /** `30 2 * * * (Europe/Berlin)` */
 export function cronText({ expression, timeZone = "UTC" }: Cron): string {
-  return `${expression} (${timeZone})`;
+  return expression === ON_ROUTERS ? expression : `${expression} (${timeZone})`;
 }

@@ -48,6 +48,8 @@ export interface Task {
   readonly run?: number;
   /** Set if it takes the place of a task that an operation on its volumes has stopped with this hold. */
   readonly holdId?: string;
+  /** `NAME=VALUE`, in addition to the variables of its revision. Only the tasks of address jobs have any. */
+  readonly environment?: readonly string[];
 }
 
 /** The scheduler has assigned the task to a node, and the node may have received it. */

@@ -5,6 +5,7 @@
 import type { Static } from "@sinclair/typebox";
 
 import { checkShape } from "../docker-api/validate.js";
+import { AddressJobFacts } from "./address-job.js";
 import { RepositoryFacts } from "./backups.js";
 import { CERTIFICATE_KINDS } from "./certificates.js";
 import { OneOffFacts } from "./one-off.js";
@@ -17,6 +18,7 @@ import { WebhookFacts } from "./webhook.js";
 const RECORD_KINDS = {
   ...CERTIFICATE_KINDS,
   ...RELEASE_KINDS,
+  "address-job": AddressJobFacts,
   "one-off": OneOffFacts,
   repository: RepositoryFacts,
   volume: VolumeFacts,

@@ -129,7 +129,7 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
     Revision: 11,
     SnapshotItem: 15,
     StoredRecord: 10,
-    Task: 17,
+    Task: 18,
     TaskStatus: 8,
     UpdateProgress: 6,
   },

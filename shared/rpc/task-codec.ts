@@ -3,7 +3,7 @@ import type { TaskStatus } from "../model/task.js";
 import { objectConverter, type ObjectRules } from "./object-codec.js";
 
 export const TASK_RULES: ObjectRules = {
-  "skep.state.v1.Task": { optionalLists: ["restartsAtMs", "addresses", "generics"] },
+  "skep.state.v1.Task": { optionalLists: ["restartsAtMs", "addresses", "generics", "environment"] },
   "skep.state.v1.TaskStatus": { optionalLists: ["ports"] },
   "skep.state.v1.GenericShare": { optionalLists: ["names"] },
   "skep.state.v1.ContainerStatus": {

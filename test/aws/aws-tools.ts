@@ -1,6 +1,11 @@
 /** Programs of others that judge our work for AWS: cfn-lint, moto, and the command line of AWS. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { join } from "node:path";
 
+import { onTestFailed, onTestFinished } from "vitest";
+
+import { eventually } from "../e2e/eventually.js";
 import { condaObstacle, provideConda } from "../setup/conda.mjs";
 import { CREDENTIALS } from "./aws-services.js";
 
@@ -29,4 +34,24 @@ export function offlineEnvironment(endpoint = "http://127.0.0.1:9"): NodeJS.Proc
     HTTPS_PROXY: "http://127.0.0.1:9",
     NO_PROXY: "127.0.0.1",
   };
+}
+
+/** It ends with the test. @returns its endpoint */
+export async function startMoto(python: string): Promise<string> {
+  const args = ["-m", "moto.server", "--host", "127.0.0.1", "--port", "0"];
+  const moto = spawn(python, args, {
+    env: offlineEnvironment(),
+    stdio: ["ignore", "ignore", "pipe"],
+  });
+  let log = "";
+  moto.stderr.setEncoding("utf8").on("data", (text: string) => (log += text));
+  const ended = once(moto, "exit");
+  onTestFailed(() => console.error(`the log of moto ends with\n${log.slice(-2_000)}`));
+  onTestFinished(async () => {
+    moto.kill("SIGKILL");
+    await ended;
+  });
+  return await eventually("moto listens", () =>
+    Promise.resolve(/Running on (http:\/\/127\.0\.0\.1:\d+)/.exec(log)?.[1]),
+  );
 }

@@ -30,7 +30,7 @@ export interface KnotOptions {
 const START_ATTEMPTS = 300;
 
 /** @returns a root folder with `knotd`, `kdig`, `knsupdate` and all their libraries */
-function provideKnot(): Promise<string> {
+export function provideKnot(): Promise<string> {
   const packages = ["knot", "knot-dnsutils"];
   return provideDebianPackages({ name: "knot", packages, dependencies: "included" });
 }

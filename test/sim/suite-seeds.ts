@@ -2,6 +2,7 @@
  * The seeds that each tier runs; `npm run sim` runs more. What a seed finds becomes a transcript or
  * a direct test with a mutant, because the run of a seed changes with the code.
  */
+import { FIRST_ADDRESS_JOB_SEED } from "./whole/address-job-check.js";
 import { FIRST_SMALL_NETWORK_SEED } from "./whole/networks.js";
 import { FIRST_ONE_OFF_SEED } from "./whole/one-off-clients.js";
 import { FIRST_ROUTE_SEED } from "./whole/routes.js";
@@ -30,6 +31,7 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
     ...seedRange(FIRST_CANARY_SEED, 5),
     ...seedRange(FIRST_ROUTE_SEED, 5),
     ...seedRange(FIRST_ONE_OFF_SEED, 3),
+    ...seedRange(FIRST_ADDRESS_JOB_SEED, 1),
   ],
   release: [
     ...seedRange(1, 300),
@@ -37,6 +39,7 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
     ...seedRange(FIRST_CANARY_SEED, 50),
     ...seedRange(FIRST_ROUTE_SEED, 50),
     ...seedRange(FIRST_ONE_OFF_SEED, 50),
+    ...seedRange(FIRST_ADDRESS_JOB_SEED, 50),
   ],
 };
 

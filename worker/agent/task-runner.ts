@@ -20,6 +20,7 @@ import type { Random } from "../../shared/ports/random.js";
 import type { TaskObservation } from "../engine/core/observation.js";
 import type { Engine, StopOptions, TaskRun } from "../engine/engine.js";
 import type { Assignment } from "./core/apply-assignments.js";
+import { withTaskEnvironment } from "./core/task-environment.js";
 import {
   type DesiredTaskState,
   nextStep,
@@ -305,7 +306,7 @@ export class TaskRunner {
       taskId,
       serviceId,
       slot,
-      template,
+      template: withTaskEnvironment(template, task),
       hostPorts,
       ...(networkIds && { networkIds }),
       ...(dependencies && { dependencies }),

@@ -15,6 +15,7 @@ import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import { isServing } from "../../networks/state/core/service-endpoints.js";
+import { addressesOfNode } from "../../routes/address-jobs/core/public-routers.js";
 import {
   type RouteCertificates,
   routeCertificates,
@@ -32,6 +33,7 @@ import type { RouterObservations } from "../../routes/route-publisher.js";
 import { taskName } from "../../store/core/task-name.js";
 import type { StoreView } from "../../store/core/view.js";
 import { formatTime } from "../core/format-time.js";
+import { showAddressJobs } from "./show-address-jobs.js";
 
 type State = RouteStatus["State"];
 /** The state that a route has at best with this problem. */
@@ -76,10 +78,12 @@ export function showRoutes(
     return { ...shown, Delivery: claimed.owner ? "standby" : isPending ? "pending" : "complete" };
   });
   const { localRoot: LocalRoot } = certificates;
+  const AddressJobs = showAddressJobs(view, observed);
   return {
     Routes,
     Routers: routers.map(({ shown }) => shown),
     ...(LocalRoot !== undefined && { LocalRoot }),
+    ...(AddressJobs.length > 0 && { AddressJobs }),
   };
 }
 
@@ -119,6 +123,7 @@ function findRouters(view: StoreView, observed: RouterObservations | undefined):
     const tasks = view.tasksOfNode(node.id).filter(({ serviceId }) => serviceId === service.id);
     if (!tasks.some(({ desired }) => shouldRun(desired))) return [];
     const [State, Problem] = routerFinding(node, tasks, service, observed);
+    const addresses = addressesOfNode(node);
     const shown: RouterStatus = {
       NodeID: node.id,
       Hostname: nodeHostname(node),
@@ -126,6 +131,7 @@ function findRouters(view: StoreView, observed: RouterObservations | undefined):
       ...(Problem !== "" && { Problem }),
       Health: unhealthy === undefined ? "healthy" : "unhealthy",
       ...(unhealthy !== undefined && { HealthReason: unhealthy }),
+      ...(addresses && { Addresses: [...addresses] }),
     };
     return [{ node, shown, isServing: node.status.state === "ready" && tasks.some(isServing) }];
   });

@@ -7,6 +7,7 @@ import { ApiFixture } from "../../../test/setup/api-fixture.js";
 const ONCE = { "idempotency-key": "once" };
 const JOB = { ReplicatedJob: {} };
 const DAILY = { "skep.schedule": "@daily" };
+const ROUTERS = { "skep.schedule": "@routers" };
 const CRONJOB = { "swarm.cronjob.enable": "true", "swarm.cronjob.schedule": "@daily" };
 
 async function start(StateFormat = STATE_FORMAT) {
@@ -104,4 +105,31 @@ test("a rotated secret reaches the next run, and starts none", async () => {
   await api.post("/skep/v1/secrets/key/rotate", { Data: btoa("2") });
   await job.run();
   expect(api.store.committed.tasks()).toMatchObject([{ run: 1, revision: 2 }]);
+});
+
+test("an address job has one replica and no times, and needs managers that know it", async () => {
+  await using job = await start();
+  for (const mode of [{ GlobalJob: {} }, { ReplicatedJob: { TotalCompletions: 2 } }])
+    expect((await job.create(ROUTERS, mode)).text).toContain("replicated-job with one replica");
+  const overlapping = { ...ROUTERS, "skep.schedule.overlap": "allow" };
+  expect((await job.create(overlapping)).text).toContain("cannot have the setting overlap");
+  await using earlier = await start(8);
+  expect((await earlier.create(ROUTERS)).text).toContain("needs a newer release of Skep");
+});
+
+test("no request runs an address job without addresses", async () => {
+  await using job = await start();
+  expect((await job.create(ROUTERS)).text).toContain("no public address is known");
+  expect((await job.run()).text).toContain("no healthy router has a public address");
+  expect((await job.update(DAILY)).text).toContain("cannot change to or from @routers");
+  expect(job.api.store.committed.tasks()).toEqual([]);
+});
+
+test("an invalid public address of a node is refused", async () => {
+  await using job = await start();
+  const path = `/nodes/${job.api.managerId}`;
+  const { Spec, Version } = await job.api.inspect(path);
+  const spec = { ...Spec, Labels: { "skep.public-address": "example.com" } };
+  const { text } = await job.api.post(`${path}/update?version=${Version.Index}`, spec);
+  expect(text).toContain("invalid label skep.public-address: must be up to 8 IP addresses");
 });

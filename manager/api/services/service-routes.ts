@@ -3,6 +3,7 @@ import type { FastifyInstance } from "fastify";
 
 import { completeUpdates } from "../../../shared/docker-api/defaults.js";
 import type { JobRun } from "../../../shared/docker-api/service-spec.js";
+import { isAddressJob } from "../../../shared/model/schedule.js";
 import type { Service } from "../../../shared/model/service.js";
 import { countTasks } from "../../orchestration/orchestrator/core/count-tasks.js";
 import { planServiceCredential } from "../../orchestration/orchestrator/core/updater/service-credential.js";
@@ -10,6 +11,8 @@ import {
   ACTIONS_PER_COMMAND,
   executeAction,
 } from "../../orchestration/orchestrator/execute-action.js";
+import { storeAddressJob } from "../../routes/address-jobs/address-job-keeper.js";
+import { factsOfRequestedRun } from "../../routes/address-jobs/core/plan-address-job.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
 import { writerFor } from "../access/client-writer.js";
@@ -141,6 +144,8 @@ function serveJobRuns(app: FastifyInstance, context: ApiContext): void {
         const service = findService(tx.view, pathId(request));
         // The orchestrator does the rest of a larger plan.
         const actions = planRunRequest(tx.view, service, tx.atMs).slice(0, ACTIONS_PER_COMMAND);
+        if (isAddressJob(service.frame))
+          storeAddressJob(tx, service.id, factsOfRequestedRun(tx.view, service));
         for (const action of actions)
           executeAction(tx, { serviceId: service.id, action }, context.random);
         return startedRun(tx.view);

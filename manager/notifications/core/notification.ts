@@ -11,6 +11,7 @@ import type { WebhookEvent } from "../../../shared/model/webhook.js";
 import type { ClusterEvent } from "../../monitoring/events/core/cluster-event.js";
 import { decideRestart } from "../../orchestration/orchestrator/core/restart.js";
 import { isUpdatePaused } from "../../orchestration/orchestrator/core/updater/update-settings.js";
+import { findRecord } from "../../records/core/read-records.js";
 import type { StoreView } from "../../store/core/view.js";
 
 export interface Notification {
@@ -53,8 +54,12 @@ export function notificationOf(source: ClusterEvent, view: StoreView): Notificat
         : undefined;
     case "task failed":
       return lastAttemptOfJob(view.task(id as TaskId), view);
-    case "job failed":
-      return of("job.failed", `Job ${name} failed${because}`);
+    case "job failed": {
+      const failure = of("job.failed", `Job ${name} failed${because}`);
+      // An address job is retried without end, so each cause counts once until a run completes.
+      const facts = findRecord(view, "address-job", id)?.facts;
+      return facts ? notification(failure, [id, reason, facts.applied?.run ?? 0]) : failure;
+    }
     case "backup failed": {
       const { operation = "backup" } = attributes;
       return of("backup.failed", `The ${operationNoun(operation)} of ${name} failed${because}`);

@@ -8,6 +8,7 @@ import { BACKUP } from "./table/backup.js";
 import { CANARY } from "./table/canary.js";
 import { NODE } from "./table/node.js";
 import { OPTION } from "./table/option.js";
+import { PUBLIC_ADDRESS } from "./table/public-address.js";
 import { PUBLISH } from "./table/publish.js";
 import { READY } from "./table/ready.js";
 import { ROUTE } from "./table/route.js";
@@ -27,6 +28,7 @@ export const GROUPS: readonly Group[] = [
   OPTION,
   ROUTER,
   NODE,
+  PUBLIC_ADDRESS,
 ];
 
 export const SETTINGS: readonly Setting[] = GROUPS.flatMap(({ settings }) => settings);

@@ -2,13 +2,11 @@
  * moto, an imitation of AWS by others, creates the stack and answers the calls of `skep-aws`. It lacks
  * lifecycle actions, signals, logins to ECR and rules for IPsec, and it starts no real instances.
  */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
 
 import { awsAccess } from "../../../deploy/aws/host/aws-access.js";
@@ -16,10 +14,10 @@ import { InstanceGroups } from "../../../deploy/aws/host/instance-groups.js";
 import { InstanceMetadata } from "../../../deploy/aws/host/instance-metadata.js";
 import { SKEP_AWS } from "../../../deploy/lab/built-programs.js";
 import { AwsServices } from "../../aws/aws-services.js";
-import { offlineEnvironment, provideTools, toolsObstacle } from "../../aws/aws-tools.js";
+import { offlineEnvironment, provideTools, startMoto, toolsObstacle } from "../../aws/aws-tools.js";
 import type { UserData } from "../../aws/cloud-init.js";
 import { importResticImage } from "../../backups/restic-image.js";
-import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
+import { eventuallyPasses } from "../../e2e/eventually.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
 import { pushSample, sampleImage } from "../../samples/images.js";
 import { commandLine } from "../../setup/command-line.js";
@@ -36,25 +34,6 @@ let python: string;
 let endpoint: string;
 /** Only its metadata service is used. */
 let metadata: AwsServices;
-
-async function startMoto(): Promise<void> {
-  const args = ["-m", "moto.server", "--host", "127.0.0.1", "--port", "0"];
-  const moto = spawn(python, args, {
-    env: offlineEnvironment(),
-    stdio: ["ignore", "ignore", "pipe"],
-  });
-  let log = "";
-  moto.stderr.setEncoding("utf8").on("data", (text: string) => (log += text));
-  const ended = once(moto, "exit");
-  onTestFailed(() => console.error(`the log of moto ends with\n${log.slice(-2_000)}`));
-  onTestFinished(async () => {
-    moto.kill("SIGKILL");
-    await ended;
-  });
-  endpoint = await eventually("moto listens", () =>
-    Promise.resolve(/Running on (http:\/\/127\.0\.0\.1:\d+)/.exec(log)?.[1]),
-  );
-}
 
 /** Runs the command line of AWS. @returns what the query selects from the answer */
 async function aws<T>(command: string, query = "@"): Promise<T> {
@@ -133,7 +112,7 @@ describeIf("moto", toolsObstacle, () => {
   });
 
   test("creates the stack, in which hosts form a cluster, back it up and restore it", async () => {
-    await startMoto();
+    endpoint = await startMoto(python);
     await createStack("shop", {});
     const groups = await groupsOf("shop");
     const { instances, isComplete } = await groups.list();
@@ -171,7 +150,7 @@ describeIf("moto", toolsObstacle, () => {
 
   describeWithEngine("with restic", (engineSocket) => {
     test("the leader sets up a repository, from which the cluster and its images return", async () => {
-      await startMoto();
+      endpoint = await startMoto(python);
       await createStack("shop", {});
       const { instances } = await (await groupsOf("shop")).list();
       const { skepAws, skepd } = await launch(instances[0]!.id, "manager", engineSocket);
@@ -195,7 +174,7 @@ describeIf("moto", toolsObstacle, () => {
   });
 
   test("creates it in two zones", async () => {
-    await startMoto();
+    endpoint = await startMoto(python);
     await createStack("small", {
       Zones: "2",
       Workers: "2",

@@ -187,6 +187,8 @@ export interface Check {
   /** Called after the command was applied to the store. */
   committed?(events: readonly StoreEvent[]): void;
   tick?(): void;
+  /** What must be gone soon after the last fault. */
+  deviations?(): readonly string[];
 }
 
 export function slotName({ serviceId, slot, nodeId }: Task): string {

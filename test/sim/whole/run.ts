@@ -10,6 +10,7 @@ import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
 import { RaftConsensus } from "../agreement/raft-consensus.js";
 import { newNode, SimCluster, type SimClusterOptions } from "../cluster/sim-cluster.js";
 import type { SimWorker } from "../cluster/sim-worker.js";
+import { AddressJobCheck, addressJobLoops, hasAddressJob } from "./address-job-check.js";
 import { type Check, CheckContext, TICK_MS, type Violation } from "./check-context.js";
 import { checksOf } from "./checks.js";
 import { findDeviations } from "./convergence-check.js";
@@ -57,7 +58,11 @@ const CHECK_MS = 3_000;
 const STABLE_CHECKS = 3;
 
 export async function runPlan(plan: Plan, print?: (line: string) => void): Promise<RunReport> {
-  const run = new Run(plan, await SimCluster.start(optionsOf(plan)), print ?? (() => undefined));
+  const cluster = new SimCluster(optionsOf(plan));
+  if (hasAddressJob(plan.seed))
+    for (const manager of cluster.managers) manager.moreLoops = addressJobLoops;
+  await cluster.start();
+  const run = new Run(plan, cluster, print ?? (() => undefined));
   return await run.run();
 }
 
@@ -89,7 +94,13 @@ class Run {
     this.#cluster = cluster;
     this.#context = new CheckContext(cluster, print);
     const ofRoutes = hasRoutes(plan.seed) ? [new DrainCheck(this.#context)] : [];
-    this.#checks = [...checksOf(this.#context), ...ofRoutes, ...oneOffClients(this.#context, plan)];
+    const ofJob = hasAddressJob(plan.seed) ? [new AddressJobCheck(this.#context)] : [];
+    this.#checks = [
+      ...checksOf(this.#context),
+      ...ofRoutes,
+      ...ofJob,
+      ...oneOffClients(this.#context, plan),
+    ];
     cluster.store.watch(({ events }) => this.#committed(events));
     cluster.consensus.onViolation = (property, detail) =>
       this.#context.reportViolation(property, detail);
@@ -139,7 +150,10 @@ class Run {
     for (let stable = 0; this.#cluster.nowMs - startedMs < CONVERGENCE_LIMIT_MS;) {
       await this.#advance(CHECK_MS);
       if (this.#context.violations.length > 0) return undefined;
-      deviations = findDeviations(this.#context);
+      deviations = [
+        ...findDeviations(this.#context),
+        ...this.#checks.flatMap((check) => check.deviations?.() ?? []),
+      ];
       stable = deviations.length === 0 ? stable + 1 : 0;
       if (stable >= STABLE_CHECKS) return this.#cluster.nowMs - startedMs;
     }

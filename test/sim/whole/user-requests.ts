@@ -25,6 +25,7 @@ import { isOneOff } from "../../../shared/model/one-off.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { pick } from "../pick.js";
+import { isOfAddressJobCheck } from "./address-job-check.js";
 import { withNetworks } from "./networks.js";
 import { type Edit, EDITS, newSpec, workingSpec } from "./specs.js";
 
@@ -39,9 +40,9 @@ const MS = 1e6;
 
 export const USER_REQUESTS: Readonly<Record<string, UserRequest>> = {
   create: (view, random, atMs) =>
-    view.services().length >= SERVICES_AT_MOST ? [] : [create(view, random, atMs)],
+    servicesOfUsers(view).length >= SERVICES_AT_MOST ? [] : [create(view, random, atMs)],
   "remove service": (view, random) =>
-    view.services().length < 2
+    servicesOfUsers(view).length < 2
       ? []
       : ofService(view, random, ({ id: serviceId }) => [{ kind: "remove-service", serviceId }]),
   "new image": edit("image"),
@@ -55,7 +56,7 @@ export const USER_REQUESTS: Readonly<Record<string, UserRequest>> = {
   scale: edit("scale"),
   "scale again": edit("scale"),
   "roll back": (view, random, atMs) =>
-    ofOne(view.services(), random, isUpdated, (service) =>
+    ofOne(servicesOfUsers(view), random, isUpdated, (service) =>
       service.previous === undefined
         ? []
         : [planServiceRollback(view, service, read(service, atMs))],
@@ -111,7 +112,7 @@ export const FIRST_CANARY_SEED = 200_000;
 export const CANARY_REQUESTS: Readonly<Record<string, UserRequest>> = {
   "new image with canaries": edit("canaries"),
   promote: (view, random, atMs) =>
-    ofOne(view.services(), random, holds, (service) => [
+    ofOne(servicesOfUsers(view), random, holds, (service) => [
       planPromotion(service, service.version, atMs),
     ]),
 };
@@ -120,7 +121,7 @@ export const CANARY_REQUESTS: Readonly<Record<string, UserRequest>> = {
 export function finalRequests(view: StoreView, atMs: number): readonly Change[] {
   return [
     ...view.nodes().map((node) => become(node, "active")),
-    ...view.services().map((service) => update(view, service, workingSpec, atMs)),
+    ...servicesOfUsers(view).map((service) => update(view, service, workingSpec, atMs)),
   ];
 }
 
@@ -166,7 +167,7 @@ function ofService(
   random: Random,
   changes: (service: Service) => readonly Change[],
 ): readonly Change[] {
-  const services = view.services().filter(({ frame }) => !isOneOff(frame));
+  const services = servicesOfUsers(view).filter(({ frame }) => !isOneOff(frame));
   return ofOne(services, random, () => true, changes);
 }
 
@@ -205,4 +206,8 @@ function hasConstrained(view: StoreView): (node: Node) => boolean {
       const placement = view.revision(serviceId, revision)?.template.Placement;
       return (placement?.Constraints ?? []).length > 0;
     });
+}
+
+function servicesOfUsers(view: StoreView): readonly Service[] {
+  return view.services().filter(({ id }) => !isOfAddressJobCheck(id));
 }

@@ -19,6 +19,7 @@ import {
   nodeAvailability,
   nodeRole,
 } from "../../../../shared/model/node.js";
+import { labelsProblem } from "../../../../shared/model/settings/check-labels.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { formatTime } from "../../core/format-time.js";
@@ -53,13 +54,19 @@ export function isBeingDemoted(node: Node | undefined): boolean {
   return node?.manager !== undefined && nodeRole(node) === "worker";
 }
 
-/** @throws FailedPreconditionError for a demotion of the last manager */
+/** @throws FailedPreconditionError for a demotion of the last manager; InvalidArgumentError */
 export function planNodeUpdate(
   view: StoreView,
   node: Node,
   spec: NodeSpec,
   expectedVersion: number,
 ): Change {
+  // An invalid label that an earlier release has stored must not prevent a drain.
+  const changed = Object.entries(spec.Labels ?? {}).filter(
+    ([label, value]) => node.spec.Labels?.[label] !== value,
+  );
+  const problem = labelsProblem("node", Object.fromEntries(changed));
+  if (problem !== undefined) throw new InvalidArgumentError(problem);
   if (isDemotion(node, spec)) {
     const managers = view.nodes().filter((other) => nodeRole(other) === "manager");
     if (managers.length <= 1) {

@@ -6,14 +6,17 @@ import { canarySettings } from "../../../../shared/model/canary.js";
 import { cronProblem } from "../../../../shared/model/cron.js";
 import {
   CRONJOB_LABELS,
+  isAddressJob,
   isScheduled,
   SCHEDULE_FORMAT,
   SCHEDULE_LABELS,
   scheduleOf,
 } from "../../../../shared/model/schedule.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
+import { ON_ROUTERS } from "../../../../shared/model/settings/table/schedule.js";
 import { checkReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { addressJobProblem } from "./check-address-job.js";
 
 /** @throws InvalidArgumentError */
 export function checkSchedule(frame: ServiceFrame): void {
@@ -34,7 +37,7 @@ function scheduleProblem(frame: ServiceFrame): string | undefined {
   if (!isOwn && !(CRONJOB_LABELS.schedule in Labels))
     return `the label ${CRONJOB_LABELS.enable} needs the label ${CRONJOB_LABELS.schedule}`;
   if (canarySettings(frame).count > 0) return "a service with a schedule cannot have canaries";
-  return cronProblem(schedule.cron);
+  return isAddressJob(frame) ? addressJobProblem(frame) : cronProblem(schedule.cron);
 }
 
 /**
@@ -42,6 +45,11 @@ function scheduleProblem(frame: ServiceFrame): string | undefined {
  * @throws InvalidArgumentError so would this one
  */
 export function checkScheduleChange(view: StoreView, before: Service, after: ServiceFrame): void {
+  // Otherwise a run could have the program of an address job, and no addresses.
+  if (isAddressJob(after) !== isAddressJob(before.frame))
+    throw new InvalidArgumentError(
+      `the schedule of ${serviceName(after)} cannot change to or from ${ON_ROUTERS}: remove the service, and create it again`,
+    );
   if (isScheduled(after) && !isScheduled(before.frame))
     checkReadableByManagers(view, SCHEDULE_FORMAT);
   if (before.schedule !== undefined && isJob(after) && !isScheduled(after))

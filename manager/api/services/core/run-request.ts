@@ -9,10 +9,8 @@ import type { Action } from "../../../orchestration/orchestrator/core/action.js"
 import {
   currentState,
   overlapObstacle,
-  withStart,
 } from "../../../orchestration/orchestrator/core/due-runs.js";
-import { planRuns } from "../../../orchestration/orchestrator/core/plan-schedule.js";
-import { ServiceContext } from "../../../orchestration/orchestrator/core/service-context.js";
+import { planNewRun } from "../../../orchestration/orchestrator/core/plan-schedule.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 /** @throws InvalidArgumentError without a schedule; FailedPreconditionError if it must not overlap */
@@ -26,7 +24,5 @@ export function planRunRequest(view: StoreView, service: Service, atMs: number):
   const state = currentState(service, schedule);
   const obstacle = overlapObstacle(state.runs, schedule);
   if (obstacle !== undefined) throw new FailedPreconditionError(`cannot run ${name}: ${obstacle}`);
-  const runs = withStart(state.runs, schedule, { startedAtMs: atMs });
-  const context = new ServiceContext(view, service, { nowMs: 0, atMs }, new Map());
-  return planRuns({ ...state, runs }, schedule, context).actions;
+  return planNewRun(view, service, schedule, { startedAtMs: atMs });
 }

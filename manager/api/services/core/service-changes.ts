@@ -22,7 +22,12 @@ import {
   revisionHash,
 } from "../../../../shared/model/revision.js";
 import { isRouted } from "../../../../shared/model/route.js";
-import { isScheduled, scheduleOf } from "../../../../shared/model/schedule.js";
+import {
+  ADDRESS_JOB_FORMAT,
+  isAddressJob,
+  isScheduled,
+  scheduleOf,
+} from "../../../../shared/model/schedule.js";
 import {
   isJob,
   type PreviousService,
@@ -35,6 +40,7 @@ import {
   restoreRevision,
 } from "../../../orchestration/orchestrator/core/updater/restore-revision.js";
 import type { Change } from "../../../store/core/change.js";
+import { checkReadableByManagers } from "../../../store/core/manager-formats.js";
 import { missingFiles } from "../../../store/core/missing-files.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { checkAddressesKnown, checkPortsFree, checkPortsOfSkepd } from "./check-endpoint.js";
@@ -64,6 +70,7 @@ export function planServiceCreate(
 ): Change {
   const name = serviceName(frame);
   if (view.serviceByName(name) !== undefined) throw new NameConflictError("service", name);
+  if (isAddressJob(frame)) checkReadableByManagers(view, ADDRESS_JOB_FORMAT);
   checkFilesExist(view, template);
   checkPortsOfSkepd(view, frame, undefined);
   checkAddressesKnown(view, frame, undefined);

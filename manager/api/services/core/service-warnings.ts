@@ -10,6 +10,7 @@ import { labelWarnings } from "../../../../shared/model/settings/check-labels.js
 import { hasSpreadEffect } from "../../../../shared/model/spread-label.js";
 import { backupWarnings } from "../../../backups/core/check-policies.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { addressJobWarnings } from "./check-address-job.js";
 import { portsOfSkepd } from "./check-endpoint.js";
 import { readinessWarnings } from "./check-readiness.js";
 import { scheduleWarnings } from "./check-schedule.js";
@@ -29,6 +30,7 @@ export function serviceWarnings(view: StoreView, id: ServiceId, before?: Service
     ...readinessWarnings(view, service, template),
     ...backupWarnings(view, service),
     ...scheduleWarnings(service.frame, template),
+    ...addressJobWarnings(view, service.frame, template),
   ];
   return [
     ...volumeWarnings(view, id),

@@ -14,6 +14,7 @@ import {
   shouldRun,
 } from "../../../../shared/model/task-state.js";
 import { findRecord } from "../../../records/core/read-records.js";
+import { addressEnvironment } from "../../../routes/address-jobs/core/public-routers.js";
 import type { Change } from "../../../store/core/change.js";
 import { missingFiles } from "../../../store/core/missing-files.js";
 import { NO_SLOT } from "../../../store/core/slot-index.js";
@@ -196,7 +197,7 @@ function create(
       status: initialStatus(view, serviceId, task.revision, atMs),
       ...placementOf(view, { serviceId, atMs }, task),
       ...(restartsAtMs.length === 0 ? {} : { restartsAtMs }),
-      ...(task.run !== undefined && { run: task.run }),
+      ...(task.run !== undefined && { run: task.run, ...addressEnvironment(view, serviceId) }),
     },
   };
 }

@@ -12,13 +12,15 @@ import {
   scheduleOf,
   type ScheduleState,
 } from "../../../../shared/model/schedule.js";
+import type { Service } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import { isReadableByManagers } from "../../../store/core/manager-formats.js";
+import type { StoreView } from "../../../store/core/view.js";
 import type { Action } from "./action.js";
-import { currentState, failed, isRunning, withDueRun } from "./due-runs.js";
+import { currentState, failed, isRunning, withDueRun, withStart } from "./due-runs.js";
 import { endsWait, isRunStopped, planRun } from "./plan-run.js";
 import { historyLimit, reapSlot } from "./reap.js";
-import type { ServiceContext } from "./service-context.js";
+import { ServiceContext } from "./service-context.js";
 import { groupBySlot } from "./slot.js";
 import { removeSlot } from "./slot-plan.js";
 
@@ -48,8 +50,26 @@ export function planSchedule(context: ServiceContext): SchedulePlan | undefined 
   return planRuns(withDueRun(state, { ...schedule, overlap }, time.atMs), schedule, context);
 }
 
+/** Starts a run that no time of the schedule has caused. There must be no `overlapObstacle`. */
+export function planNewRun(
+  view: StoreView,
+  service: Service,
+  schedule: Schedule,
+  times: Pick<Run, "dueAtMs" | "startedAtMs">,
+): readonly Action[] {
+  const state = currentState(service, schedule);
+  const runs = withStart(state.runs, schedule, times);
+  const context = new ServiceContext(
+    view,
+    service,
+    { nowMs: 0, atMs: times.startedAtMs },
+    new Map(),
+  );
+  return planRuns({ ...state, runs }, schedule, context).actions;
+}
+
 /** The first action stores `state`, and the next ones create the tasks of its new run. */
-export function planRuns(
+function planRuns(
   state: ScheduleState,
   { timeoutMs }: Schedule,
   context: ServiceContext,

@@ -270,6 +270,7 @@ export class ClusterState {
       // Other tasks may have been refused because of its reservation.
       this.retryBlocked();
     }
+    if (after?.environment !== undefined) this.#revisionOf(after).failures.observeAddressRun(after);
     if (before === undefined) {
       if (after !== undefined) this.#addTask(after);
       return;

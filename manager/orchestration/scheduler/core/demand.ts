@@ -34,7 +34,8 @@ export type Feature =
   | "configs"
   | "encrypted networks"
   | "images of the cluster"
-  | "one-off tasks";
+  | "one-off tasks"
+  | "address jobs";
 
 export interface Demand {
   /** No reservations and no host ports: resources need not be checked. */
@@ -106,6 +107,12 @@ export function demandOf(revision: Revision, encrypted: readonly Network[]): Dem
 
 export function asBackupHelper(demand: Demand): Demand {
   return { ...demand, purpose: "backup", requirement: `backup ${demand.requirement}` };
+}
+
+/** An agent of an earlier release would start its task without the addresses. */
+export function asAddressJob(demand: Demand): Demand {
+  const features: readonly Feature[] = [...demand.features, "address jobs"];
+  return { ...demand, features, requirement: `address job ${demand.requirement}` };
 }
 
 function fileFeatures({

@@ -6,6 +6,7 @@ import { MINUTE_NS, NS_PER_MS } from "../../../../shared/core/time.js";
 import type { Cluster } from "../../../../shared/model/cluster.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import type { Task } from "../../../../shared/model/task.js";
+import { shouldRun } from "../../../../shared/model/task-state.js";
 
 /** SwarmKit's values. */
 const FAILURES_AVOIDED = 5;
@@ -27,6 +28,12 @@ export function avoidanceSettings(cluster: Cluster | undefined): AvoidanceSettin
 export class FailureLog {
   /** Times of the latest failures per node (wall clock, ms). */
   readonly #failures = new Map<NodeId, readonly number[]>();
+  #ofFailedAddressRun: NodeId | undefined;
+
+  /** The cause may be the host's connection to the internet, so the very next attempt prefers another node. */
+  observeAddressRun({ desired, nodeId, status }: Task): void {
+    if (!shouldRun(desired) && status.state !== "complete") this.#ofFailedAddressRun = nodeId;
+  }
 
   /** Ignores tasks that were stopped or completed. */
   record({ nodeId, status, updatedAtMs }: Task): void {
@@ -43,6 +50,8 @@ export class FailureLog {
     { failures, withinMs }: AvoidanceSettings = avoidanceSettings(undefined),
   ): ReadonlySet<NodeId> {
     const avoided = new Set<NodeId>();
+    if (failures > 0 && this.#ofFailedAddressRun !== undefined)
+      avoided.add(this.#ofFailedAddressRun);
     for (const [nodeId, times] of this.#failures) {
       const recent = times.filter((timeMs) => timeMs > wallMs - withinMs);
       if (failures > 0 && recent.length >= failures) avoided.add(nodeId);

@@ -13,6 +13,7 @@ import {
 import { ONE_OFF_FORMAT } from "../../../../shared/model/one-off.js";
 import { missingSupport } from "../../../../shared/model/option-support.js";
 import { matchesPlatform } from "../../../../shared/model/platform.js";
+import { ADDRESS_JOB_FORMAT } from "../../../../shared/model/schedule.js";
 import { IMAGES_FORMAT } from "../../../../shared/model/stored-image.js";
 import type { Demand, Feature } from "./demand.js";
 import {
@@ -79,6 +80,7 @@ const FEATURE_FORMATS: Readonly<Record<Feature, number>> = {
   "encrypted networks": 2,
   "images of the cluster": IMAGES_FORMAT,
   "one-off tasks": ONE_OFF_FORMAT,
+  "address jobs": ADDRESS_JOB_FORMAT,
 };
 
 /** A node of an older release would start the task without its files, or send in the clear. */

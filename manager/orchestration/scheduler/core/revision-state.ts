@@ -6,9 +6,10 @@ import { isBackupHelper } from "../../../../shared/model/backup.js";
 import type { NetworkId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import type { Network } from "../../../../shared/model/network.js";
 import type { Revision } from "../../../../shared/model/revision.js";
+import { isAddressJob } from "../../../../shared/model/schedule.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
-import { asBackupHelper, type Demand, demandOf } from "./demand.js";
+import { asAddressJob, asBackupHelper, type Demand, demandOf } from "./demand.js";
 import { FailureLog } from "./failure-log.js";
 import type { RefusalCause } from "./filters.js";
 import type { TaskKind } from "./task-kind.js";
@@ -48,8 +49,9 @@ export class RevisionState {
   get demand(): Demand {
     if (this.#demand !== undefined) return this.#demand;
     const demand = demandOf(this.revision, [...this.#encrypted.values()]);
-    const isHelper = isBackupHelper(this.#services.get(this.serviceId)?.frame);
-    return (this.#demand = isHelper ? asBackupHelper(demand) : demand);
+    const frame = this.#services.get(this.serviceId)?.frame;
+    if (isAddressJob(frame)) return (this.#demand = asAddressJob(demand));
+    return (this.#demand = isBackupHelper(frame) ? asBackupHelper(demand) : demand);
   }
 
   /** Tasks that may go to any eligible node. */

@@ -155,6 +155,7 @@ function copyTask(task: Task): { -readonly [Field in keyof Task]: Task[Field] } 
     relieves: task.relieves,
     run: task.run,
     holdId: task.holdId,
+    environment: task.environment,
   };
   return copy as Task;
 }

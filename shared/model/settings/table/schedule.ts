@@ -5,12 +5,17 @@ import { BOOLEAN, checked, DURATION, numeric, oneOf, type Syntax } from "../synt
 
 export const CRON = checked("a cron expression", (expression) => cronProblem({ expression }));
 
+/** The schedule of an address job, which has no times: it runs when the healthy routers change. */
+export const ON_ROUTERS = "@routers";
+
 /** swarm-cronjob takes a time zone in front of the expression. */
 const WITH_ZONE = /^(?:CRON_)?TZ=(?<zone>\S+)\s+(?<rest>.*)$/s;
 
 const CRON_WITH_ZONE: Syntax<{ expression: string; zone: string | undefined }> = {
-  ...checked(CRON.expected, (text) =>
-    cronProblem({ expression: text.replace(WITH_ZONE, "$<rest>") }),
+  ...checked(`${CRON.expected}, or ${ON_ROUTERS}`, (text) =>
+    text === ON_ROUTERS
+      ? undefined
+      : cronProblem({ expression: text.replace(WITH_ZONE, "$<rest>") }),
   ),
   parse(text) {
     const { rest: expression = text, zone } = WITH_ZONE.exec(text)?.groups ?? {};
@@ -39,7 +44,8 @@ export const SCHEDULE = group(
   },
   {
     cron: {
-      summary: 'Run the job at these times (e.g. "30 2 * * *", "@daily" or "@every 1h30m")',
+      summary:
+        'Run the job at these times (e.g. "30 2 * * *", "@daily" or "@every 1h30m"), or with "@routers" when the healthy routers change',
       syntax: CRON_WITH_ZONE,
       role: "operator",
     },
@@ -61,7 +67,7 @@ export const SCHEDULE = group(
       role: "operator",
     },
     timeout: {
-      summary: "Stop a run after this time, as failed (default no limit)",
+      summary: "Stop a run after this time, as failed (default no limit, or 2m with @routers)",
       syntax: DURATION,
       role: "operator",
     },
