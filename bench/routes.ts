@@ -1,6 +1,7 @@
 /**
  * Routes on three managers, with real Caddy and clients on a fourth host: throughput against a Caddy that
- * is configured by hand, failed requests during changes, the loss of a host, and many routes at once.
+ * is configured by hand, failed requests during changes, many routes at once, and the loss of a host with and
+ * without a floating address.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,7 +12,9 @@ import { runProgram } from "../deploy/lab/run-program.js";
 import { installMissing } from "../deploy/provision/packages.mjs";
 import { DEFAULT_ROUTER_IMAGE } from "../shared/model/router.js";
 import { systemClock } from "../shared/ports/system-clock.js";
-import { type ClientsResult, withClients } from "../test/routes/clients.js";
+import { type ClientsResult, withClients, withVisitor } from "../test/routes/clients.js";
+import { hostFaults } from "../test/routes/host-faults.js";
+import { importKeepalivedImage } from "../test/routes/keepalived-image.js";
 import { createApp } from "../test/routes/routed-app.js";
 import { importRouterImage } from "../test/routes/router-image.js";
 import { type Figure, median, type Progress, type Report } from "./report.js";
@@ -24,6 +27,9 @@ const ROUND_S = 2;
 const ROUTE_CHANGES = 20;
 const MANY_ROUTES = 1_000;
 const LOSS_MS = 8_000;
+const FLOATING = "192.168.77.50";
+/** A client repeats a lost packet after this time. */
+const SLOW_MS = 1_000;
 const LIMIT_MS = 120_000;
 const NEVER = new AbortController().signal;
 
@@ -39,6 +45,7 @@ export async function benchRoutes(progress: Progress): Promise<Report> {
       ...(await changes(site)),
       await manyRoutes(site),
       await lostHosts(site),
+      await lostAddress(site),
     ];
     return { bench: "routes", figures };
   } finally {
@@ -199,27 +206,55 @@ async function lostHosts(site: Site): Promise<Figure> {
     );
     seconds.set(role, Math.max(0, ...failures.map(({ atMs }) => atMs - lostMs)) / 1_000);
     await site.lab.mend(lost);
-    await waitUntil(
-      async () => !/Down|Unreachable/.test(await site.skep("node", "ls")),
-      LIMIT_MS,
-      500,
-    );
+    await site.recovered();
   }
   const note = `a follower's host ${String(seconds.get("Reachable"))} s, the leader's ${String(seconds.get("Leader"))} s`;
   return { name: "host_lost_s", value: Math.max(...seconds.values()), unit: "s", target: 3, note };
+}
+
+/** From a fault until the start of the last request that fails or is slow. */
+async function lostAddress(site: Site): Promise<Figure> {
+  const { lab, rootFile } = site;
+  for (const host of HOSTS) await importKeepalivedImage(lab.host(host).dockerSocket);
+  await site.run(CLIENT, "sh", "-c", `echo ${FLOATING} web.test >>/etc/hosts`);
+  const seconds: number[] = [];
+  for (const [fault, { begin, end }] of Object.entries(hostFaults(lab, HOSTS)))
+    for (const remaining = new Set(HOSTS); remaining.size > 0;) {
+      await site.skep("service", "update", "--quiet", "--force", "web");
+      const printed = await site.skep("router", "update", `--floating-address-add=${FLOATING}`);
+      const holder = /is on (\w+)/.exec(printed)?.[1] ?? "";
+      const [host = ""] = remaining.has(holder) ? [holder] : remaining;
+      remaining.delete(host);
+      let lostMs = 0;
+      const visits = await withVisitor(
+        { lab, from: CLIENT, name: "web.test", rootFile },
+        async () => {
+          lostMs = systemClock.wallMs();
+          await begin(host);
+          await systemClock.sleep(LOSS_MS, NEVER);
+        },
+      );
+      const bad = visits.filter(({ outcome, tookMs }) => outcome !== "200" || tookMs > SLOW_MS);
+      seconds.push(Math.max(0, ...bad.map(({ atMs }) => atMs - lostMs)) / 1_000);
+      site.progress(`${host} ${fault}, address on ${holder}: ${String(seconds.at(-1))} s`);
+      await end(host);
+      await site.recovered();
+    }
+  const note = `the worst of each host switched off, and cut off from its peers; median ${median(seconds).toFixed(1)} s`;
+  return { name: "address_lost_s", value: Math.max(...seconds), unit: "s", target: 4, note };
 }
 
 class Site {
   readonly lab: Laboratory;
   readonly folder: string;
   readonly progress: Progress;
-  readonly #rootFile: string;
+  readonly rootFile: string;
 
   constructor(lab: Laboratory, folder: string, progress: Progress) {
     this.lab = lab;
     this.folder = folder;
     this.progress = progress;
-    this.#rootFile = join(folder, "root.pem");
+    this.rootFile = join(folder, "root.pem");
   }
 
   get socket(): string {
@@ -256,7 +291,7 @@ class Site {
       "--route=web.test:3000",
     ];
     await this.skep(...createApp("web", [...flags, ...check]));
-    writeFileSync(this.#rootFile, await this.skep("route", "ca"));
+    writeFileSync(this.rootFile, await this.skep("route", "ca"));
   }
 
   async during(
@@ -269,7 +304,7 @@ class Site {
       from: CLIENT,
       routers,
       name: "web.test",
-      rootFile: this.#rootFile,
+      rootFile: this.rootFile,
     };
     const result = await withClients(clients, change);
     const kinds = [...new Set(result.failures.map((one) => one.what))].join("; ");
@@ -277,10 +312,18 @@ class Site {
     return result;
   }
 
+  async recovered(): Promise<void> {
+    const isWhole = async (): Promise<boolean> => {
+      const { status, stdout } = await this.lab.exec("host1", ["skep", "node", "ls"]);
+      return status === 0 && !/Down|Unreachable/.test(stdout);
+    };
+    await waitUntil(isWhole, LIMIT_MS, 500);
+  }
+
   async answers(name: string, host: string): Promise<boolean> {
     const way = [
       "--cacert",
-      this.#rootFile,
+      this.rootFile,
       "--noproxy",
       "*",
       "--connect-to",

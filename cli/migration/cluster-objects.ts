@@ -9,6 +9,7 @@ import type { Secret } from "../../shared/docker-api/secret.js";
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
 import { isBackupHelper } from "../../shared/model/backup.js";
+import { isKeepalived } from "../../shared/model/floating-address.js";
 import { isOneOff } from "../../shared/model/one-off.js";
 import { reservedPrefixOf } from "../../shared/model/reserved-secrets.js";
 import { ROUTER_SERVICE } from "../../shared/model/router.js";
@@ -57,7 +58,10 @@ export async function readCluster(client: Client): Promise<ClusterObjects> {
     services: services
       .filter(
         ({ Spec: spec }) =>
-          spec.Name !== ROUTER_SERVICE && !isBackupHelper(spec) && !isOneOff(spec),
+          spec.Name !== ROUTER_SERVICE &&
+          !isKeepalived(spec) &&
+          !isBackupHelper(spec) &&
+          !isOneOff(spec),
       )
       .map((service) => ({ service, spec: withNamedReferences(service.Spec, names) }))
       .toSorted((a, b) => compare(a.spec.Name, b.spec.Name)),

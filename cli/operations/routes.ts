@@ -1,6 +1,6 @@
 /** Reads the routes of the cluster, and waits for those of services. */
 import { MINUTE_MS } from "../../shared/core/time.js";
-import type { RouteList } from "../../shared/docker-api/routes.js";
+import type { FloatingAddressStatus, RouteList } from "../../shared/docker-api/routes.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { earlierRefusals } from "../../shared/model/earlier-releases.js";
 import { routesOf } from "../../shared/model/route.js";
@@ -24,6 +24,12 @@ export async function listRoutes(client: Client): Promise<RouteList> {
 export function routerProblems({ Routers }: RouteList): string[] {
   return Routers.flatMap(({ Hostname, Problem }) =>
     Problem ? printable(`router on ${Hostname}: ${Problem}`) : [],
+  );
+}
+
+export function floatingProblems(addresses: readonly FloatingAddressStatus[] = []): string[] {
+  return addresses.flatMap(({ Address, Problems }) =>
+    Problems.map((one) => printable(`floating address ${Address}: ${one}`)),
   );
 }
 
@@ -56,7 +62,8 @@ export async function waitForRoutes(
     (Refusals ?? earlierRefusals(Problems)).map((one) => printable(`${URL}: ${one}`)),
   );
   if (refused.length > 0) throw new PartialFailureError(refused);
-  const warnings = routerProblems(list);
+  const failing = list.FloatingAddresses?.filter(({ State }) => State === "failing");
+  const warnings = [...routerProblems(list), ...floatingProblems(failing)];
   for (const { Problems, ServiceName, State, URL } of list.Routes) {
     if (!wait.isQuiet) printLine(stdout, `${ServiceName} is routed at ${URL}`);
     const subject = State === "ready" ? URL : `${URL} is ${State}`;

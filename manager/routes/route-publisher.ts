@@ -18,6 +18,7 @@ import type { StoreEvent } from "../store/core/change.js";
 import type { StoreReader, StoreWatcher, Watch } from "../store/store-access.js";
 import { changesRoutes, routerService } from "./core/claimed-routes.js";
 import { changesFormerPorts } from "./core/former-ports.js";
+import { changesMembers } from "./floating/core/floating-groups.js";
 import { routeTable } from "./route-table.js";
 
 const BATCH_DELAY_MS = 50;
@@ -60,6 +61,7 @@ export class RoutePublisher implements RouterObservations {
       if (events.some(changesTable)) this.#isOutdated = true;
       if (router === undefined) return;
       this.#isOutdated ||= events.some((one) => changesFormerPorts(options.store.committed, one));
+      this.#isOutdated ||= events.some((one) => changesMembers(options.store.committed, one));
       const isOfRouter = ({ after, type }: StoreEvent): boolean =>
         type === "task" && after?.serviceId === router.id;
       if (this.#isOutdated || events.some(isOfRouter)) this.#schedule();

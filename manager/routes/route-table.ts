@@ -9,6 +9,7 @@ import type { StoreView } from "../store/core/view.js";
 import { routeCertificates } from "./certificates/route-certificates.js";
 import { claimedRoutes } from "./core/claimed-routes.js";
 import { formerPorts } from "./core/former-ports.js";
+import { floatingGroups } from "./floating/core/floating-groups.js";
 import { isInvalidPunycode, readRouteFiles } from "./route-files.js";
 
 export function routeTable(
@@ -48,6 +49,7 @@ export function routeTable(
     sequence: view.sequence,
     routes,
     certificates: [...certificates.values()],
+    floating: floatingGroups(view, routerSettings(view.cluster()?.spec)),
     challengeSuffix: available.challengeSuffix,
     trustedProxies: routerSettings(view.cluster()?.spec).trustedProxies,
   };

@@ -1,4 +1,4 @@
-/** The leader's loop that keeps the router's service: from the first route to the last. */
+/** The leader's loop that keeps the services of the router and of floating addresses: from the first route to the last. */
 import { newId, type ServiceId } from "../../shared/model/ids.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
@@ -7,6 +7,7 @@ import { ControlLoop } from "../loops/control-loop.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
 import type { StoreAccess } from "../store/store-access.js";
 import { changesRoutes } from "./core/claimed-routes.js";
+import { planFloating } from "./floating/floating-service.js";
 import { planRouter } from "./router-service.js";
 
 export interface RouterKeeperOptions {
@@ -32,6 +33,8 @@ export class RouterKeeper implements LeaderLoop {
         if (change?.kind === "create-service")
           tx.apply({ kind: "update-cluster", hasRouted: true });
         if (change !== undefined) tx.apply(change);
+        const floating = planFloating(tx.view, newId<ServiceId>(random), tx.atMs);
+        if (floating !== undefined) tx.apply(floating);
       });
     const loop = new ControlLoop<"router">({ name: this.name, clock, logger, reconcile });
     const watch = store.watch(({ events }) => {

@@ -1,9 +1,7 @@
 /** The service of the router as the cluster's settings define it, and the change that makes it so. */
 import { SECOND_NS } from "../../shared/core/time.js";
-import { completeServiceSpec } from "../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { ServiceId } from "../../shared/model/ids.js";
-import { compareRevisions, revisionHash } from "../../shared/model/revision.js";
 import { routesOf } from "../../shared/model/route.js";
 import {
   ADMIN_SOCKET,
@@ -12,10 +10,10 @@ import {
   ROUTER_SERVICE,
 } from "../../shared/model/router.js";
 import { type RouterSettings, routerSettings } from "../../shared/model/settings/table/router.js";
-import { nextRevision } from "../orchestration/orchestrator/core/updater/restore-revision.js";
 import type { Change } from "../store/core/change.js";
 import type { StoreView } from "../store/core/view.js";
 import { isMovingRoutes, routerService } from "./core/claimed-routes.js";
+import { planOwnService } from "./own-service.js";
 
 /** @param newId for the service, if it is created @returns undefined if nothing has to change */
 export function planRouter(view: StoreView, newId: ServiceId, atMs: number): Change | undefined {
@@ -25,33 +23,8 @@ export function planRouter(view: StoreView, newId: ServiceId, atMs: number): Cha
     !(present && isMovingRoutes(view))
   )
     return present && { kind: "remove-service", serviceId: present.id };
-  const { TaskTemplate: template, ...frame } = completeServiceSpec(
-    routerSpec(routerSettings(view.cluster()?.spec)),
-  );
-  const stored = { createdAtMs: atMs, template, hash: revisionHash(template) };
-  if (present === undefined) {
-    if (view.serviceByName(ROUTER_SERVICE) !== undefined) return undefined;
-    const service = {
-      id: newId,
-      version: 0,
-      createdAtMs: atMs,
-      updatedAtMs: atMs,
-      frame,
-      revision: 1,
-    };
-    return {
-      kind: "create-service",
-      service,
-      revision: { ...stored, serviceId: newId, number: 1 },
-    };
-  }
-  const { id: serviceId } = present;
-  const number = nextRevision(view, serviceId, present.revision);
-  const newRevision = { ...stored, serviceId, number };
-  if (compareRevisions(view.revision(serviceId, present.revision), newRevision) === "none")
-    return undefined;
-  const previous = { frame: present.frame, revision: present.revision };
-  return { kind: "update-service", serviceId, frame, revision: number, newRevision, previous };
+  const spec = routerSpec(routerSettings(view.cluster()?.spec));
+  return planOwnService(view, present, spec, { newId, atMs });
 }
 
 /**

@@ -7,6 +7,7 @@ import { networkInterfaces } from "node:os";
 
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import { isEngineInterface } from "../../shared/model/interface-names.js";
+import { offsetIn, parseRange, rangeOfAddress } from "../../shared/model/ip-address.js";
 import { CLUSTER_PORT, formatHostPort, type HostPort } from "../../shared/rpc/host-port.js";
 
 /** The docker CLI always sends this value, also when the user gave no `--listen-addr`. */
@@ -17,6 +18,8 @@ export interface InterfaceAddress {
   readonly address: string;
   readonly family: "IPv4" | "IPv6";
   readonly internal: boolean;
+  /** It has the form of a floating address, so it may move to another host. */
+  readonly mayFloat?: boolean;
 }
 
 const HIGHEST_PORT = 65_535;
@@ -33,7 +36,7 @@ export function parseAddress(
   defaultPort = CLUSTER_PORT,
 ): HostPort {
   const { host, port = defaultPort } = splitPort(what, text);
-  const ofInterface = addresses.filter((a) => a.interfaceName === host);
+  const ofInterface = addresses.filter((a) => a.interfaceName === host && a.mayFloat !== true);
   const first = ofInterface.find((a) => a.family === "IPv4") ?? ofInterface[0];
   if (first !== undefined) return { host: first.address, port };
   if (isIP(host) !== 0) return { host, port };
@@ -91,7 +94,7 @@ export function parseAdvertiseAddress(
  *   port is a setting of the cluster.
  */
 export function parseDataPathAddress(text: string, addresses: readonly InterfaceAddress[]): string {
-  const found = addresses.find(({ interfaceName }) => interfaceName === text)?.address;
+  const found = addresses.find((a) => a.interfaceName === text && a.mayFloat !== true)?.address;
   const host = found ?? text;
   if (isIP(host) !== 0 && !isUnspecified(host)) return host;
   throw new InvalidArgumentError(
@@ -144,7 +147,7 @@ export function splitPort(what: string, text: string): { host: string; port: num
  */
 export function chooseAdvertiseHost(addresses: readonly InterfaceAddress[]): string {
   const external = addresses.filter((a) => !a.internal && !isEngineInterface(a.interfaceName));
-  const candidates = external.filter((a) => a.family === "IPv4");
+  const candidates = external.filter((a) => a.family === "IPv4" && a.mayFloat !== true);
   const [only, second] = candidates;
   if (only === undefined) return "127.0.0.1";
   if (second === undefined) return only.address;
@@ -159,13 +162,19 @@ export function chooseAdvertiseHost(addresses: readonly InterfaceAddress[]): str
 }
 
 /** The current addresses of this host's interfaces. */
-export function interfaceAddresses(): InterfaceAddress[] {
-  return Object.entries(networkInterfaces()).flatMap(([interfaceName, addresses]) =>
-    (addresses ?? []).map(({ address, family, internal }) => ({
+export function interfaceAddresses(interfaces = networkInterfaces()): InterfaceAddress[] {
+  return Object.entries(interfaces).flatMap(([interfaceName, addresses = []]) => {
+    const subnets = addresses
+      .flatMap(({ cidr }) => parseRange(cidr ?? "") ?? [])
+      .filter(({ first, last }) => first < last);
+    return addresses.map(({ address, cidr, family, internal }) => ({
       interfaceName,
       address,
       family,
       internal,
-    })),
-  );
+      mayFloat:
+        cidr === rangeOfAddress(address) &&
+        subnets.some((one) => offsetIn(one, address) !== undefined),
+    }));
+  });
 }

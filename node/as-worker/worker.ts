@@ -29,6 +29,8 @@ import type { DiskLimits } from "../../worker/disk/core/disk-space.js";
 import type { DiskMonitor } from "../../worker/disk/disk-monitor.js";
 import type { PrivilegedTasks } from "../../worker/engine/docker/engine-description.js";
 import type { UsageSource } from "../../worker/engine/engine.js";
+import { Keepalived } from "../../worker/floating/keepalived.js";
+import { withKeepalived } from "../../worker/floating/keepalived-engine.js";
 import { ClusterImages } from "../../worker/images/cluster-images.js";
 import { ImageRequests } from "../../worker/images/image-requests.js";
 import { Isolator } from "../../worker/isolation/isolator.js";
@@ -113,6 +115,7 @@ export class Worker {
   readonly #listening: ListeningPorts | undefined;
   /** Absent where this host does not support cluster networks. */
   readonly #router: Router | undefined;
+  readonly #keepalived: Keepalived;
   readonly #isolator: Isolator;
   readonly #agent: Agent;
   readonly #logs: LogPublisher;
@@ -143,6 +146,7 @@ export class Worker {
       );
     this.#isolator = new Isolator({ ...options, kernel: network && kernel });
     this.#router = network && this.#createRouter(options, kernel);
+    this.#keepalived = new Keepalived({ nodeId, kernel, clock, logger });
     const clusterImages = this.#createClusterImages(options);
     const host = createEngine(kind, {
       clusterImages,
@@ -262,6 +266,7 @@ export class Worker {
       (until) => this.#tunnels.run(until),
       (until) => this.#isolator.run(until),
       async (until) => await this.#volumes?.run(until),
+      (until) => this.#keepalived.run(until),
       (until) => this.#disk.run(until),
       async (until) => await this.#listening?.run(until),
       async (until) => await this.#router?.run(until),
@@ -334,8 +339,11 @@ export class Worker {
     const { logger, managers, onRole, onRoots, random, storage } = options;
     const router = this.#router;
     return new Agent({
-      engine: router === undefined ? engine : withRouter(engine, router, clock),
-      onRoutes: (table) => router?.setTable(table),
+      engine: router ? withRouter(withKeepalived(engine, this.#keepalived), router, clock) : engine,
+      onRoutes: (table) => {
+        router?.setTable(table);
+        this.#keepalived.setGroups(table.floating);
+      },
       hostname,
       ...(genericResources && { generics: genericResources }),
       release: { Version: SKEP_VERSION, StateFormat: STATE_FORMAT },

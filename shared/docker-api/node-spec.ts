@@ -67,6 +67,8 @@ export const NetworkDescription = struct({
   DataPathAddr: Text,
   /** Subnets to which the host has routes of its own. */
   Routes: TextList,
+  /** The addresses of the host's own interfaces, each with its prefix length. Since release 0.4.0. */
+  Addresses: Type.Array(struct({ Interface: Text, Addr: Text })),
   /** Number of a key for encrypted networks that has to be replaced before its time. */
   SpentKey: Uint32,
 });

@@ -82,6 +82,20 @@ export const AddressJobStatus = reply(
 );
 export type AddressJobStatus = Static<typeof AddressJobStatus>;
 
+export const FloatingAddressStatus = reply(
+  {
+    Address: Text,
+    /** The ready nodes that have it. */
+    Holders: Type.Array(reply({ NodeID: Text, Hostname: Text }, {})),
+    /** It is `unused` while there is no route. */
+    State: choice("ready", "pending", "failing", "unused"),
+    /** Why it is not ready. Those of a ready address are warnings. */
+    Problems: TextList,
+  },
+  {},
+);
+export type FloatingAddressStatus = Static<typeof FloatingAddressStatus>;
+
 export const RouteList = reply(
   { Routes: Type.Array(RouteStatus), Routers: Type.Array(RouterStatus) },
   {
@@ -89,6 +103,8 @@ export const RouteList = reply(
     LocalRoot: Text,
     /** Absent if there is none. */
     AddressJobs: Type.Array(AddressJobStatus),
+    /** Absent if there are none. */
+    FloatingAddresses: Type.Array(FloatingAddressStatus),
   },
 );
 export type RouteList = Static<typeof RouteList>;

@@ -5,7 +5,8 @@
 import ipaddr from "ipaddr.js";
 
 import { InvalidArgumentError } from "../errors/cluster-error.js";
-import { canRunRouter, type Node, nodeHostname, nodeRole } from "./node.js";
+import { FLOATING_FORMAT } from "./floating-address.js";
+import { canRunRouter, type Node, nodeHostname, nodeRole, readableFormat } from "./node.js";
 
 export interface Constraint {
   /** Lower case except for label names: `node.hostname`, `node.labels.zone`. */
@@ -89,6 +90,10 @@ export function constraintValue(key: string, node: Node): string | undefined {
       return nodeRole(node);
     case "node.router":
       return canRunRouter(node) ? "supported" : "unsupported";
+    case "node.floating-address":
+      return canRunRouter(node) && readableFormat(node) >= FLOATING_FORMAT
+        ? "supported"
+        : "unsupported";
     case "node.platform.os":
       return node.description?.Platform?.OS ?? "";
     case "node.platform.arch":

@@ -1,5 +1,6 @@
 /** What the leader sends to the nodes that run a router, and what these report back. */
 import type { CanarySettings } from "./canary.js";
+import type { FloatingGroup } from "./floating-address.js";
 import type { ServiceId } from "./ids.js";
 import type { Route } from "./route.js";
 import type { RevisionTraffic } from "./traffic.js";
@@ -10,6 +11,8 @@ export interface RouteTable {
   readonly sequence: number;
   readonly routes: readonly ServedRoute[];
   readonly certificates: readonly ServedCertificate[];
+  /** Releases up to 0.3.0 do not send it. */
+  readonly floating?: readonly FloatingGroup[];
   readonly challengeSuffix: string;
   readonly trustedProxies: readonly string[];
 }

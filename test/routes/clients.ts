@@ -1,8 +1,8 @@
-/** Runs the clients of `clients-main.ts` during a change. */
+/** Runs the clients of `clients-main.ts`, or the visitor of `visitor-main.ts`, during a change. */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 
-import { ROUTE_CLIENTS } from "../../deploy/lab/built-programs.js";
+import { ROUTE_CLIENTS, VISITOR } from "../../deploy/lab/built-programs.js";
 import type { Laboratory } from "../../deploy/lab/laboratory.js";
 
 export interface Failure {
@@ -23,6 +23,14 @@ export interface ClientsResult {
   readonly openSockets: number;
 }
 
+export interface Visit {
+  /** The wall clock at its start. */
+  readonly atMs: number;
+  readonly tookMs: number;
+  /** The status, or the code of the error. */
+  readonly outcome: string;
+}
+
 export interface Clients {
   readonly lab: Laboratory;
   readonly from: string;
@@ -37,13 +45,28 @@ export async function withClients(
   change: () => Promise<unknown>,
 ): Promise<ClientsResult> {
   const addresses = routers.map((host) => lab.host(host).address);
-  const [wrapper, ...args] = lab.commandFor(from, [
+  const command = lab.commandFor(from, [
     process.execPath,
     ROUTE_CLIENTS,
     name,
     rootFile,
     ...addresses,
   ]);
+  return (await runDuring(command, change)) as ClientsResult;
+}
+
+export async function withVisitor(
+  { from, lab, name, rootFile }: Omit<Clients, "routers">,
+  change: () => Promise<unknown>,
+): Promise<Visit[]> {
+  const command = lab.commandFor(from, [process.execPath, VISITOR, name, rootFile]);
+  return (await runDuring(command, change)) as Visit[];
+}
+
+async function runDuring(
+  [wrapper, ...args]: readonly [string, ...string[]],
+  change: () => Promise<unknown>,
+): Promise<unknown> {
   const child = spawn(wrapper, args, { stdio: ["pipe", "pipe", "inherit"] });
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
   try {
@@ -52,5 +75,5 @@ export async function withClients(
   } finally {
     child.stdin.end();
   }
-  return JSON.parse(String((await lines.next()).value)) as ClientsResult;
+  return JSON.parse(String((await lines.next()).value)) as unknown;
 }

@@ -2,6 +2,7 @@
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { SwarmSpec } from "../../../shared/docker-api/swarm-spec.js";
+import { FLOATING_SERVICE } from "../../../shared/model/floating-address.js";
 import { ROUTER_SERVICE } from "../../../shared/model/router.js";
 import {
   ROUTER,
@@ -13,6 +14,7 @@ import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
 import { settingFlags, withSettingFlags } from "../../flags/settings.js";
 import { inspectService, WAIT_FLAGS } from "../../operations/apply-update.js";
+import { waitForFloatingAddresses } from "../../operations/floating-addresses.js";
 import { listRoutes } from "../../operations/routes.js";
 import { unless } from "../../optional-answer.js";
 import { Poller } from "../../output/progress/poller.js";
@@ -22,6 +24,14 @@ import { waitForService } from "../../output/progress/wait-for-service.js";
 const CHANGE_WITHIN_MS = 10 * SECOND_MS;
 
 const SETTING_FLAGS = settingFlags(ROUTER.settings, ({ syntax }) => syntax.words !== undefined);
+
+type ImageSetting = "floatingImage" | "image";
+
+interface SettingsChange {
+  readonly former: SwarmSpec;
+  readonly sent: SwarmSpec;
+  readonly progress: "quiet" | "shown";
+}
 
 export const updateCommand = defineCommand({
   name: "update",
@@ -35,51 +45,72 @@ export const updateCommand = defineCommand({
       throw new UsageError("nothing to change (see 'skep router update --help')");
     // An earlier release would store the labels unchecked.
     await listRoutes(client);
-    const before = await unless("missing", inspectService(client, ROUTER_SERVICE));
+    const router = await unless("missing", inspectService(client, ROUTER_SERVICE));
+    const keepalived = await unless("missing", inspectService(client, FLOATING_SERVICE));
     const { Spec, Version } = await client.request("GET /swarm");
     const body = withSettingFlags(context, Spec, ROUTER.settings, flags);
     await client.request("POST /swarm/update", { query: { version: Version.Index }, body });
     printLine(stdout, "Router updated.");
-    if (detach === true || before === undefined || taskSettings(Spec) === taskSettings(body))
-      return;
-    if (!(await isChangedSoon(context, before))) return;
-    const update = waitForService(context, {
-      serviceId: before.ID,
-      reference: ROUTER_SERVICE,
-      requestedChange: "forward",
-      before,
+    if (detach === true) return;
+    const change = {
+      former: Spec,
+      sent: body,
       progress: quiet === true ? "quiet" : "shown",
-    });
-    await update.catch(async (error: unknown) => {
-      if (!context.interrupted.aborted) await restore(context, Spec, body);
-      throw error;
-    });
+    } as const;
+    if (router !== undefined && (differs(change, "image") || differs(change, "constraints")))
+      await waitForTasks(context, router, "image", change);
+    const addresses = routerSettings(body).floatingAddresses;
+    if (keepalived !== undefined && addresses.length > 0 && differs(change, "floatingImage"))
+      await waitForTasks(context, keepalived, "floatingImage", change);
+    const removed = routerSettings(Spec).floatingAddresses.filter(
+      (one) => !addresses.includes(one),
+    );
+    // A command that is repeated after a failure changes nothing, and must not succeed for that reason.
+    if (Object.keys(flags).some((name) => /^(?:floating|constraint)-/.test(name)))
+      await waitForFloatingAddresses(context, removed);
   },
 });
 
-/** Otherwise a node that joins or returns would get the router that fails. */
+function differs({ former, sent }: SettingsChange, setting: ImageSetting | "constraints"): boolean {
+  return String(routerSettings(former)[setting]) !== String(routerSettings(sent)[setting]);
+}
+
+/** Only images and constraints replace tasks. The other settings reach those that run. */
+async function waitForTasks(
+  context: CommandContext,
+  before: Service,
+  image: ImageSetting,
+  change: SettingsChange,
+): Promise<void> {
+  if (!(await isChangedSoon(context, before))) return;
+  const update = waitForService(context, {
+    serviceId: before.ID,
+    reference: before.Spec.Name ?? before.ID,
+    requestedChange: "forward",
+    before,
+    progress: change.progress,
+  });
+  await update.catch(async (error: unknown) => {
+    if (!context.interrupted.aborted && differs(change, image))
+      await restore(context, change.former, image);
+    throw error;
+  });
+}
+
+/** Otherwise a node that joins or returns would get the image that fails. */
 async function restore(
   { client, stderr }: CommandContext,
   former: SwarmSpec,
-  sent: SwarmSpec,
+  image: ImageSetting,
 ): Promise<void> {
   const { Spec, Version } = await client.request("GET /swarm");
-  if (former.Labels?.[ROUTER_LABELS.image] === sent.Labels?.[ROUTER_LABELS.image]) return;
-  const Labels = {
-    ...Spec.Labels,
-    [ROUTER_LABELS.image]: former.Labels?.[ROUTER_LABELS.image] ?? "",
-  };
+  const label = ROUTER_LABELS[image];
+  const Labels = { ...Spec.Labels, [label]: former.Labels?.[label] ?? "" };
   await client.request("POST /swarm/update", {
     query: { version: Version.Index },
     body: { ...Spec, Labels },
   });
-  printLine(stderr, `The routers return to the image ${routerSettings(former).image}.`);
-}
-
-/** The other settings reach running routers. */
-function taskSettings(spec: SwarmSpec): string {
-  const { constraints, image } = routerSettings(spec);
-  return JSON.stringify([image, constraints]);
+  printLine(stderr, `The routers return to the image ${routerSettings(former)[image]}.`);
 }
 
 async function isChangedSoon(context: CommandContext, before: Service): Promise<boolean> {

@@ -2,6 +2,7 @@
 import { MIB } from "../../../shared/core/bytes.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { canaryRevision } from "../../../shared/model/canary.js";
+import { FLOATING_SERVICE, isKeepalived } from "../../../shared/model/floating-address.js";
 import type { SecretId } from "../../../shared/model/ids.js";
 import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
 import { checkNotReserved } from "../../../shared/model/reserved-secrets.js";
@@ -48,6 +49,7 @@ export function checkRouterObjects(
   const names = new Set<string>();
   for (const { after, before, type } of changes) {
     if (type === "service" && isRouter(before?.frame)) refuseRouter();
+    if (type === "service" && isKeepalived(before?.frame)) refuseKeepalived();
     if (type !== "secret" && type !== "config") continue;
     for (const file of [before, after])
       if (file !== undefined) names.add(`${type} ${file.spec.Name ?? ""}`.toLowerCase());
@@ -74,6 +76,11 @@ export function checkServiceRoutes(
   const { frame } = after;
   if (isRouter(frame) || (before === undefined && frame.Name?.toLowerCase() === ROUTER_SERVICE))
     refuseRouter();
+  if (
+    isKeepalived(frame) ||
+    (before === undefined && frame.Name?.toLowerCase() === FLOATING_SERVICE)
+  )
+    refuseKeepalived();
   const { ContainerSpec, Networks = [] } = view.revision(after.id, after.revision)?.template ?? {};
   for (const { SecretID = "" } of ContainerSpec?.Secrets ?? [])
     checkNotReserved(view.secret(SecretID as SecretId)?.spec.Name);
@@ -230,6 +237,12 @@ function filesOf({ auth, caddy, tls }: Route): string[] {
 function refuseRouter(): never {
   refuse(
     `the cluster itself keeps the service ${ROUTER_SERVICE} while routes exist; change it with skep router update`,
+  );
+}
+
+function refuseKeepalived(): never {
+  refuse(
+    `the cluster itself keeps the service ${FLOATING_SERVICE} for floating addresses; change them with skep router update`,
   );
 }
 

@@ -14,6 +14,7 @@ import {
 } from "../../../shared/model/settings/table/router.js";
 import { withStoredImage } from "../../images/core/image-use.js";
 import { routerService } from "../../routes/core/claimed-routes.js";
+import { checkFloatingAddresses } from "../../routes/floating/core/check-floating.js";
 import type { StoreView } from "../../store/core/view.js";
 
 /**
@@ -32,11 +33,18 @@ export function acceptRouterSettings<Spec extends SwarmSpec>(view: StoreView, sp
     const problem = changed[setting.label] && problemOf(view, setting, spec);
     if (problem) throw new InvalidArgumentError(`invalid label ${setting.label}: ${problem}`);
   }
-  if (!(ROUTER_LABELS.image in changed)) return spec;
-  const { ContainerSpec } = withStoredImage(view, {
-    ContainerSpec: { Image: labels[ROUTER_LABELS.image] ?? "" },
-  });
-  return { ...spec, Labels: { ...labels, [ROUTER_LABELS.image]: ContainerSpec?.Image ?? "" } };
+  checkFloatingAddresses(view, routerSettings(spec));
+  const images = [ROUTER_LABELS.image, ROUTER_LABELS.floatingImage]
+    .filter((label) => label in changed)
+    .map((label) => {
+      const { ContainerSpec } = withStoredImage(view, {
+        ContainerSpec: { Image: labels[label] ?? "" },
+      });
+      return [label, ContainerSpec?.Image ?? ""] as const;
+    });
+  return images.length === 0
+    ? spec
+    : { ...spec, Labels: { ...labels, ...Object.fromEntries(images) } };
 }
 
 /** What the table of settings cannot check, because it needs the cluster's state or Node.js. */

@@ -28,6 +28,7 @@ import {
 } from "../../routes/core/claimed-routes.js";
 import { routersHealth } from "../../routes/core/healthy-routers.js";
 import { STICKY_FORMAT } from "../../routes/core/route-formats.js";
+import { showFloating } from "../../routes/floating/core/show-floating.js";
 import { readRouteFiles } from "../../routes/route-files.js";
 import type { RouterObservations } from "../../routes/route-publisher.js";
 import { taskName } from "../../store/core/task-name.js";
@@ -77,11 +78,13 @@ export function showRoutes(
     ]);
     return { ...shown, Delivery: claimed.owner ? "standby" : isPending ? "pending" : "complete" };
   });
+  const FloatingAddresses = showFloating(view);
   const { localRoot: LocalRoot } = certificates;
   const AddressJobs = showAddressJobs(view, observed);
   return {
     Routes,
     Routers: routers.map(({ shown }) => shown),
+    ...(FloatingAddresses.length > 0 && { FloatingAddresses }),
     ...(LocalRoot !== undefined && { LocalRoot }),
     ...(AddressJobs.length > 0 && { AddressJobs }),
   };

@@ -1,11 +1,11 @@
 /**
  * The host's own routes, reported to the managers at registration and after changes, so that no
- * overlay subnet overlaps them.
+ * overlay subnet overlaps them. Its addresses are reported with them.
  */
 import { Wakeup } from "../../../shared/async/wakeup.js";
 import type { NetworkDescription } from "../../../shared/docker-api/node-spec.js";
 import type { Clock } from "../../../shared/ports/clock.js";
-import { hostRoutes } from "./core/host-routes.js";
+import { hostAddresses, hostRoutes } from "./core/host-routes.js";
 import type { Kernel } from "./kernel.js";
 
 /** A new link or a routing daemon changes many routes at once. */
@@ -33,7 +33,8 @@ export class HostRoutes {
   async describe(): Promise<NetworkDescription> {
     const { dataPath, kernel } = this.#options;
     const Routes = [...hostRoutes(await kernel.routes())];
-    return { Routes, ...(dataPath !== undefined && { DataPathAddr: dataPath }) };
+    const Addresses = hostAddresses(await kernel.links());
+    return { Routes, Addresses, ...(dataPath !== undefined && { DataPathAddr: dataPath }) };
   }
 
   /** The routes may have changed. */

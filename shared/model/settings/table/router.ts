@@ -2,6 +2,7 @@
 import ipaddr from "ipaddr.js";
 
 import type { SwarmSpec } from "../../../docker-api/swarm-spec.js";
+import { DEFAULT_FLOATING_IMAGE } from "../../floating-address.js";
 import { parseImageReference } from "../../image-reference.js";
 import { DEFAULT_ROUTER_IMAGE } from "../../router.js";
 import { group } from "../setting.js";
@@ -23,6 +24,25 @@ const ADDRESS_RANGE = named("a range of addresses, such as 10.0.0.0/16 or 192.0.
   if (match === null || !ipaddr.isValidCIDR(text)) return false;
   return match[1] === undefined || ipaddr.IPv4.isValidFourPartDecimal(match[1]);
 });
+
+const SPECIAL_RANGES = [
+  "unspecified",
+  "broadcast",
+  "multicast",
+  "linkLocal",
+  "loopback",
+  "ipv4Mapped",
+];
+
+const HOST_ADDRESS = named(
+  "a unicast address without a prefix length, such as 10.0.0.50",
+  (text) => {
+    const isValid =
+      ipaddr.IPv4.isValidFourPartDecimal(text) ||
+      (/^[\da-f:]+$/i.test(text) && ipaddr.IPv6.isValid(text));
+    return isValid && !SPECIAL_RANGES.includes(ipaddr.parse(text).range());
+  },
+);
 
 export const ROUTER = group(
   {
@@ -54,6 +74,19 @@ export const ROUTER = group(
       default: "",
       role: "admin",
       flag: "trusted-proxy",
+    },
+    floatingAddresses: {
+      summary: "Keep this address on one host with a healthy router",
+      syntax: lines(HOST_ADDRESS),
+      default: "",
+      role: "admin",
+      flag: "floating-address",
+    },
+    floatingImage: {
+      summary: "Image with keepalived, for floating addresses",
+      syntax: IMAGE,
+      default: DEFAULT_FLOATING_IMAGE,
+      role: "admin",
     },
     acmeDirectory: {
       summary: "URL of the ACME directory",

@@ -100,6 +100,7 @@ interface ShownAddress {
   readonly family: string;
   readonly local?: string;
   readonly prefixlen: number;
+  readonly temporary?: boolean;
   readonly scope: string;
 }
 

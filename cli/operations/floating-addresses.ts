@@ -1,0 +1,76 @@
+/** Waits until a change of the floating addresses has reached the hosts. */
+import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
+import type { FloatingAddressStatus } from "../../shared/docker-api/routes.js";
+import { canonicalAddress, rangeOfAddress } from "../../shared/model/ip-address.js";
+import { printable } from "../../shared/printable-text.js";
+import { type CommandContext, printLine } from "../context.js";
+import { PartialFailureError } from "../errors.js";
+import { Poller } from "../output/progress/poller.js";
+import { floatingProblems, listRoutes } from "./routes.js";
+
+/** Enough to pull the image. */
+const WAIT_MS = 2 * MINUTE_MS;
+/** A host that gets no advertisements takes the address too, and reports that, within this time. */
+const STEADY_MS = 6 * SECOND_MS;
+
+interface Observation {
+  readonly addresses: readonly FloatingAddressStatus[];
+  /** A line for each removed address that a host still has. */
+  readonly left: readonly string[];
+}
+
+/** @throws PartialFailureError unless each address has one holder or is unused, and the removed ones have none */
+export async function waitForFloatingAddresses(
+  context: CommandContext,
+  removed: readonly string[],
+): Promise<void> {
+  const { addresses, left } = await settled(context, removed);
+  const failed = addresses.filter(({ State }) => State === "failing" || State === "pending");
+  if (failed.length > 0 || left.length > 0)
+    throw new PartialFailureError([...floatingProblems(failed), ...left]);
+  for (const {
+    Address,
+    Holders: [holder],
+  } of addresses) {
+    const where = holder ? `is on ${printable(holder.Hostname)}` : "waits for the first route";
+    printLine(context.stdout, `The floating address ${Address} ${where}.`);
+  }
+  for (const warning of floatingProblems(addresses.filter(({ State }) => State === "ready")))
+    printLine(context.stderr, `WARNING: ${warning}`);
+}
+
+async function settled(context: CommandContext, removed: readonly string[]): Promise<Observation> {
+  const { clock } = context;
+  const poller = new Poller(context);
+  const deadlineMs = clock.nowMs() + WAIT_MS;
+  let last = { states: "", sinceMs: 0 };
+  for (;;) {
+    await poller.wait();
+    const now = await poller.observe(() => observe(context, removed));
+    if (now === undefined) continue;
+    const states = now.addresses.map(({ State }) => State);
+    if (states.join() !== last.states) last = { states: states.join(), sinceMs: clock.nowMs() };
+    const isSteady = !states.includes("pending") && clock.nowMs() - last.sinceMs >= STEADY_MS;
+    if (now.left.length === 0 && (isSteady || states.every((one) => one === "unused"))) return now;
+    if (clock.nowMs() >= deadlineMs) return now;
+    poller.adjustInterval("same");
+  }
+}
+
+async function observe(
+  { client }: CommandContext,
+  removed: readonly string[],
+): Promise<Observation> {
+  const { FloatingAddresses: addresses = [] } = await listRoutes(client);
+  const nodes = removed.length === 0 ? [] : await client.request("GET /nodes");
+  const left = nodes
+    .filter(({ Status }) => Status.State === "ready")
+    .flatMap(({ Description: { Hostname = "", Network } }) =>
+      removed
+        .filter((one) =>
+          Network?.Addresses?.some(({ Addr }) => Addr === rangeOfAddress(canonicalAddress(one))),
+        )
+        .map((one) => printable(`${Hostname} still has the address ${one}`)),
+    );
+  return { addresses, left };
+}

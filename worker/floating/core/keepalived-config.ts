@@ -1,0 +1,75 @@
+/** The configuration of keepalived for one host. It needs release 2.3.2, for a check more than once a second. */
+import type { FloatingGroup } from "../../../shared/model/floating-address.js";
+import type { NodeId } from "../../../shared/model/ids.js";
+import { isIpv6 } from "../../../shared/model/node-networks.js";
+import { HEALTH_PATH } from "../../../shared/model/router.js";
+
+/**
+ * A host that loses its peers announces the address until its router turns unhealthy. The holder cannot
+ * notice that, so it repeats its own announcement every second.
+ */
+const GLOBALS = `global_defs {
+  vrrp_version 3
+  vrrp_garp_master_refresh 1
+  script_user root
+  enable_script_security
+  max_auto_priority -1
+}`;
+
+/** A reload of Caddy holds back connections for up to 2 s, on all hosts at once. That is no failure. */
+const HEALTH_CHECK = `vrrp_script router {
+  script "wget -q -O /dev/null http://127.0.0.1${HEALTH_PATH}"
+  interval 0.25
+  timeout 3
+  fall 2
+  rise 4
+  init_fail
+}`;
+
+/** Another host takes over after three to four of these periods. */
+const ADVERTISEMENT_S = 0.5;
+/** 255 is reserved for a host whose own address it is. */
+const PRIORITY_MAX = 254;
+
+export function keepalivedConfig(groups: readonly FloatingGroup[], nodeId: NodeId): string {
+  const instances = groups.flatMap((group) => instanceOf(group, nodeId) ?? []);
+  return [GLOBALS, ...(instances.length > 0 ? [HEALTH_CHECK] : []), ...instances, ""].join("\n");
+}
+
+/** The addresses of a configuration, as arguments of `ip address delete`. */
+export function configuredAddresses(config: string): string[] {
+  return config.match(/\S+\/\d+ dev \S+/g) ?? [];
+}
+
+function instanceOf({ address, id, members }: FloatingGroup, nodeId: NodeId): string | undefined {
+  const rank = members.findIndex((one) => one.nodeId === nodeId);
+  const own = members[rank];
+  if (own === undefined) return undefined;
+  const peers = new Set(members.map((one) => one.address).filter((one) => one !== own.address));
+  // Without any peer, keepalived would use multicast, and disturb other users of the id.
+  if (peers.size === 0) peers.add(address);
+  // The wait before a takeover depends on the priority, so hosts with distant ones do not act at once.
+  const priority = PRIORITY_MAX - Math.floor((rank * PRIORITY_MAX) / members.length);
+  // In these forms, the kernel does not choose the address as the source of a connection.
+  const assignment = isIpv6(address)
+    ? `${address}/128 dev ${own.interfaceName} preferred_lft 0`
+    : `${address}/32 dev ${own.interfaceName}`;
+  return `vrrp_instance ${address} {
+  interface ${own.interfaceName}
+  virtual_router_id ${id}
+  state BACKUP
+  nopreempt
+  priority ${priority}
+  advert_int ${ADVERTISEMENT_S}
+  unicast_src_ip ${own.address}
+  unicast_peer {
+    ${[...peers].join("\n    ")}
+  }
+  virtual_ipaddress {
+    ${assignment}
+  }
+  track_script {
+    router
+  }
+}`;
+}
