@@ -23,8 +23,8 @@ const PACK = `
   echo root:x:0:0::/:/bin/sh > etc/passwd
   ln -s busybox usr/bin/sh
   ln -s busybox usr/bin/wget
-  tar -cf "$archive" --exclude='*perl*' --exclude=gconv etc usr \\
-    -C "$packages" bin lib lib64 usr/lib usr/lib64 usr/bin/busybox usr/sbin/keepalived
+  tar -cf "$archive" --exclude='perl*' --exclude=gconv etc usr \\
+    -C "$packages" bin etc/keepalived lib lib64 usr/lib usr/lib64 usr/bin/busybox usr/sbin/keepalived
 `;
 
 export async function importKeepalivedImage(socket: string): Promise<void> {

@@ -27,7 +27,7 @@ const CONFIG = `--use-file=${KEEPALIVED_FOLDER}/${KEEPALIVED_CONFIG}`;
  */
 const START = [
   `keepalived ${CONFIG} --config-test`,
-  `exec keepalived ${CONFIG} --dont-fork --log-console --no-syslog --vrrp --all --pid=/run/main.pid --vrrp_pid=${VRRP_PID_FILE}`,
+  `exec keepalived ${CONFIG} --dont-fork --log-console --no-syslog --all --vrrp --pid=/run/main.pid --vrrp_pid=${VRRP_PID_FILE}`,
 ].join(" && ");
 
 /** @param newId for the service, if it is created @returns undefined if nothing has to change */
