@@ -17,6 +17,8 @@ interface Observation {
   readonly addresses: readonly FloatingAddressStatus[];
   /** A line for each removed address that a host still has. */
   readonly left: readonly string[];
+  /** The same for hosts that cannot be asked. */
+  readonly unconfirmed: readonly string[];
 }
 
 /** @throws PartialFailureError unless each address has one holder or is unused, and the removed ones have none */
@@ -24,7 +26,7 @@ export async function waitForFloatingAddresses(
   context: CommandContext,
   removed: readonly string[],
 ): Promise<void> {
-  const { addresses, left } = await settled(context, removed);
+  const { addresses, left, unconfirmed } = await settled(context, removed);
   const failed = addresses.filter(({ State }) => State === "failing" || State === "pending");
   if (failed.length > 0 || left.length > 0)
     throw new PartialFailureError([...floatingProblems(failed), ...left]);
@@ -35,7 +37,8 @@ export async function waitForFloatingAddresses(
     const where = holder ? `is on ${printable(holder.Hostname)}` : "waits for the first route";
     printLine(context.stdout, `The floating address ${Address} ${where}.`);
   }
-  for (const warning of floatingProblems(addresses.filter(({ State }) => State === "ready")))
+  const ready = addresses.filter(({ State }) => State === "ready");
+  for (const warning of [...floatingProblems(ready), ...unconfirmed])
     printLine(context.stderr, `WARNING: ${warning}`);
 }
 
@@ -63,14 +66,15 @@ async function observe(
 ): Promise<Observation> {
   const { FloatingAddresses: addresses = [] } = await listRoutes(client);
   const nodes = removed.length === 0 ? [] : await client.request("GET /nodes");
-  const left = nodes
-    .filter(({ Status }) => Status.State === "ready")
-    .flatMap(({ Description: { Hostname = "", Network } }) =>
-      removed
-        .filter((one) =>
-          Network?.Addresses?.some(({ Addr }) => Addr === rangeOfAddress(canonicalAddress(one))),
-        )
-        .map((one) => printable(`${Hostname} still has the address ${one}`)),
-    );
-  return { addresses, left };
+  const [left, unconfirmed]: [string[], string[]] = [[], []];
+  for (const { Description, Status } of nodes)
+    for (const address of removed) {
+      const assigned = rangeOfAddress(canonicalAddress(address));
+      if (!Description.Network?.Addresses?.some(({ Addr }) => Addr === assigned)) continue;
+      const host = printable(Description.Hostname ?? "");
+      if (Status.State === "ready") left.push(`${host} still has the address ${address}`);
+      else
+        unconfirmed.push(`${host} is down, and may have the address ${address} until it returns`);
+    }
+  return { addresses, left, unconfirmed };
 }

@@ -5,8 +5,10 @@ import {
   chooseAdvertiseHost,
   completeRemoteAddress,
   type InterfaceAddress,
+  interfaceAddresses,
   parseAddress,
   parseAdvertiseAddress,
+  parseDataPathAddress,
   parseMetricsAddress,
   selfAddress,
 } from "./addresses.js";
@@ -135,4 +137,24 @@ describe("parseMetricsAddress", () => {
   test.each(["", "metrics.example:9323", ":65536", "127.0.0.1:x"])("%j is refused", (text) => {
     expect(() => parseMetricsAddress(text, [lo, eth0])).toThrow("invalid metrics address");
   });
+});
+
+test("a floating address is never chosen, unlike the only address of an interface", () => {
+  const listed = (...cidrs: string[]) =>
+    interfaceAddresses({
+      eth0: cidrs.map((cidr) => ({
+        cidr,
+        address: cidr.split("/")[0]!,
+        family: cidr.includes(":") ? "IPv6" : "IPv4",
+        internal: false,
+        mac: "",
+        netmask: "",
+        scopeid: 0,
+      })),
+    });
+  expect(chooseAdvertiseHost(listed("10.0.0.50/32", "10.0.0.1/24"))).toBe("10.0.0.1");
+  expect(chooseAdvertiseHost(listed("10.0.0.50/32"))).toBe("10.0.0.50");
+  const ipv6 = listed("fd00::50/128", "fd00::1/64");
+  expect(parseAdvertiseAddress("eth0", ipv6, 2377).host).toBe("fd00::1");
+  expect(parseDataPathAddress("eth0", ipv6)).toBe("fd00::1");
 });

@@ -104,7 +104,7 @@ export class Keepalived {
         this.#pids.delete(taskId);
         this.#loaded.delete(taskId);
         // Another task that runs has removed them at its start, and may hold them by now.
-        if (this.#pids.size === 0) await this.#release(await this.#addressesOf(taskId));
+        if (this.#pids.size === 0) await this.#releaseAddresses(taskId);
         await rm(taskFolder(this.#prefix, taskId), { recursive: true, force: true });
       }, NEVER)
       .catch((error: unknown) => {
@@ -118,24 +118,17 @@ export class Keepalived {
       if (config === undefined || this.#loaded.get(taskId) === config) continue;
       // Before it has written this file, keepalived ignores the signal.
       await access(`/proc/${pid}/root${VRRP_PID_FILE}`);
-      const kept = configuredAddresses(config);
-      // Once the file lacks them, `remove` would not know them.
-      await this.#release((await this.#addressesOf(taskId)).filter((one) => !kept.includes(one)));
       await replaceFile(this.#fileOf(taskId), config, "soon");
       process.kill(pid, "SIGHUP");
       this.#loaded.set(taskId, config);
     }
   }
 
-  /** `ip` fails for those that this host does not have. */
-  async #release(addresses: readonly string[]): Promise<void> {
-    for (const one of addresses)
+  /** A task that was refused has no file, and `ip` fails for an address that this host does not have. */
+  async #releaseAddresses(taskId: TaskId): Promise<void> {
+    const config = await readFile(this.#fileOf(taskId), "utf8").catch(() => "");
+    for (const one of configuredAddresses(config))
       await this.#options.kernel.run(["ip", "address", "delete", ...one.split(" ")]);
-  }
-
-  /** A task that was refused has no file. */
-  async #addressesOf(taskId: TaskId): Promise<string[]> {
-    return configuredAddresses(await readFile(this.#fileOf(taskId), "utf8").catch(() => ""));
   }
 
   #fileOf(taskId: TaskId): string {

@@ -47,7 +47,10 @@ function findingsOf(
   if (holders.length === 0 && findings.length === 0)
     findings.push(
       nodes.some((node) => nodeAvailability(node) === "active")
-        ? ["pending", `no host has it: that needs a healthy router; ${LOGS}`]
+        ? [
+            "pending",
+            `no ready node has it: either no router is healthy, or the skepd of its holder is down; ${LOGS}`,
+          ]
         : ["failing", "no active node with a router is in its subnet"],
     );
   if (members.length === 1) findings.push(["ready", "it cannot move: only one node can hold it"]);

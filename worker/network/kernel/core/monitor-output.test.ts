@@ -48,3 +48,12 @@ test.each([
 ])("bridge monitor, $line: $hint", ({ line, hint }) => {
   expect(hintsAtForwarding(`${line}\n`, WANTED)).toBe(hint);
 });
+
+test.each([
+  ["Deleted 2: eth0    inet 192.0.2.50/32 scope global eth0", true],
+  ["2: eth0    inet6 fd00::50/128 scope global nodad deprecated", true],
+  ["7: veth1a2b    inet6 fe80::1/64 scope link", false],
+  ["5: skep4097    inet 10.240.0.1/24 scope global skep4097", false],
+])("%s is an address of the host: %s", (address, hint) => {
+  expect(hintsAtHostRoutes(`[ADDR]${address}\n`)).toBe(hint);
+});
