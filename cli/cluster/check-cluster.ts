@@ -3,7 +3,10 @@ import { X509Certificate } from "node:crypto";
 
 import type { ShownClientCertificate } from "../../shared/docker-api/client-certificate.js";
 import { quorumOf } from "../../shared/model/quorum.js";
+import { routerSettings } from "../../shared/model/settings/table/router.js";
 import { PartialFailureError } from "../errors.js";
+import { isUnavailable } from "../operations/floating-addresses.js";
+import { floatingProblems } from "../operations/routes.js";
 import { type Certificate, certificateProblems, nodeProblem } from "./core/cluster-health.js";
 import { groupProblems, snapProblems, systemProblems } from "./core/host-facts.js";
 import { nodeOf } from "./core/plan-set-up.js";
@@ -43,6 +46,7 @@ export async function checkCluster(
       ? { managers: [found] }
       : {
           nodes: found.cluster.nodes.flatMap((node) => nodeProblem(node) ?? []),
+          ...(await floatingSubject(fleet, found)),
           certificates: certificateProblems(
             await certificatesOf(fleet, found),
             fleet.context.clock.wallMs(),
@@ -61,6 +65,18 @@ export async function checkCluster(
   if (drained.length > 0) fleet.print(`drained: ${drained.map(nameOf).join(", ")}`);
   const problems = Object.values(subjects).flat();
   if (problems.length > 0) throw new PartialFailureError(problems);
+}
+
+/** Blocked VRRP shows as an address with several holders. */
+async function floatingSubject(
+  fleet: Fleet,
+  { cluster, managers }: FoundCluster,
+): Promise<Record<string, string[]>> {
+  if (routerSettings(cluster.swarm.Spec).floatingAddresses.length === 0) return {};
+  const { FloatingAddresses = [] } = await fleet.onManager(managers, (client) =>
+    get(client, "GET /skep/v1/routes"),
+  );
+  return { "floating addresses": floatingProblems(FloatingAddresses.filter(isUnavailable)) };
 }
 
 async function describeMargin(fleet: Fleet, { managers }: FoundCluster): Promise<string> {

@@ -27,7 +27,7 @@ export async function waitForFloatingAddresses(
   removed: readonly string[],
 ): Promise<void> {
   const { addresses, left, unconfirmed } = await settled(context, removed);
-  const failed = addresses.filter(({ State }) => State === "failing" || State === "pending");
+  const failed = addresses.filter(isUnavailable);
   if (failed.length > 0 || left.length > 0)
     throw new PartialFailureError([...floatingProblems(failed), ...left]);
   for (const {
@@ -40,6 +40,10 @@ export async function waitForFloatingAddresses(
   const ready = addresses.filter(({ State }) => State === "ready");
   for (const warning of [...floatingProblems(ready), ...unconfirmed])
     printLine(context.stderr, `WARNING: ${warning}`);
+}
+
+export function isUnavailable({ State }: FloatingAddressStatus): boolean {
+  return State === "failing" || State === "pending";
 }
 
 async function settled(context: CommandContext, removed: readonly string[]): Promise<Observation> {
