@@ -180,6 +180,11 @@ export class ClusterNode {
     return this.#worker?.isUnknown ?? false;
   }
 
+  /** See `Worker.drainRouter`. */
+  async drainRouter(): Promise<void> {
+    await this.#worker?.drainRouter();
+  }
+
   /** Stops all components. Tasks keep running. */
   async close(): Promise<void> {
     await this.#stopLoops("skepd is shutting down");

@@ -154,6 +154,7 @@ export class Skepd {
    * @param ending `host`: the host shuts down, which is reported to the managers
    */
   async close(ending: "daemon" | "host" = "daemon"): Promise<void> {
+    if (ending === "host") await this.#membership.node?.drainRouter();
     await this.#metrics?.close();
     this.#monitoring.close();
     await this.#joining?.close();

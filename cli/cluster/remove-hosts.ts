@@ -4,6 +4,7 @@
  */
 import { MINUTE_MS, NS_PER_MS } from "../../shared/core/time.js";
 import type { Node } from "../../shared/docker-api/node-spec.js";
+import { routerSettings } from "../../shared/model/settings/table/router.js";
 import { isTerminal, type ObservedState } from "../../shared/model/task-state.js";
 import type { Client } from "../daemon/client.js";
 import { type Context, requireWritableContexts, storeContext } from "../daemon/contexts.js";
@@ -208,8 +209,10 @@ async function drain(
       client.request("POST /skep/v1/nodes/:id/drain", { id: nodeId, body }),
     );
   }
+  const { Spec } = await fleet.onManager(managers, (client) => client.request("GET /swarm"));
+  const limitMs = Math.max(deadlineMs, routerSettings(Spec).drainDelay) + STOP_LIMIT_MS;
   await fleet.forEach(running, ({ name, nodeId }) =>
-    fleet.waitUntil({ label: name, limitMs: deadlineMs + STOP_LIMIT_MS }, async () => {
+    fleet.waitUntil({ label: name, limitMs }, async () => {
       const left = await fleet.onManager(managers, (client) => countTasks(client, nodeId));
       return left === 0 ? undefined : `${left} of its tasks have not ended`;
     }),

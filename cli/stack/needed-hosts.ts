@@ -24,7 +24,9 @@ export async function neededHostsLine(
     client.request("GET /tasks", { query: { filters } }),
     client.request("GET /nodes"),
   ]);
-  const routers = routes?.Routers.filter(({ State }) => State === "ready") ?? [];
+  const routers =
+    routes?.Routers.filter(({ Health, State }) => State === "ready" && Health !== "unhealthy") ??
+    [];
   const used = new Set(
     [...tasks, ...(routers.length === 1 ? routers : [])].map(({ NodeID }) => NodeID),
   );

@@ -33,7 +33,9 @@ export async function tryRoutes(
     .flatMap(routesOf)
     .filter(({ target }) => target.kind === "tasks")
     .map(routeUrl);
-  const routers = list.Routers.filter(({ State }) => State === "ready").slice(0, ROUTERS_TRIED);
+  const routers = list.Routers.filter(
+    ({ Health, State }) => State === "ready" && Health !== "unhealthy",
+  ).slice(0, ROUTERS_TRIED);
   if (urls.length > 0 && routers.length === 0)
     throw new PartialFailureError(["no router is ready, so no route answers; see `skep route ls`"]);
   for (const url of urls) {

@@ -583,6 +583,8 @@ Resources:
         Value: "false"
       - Key: proxy_protocol_v2.enabled
         Value: "true"
+      - Key: target_health_state.unhealthy.connection_termination.enabled
+        Value: "false"
       TargetType: instance
       UnhealthyThresholdCount: 2
       VpcId:
@@ -606,6 +608,8 @@ Resources:
         Value: "false"
       - Key: proxy_protocol_v2.enabled
         Value: "true"
+      - Key: target_health_state.unhealthy.connection_termination.enabled
+        Value: "false"
       TargetType: instance
       UnhealthyThresholdCount: 2
       VpcId:

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import type { NodeId, ServiceId } from "../../shared/model/ids.js";
+import type { NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";
 import type { RouteTable } from "../../shared/model/route-table.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import {
@@ -12,6 +12,7 @@ import {
 import { testLogger } from "../../test/setup/bug-watch.js";
 import type { Change } from "../store/core/change.js";
 import { createMemoryStore } from "../store/memory-store.js";
+import { routersHealth } from "./core/healthy-routers.js";
 import { RoutePublisher } from "./route-publisher.js";
 import { planRouter } from "./router-service.js";
 
@@ -59,7 +60,7 @@ async function world() {
   await apply(routed("web", "shop.test:80"));
   await apply(planRouter(store.committed, "router" as ServiceId, 0)!);
   await apply(task("router", "edge"), task("web", "inner"), task("router", "old"));
-  return { apply, publisher, reported, tables };
+  return { apply, publisher, reported, store, tables };
 }
 
 test("only nodes with a router get the table, and only their reports count", async () => {
@@ -86,4 +87,18 @@ test("after a rollback that no check has seen, the older service keeps a route, 
     { path: "", serviceId: "web" },
     { path: "/admin", target: { kind: "closed" } },
   ]);
+});
+
+test("a router is unhealthy by its report, and from its order to stop, but still gets tables", async () => {
+  const { apply, publisher, store, tables } = await world();
+  const reason = () => routersHealth(store.committed, (id) => publisher.reportOf(id))[0]?.unhealthy;
+  const report = { sequence: 1, problem: "", refused: [], traffic: [] };
+  publisher.reported("edge" as NodeId, { ...report, unhealthy: "it is cut off" });
+  expect(reason()).toBe("it is cut off");
+  publisher.reported("edge" as NodeId, report); // as from an earlier release
+  expect(reason()).toBeUndefined();
+  await apply({ kind: "want-task", taskId: "edge" as TaskId, desired: "shutdown" });
+  expect(reason()).toBe("it is about to stop");
+  await apply(routed("api", "api.test:80"));
+  expect(tables.get("edge")).toMatchObject({ routes: { length: 2 }, drainDelayMs: 20_000 });
 });

@@ -8,7 +8,6 @@ import { canRunRouter } from "../../shared/model/node.js";
 import { routeAddress } from "../../shared/model/route.js";
 import type { RouterReport } from "../../shared/model/route-table.js";
 import { isPlaced } from "../../shared/model/task.js";
-import { shouldRun } from "../../shared/model/task-state.js";
 import type { RevisionTraffic } from "../../shared/model/traffic.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
@@ -19,6 +18,7 @@ import type { StoreReader, StoreWatcher, Watch } from "../store/store-access.js"
 import { changesRoutes, routerService } from "./core/claimed-routes.js";
 import { changesFormerPorts } from "./core/former-ports.js";
 import { changesMembers } from "./floating/core/floating-groups.js";
+import { isWantedOrRunning } from "./core/healthy-routers.js";
 import { routeTable } from "./route-table.js";
 
 const BATCH_DELAY_MS = 50;
@@ -120,7 +120,7 @@ export class RoutePublisher implements RouterObservations {
     if (node === undefined || router === undefined || !canRunRouter(node)) return false;
     return view
       .tasksOfNode(nodeId)
-      .some((task) => task.serviceId === router.id && isPlaced(task) && shouldRun(task.desired));
+      .some((task) => task.serviceId === router.id && isPlaced(task) && isWantedOrRunning(task));
   }
 
   #refresh(): void {
@@ -154,6 +154,8 @@ export class RoutePublisher implements RouterObservations {
 }
 
 function changesTable(event: StoreEvent): boolean {
+  if (event.type === "node" && (event.before === undefined || event.after === undefined))
+    return true;
   const kind = recordChange(event)?.kind;
   if (kind !== undefined) return kind in CERTIFICATE_KINDS || changesRoutes(event);
   return ["cluster", "config", "secret"].includes(event.type) || changesRoutes(event);

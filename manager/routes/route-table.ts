@@ -51,6 +51,8 @@ export function routeTable(
     certificates: [...certificates.values()],
     floating: floatingGroups(view, routerSettings(view.cluster()?.spec)),
     challengeSuffix: available.challengeSuffix,
+    // The visitors of a single host have nowhere else to go.
+    drainDelayMs: view.nodes().length > 1 ? routerSettings(view.cluster()?.spec).drainDelay : 0,
     trustedProxies: routerSettings(view.cluster()?.spec).trustedProxies,
   };
 }

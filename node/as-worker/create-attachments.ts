@@ -15,7 +15,7 @@ import {
 } from "../../worker/agent/attachment-reconciler.js";
 import type { AttachedContainers } from "../../worker/engine/docker/attached-containers.js";
 import type { HostNetwork } from "../../worker/network/host-network.js";
-import type { RequestDrain } from "../../worker/router/request-drain.js";
+import type { Router } from "../../worker/router/router.js";
 
 type CallManagers = <Answer>(call: (client: RpcClient) => Promise<Answer>) => Promise<Answer>;
 
@@ -49,11 +49,15 @@ export function createAttachments({
 export function networkStateHandler(
   network: HostNetwork,
   attachments: AttachmentReconciler | undefined,
-  drain: RequestDrain | undefined,
+  router: Pick<Router, "drain" | "health"> | undefined,
 ): NetworkReconciler {
   return {
     update: async (state, applied) => {
-      await network.update(state, () => (drain ? drain.follow(applied) : applied()));
+      await network.update(state, () => {
+        router?.health.networksApplied();
+        if (router) router.drain.follow(applied);
+        else applied();
+      });
       attachments?.networksChanged(state);
     },
   };

@@ -43,9 +43,8 @@ import { Kernel } from "../../worker/network/kernel/kernel.js";
 import { ListeningPorts } from "../../worker/network/listening-ports.js";
 import { Router } from "../../worker/router/router.js";
 import { withRouter } from "../../worker/router/router-engine.js";
-import { hostVolumes } from "../../worker/volumes/host-volumes.js";
 import { VolumeHolds } from "../../worker/volumes/volume-holds.js";
-import { VolumeServer } from "../../worker/volumes/volume-server.js";
+import type { VolumeServer } from "../../worker/volumes/volume-server.js";
 import { probeNode } from "../../worker/witness/probe-node.js";
 import type { EngineKind } from "../data-folder/node-settings.js";
 import type { NodeIdentity } from "../identity/identity.js";
@@ -54,6 +53,7 @@ import { createAttachments, networkStateHandler } from "./create-attachments.js"
 import { createDiskMonitor } from "./create-disk-monitor.js";
 import { createEngine, type HostEngine } from "./create-engine.js";
 import { createNetwork } from "./create-network.js";
+import { createVolumeServer } from "./create-volume-server.js";
 
 export interface WorkerOptions {
   readonly dataDir: string;
@@ -271,7 +271,13 @@ export class Worker {
       async (until) => await this.#listening?.run(until),
       async (until) => await this.#router?.run(until),
       async (until) => await this.#router?.drain.run(until),
+      async (until) => await this.#router?.health.run(until),
     ]);
+  }
+
+  /** Sends visitors to other hosts before this one shuts down or leaves. Only while `run` is active. */
+  async drainRouter(): Promise<void> {
+    await this.#router?.health.beforeDeparture();
   }
 
   /**
@@ -323,11 +329,15 @@ export class Worker {
     );
   }
 
-  #createRouter({ clock, identity, logger }: WorkerOptions, kernel: Kernel): Router {
+  #createRouter({ clock, identity, logger, probePort }: WorkerOptions, kernel: Kernel): Router {
     return new Router({
       nodeId: identity.node.nodeId,
       kernel,
       networks: () => this.networks,
+      managers: () => this.managers,
+      isManager: () => identity.node.role === "manager",
+      probePort,
+      isRetired: (taskId) => this.#agent.isRetired(taskId),
       report: (report) => this.#agent.reportRouter(report),
       clock,
       logger: logger.child({ part: "router" }),
@@ -367,14 +377,22 @@ export class Worker {
         options.measurements?.sessions.inc();
         this.#onFirstSession();
       },
-      witness: { port: options.probePort, probe: (probe) => probeNode(probe, clock) },
+      onLeader: (responsiveness) => router?.health.partition.setLeader(responsiveness),
+      witness: {
+        port: options.probePort,
+        probe: async (probe) => {
+          const reach = await probeNode(probe, clock);
+          if (!reach.hostAnswers) router?.health.partition.check();
+          return reach;
+        },
+      },
       onRole,
       onRoots,
       onConnectLogs: (target) => this.#logs.connect(target),
       onConnectTunnel: (target) => this.#tunnels.connect(target),
       ...(this.#volumes && { onConnectVolume: (target) => this.#volumes?.connect(target) }),
       ...(this.#network && {
-        networks: networkStateHandler(this.#network, this.attachments, router?.drain),
+        networks: networkStateHandler(this.#network, this.attachments, router),
       }),
       storage,
       clock,
@@ -382,19 +400,4 @@ export class Worker {
       logger,
     });
   }
-}
-
-function createVolumeServer(
-  { clock, dataDir, engineSocket, hostname, identity, logger, random }: WorkerOptions,
-  { volumes: list }: HostEngine,
-  holds: VolumeHolds,
-  isShutDown: Agent["isShutDown"],
-): VolumeServer | undefined {
-  if (list === undefined) return undefined;
-  const { clusterId, nodeId } = identity.node;
-  const client = new EngineClient(() => engineSocket, clock);
-  const shared = { holds, clock, logger, random: random.fork("volumes") };
-  const host = { client, dataDir, identity: { clusterId, nodeId, hostname }, isShutDown, list };
-  const trust = { kind: "member", identity } as const;
-  return new VolumeServer({ ...shared, ...hostVolumes({ ...shared, ...host }), trust });
 }

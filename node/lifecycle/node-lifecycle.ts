@@ -227,6 +227,7 @@ export class NodeLifecycle implements SwarmLifecycle {
       if (node.manager !== undefined && !forced) {
         throw new FailedPreconditionError(leaveWarning(node.manager));
       }
+      await node.drainRouter();
       const manner = forced ? "forced" : "requested";
       await node.leave({ manner, signal: AbortSignal.timeout(LEAVE_TIMEOUT_MS) });
       this.#node = undefined;

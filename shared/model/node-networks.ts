@@ -63,6 +63,10 @@ export interface Peer {
   readonly gatewayMac: string;
   /** One per subnet. */
   readonly gateways: readonly string[];
+  /** Its `host:port`, if it is a manager. Since release 0.4.0. */
+  readonly manager?: string;
+  /** Routers do not expect to reach it. Absent while it is not down, and before release 0.4.0. */
+  readonly node?: "down";
 }
 
 export interface Endpoint {

@@ -15,6 +15,8 @@ export interface RouteTable {
   readonly floating?: readonly FloatingGroup[];
   readonly challengeSuffix: string;
   readonly trustedProxies: readonly string[];
+  /** How long a router is unhealthy before it stops. Absent before release 0.4.0. */
+  readonly drainDelayMs?: number;
 }
 
 export interface ServedRoute extends Pick<Route, "host" | "path"> {

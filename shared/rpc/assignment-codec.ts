@@ -19,6 +19,7 @@ const NETWORK_RULES: ObjectRules = {
       attachable: flag("access", "attachable", undefined),
     },
   },
+  "skep.dispatcher.v1.NetworkPeer": { fields: { lost: flag("node", "down", undefined) } },
   "skep.dispatcher.v1.NetworkEndpoint": {
     fields: {
       serving: flag("state", "serving", "silent"),

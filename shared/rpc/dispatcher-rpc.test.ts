@@ -114,6 +114,8 @@ const networks: NodeNetworks = {
           underlay: "10.9.0.2",
           gatewayMac: "02:42:0a:f0:00:03",
           gateways: ["10.240.0.3"],
+          manager: "10.8.0.2:2377",
+          node: "down",
         },
       ],
       endpoints: [

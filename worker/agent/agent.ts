@@ -127,6 +127,11 @@ export class Agent {
     return desired !== undefined && !shouldRun(desired);
   }
 
+  /** The same, unless the task is being removed, as it is with its service. */
+  isRetired(taskId: TaskId): boolean {
+    return this.#assignments.assignments.tasks.get(taskId)?.task.desired === "shutdown";
+  }
+
   /** See `EngineMonitor.checkAgeMs`; 0 while the agent is not running. */
   get engineCheckAgeMs(): number {
     return this.#monitor?.checkAgeMs ?? 0;

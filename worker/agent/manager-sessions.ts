@@ -26,6 +26,7 @@ import {
   type FailoverCallbacks,
   type HostReport,
   type ManagerStream,
+  type Responsiveness,
   Session,
   type SessionHandlers,
 } from "./session.js";
@@ -57,6 +58,8 @@ export interface ManagerSessionsOptions {
   readonly checkReachable: (address: string, signal: AbortSignal) => Promise<unknown>;
   /** Called whenever a session starts or ends. */
   readonly onState?: (state: SessionState) => void;
+  /** Called when the leader falls silent or responds again. Without a session it is silent. */
+  readonly onLeader?: (responsiveness: Responsiveness) => void;
   /** Called with the node's desired role, at least once per session. */
   readonly onRole?: (role: NodeRole) => void;
   /** Called with the cluster's roots, at least once per session. Absent if this host cannot follow. */
@@ -136,7 +139,10 @@ export class ManagerSessions {
       checkReachable,
       runSession: (attempt, callbacks, until) =>
         this.#runSession(attempt, callbacks, context, until),
-      onSilent: (address) => (this.#silentManager = address),
+      onSilent: (address) => {
+        this.#silentManager = address;
+        this.#options.onLeader?.(address === undefined ? "responsive" : "silent");
+      },
       onEstablished: (address) => {
         preferred.sessionEstablished();
         this.#silentManager = undefined;
@@ -286,5 +292,6 @@ export class ManagerSessions {
   #setState(state: SessionState): void {
     this.#state = state;
     this.#options.onState?.(state);
+    this.#options.onLeader?.(state.kind === "connected" ? "responsive" : "silent");
   }
 }

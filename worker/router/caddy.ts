@@ -18,6 +18,7 @@ import { caddyConfig, PROBE_PASSED, probeConfig, RELOADING } from "./core/caddy-
 import { REQUEST_LOG } from "./core/caddy-logging.js";
 import type { Json } from "./core/caddy-responses.js";
 import { asCaddyfile, handlerOf, withOwnLines } from "./core/directives.js";
+import { HealthFiles } from "./health-files.js";
 import { RequestLog } from "./request-log.js";
 import type { RouterPorts } from "./router-ports.js";
 
@@ -48,6 +49,7 @@ interface AdminRequest {
 }
 
 export class Caddy {
+  readonly health: HealthFiles;
   readonly log: RequestLog;
   /** The table that it serves, once this process has made sure of that. */
   table: RouteTable | undefined;
@@ -67,6 +69,7 @@ export class Caddy {
     clock: Clock,
   ) {
     this.log = new RequestLog(join(folder, MOUNTED, REQUEST_LOG));
+    this.health = new HealthFiles(folder, join(folder, MOUNTED));
     this.pid = pid;
     this.#folder = folder;
     this.#ports = ports;
@@ -92,6 +95,7 @@ export class Caddy {
     while (!(await this.#load(table, served)));
     this.#served = served;
     await replaceFile(join(this.#folder, SERVED), JSON.stringify([...served]), "soon");
+    await this.health.saveDrainDelay(table.drainDelayMs ?? 0);
     this.table = table;
   }
 

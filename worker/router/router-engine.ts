@@ -44,8 +44,10 @@ export function withRouter(engine: Engine, router: Router, clock: Clock): Engine
       if (observed.kind === "absent") await forget(taskId);
       return observed;
     },
-    stop: (taskId, options, signal) =>
-      router.handOver(taskId, () => engine.stop(taskId, options, signal)),
+    stop: async (taskId, options, signal) => {
+      await router.health.beforeStop(taskId, signal);
+      return await router.handOver(taskId, () => engine.stop(taskId, options, signal));
+    },
     release: async (taskId) => {
       await forget(taskId);
       await engine.release?.(taskId);

@@ -22,11 +22,16 @@ import type { Logger } from "../../shared/ports/logger.js";
 import type { Kernel } from "../network/kernel/kernel.js";
 import { Caddy, MOUNTED, SERVED } from "./caddy.js";
 import { TrafficCounter } from "./core/traffic-counter.js";
+import { probeHost } from "./probe-host.js";
 import { RequestDrain } from "./request-drain.js";
 import { probeRoute } from "./route-probe.js";
+import { RouterHealth, type RouterHealthOptions } from "./router-health.js";
 import { RouterPorts } from "./router-ports.js";
 
-export interface RouterOptions {
+export interface RouterOptions extends Pick<
+  RouterHealthOptions,
+  "isManager" | "isRetired" | "managers" | "probePort"
+> {
   readonly nodeId: NodeId;
   readonly kernel: Pick<Kernel, "run">;
   readonly networks: () => readonly OverlayNetwork[];
@@ -45,6 +50,7 @@ const NEVER = new AbortController().signal;
 
 export class Router {
   readonly drain: RequestDrain;
+  readonly health: RouterHealth;
   readonly #options: RouterOptions;
   readonly #ports: RouterPorts;
   readonly #prefix: string;
@@ -67,6 +73,12 @@ export class Router {
     this.#prefix = `skep.router.${options.nodeId}.`;
     const caddies = (): Caddy[] => [...this.#caddies.values(), ...this.#stopping.values()];
     this.drain = new RequestDrain({ ...options, caddies });
+    this.health = new RouterHealth({
+      ...options,
+      caddies: this.#caddies,
+      probe: (addresses) => probeHost(addresses, options.clock),
+      onChange: () => this.#report(),
+    });
   }
 
   async probe(url: string): Promise<RouteProbe> {
@@ -99,6 +111,7 @@ export class Router {
   /** @returns the folder to mount @throws TaskRefusedError */
   async prepare(taskId: TaskId): Promise<string> {
     await this.checkPorts();
+    this.health.preparing();
     const folder = this.#folderOf(taskId);
     try {
       await rm(folder, { recursive: true, force: true });
@@ -137,6 +150,7 @@ export class Router {
     if (former?.pid === pid) return;
     const folder = this.#folderOf(taskId);
     this.#caddies.set(taskId, new Caddy({ folder, pid }, this.#ports, this.#options.clock));
+    await this.health.caddiesChanged();
     this.#serveAfter(0);
     await former?.log.close();
   }
@@ -169,6 +183,7 @@ export class Router {
     await this.#caddies.get(taskId)?.log.close();
     this.#caddies.delete(taskId);
     this.#stopping.delete(taskId);
+    await this.health.caddiesChanged();
     await rm(this.#folderOf(taskId), { recursive: true, force: true }).catch((error: unknown) => {
       this.#options.logger.warn({ taskId, error }, "cannot delete the folder of a router");
     });
@@ -221,6 +236,7 @@ export class Router {
     this.#options.report({
       sequence: sequences.length === 0 ? 0 : Math.min(...sequences),
       problem: this.#problem,
+      unhealthy: this.health.reason,
       refused: serving.at(-1)?.refused ?? [],
       traffic: this.#counter.traffic,
     });

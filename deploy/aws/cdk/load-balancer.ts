@@ -10,7 +10,7 @@ import {
 } from "aws-cdk-lib/aws-elasticloadbalancingv2";
 import type { Construct } from "constructs";
 
-import { CHALLENGE_PATH, HTTP_PORT, HTTPS_PORT } from "../../../shared/model/router.js";
+import { HEALTH_PATH, HTTP_PORT, HTTPS_PORT } from "../../../shared/model/router.js";
 import { httpPortOr, type Network } from "./network.js";
 import type { Parameters } from "./parameters.js";
 
@@ -96,10 +96,12 @@ function createRouterGroup(scope: Construct, id: string, port: number, network: 
     // The kernel would also accept the connections of a router that hangs.
     healthCheckProtocol: "HTTP",
     healthCheckPort: String(HTTP_PORT),
-    healthCheckPath: `${CHALLENGE_PATH}health`,
+    healthCheckPath: HEALTH_PATH,
     targetGroupAttributes: [
       ...TARGET_ATTRIBUTES,
       { key: "proxy_protocol_v2.enabled", value: "true" },
+      // A router is unhealthy before it stops, and finishes its requests meanwhile.
+      { key: "target_health_state.unhealthy.connection_termination.enabled", value: "false" },
     ],
   });
   group.cfnOptions.condition = network.hasRoutes;

@@ -241,6 +241,7 @@ describe("with routes", () => {
       UnhealthyThresholdCount: 2,
       TargetGroupAttributes: expect.arrayContaining([
         { Key: "proxy_protocol_v2.enabled", Value: "true" },
+        { Key: "target_health_state.unhealthy.connection_termination.enabled", Value: "false" },
         { Key: "preserve_client_ip.enabled", Value: "false" },
       ]) as unknown,
     });

@@ -124,9 +124,12 @@ function findRouters(view: StoreView, observed: RouterObservations | undefined):
   if (service === undefined) return [];
   return routersHealth(view, (id) => observed?.reportOf(id)).flatMap(({ node, unhealthy }) => {
     const tasks = view.tasksOfNode(node.id).filter(({ serviceId }) => serviceId === service.id);
-    if (!tasks.some(({ desired }) => shouldRun(desired))) return [];
-    const [State, Problem] = routerFinding(node, tasks, service, observed);
     const addresses = addressesOfNode(node);
+    const isLeaving = !tasks.some(({ desired }) => shouldRun(desired));
+    if (isLeaving && node.status.state !== "ready") return [];
+    const [State, Problem]: Finding = isLeaving
+      ? ["ready", ""]
+      : routerFinding(node, tasks, service, observed);
     const shown: RouterStatus = {
       NodeID: node.id,
       Hostname: nodeHostname(node),

@@ -29,11 +29,16 @@ export function routersHealth(
     const tasks = view
       .tasksOfNode(node.id)
       .filter(({ serviceId }) => serviceId === service.id)
-      .filter(({ desired, status }) => shouldRun(desired) || status.state === "running");
+      .filter(isWantedOrRunning);
     if (tasks.length === 0) return [];
     const unhealthy = storedReason(node, tasks) ?? reportOf(node.id)?.unhealthy ?? "";
     return [{ node, ...(unhealthy !== "" && { unhealthy }) }];
   });
+}
+
+/** After its order to stop, a router serves on for the drain delay. */
+export function isWantedOrRunning({ desired, status }: Task): boolean {
+  return shouldRun(desired) || status.state === "running";
 }
 
 function storedReason(node: Node, tasks: readonly Task[]): string | undefined {

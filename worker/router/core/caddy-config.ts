@@ -8,6 +8,7 @@ import { HTTP_PORT, HTTPS_PORT, ROUTER_FOLDER } from "../../../shared/model/rout
 import { withReplicaCookies } from "./caddy-affinity.js";
 import { ERROR_PAGES } from "./caddy-errors.js";
 import { type DirectivesOf, DROP_FINAL_DOT, namedRoutes, servedRoute } from "./caddy-handlers.js";
+import { UNHEALTHY } from "./caddy-health.js";
 import { challenge, redirectToHttps } from "./caddy-https.js";
 import { logging } from "./caddy-logging.js";
 import { answer, type Json } from "./caddy-responses.js";
@@ -39,7 +40,7 @@ export function caddyConfig(table: RouteTable, directivesOf: DirectivesOf): Json
       tls: { certificates: { load_pem }, disable_ocsp_stapling: true, disable_storage_clean: true },
       http: {
         servers: {
-          http: server(HTTP_PORT, table, [challenge(table), ...plain]),
+          http: server(HTTP_PORT, table, [UNHEALTHY, challenge(table), ...plain]),
           https: {
             ...server(HTTPS_PORT, table, secure.map(served)),
             tls_connection_policies: connectionPolicies(secure),

@@ -146,7 +146,11 @@ export class NodeNetworksIndex {
     if (id === undefined) return;
     const hasMoved = (before && underlayAddress(before)) !== (after && underlayAddress(after));
     const hasChangedSupport = hasOverlays(before) !== hasOverlays(after);
-    if (before?.gateways === after?.gateways && !hasMoved && !hasChangedSupport) return;
+    const isSamePeer =
+      before?.gateways === after?.gateways &&
+      before?.manager?.address === after?.manager?.address &&
+      isDown(before) === isDown(after);
+    if (isSamePeer && !hasMoved && !hasChangedSupport) return;
     this.#dirtyNodes.add(id);
     for (const { networkId } of before?.gateways ?? []) {
       this.#nodesByNetwork.delete(networkId, id);
@@ -298,7 +302,14 @@ function peerOn(network: Network, node: Node | undefined): readonly Peer[] {
   const gateways = node?.gateways?.find(({ networkId }) => networkId === network.id)?.addresses;
   const underlay = node === undefined ? "" : underlayAddress(node);
   if (node === undefined || gateways === undefined || underlay === "") return [];
-  return [{ nodeId: node.id, underlay, gatewayMac: macOf(gateways), gateways }];
+  const peer = {
+    nodeId: node.id,
+    underlay,
+    gatewayMac: macOf(gateways),
+    gateways,
+    ...(node.manager && { manager: node.manager.address }),
+  };
+  return [isDown(node) ? { ...peer, node: "down" } : peer];
 }
 
 /** Returns the previous list if both are equal. */

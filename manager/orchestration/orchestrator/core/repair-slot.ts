@@ -4,6 +4,7 @@
  * start-first replacements.
  */
 import { readinessCheck } from "../../../../shared/model/readiness.js";
+import { isRouter } from "../../../../shared/model/router.js";
 import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY, type RestartHistory } from "./action.js";
@@ -225,6 +226,8 @@ export function isOccupied(slot: Slot, context: ServiceContext): boolean {
 
 function stoppingTasks(slot: Slot, context: ServiceContext): readonly Task[] {
   if (slot.past.length === 0 && slot.removing.length === 0) return [];
+  // Routers share their ports, and the start of a new one ends the drain delay of the old one.
+  if (isRouter(context.service.frame)) return [];
   return [...slot.past, ...slot.removing].filter(
     (task) => !hasStopped(task) && context.eligibilityOf(task) !== "lost",
   );

@@ -1,12 +1,13 @@
 /** The settings of the routers. */
 import ipaddr from "ipaddr.js";
 
+import { HOUR_MS } from "../../../core/time.js";
 import type { SwarmSpec } from "../../../docker-api/swarm-spec.js";
 import { DEFAULT_FLOATING_IMAGE } from "../../floating-address.js";
 import { parseImageReference } from "../../image-reference.js";
 import { DEFAULT_ROUTER_IMAGE } from "../../router.js";
 import { group } from "../setting.js";
-import { anyText, checked, lines, oneOf, type Syntax } from "../syntax.js";
+import { anyText, checked, durationUpTo, lines, oneOf, type Syntax } from "../syntax.js";
 
 const IMAGE = named("the name of an image", (text) => !("reason" in parseImageReference(text)));
 
@@ -86,6 +87,12 @@ export const ROUTER = group(
       summary: "Image with keepalived, for floating addresses",
       syntax: IMAGE,
       default: DEFAULT_FLOATING_IMAGE,
+      role: "admin",
+    },
+    drainDelay: {
+      summary: "Time for which a router is unhealthy, and still serves, before it stops",
+      syntax: { ...durationUpTo(HOUR_MS, "a duration from 1s to 1h"), notation: "duration" },
+      default: "20s",
       role: "admin",
     },
     acmeDirectory: {
