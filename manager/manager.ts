@@ -43,6 +43,7 @@ import {
 } from "./orchestration/orchestrator/core/leader-observations.js";
 import { TaskLoops } from "./orchestration/task-loops.js";
 import type { RouterObservations } from "./routes/route-publisher.js";
+import { RouteMonitor } from "./routes/traffic/route-monitor.js";
 import { serveCalls } from "./serve-calls.js";
 import type { Store } from "./store/store.js";
 import { Autolock } from "./trust/autolock/autolock.js";
@@ -162,6 +163,7 @@ export class Manager implements ApiManager {
         this.#dispatcher,
         ...this.#createTaskLoops().all,
         notifier,
+        new RouteMonitor({ ...options, store, routers: () => this.routers }),
       ]);
     this.#loops = new LeaderLoops({ loops, logger, onFailed: options.onFatal });
     const locking = { ...options, store, catchUp: () => this.#catchUp() };

@@ -15,6 +15,7 @@ const FILTERS = [
     "backup",
     "job",
     "certificate",
+    "route",
     "release",
     "config",
     "container",

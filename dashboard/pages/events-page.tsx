@@ -97,5 +97,5 @@ function toneOf({ Action, Actor }: ShownEvent): Health["tone"] {
   if (["down", "failed", "orphaned", "unhealthy"].includes(outcome)) return "bad";
   if (["disconnected", "empty-volume", "expiring", "moved", "pending"].includes(outcome))
     return "busy";
-  return ["healthy", "ready", "started"].includes(outcome) ? "good" : "off";
+  return ["healthy", "ready", "recovered", "started"].includes(outcome) ? "good" : "off";
 }

@@ -1,6 +1,7 @@
 /** The routes of the cluster, or of one service. Without routes it shows nothing. */
 import type { VNode } from "preact";
 
+import { formatErrors, formatLatency, formatRate } from "../../shared/docker-api/format-traffic.js";
 import type { RouteStatus } from "../../shared/docker-api/routes.js";
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
@@ -27,14 +28,26 @@ export function Routes({ serviceId }: { readonly serviceId?: string }): VNode | 
           URL: urlLink,
           Service: ({ ServiceName }) => <a href={linkTo("services", ServiceName)}>{ServiceName}</a>,
           Tasks: ({ Tasks }) => Tasks.length,
+          Requests: ({ Traffic }) => (Traffic ? formatRate(Traffic) : "-"),
+          Errors: errors,
+          p50: ({ Traffic }) => formatLatency(Traffic?.P50),
+          p95: ({ Traffic }) => formatLatency(Traffic?.P95),
           Certificate: ({ Certificate: { NotAfter, Source } }) =>
             NotAfter ? `${Source}, until ${formatTime(Date.parse(NotAfter))}` : Source,
           State: ({ State }) => <Status text={State} tone={TONES[State]} />,
           Problem: ({ Problems }) => Problems.join("; "),
         }}
       />
+      <p class="muted">
+        Requests, errors (status 500 or above) and latency are those of the last minute.
+      </p>
     </>
   );
+}
+
+function errors({ Traffic }: RouteStatus): VNode | string {
+  if (Traffic === undefined) return "-";
+  return Traffic.Errors === 0 ? "0" : <Status text={formatErrors(Traffic)} tone="bad" />;
 }
 
 /** The dashboard's own address may have a secret prefix, which no referrer must pass on. */

@@ -15,6 +15,7 @@ tests:
       - { series: 'skep_nodes{state="down"}', values: "0x60" }
       - { series: "skep_network_programming_failures_total", values: "3x60" }
       - { series: "skep_bugs_total", values: "0x60" }
+      - { series: "skep_route_failing", values: "0x60" }
       - { series: "skep_route_certificate_expiry_timestamp_seconds", values: "0x5 7776000x55" }
       - { series: "skep_route_certificate_expiring", values: "0x60" }
     promql_expr_test:
@@ -166,6 +167,17 @@ tests:
         expr: ALERTS{alertname="SkepUpdatePaused", alertstate="firing"}
         exp_samples:
           - labels: ALERTS{alertname="SkepUpdatePaused", alertstate="firing", service="web", severity="warning"}
+            value: 1
+
+  - name: SkepRouteFailing
+    interval: 1m
+    input_series:
+      - { series: 'skep_route_failing{route="a.example.com", service="web"}', values: "1x60" }
+    promql_expr_test:
+      - eval_time: 30m
+        expr: ALERTS{alertname="SkepRouteFailing", alertstate="firing"}
+        exp_samples:
+          - labels: ALERTS{alertname="SkepRouteFailing", alertstate="firing", route="a.example.com", service="web", severity="critical"}
             value: 1
 
   - name: SkepCertificateMissing

@@ -82,6 +82,13 @@ groups:
         annotations:
           summary: "The update of service {{ $labels.service }} is paused after failures"
 
+      - alert: SkepRouteFailing
+        expr: max by (route, service) (skep_route_failing) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The route {{ $labels.route }} of {{ $labels.service }} fails"
+
       - alert: SkepCertificateMissing
         expr: max by (name) (skep_route_certificate_expiry_timestamp_seconds) == 0
         for: 15m

@@ -6,7 +6,7 @@ import { MIB } from "../../shared/core/bytes.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { canRunRouter } from "../../shared/model/node.js";
 import { routeAddress } from "../../shared/model/route.js";
-import type { RouterReport } from "../../shared/model/route-table.js";
+import type { RouterReport, ServedRoute } from "../../shared/model/route-table.js";
 import { isPlaced } from "../../shared/model/task.js";
 import type { RevisionTraffic } from "../../shared/model/traffic.js";
 import type { Clock } from "../../shared/ports/clock.js";
@@ -20,6 +20,7 @@ import { changesFormerPorts } from "./core/former-ports.js";
 import { changesMembers } from "./floating/core/floating-groups.js";
 import { isWantedOrRunning } from "./core/healthy-routers.js";
 import { routeTable } from "./route-table.js";
+import { RecentTraffic } from "./traffic/core/recent-traffic.js";
 
 const BATCH_DELAY_MS = 50;
 /** Each table costs a reload, so a new route waits this long for its local certificate. */
@@ -29,6 +30,9 @@ const TABLE_BYTES_MAX = 24 * MIB;
 
 /** What only the leader knows of the routers. */
 export interface RouterObservations {
+  /** Those of the current table. */
+  readonly routes: readonly ServedRoute[];
+  readonly traffic: RecentTraffic;
   reportOf(nodeId: NodeId): RouterReport | undefined;
   /** The sequence number of the first table that has the route as it is now; `Infinity` if none has. */
   publishedAt(address: string): number;
@@ -44,18 +48,21 @@ export interface RoutePublisherOptions {
 }
 
 export class RoutePublisher implements RouterObservations {
+  readonly traffic: RecentTraffic;
   readonly #options: RoutePublisherOptions;
   readonly #watch: Watch;
   readonly #reports = new Map<NodeId, RouterReport>();
   #published = new Map<string, { readonly json: string; readonly sequence: number }>();
   /** `content` is the table without its sequence number. */
   #table: { readonly json: string; readonly content: string } | undefined;
+  #routes: readonly ServedRoute[] = [];
   #isOutdated = true;
   #lacksLocalCertificate = false;
   #state: "idle" | "scheduled" | "closed" = "idle";
 
   constructor(options: RoutePublisherOptions) {
     this.#options = options;
+    this.traffic = new RecentTraffic(options.clock);
     this.#watch = options.store.watch(({ events }) => {
       const router = routerService(options.store.committed);
       if (events.some(changesTable)) this.#isOutdated = true;
@@ -66,6 +73,12 @@ export class RoutePublisher implements RouterObservations {
         type === "task" && after?.serviceId === router.id;
       if (this.#isOutdated || events.some(isOfRouter)) this.#schedule();
     });
+  }
+
+  get routes(): readonly ServedRoute[] {
+    if (routerService(this.#options.store.committed) === undefined) return [];
+    this.#refresh();
+    return this.#routes;
   }
 
   close(): void {
@@ -81,6 +94,8 @@ export class RoutePublisher implements RouterObservations {
   reported(nodeId: NodeId, report: RouterReport): void {
     if (!this.#hasRouter(nodeId)) return;
     this.#reports.set(nodeId, report);
+    for (const traffic of report.routeTraffic ?? [])
+      if (this.#published.has(traffic.address)) this.traffic.add(traffic);
     this.#options.onTraffic?.(nodeId, report.traffic);
   }
 
@@ -142,6 +157,7 @@ export class RoutePublisher implements RouterObservations {
       return;
     }
     this.#table = { content, json: `{"sequence":${sequence},${content.slice(1)}` };
+    this.#routes = table.routes;
     const former = this.#published;
     this.#published = new Map(
       table.routes.map((route) => {

@@ -47,6 +47,7 @@ export function routeTable(
       ({ route }) => route.tls.kind === "local" && available.of(route).served === undefined,
     ),
     sequence: view.sequence,
+    hasAccessLog: routerSettings(view.cluster()?.spec).accessLog === "on",
     routes,
     certificates: [...certificates.values()],
     floating: floatingGroups(view, routerSettings(view.cluster()?.spec)),

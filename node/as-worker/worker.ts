@@ -245,6 +245,7 @@ export class Worker {
     return {
       isConnected: this.session.kind === "connected",
       engineAnswers,
+      routes: await this.#router?.traffic.readTotals(),
       ...(services && { services }),
       ...(dns !== undefined && { dns }),
     };
@@ -272,6 +273,7 @@ export class Worker {
       async (until) => await this.#router?.run(until),
       async (until) => await this.#router?.drain.run(until),
       async (until) => await this.#router?.health.run(until),
+      async (until) => await this.#router?.traffic.run(until),
     ]);
   }
 

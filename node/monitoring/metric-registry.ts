@@ -40,7 +40,11 @@ function processMetrics(): Registry {
 
 /** The registry only reads a metric's name, and calls `get`. */
 function adapted({ help, name, samples, type }: Metric): LibraryMetric {
-  const values = samples.map(({ labels = {}, value }) => ({ value, labels }));
+  const values = samples.map(({ labels = {}, suffix = "", value }) => ({
+    metricName: `${name}${suffix}`,
+    value,
+    labels,
+  }));
   const metric = { name, get: () => Promise.resolve({ name, help, type, values }) };
   return metric as unknown as LibraryMetric;
 }

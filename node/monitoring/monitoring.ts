@@ -10,6 +10,7 @@ import { backupMetrics } from "../../manager/monitoring/metrics/backup-metrics.j
 import { certificateMetrics } from "../../manager/monitoring/metrics/certificate-metrics.js";
 import { clusterMetrics } from "../../manager/monitoring/metrics/core/cluster-metrics.js";
 import { raftMetrics } from "../../manager/monitoring/metrics/core/raft-metrics.js";
+import { routeHealthMetric } from "../../manager/monitoring/metrics/core/route-health-metrics.js";
 import { gauge, type Metric } from "../../shared/metrics/core/metric.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
 import type { Clock } from "../../shared/ports/clock.js";
@@ -98,6 +99,7 @@ export class Monitoring implements MonitoringHandler {
       ...raftMetrics(manager?.raftStatus()),
       ...clusterMetrics(figures),
       ...certificateMetrics(figures?.view, this.#options.clock.wallMs()),
+      routeHealthMetric(figures?.view),
       ...backupMetrics(figures?.view, this.#options.clock.wallMs()),
       ...workerMetrics(worker),
     ];

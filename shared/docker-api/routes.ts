@@ -39,6 +39,8 @@ export const RouteStatus = reply(
     Refusals: TextList,
     /** Whether all routers have it. With `standby`, another service gets its requests. */
     Delivery: choice("complete", "pending", "standby"),
+    /** The requests of about the last minute on all routers, with latencies in nanoseconds. Only a leader has them. */
+    Traffic: reply({ Seconds: Int64, Requests: Int64, Errors: Int64 }, { P50: Int64, P95: Int64 }),
   },
 );
 export type RouteStatus = Static<typeof RouteStatus>;

@@ -3,7 +3,7 @@ import type { CanarySettings } from "./canary.js";
 import type { FloatingGroup } from "./floating-address.js";
 import type { ServiceId } from "./ids.js";
 import type { Route } from "./route.js";
-import type { RevisionTraffic } from "./traffic.js";
+import type { RevisionTraffic, RouteTraffic } from "./traffic.js";
 
 /** It has private keys, so it must not reach a disk or a log line. */
 export interface RouteTable {
@@ -13,6 +13,7 @@ export interface RouteTable {
   readonly certificates: readonly ServedCertificate[];
   /** Releases up to 0.3.0 do not send it. */
   readonly floating?: readonly FloatingGroup[];
+  readonly hasAccessLog?: boolean;
   readonly challengeSuffix: string;
   readonly trustedProxies: readonly string[];
   /** How long a router is unhealthy before it stops. Absent before release 0.4.0. */
@@ -60,4 +61,6 @@ export interface RouterReport {
   /** The routes whose directives or certificate Caddy has refused, by `routeAddress`. */
   readonly refused: readonly { readonly address: string; readonly problem: string }[];
   readonly traffic: readonly RevisionTraffic[];
+  /** The requests that no earlier report had. Releases up to 0.3.0 do not count them. */
+  readonly routeTraffic?: readonly RouteTraffic[];
 }

@@ -1,16 +1,59 @@
-/** What routers count of the requests to a service while its update holds at canaries. */
+/** What routers count: the requests of each route, and of each revision while an update holds at canaries. */
+import { NS_PER_MS } from "../core/time.js";
 import type { ServiceId } from "./ids.js";
 
 /** The upper bounds of the buckets of latency. One more bucket has the slower requests. */
 export const LATENCY_BOUNDS_MS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000];
 
-/** The requests that the tasks of one revision have got since the canaries were started. */
-export interface RevisionTraffic {
-  readonly serviceId: ServiceId;
-  readonly revision: number;
+export interface Traffic {
   readonly requests: number;
   /** Those with a status of 500 or above. */
   readonly errors: number;
-  /** The number of requests in each bucket. */
+  /** The number of requests in each bucket. WebSockets are in none. */
   readonly latencies: readonly number[];
+}
+
+/** The requests that the tasks of one revision have got since the canaries were started. */
+export interface RevisionTraffic extends Traffic {
+  readonly serviceId: ServiceId;
+  readonly revision: number;
+}
+
+export interface RouteTraffic extends Traffic {
+  /** The result of `routeAddress`. */
+  readonly address: string;
+}
+
+export const NO_TRAFFIC: Traffic = {
+  requests: 0,
+  errors: 0,
+  latencies: [...LATENCY_BOUNDS_MS.map(() => 0), 0],
+};
+
+export function addTraffic(sum: Traffic, more: Traffic): Traffic {
+  return {
+    requests: sum.requests + more.requests,
+    errors: sum.errors + more.errors,
+    latencies: sum.latencies.map((count, bucket) => count + (more.latencies[bucket] ?? 0)),
+  };
+}
+
+/** In nanoseconds. They are absent if no request had a latency. */
+export function percentiles(latencies: readonly number[]): { P50?: number; P95?: number } {
+  if (latencies.every((count) => count === 0)) return {};
+  return { P50: quantile(latencies, 0.5), P95: quantile(latencies, 0.95) };
+}
+
+/** As in Prometheus, it is interpolated within its bucket, up to the last bound. */
+function quantile(buckets: readonly number[], share: number): number {
+  let rank = share * buckets.reduce((sum, count) => sum + count, 0);
+  let lowerMs = 0;
+  for (const [bucket, upperMs] of LATENCY_BOUNDS_MS.entries()) {
+    const count = buckets[bucket] ?? 0;
+    if (count > 0 && rank <= count)
+      return Math.round((lowerMs + ((upperMs - lowerMs) * rank) / count) * NS_PER_MS);
+    rank -= count;
+    lowerMs = upperMs;
+  }
+  return lowerMs * NS_PER_MS;
 }

@@ -7,6 +7,8 @@ export const WEBHOOK_EVENTS = [
   "node.down",
   "node.up",
   "deployment.failed",
+  "route.failed",
+  "route.recovered",
   "job.failed",
   "backup.failed",
   "certificate.expiring",

@@ -10,6 +10,7 @@ import { RepositoryFacts } from "./backups.js";
 import { CERTIFICATE_KINDS } from "./certificates.js";
 import { OneOffFacts } from "./one-off.js";
 import { RELEASE_KINDS } from "./releases.js";
+import { RouteHealthFacts } from "./route-health.js";
 import { VolumeFacts } from "./volume.js";
 import { VolumeOperation } from "./volume-operation.js";
 import { WebhookFacts } from "./webhook.js";
@@ -21,6 +22,7 @@ const RECORD_KINDS = {
   "address-job": AddressJobFacts,
   "one-off": OneOffFacts,
   repository: RepositoryFacts,
+  "route-health": RouteHealthFacts,
   volume: VolumeFacts,
   "volume-operation": VolumeOperation,
   webhook: WebhookFacts,

@@ -22,6 +22,7 @@ const UP: {
         problem: "",
         unhealthy: "it is about to stop",
         refused: [{ address: "shop.test/api", problem: "the handler file_server is not allowed" }],
+        routeTraffic: [{ address: "shop.test", requests: 3, errors: 1, latencies: [1, 2] }],
         traffic: [
           {
             serviceId: "s1" as ServiceId,

@@ -158,8 +158,8 @@ describeWithCaddy("the page of a failing route", () => {
     const { headers, text } = await ask(`${SITE}/drop`, { headers: { accept: "text/html,*/*" } });
     expect(headers["content-type"]).toBe("text/html; charset=utf-8");
     expect(text).toContain("<h1>502 Bad Gateway</h1>");
-    await logged('"msg":"EOF"');
-    expect(log()).toContain('"host":"shop.test","uri":"/drop"');
+    await logged('"error":"EOF"');
+    expect(log()).toContain('"host":"shop.test","path":"/drop"');
     expect(log()).not.toContain("sesame");
   });
 

@@ -15,11 +15,9 @@ import type { RouterReport, RouteTable } from "../../shared/model/route-table.js
 import { ADMIN_SOCKET } from "../../shared/model/router.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { caddyConfig, PROBE_PASSED, probeConfig, RELOADING } from "./core/caddy-config.js";
-import { REQUEST_LOG } from "./core/caddy-logging.js";
 import type { Json } from "./core/caddy-responses.js";
 import { asCaddyfile, handlerOf, withOwnLines } from "./core/directives.js";
 import { HealthFiles } from "./health-files.js";
-import { RequestLog } from "./request-log.js";
 import type { RouterPorts } from "./router-ports.js";
 
 export const MOUNTED = "caddy";
@@ -50,7 +48,6 @@ interface AdminRequest {
 
 export class Caddy {
   readonly health: HealthFiles;
-  readonly log: RequestLog;
   /** The table that it serves, once this process has made sure of that. */
   table: RouteTable | undefined;
   /** A container that is restarted has another, and no configuration. */
@@ -68,7 +65,6 @@ export class Caddy {
     ports: Pick<RouterPorts, "holding">,
     clock: Clock,
   ) {
-    this.log = new RequestLog(join(folder, MOUNTED, REQUEST_LOG));
     this.health = new HealthFiles(folder, join(folder, MOUNTED));
     this.pid = pid;
     this.#folder = folder;

@@ -21,12 +21,12 @@ import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Kernel } from "../network/kernel/kernel.js";
 import { Caddy, MOUNTED, SERVED } from "./caddy.js";
-import { TrafficCounter } from "./core/traffic-counter.js";
 import { probeHost } from "./probe-host.js";
 import { RequestDrain } from "./request-drain.js";
 import { probeRoute } from "./route-probe.js";
 import { RouterHealth, type RouterHealthOptions } from "./router-health.js";
 import { RouterPorts } from "./router-ports.js";
+import { TrafficMeter } from "./traffic-meter.js";
 
 export interface RouterOptions extends Pick<
   RouterHealthOptions,
@@ -43,12 +43,12 @@ export interface RouterOptions extends Pick<
 /** As for secrets: it is in memory, and engines with mounts of their own see it too. */
 const ROOT = "/dev/shm";
 const RETRY = { firstMs: 500, limitMs: 30_000 };
-const COUNT_PERIOD_MS = 1_000;
 /** After its stop signal, Caddy closes its ports within this time. */
 const CLOSE_MS = 300;
 const NEVER = new AbortController().signal;
 
 export class Router {
+  readonly traffic: TrafficMeter;
   readonly drain: RequestDrain;
   readonly health: RouterHealth;
   readonly #options: RouterOptions;
@@ -57,7 +57,6 @@ export class Router {
   /** Those that were started and are not stopping. */
   readonly #caddies = new Map<TaskId, Caddy>();
   readonly #stopping = new Map<TaskId, Caddy>();
-  readonly #counter = new TrafficCounter();
   /** One reload or stop at a time. */
   readonly #changes = new Limiter(1);
   readonly #wakeup = new Wakeup();
@@ -69,6 +68,7 @@ export class Router {
 
   constructor(options: RouterOptions) {
     this.#options = options;
+    this.traffic = new TrafficMeter({ ...options, onTraffic: () => this.#report() });
     this.#ports = new RouterPorts(options.kernel, options.clock, options.logger);
     this.#prefix = `skep.router.${options.nodeId}.`;
     const caddies = (): Caddy[] => [...this.#caddies.values(), ...this.#stopping.values()];
@@ -88,8 +88,7 @@ export class Router {
 
   setTable(table: RouteTable): void {
     this.#table = table;
-    const counted = table.routes.filter(({ canary }) => canary !== undefined);
-    this.#counter.countFor(new Set(counted.map(({ serviceId }) => serviceId)));
+    this.traffic.counter.countFor(table.routes);
     this.#serveAfter(0);
   }
 
@@ -97,15 +96,10 @@ export class Router {
     const { clock } = this.#options;
     while (!signal.aborted) {
       if (clock.nowMs() >= this.#dueMs) await this.#serveAll();
-      if ((await this.#count()) > 0) this.#report();
-      const waitMs = Math.min(
-        this.#dueMs - clock.nowMs(),
-        this.#counter.isIdle ? Infinity : COUNT_PERIOD_MS,
-      );
+      const waitMs = this.#dueMs - clock.nowMs();
       if (waitMs === Infinity) await this.#wakeup.wait(signal);
       else await this.#wakeup.waitAtMost(clock, waitMs, signal);
     }
-    for (const { log } of this.#caddies.values()) await log.close();
   }
 
   /** @returns the folder to mount @throws TaskRefusedError */
@@ -146,13 +140,12 @@ export class Router {
 
   /** The task runs, and may have been started by an earlier `skepd`. */
   async adopt(taskId: TaskId, pid: number): Promise<void> {
-    const former = this.#caddies.get(taskId);
-    if (former?.pid === pid) return;
     const folder = this.#folderOf(taskId);
+    await this.traffic.follow(taskId, join(folder, MOUNTED));
+    if (this.#caddies.get(taskId)?.pid === pid) return;
     this.#caddies.set(taskId, new Caddy({ folder, pid }, this.#ports, this.#options.clock));
     await this.health.caddiesChanged();
     this.#serveAfter(0);
-    await former?.log.close();
   }
 
   /** @returns why the task does not serve the routes; undefined once it does */
@@ -173,14 +166,13 @@ export class Router {
     };
     this.#caddies.delete(taskId);
     this.#stopping.set(taskId, caddy);
-    await caddy.log.close();
     return await (
       await this.#changes.run(() => caddy.whileQuiet(begin), NEVER)
     ).stopped;
   }
 
   async remove(taskId: TaskId): Promise<void> {
-    await this.#caddies.get(taskId)?.log.close();
+    await this.traffic.unfollow(taskId);
     this.#caddies.delete(taskId);
     this.#stopping.delete(taskId);
     await this.health.caddiesChanged();
@@ -220,16 +212,6 @@ export class Router {
     }, NEVER);
   }
 
-  /** @returns the number of new lines */
-  async #count(): Promise<number> {
-    if (this.#counter.isIdle) return 0;
-    const logs = await Promise.allSettled([...this.#caddies.values()].map(({ log }) => log.read()));
-    // Reading fails only for a log that is being closed.
-    const lines = logs.flatMap((one) => (one.status === "fulfilled" ? one.value : []));
-    if (lines.length > 0) this.#counter.add(lines, this.#options.networks());
-    return lines.length;
-  }
-
   #report(): void {
     const serving = [...this.#caddies.values()].filter(({ table }) => table !== undefined);
     const sequences = serving.map(({ table }) => table?.sequence ?? 0);
@@ -238,7 +220,7 @@ export class Router {
       problem: this.#problem,
       unhealthy: this.health.reason,
       refused: serving.at(-1)?.refused ?? [],
-      traffic: this.#counter.traffic,
+      ...this.traffic.counter.takeReport(),
     });
   }
 }

@@ -31,6 +31,7 @@ import { STICKY_FORMAT } from "../../routes/core/route-formats.js";
 import { showFloating } from "../../routes/floating/core/show-floating.js";
 import { readRouteFiles } from "../../routes/route-files.js";
 import type { RouterObservations } from "../../routes/route-publisher.js";
+import { failingRoutes, type Failure } from "../../routes/traffic/core/route-health.js";
 import { taskName } from "../../store/core/task-name.js";
 import type { StoreView } from "../../store/core/view.js";
 import { formatTime } from "../core/format-time.js";
@@ -61,6 +62,7 @@ export function showRoutes(
   const lastOfHost = new Map(
     all.filter(({ owner }) => !owner).map(({ route }) => [route.host, route]),
   );
+  const failing = failingRoutes(view);
   const Routes = all.map((claimed): RouteStatus => {
     const { route, service } = claimed;
     const tasks = services.get(service) ?? servingTasks(view, service, serving);
@@ -75,8 +77,11 @@ export function showRoutes(
       ...delivery,
       ...stickyFindings(route, routers),
       ...(hasTasks ? tasks.findings : []),
+      ...(claimed.owner ? [] : errorFindings(failing.get(routeAddress(route)))),
     ]);
-    return { ...shown, Delivery: claimed.owner ? "standby" : isPending ? "pending" : "complete" };
+    if (claimed.owner) return { ...shown, Delivery: "standby" };
+    const Traffic = observed?.traffic.of(routeAddress(route));
+    return { ...shown, Delivery: isPending ? "pending" : "complete", ...(Traffic && { Traffic }) };
   });
   const FloatingAddresses = showFloating(view);
   const { localRoot: LocalRoot } = certificates;
@@ -215,6 +220,11 @@ function ownFindings(view: StoreView, { owner, route }: ClaimedRoute): Finding[]
     if (!(cause instanceof InvalidArgumentError)) throw cause;
     return [["failing", cause.message]];
   }
+}
+
+/** It is only a warning, because the deployment that repairs the application must not fail for it. */
+function errorFindings(failure: Failure | undefined): Finding[] {
+  return failure?.cause === "errors" ? [["ready", failure.problem]] : [];
 }
 
 function tlsFindings(route: Route, other: Route): Finding[] {

@@ -18,7 +18,7 @@ export interface Notification {
   /** All managers compute the same id for the same occurrence. */
   readonly id: string;
   readonly event: WebhookEvent | "test";
-  /** The name of the node, service, volume or host name. */
+  /** The name of the node, service, volume, route or host name. */
   readonly name: string;
   /** One line. */
   readonly message: string;
@@ -52,6 +52,10 @@ export function notificationOf(source: ClusterEvent, view: StoreView): Notificat
       return attributes["updatestate.new"] !== undefined && hasFailed(view.service(id as ServiceId))
         ? of("deployment.failed", `The deployment of ${name} failed${because}`)
         : undefined;
+    case "route failed":
+      return of("route.failed", `${routesOf(source)} failed${because}`);
+    case "route recovered":
+      return of("route.recovered", `${routesOf(source)} recovered`);
     case "task failed":
       return lastAttemptOfJob(view.task(id as TaskId), view);
     case "job failed": {
@@ -85,6 +89,10 @@ export function notificationOf(source: ClusterEvent, view: StoreView): Notificat
 
 export function errorOf({ status }: Task): string {
   return status.error ?? status.message;
+}
+
+function routesOf({ attributes: { more, name = "", service = "" } }: ClusterEvent): string {
+  return `Route ${name}${more === undefined ? "" : ` and ${more} more`} of ${service}`;
 }
 
 function hasFailed(service: Service | undefined): boolean {

@@ -3,12 +3,14 @@ export interface Metric {
   /** The name, with its unit, and `_total` for a counter. */
   readonly name: string;
   readonly help: string;
-  readonly type: "counter" | "gauge";
+  readonly type: "counter" | "gauge" | "histogram";
   readonly samples: readonly Sample[];
 }
 
 export interface Sample {
   readonly value: number;
+  /** The series of a histogram to which it belongs. */
+  readonly suffix?: "_bucket" | "_count" | "_sum";
   /** The values of labels come from a small set, or name objects of which a cluster has few. */
   readonly labels?: Readonly<Record<string, string>>;
 }

@@ -226,7 +226,7 @@ describeIf("the router", condaObstacle(CADDY), () => {
         status: 502,
       });
       const log = await sh("host2", "docker logs $(docker ps -qf name=skep-router) 2>&1");
-      expect(log).toMatch(/"host":"closed.test","uri":"\/drop"/);
+      expect(log).toMatch(/"host":"closed.test","path":"\/drop"/);
       expect(log).not.toContain("sesame");
     });
 

@@ -22,6 +22,7 @@ import { MANAGER_FAULTS } from "./manager-faults.js";
 import { networkRequests } from "./networks.js";
 import { oneOffClients } from "./one-off-clients.js";
 import type { Plan, PlannedEvent } from "./plan.js";
+import { RouteHealthCheck, routeMonitor } from "./route-health-check.js";
 import { hasRoutes, ROUTE_REQUESTS } from "./routes.js";
 import {
   CANARY_REQUESTS,
@@ -60,7 +61,8 @@ const STABLE_CHECKS = 3;
 export async function runPlan(plan: Plan, print?: (line: string) => void): Promise<RunReport> {
   const cluster = new SimCluster(optionsOf(plan));
   if (hasAddressJob(plan.seed))
-    for (const manager of cluster.managers) manager.moreLoops = addressJobLoops;
+    for (const manager of cluster.managers)
+      manager.moreLoops = (term) => [...addressJobLoops(term), routeMonitor(term)];
   await cluster.start();
   const run = new Run(plan, cluster, print ?? (() => undefined));
   return await run.run();
@@ -94,7 +96,9 @@ class Run {
     this.#cluster = cluster;
     this.#context = new CheckContext(cluster, print);
     const ofRoutes = hasRoutes(plan.seed) ? [new DrainCheck(this.#context)] : [];
-    const ofJob = hasAddressJob(plan.seed) ? [new AddressJobCheck(this.#context)] : [];
+    const ofJob = hasAddressJob(plan.seed)
+      ? [new AddressJobCheck(this.#context), new RouteHealthCheck(this.#context)]
+      : [];
     this.#checks = [
       ...checksOf(this.#context),
       ...ofRoutes,

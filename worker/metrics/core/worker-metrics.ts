@@ -1,6 +1,8 @@
 /** The state of a host as metrics: its session, engine, DNS server, and what its tasks use. */
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { gauge, type Metric, oneSample, type Sample } from "../../../shared/metrics/core/metric.js";
+import type { RouteTotal } from "../../router/core/traffic-counter.js";
+import { routeMetrics } from "./route-metrics.js";
 import type { UsageByService } from "./service-usage.js";
 
 export interface WorkerFigures {
@@ -11,6 +13,7 @@ export interface WorkerFigures {
   readonly services?: UsageByService;
   /** Responses by code; absent on a host that needs no DNS server. */
   readonly dns?: readonly Sample[] | "down";
+  readonly routes?: readonly RouteTotal[] | undefined;
 }
 
 /** @param figures undefined outside of a cluster: the metrics then have no samples */
@@ -53,5 +56,6 @@ export function workerMetrics(figures: WorkerFigures | undefined): readonly Metr
       type: "counter",
       samples: dns === undefined || dns === "down" ? [] : dns,
     },
+    ...routeMetrics(figures?.routes ?? []),
   ];
 }

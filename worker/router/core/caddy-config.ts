@@ -10,7 +10,7 @@ import { ERROR_PAGES } from "./caddy-errors.js";
 import { type DirectivesOf, DROP_FINAL_DOT, namedRoutes, servedRoute } from "./caddy-handlers.js";
 import { UNHEALTHY } from "./caddy-health.js";
 import { challenge, redirectToHttps } from "./caddy-https.js";
-import { logging } from "./caddy-logging.js";
+import { logAccess, logFailure, logging, SERVER_LOGS } from "./caddy-logging.js";
 import { answer, type Json } from "./caddy-responses.js";
 
 /** While this file exists in the router's folder, clients are asked to reconnect. */
@@ -72,8 +72,8 @@ function mostSpecificFirst(a: ServedRoute, b: ServedRoute): number {
   return Number(isWildcard(a)) - Number(isWildcard(b)) || longestPathFirst(a, b);
 }
 
-function server(port: number, { routes: all, trustedProxies }: RouteTable, routes: Json[]): Json {
-  const counted = all.filter(({ canary }) => canary !== undefined);
+function server(port: number, table: RouteTable, routes: Json[]): Json {
+  const { routes: all, trustedProxies } = table;
   const proxyProtocol = {
     wrapper: "proxy_protocol",
     allow: trustedProxies,
@@ -84,24 +84,20 @@ function server(port: number, { routes: all, trustedProxies }: RouteTable, route
     protocols: ["h1", "h2"],
     automatic_https: { disable: true },
     routes: [
+      ...logAccess(table),
       RECONNECT,
       DROP_FINAL_DOT,
       ...routes,
       { handle: [answer(404, "No route leads here.")] },
     ],
     named_routes: namedRoutes(withReplicaCookies(all)),
-    errors: ERROR_PAGES,
+    errors: { routes: [logFailure(table), ...ERROR_PAGES] },
     ...(trustedProxies.length > 0 && {
       trusted_proxies: { source: "static", ranges: trustedProxies },
       trusted_proxies_strict: 1,
       listener_wrappers: [proxyProtocol, ...(port === HTTPS_PORT ? [{ wrapper: "tls" }] : [])],
     }),
-    ...(counted.length > 0 && {
-      logs: {
-        logger_names: Object.fromEntries(counted.map(({ host }) => [host, ["traffic"]])),
-        skip_unmapped_hosts: true,
-      },
-    }),
+    logs: SERVER_LOGS,
   };
 }
 

@@ -18,16 +18,14 @@ const SERVER_ERROR = { vars_regexp: { [STATUS]: { pattern: "^5" } } };
 /** Clients of gRPC derive their code from the status, and would read a body as a message. */
 const GETS_PAGE = { ...SERVER_ERROR, not: [{ protocol: "grpc" }] };
 
-/** The `errors` of a server. */
-export const ERROR_PAGES: Json = {
-  routes: [
-    {
-      match: [{ ...GETS_PAGE, header: { Accept: ["*text/html*"] } }],
-      handle: [page("html", PAGE)],
-    },
-    { match: [GETS_PAGE], handle: [page("plain", `${TITLE}\n${ADVICE}\n`)] },
-  ],
-};
+/** A server's routes for errors. */
+export const ERROR_PAGES: readonly Json[] = [
+  {
+    match: [{ ...GETS_PAGE, header: { Accept: ["*text/html*"] } }],
+    handle: [page("html", PAGE)],
+  },
+  { match: [GETS_PAGE], handle: [page("plain", `${TITLE}\n${ADVICE}\n`)] },
+];
 
 /** The last of a subroute's routes for errors: Caddy would otherwise go on to the next route. */
 export const RETHROW: Json = {

@@ -11,6 +11,7 @@ import {
   splitsVisitors,
 } from "./caddy-affinity.js";
 import { answeringRefusals } from "./caddy-errors.js";
+import { logRoute } from "./caddy-logging.js";
 import { proxy, retry, retryRoute, type Upstreams } from "./caddy-proxy.js";
 import { answer, type Json, redirect } from "./caddy-responses.js";
 
@@ -32,7 +33,7 @@ export function servedRoute(route: RouteWithCookie, directivesOf: DirectivesOf):
   const { host, path } = route;
   return {
     match: [{ host: [host], ...(path !== "" && { path: [path, `${path}/*`] }) }],
-    handle: handlers(route, directivesOf),
+    handle: [logRoute(route), ...handlers(route, directivesOf)],
   };
 }
 

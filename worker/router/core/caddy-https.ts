@@ -1,6 +1,7 @@
 /** The routes of Caddy that lead to HTTPS: the challenge of ACME, and the redirect from plain HTTP. */
 import type { RouteTable, ServedRoute } from "../../../shared/model/route-table.js";
 import { CHALLENGE_PATH } from "../../../shared/model/router.js";
+import { SKIP_LOG } from "./caddy-logging.js";
 import { type Json, redirect } from "./caddy-responses.js";
 
 export function challenge({ challengeSuffix }: RouteTable): Json {
@@ -8,7 +9,7 @@ export function challenge({ challengeSuffix }: RouteTable): Json {
   const body = `{http.regexp.token.1}.${challengeSuffix}`;
   return {
     match: [{ path_regexp: { name: "token", pattern } }],
-    handle: [{ handler: "static_response", body }],
+    handle: [SKIP_LOG, { handler: "static_response", body }],
   };
 }
 

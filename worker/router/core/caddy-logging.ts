@@ -1,54 +1,93 @@
-/** The logs in Caddy's configuration: its errors, and the requests that are counted for canaries. */
-import type { RouteTable } from "../../../shared/model/route-table.js";
+/**
+ * Caddy's two logs: a short line for each request in a file, which `skepd` counts, and the container's output.
+ *
+ * Caddy encodes each request for every log, even for one that then drops the line. So there is no third log,
+ * both omit the field `request`, and handlers add the details only to the lines that people read.
+ */
+import { routeAddress } from "../../../shared/model/route.js";
+import type { RouteTable, ServedRoute } from "../../../shared/model/route-table.js";
 import { ROUTER_FOLDER } from "../../../shared/model/router.js";
+import type { Json } from "./caddy-responses.js";
 
 /** A file in the router's folder. */
 export const REQUEST_LOG = "requests.log";
 
-const TRAFFIC_LOGGER = "http.log.access.traffic";
+const ACCESS_LOGGER = "http.log.access";
 
-/** A proxy with a logger encodes every request for it. Its failures are logged as `http.log.error` too. */
-const UNLOGGED = ["admin.api", "http.handlers.reverse_proxy", "http.log.access"];
+/** Viewers can read the output, so it has no query, cookie or other header that may have a token. */
+const DETAILS = {
+  client: "{http.vars.client_ip}",
+  method: "{http.request.method}",
+  host: "{http.request.host}",
+  path: "{http.request.uri.path}",
+  protocol: "{http.request.proto}",
+  user_agent: "{http.request.header.User-Agent}",
+};
+const ADD_DETAILS = Object.entries(DETAILS).map(([key, value]) => append(key, value));
 
-const ERROR_LOGGER = "http.log.error";
+/** The `logs` of a server. */
+export const SERVER_LOGS: Json = { default_logger_name: "request" };
 
-const DELETE = { filter: "delete" };
+/** For health checks and challenges. */
+export const SKIP_LOG: Json = { handler: "vars", log_skip: true };
 
-/** Requests are logged only while canaries need them counted, and without anything about clients. */
-export function logging({ routes }: RouteTable): object {
-  const omitted = ["request", "resp_headers", "user_id", "bytes_read", "size"];
-  const traffic = {
-    include: [TRAFFIC_LOGGER],
+export function logging({ hasAccessLog }: RouteTable): Json {
+  const omitted = ["request", "resp_headers", "user_id"];
+  const output = {
+    // The failures of proxies are logged by `logFailure`, and `tls` warns of each health check.
+    exclude: [
+      "admin.api",
+      "http.handlers.reverse_proxy",
+      "tls",
+      ...(hasAccessLog ? [] : [`${ACCESS_LOGGER}.request`]),
+    ],
+    encoder: without(omitted),
+  };
+  const counted = {
+    include: [ACCESS_LOGGER],
     // A file never blocks Caddy, as a socket would while `skepd` does not read.
     writer: {
       output: "file",
       filename: `${ROUTER_FOLDER}/${REQUEST_LOG}`,
-      roll_size_mb: 8,
+      roll_size_mb: 4,
       roll_keep: 1,
       roll_gzip: false,
     },
-    encoder: filtered(Object.fromEntries(omitted.map((name) => [name, DELETE]))),
-  };
-  // Viewers can read the log, and headers and queries may have tokens.
-  const errorFields = {
-    "request>headers": DELETE,
-    "request>uri": { filter: "regexp", regexp: "\\?.*", value: "" },
-  };
-  const isCounting = routes.some(({ canary }) => canary !== undefined);
-  return {
-    logs: {
-      default: { exclude: [...UNLOGGED, ERROR_LOGGER], encoder: filtered(errorFields) },
-      // Caddy lowers an error to the level of debugging once it has answered with a page.
-      failures: {
-        include: [ERROR_LOGGER],
-        level: "debug",
-        encoder: { ...filtered(errorFields), wrap: { format: "json", level_key: "" } },
-      },
-      ...(isCounting && { traffic }),
+    encoder: {
+      ...without([...omitted, "bytes_read", "size", "error", ...Object.keys(DETAILS)]),
+      wrap: { format: "json", level_key: "", message_key: "", name_key: "", time_key: "" },
     },
+  };
+  return { logs: { default: output, counted } };
+}
+
+/** The first handler of a route. */
+export function logRoute(route: ServedRoute): Json {
+  return append("route", routeAddress(route));
+}
+
+/** The first routes of a server. */
+export function logAccess({ hasAccessLog }: RouteTable): Json[] {
+  return hasAccessLog ? [{ handle: ADD_DETAILS }] : [];
+}
+
+/** The first of a server's routes for errors. Caddy's own line for an error that has a page is only for debugging. */
+export function logFailure({ hasAccessLog }: RouteTable): Json {
+  return {
+    handle: [
+      { handler: "vars", access_logger_names: ["failure"] },
+      ...(hasAccessLog ? [] : ADD_DETAILS),
+      append("error", "{http.error.message}"),
+    ],
   };
 }
 
-function filtered(fields: object): object {
+/** Without `early`, the field is missing if the client leaves during the response. */
+function append(key: string, value: string): Json {
+  return { handler: "log_append", key, value, early: true };
+}
+
+function without(names: readonly string[]): Json {
+  const fields = Object.fromEntries(names.map((name) => [name, { filter: "delete" }]));
   return { format: "filter", wrap: { format: "json" }, fields };
 }

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 
 import type { ServiceId } from "../../../shared/model/ids.js";
 import type { OverlayNetwork } from "../../../shared/model/node-networks.js";
-import { TrafficCounter } from "./traffic-counter.js";
+import { ROUTES_PER_REPORT, TrafficCounter } from "./traffic-counter.js";
 
 const WEB = "web" as ServiceId;
 const endpoint = (address: string, serviceId: string, revision: number) => ({
@@ -19,12 +19,20 @@ const NETWORKS = [
   },
 ] as unknown as OverlayNetwork[];
 
-const line = (task: string, status: number, duration: number): string =>
-  JSON.stringify({ msg: "handled request", duration, status, task });
+const ROUTE = {
+  host: "a.test",
+  path: "",
+  serviceId: WEB,
+  scheme: "http",
+  target: { kind: "closed" },
+} as const;
+
+const line = (task: string, status: number, duration: number, route = "a.test"): string =>
+  JSON.stringify({ duration, status, route, task });
 
 test("requests count for the revision of the task that got them, until the hold ends", () => {
   const counter = new TrafficCounter();
-  counter.countFor(new Set([WEB]));
+  counter.countFor([{ ...ROUTE, canary: {} }]);
   const ofCanary = [
     line("10.0.0.2", 500, 4e-7),
     line("10.0.0.2", 404, 11),
@@ -34,7 +42,7 @@ test("requests count for the revision of the task that got them, until the hold 
     [line("10.0.0.1", 200, 0.002), ...ofCanary, line("10.0.0.3", 500, 1), line("", 502, 1), "{"],
     NETWORKS,
   );
-  expect(counter.traffic).toEqual([
+  expect(counter.takeReport().traffic).toEqual([
     {
       serviceId: WEB,
       revision: 1,
@@ -50,6 +58,23 @@ test("requests count for the revision of the task that got them, until the hold 
       latencies: [1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1],
     },
   ]);
-  counter.countFor(new Set());
-  expect(counter.traffic).toEqual([]);
+  counter.countFor([ROUTE]);
+  expect(counter.takeReport().traffic).toEqual([]);
+  expect(counter.totals).toMatchObject([{ address: "a.test", requests: 6, errors: 3 }]);
+});
+
+test("busy routes take turns in the reports, which have each request once", () => {
+  const hosts = Array.from({ length: ROUTES_PER_REPORT + 1 }, (_, at) => `n${at}.test`);
+  const lines = ["unknown.test", ...hosts].map((host) => line("", 200, 1, host));
+  const counter = new TrafficCounter();
+  counter.countFor([ROUTE, ...hosts.map((host) => ({ ...ROUTE, host }))]);
+  counter.add(lines, []);
+  expect(counter.takeReport().routeTraffic).toHaveLength(ROUTES_PER_REPORT);
+  counter.add(lines, []);
+  expect(counter.takeReport().routeTraffic.slice(0, 2)).toMatchObject([
+    { address: hosts.at(-1), requests: 2 },
+    { address: hosts[0], requests: 1 },
+  ]);
+  expect(counter.takeReport().routeTraffic).toHaveLength(1);
+  expect(counter.hasUnreported).toBe(false);
 });

@@ -1,66 +1,139 @@
-/** Counts the requests in a router's log by service and revision, while the service has canaries. */
+/**
+ * Counts the requests in a router's log by route, and by revision while a service has canaries. Only the
+ * routes of the table have counts, so no request can add to their number.
+ */
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
-import type { OverlayNetwork, RoutedTask } from "../../../shared/model/node-networks.js";
-import { LATENCY_BOUNDS_MS, type RevisionTraffic } from "../../../shared/model/traffic.js";
+import type { OverlayNetwork } from "../../../shared/model/node-networks.js";
+import { routeAddress } from "../../../shared/model/route.js";
+import type { RouterReport, ServedRoute } from "../../../shared/model/route-table.js";
+import {
+  LATENCY_BOUNDS_MS,
+  NO_TRAFFIC,
+  type RevisionTraffic,
+  type RouteTraffic,
+  type Traffic,
+} from "../../../shared/model/traffic.js";
 
-interface Counts extends RevisionTraffic {
+export interface RouteTotal extends RouteTraffic {
+  /** The sum of the latencies. */
+  readonly latencyMs: number;
+}
+
+interface Counts {
   requests: number;
   errors: number;
+  latencyMs: number;
   readonly latencies: number[];
 }
 
-const FIELDS = /"duration":([\d.e+-]+),"status":(\d+),.*"task":"([\d.]+)"/;
-/** The duration of a WebSocket is no latency. */
+interface CountedRoute {
+  readonly address: string;
+  readonly total: Counts;
+}
+
+interface CountedRevision extends Pick<RevisionTraffic, "revision" | "serviceId"> {
+  readonly total: Counts;
+}
+
+/** With a report each second, 5,000 busy routes take turns within 20 s. */
+export const ROUTES_PER_REPORT = 250;
+
+const FIELDS = /"duration":([\d.e+-]+),"status":(\d+),"route":"([^"]+)"(?:,"task":"([\d.]+)")?/;
 const SWITCHING_PROTOCOLS = 101;
 
 export class TrafficCounter {
-  readonly #counts = new Map<string, Counts>();
-  #services: ReadonlySet<ServiceId> = new Set();
+  #routes = new Map<string, CountedRoute>();
+  /** The route that has waited longest comes first. */
+  readonly #unreported = new Map<CountedRoute, Counts>();
+  readonly #revisions = new Map<string, CountedRevision>();
+  #withCanaries: ReadonlySet<ServiceId> = new Set();
 
-  get traffic(): RevisionTraffic[] {
-    return [...this.#counts.values()].map((one) => ({ ...one, latencies: [...one.latencies] }));
+  get totals(): RouteTotal[] {
+    return [...this.#routes.values()].map(({ address, total }) => ({
+      address,
+      latencyMs: total.latencyMs,
+      ...copyOf(total),
+    }));
   }
 
-  get isIdle(): boolean {
-    return this.#services.size === 0;
+  get hasUnreported(): boolean {
+    return this.#unreported.size > 0;
   }
 
-  /** Forgets all other services. */
-  countFor(services: ReadonlySet<ServiceId>): void {
-    this.#services = services;
-    for (const [key, { serviceId }] of this.#counts)
-      if (!services.has(serviceId)) this.#counts.delete(key);
+  /** Drops the counts of other routes, and of canaries that have ended. */
+  countFor(routes: readonly ServedRoute[]): void {
+    this.#routes = new Map(
+      routes
+        .map(routeAddress)
+        .map((address) => [address, this.#routes.get(address) ?? { address, total: noCounts() }]),
+    );
+    this.#withCanaries = new Set(
+      routes.filter(({ canary }) => canary).map(({ serviceId }) => serviceId),
+    );
+    for (const [key, { serviceId }] of this.#revisions)
+      if (!this.#withCanaries.has(serviceId)) this.#revisions.delete(key);
   }
 
   /** @param networks have the tasks to which the lines refer */
   add(lines: readonly string[], networks: readonly OverlayNetwork[]): void {
-    const tasks = new Map<string, RoutedTask>();
-    for (const { addresses, routed } of networks.flatMap(({ endpoints }) => endpoints))
-      if (routed !== undefined && this.#services.has(routed.serviceId))
-        for (const address of addresses) tasks.set(address, routed);
+    const revisions = this.#revisionsByTask(networks);
     for (const line of lines) {
-      const [, seconds, status, address = ""] = FIELDS.exec(line) ?? [];
-      const task = tasks.get(address);
-      if (task !== undefined) this.#count(task, Number(status), Number(seconds) * SECOND_MS);
+      const [, seconds, status, address = "", task = ""] = FIELDS.exec(line) ?? [];
+      const route = this.#routes.get(address);
+      if (route === undefined) continue;
+      if (!this.#unreported.has(route)) this.#unreported.set(route, noCounts());
+      const request = { status: Number(status), durationMs: Number(seconds) * SECOND_MS };
+      for (const counts of [route.total, this.#unreported.get(route), revisions.get(task)])
+        if (counts !== undefined) count(counts, request);
     }
   }
 
-  #count({ revision, serviceId }: RoutedTask, status: number, durationMs: number): void {
-    const key = `${serviceId} ${revision}`;
-    const latencies = (): number[] => [...LATENCY_BOUNDS_MS.map(() => 0), 0];
-    const counts = this.#counts.get(key) ?? {
-      serviceId,
-      revision,
-      requests: 0,
-      errors: 0,
-      latencies: latencies(),
+  /** A request is in the `routeTraffic` of only one report. */
+  takeReport(): Required<Pick<RouterReport, "routeTraffic" | "traffic">> {
+    const taken = [...this.#unreported].slice(0, ROUTES_PER_REPORT);
+    for (const [route] of taken) this.#unreported.delete(route);
+    return {
+      routeTraffic: taken.map(([{ address }, counts]) => ({ address, ...copyOf(counts) })),
+      traffic: [...this.#revisions.values()]
+        .filter(({ total }) => total.requests > 0)
+        .map(({ total, ...revision }) => ({ ...revision, ...copyOf(total) })),
     };
-    this.#counts.set(key, counts);
-    counts.requests++;
-    if (status >= 500) counts.errors++;
-    if (status === SWITCHING_PROTOCOLS) return;
-    const bucket = LATENCY_BOUNDS_MS.findLastIndex((boundMs) => durationMs > boundMs) + 1;
-    counts.latencies[bucket] = (counts.latencies[bucket] ?? 0) + 1;
   }
+
+  /** By the address of the task. */
+  #revisionsByTask(networks: readonly OverlayNetwork[]): ReadonlyMap<string, Counts> {
+    const byTask = new Map<string, Counts>();
+    if (this.#withCanaries.size === 0) return byTask;
+    for (const { addresses, routed } of networks.flatMap(({ endpoints }) => endpoints)) {
+      if (routed === undefined || !this.#withCanaries.has(routed.serviceId)) continue;
+      const { revision, serviceId } = routed;
+      const key = `${serviceId} ${revision}`;
+      const counted = this.#revisions.get(key) ?? { serviceId, revision, total: noCounts() };
+      this.#revisions.set(key, counted);
+      for (const address of addresses) byTask.set(address, counted.total);
+    }
+    return byTask;
+  }
+}
+
+function noCounts(): Counts {
+  return { requests: 0, errors: 0, latencyMs: 0, latencies: [...NO_TRAFFIC.latencies] };
+}
+
+function copyOf({ errors, latencies, requests }: Counts): Traffic {
+  return { requests, errors, latencies: [...latencies] };
+}
+
+function count(
+  counts: Counts,
+  { durationMs, status }: { readonly durationMs: number; readonly status: number },
+): void {
+  counts.requests++;
+  if (status >= 500) counts.errors++;
+  // The duration of a WebSocket is no latency, and Caddy logs none for a stream that its client has left.
+  if (status === SWITCHING_PROTOCOLS || durationMs === 0) return;
+  const bucket = LATENCY_BOUNDS_MS.findLastIndex((boundMs) => durationMs > boundMs) + 1;
+  counts.latencies[bucket] = (counts.latencies[bucket] ?? 0) + 1;
+  counts.latencyMs += durationMs;
 }

@@ -13,6 +13,7 @@ export type EventType =
   | "task"
   | "job"
   | "certificate"
+  | "route"
   | "release"
   | "backup"
   | "volume"

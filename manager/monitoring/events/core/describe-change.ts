@@ -7,6 +7,7 @@ import type { ClusterEvent, EventContext } from "./cluster-event.js";
 import { jobEvents } from "./job-events.js";
 import { nodeEvents, serviceEvents, specEvents } from "./object-events.js";
 import { releaseEvents } from "./release-events.js";
+import { routeEvents } from "./route-events.js";
 import { taskEvents } from "./task-events.js";
 import { earlierBackupEvents, volumeEvents } from "./volume-events.js";
 
@@ -39,6 +40,7 @@ export function describeChange(change: StoreEvent, context: EventContext): reado
   if (ofRecord !== undefined)
     return [
       ...certificateEvents(ofRecord),
+      ...routeEvents(ofRecord, context),
       ...releaseEvents(ofRecord),
       ...volumeEvents(ofRecord, context),
     ];

@@ -95,6 +95,12 @@ export const ROUTER = group(
       default: "20s",
       role: "admin",
     },
+    accessLog: {
+      summary: "Write each request to the log of the service skep-router",
+      syntax: oneOf("on", "off"),
+      default: "off",
+      role: "admin",
+    },
     acmeDirectory: {
       summary: "URL of the ACME directory",
       syntax: HTTPS_URL,

@@ -1,0 +1,50 @@
+/** The requests that all routers have reported for each route. Only the leader has them, in memory. */
+import { MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
+import type { RouteStatus } from "../../../../shared/docker-api/routes.js";
+import {
+  addTraffic,
+  NO_TRAFFIC,
+  percentiles,
+  type RouteTraffic,
+  type Traffic,
+} from "../../../../shared/model/traffic.js";
+import type { Clock } from "../../../../shared/ports/clock.js";
+
+interface Period {
+  readonly fromMs: number;
+  readonly routes: Map<string, Traffic>;
+}
+
+export class RecentTraffic {
+  readonly #clock: Pick<Clock, "nowMs">;
+  #current: Period;
+  /** Oldest first. */
+  #earlier: readonly Period[] = [];
+
+  constructor(clock: Pick<Clock, "nowMs">) {
+    this.#clock = clock;
+    this.#current = { fromMs: clock.nowMs(), routes: new Map() };
+  }
+
+  add(traffic: RouteTraffic): void {
+    const { routes } = this.#current;
+    routes.set(traffic.address, addTraffic(routes.get(traffic.address) ?? NO_TRAFFIC, traffic));
+  }
+
+  /** Drops the periods that began over a minute ago. @returns the requests since the last call */
+  endPeriod(): ReadonlyMap<string, Traffic> {
+    const [ended, nowMs] = [this.#current, this.#clock.nowMs()];
+    this.#earlier = [...this.#earlier, ended].filter(({ fromMs }) => nowMs - fromMs <= MINUTE_MS);
+    this.#current = { fromMs: nowMs, routes: new Map() };
+    return ended.routes;
+  }
+
+  of(address: string): NonNullable<RouteStatus["Traffic"]> {
+    const { errors, latencies, requests } = [...this.#earlier, this.#current]
+      .flatMap(({ routes }) => routes.get(address) ?? [])
+      .reduce(addTraffic, NO_TRAFFIC);
+    const { fromMs } = this.#earlier[0] ?? this.#current;
+    const Seconds = Math.max(1, Math.round((this.#clock.nowMs() - fromMs) / SECOND_MS));
+    return { Seconds, Requests: requests, Errors: errors, ...percentiles(latencies) };
+  }
+}

@@ -1,0 +1,61 @@
+/** Each service has a route. Its events alternate across all leaders, and the last one is true in the end. */
+import { routeEvents } from "../../../manager/monitoring/events/core/route-events.js";
+import { recordChange } from "../../../manager/records/core/read-records.js";
+import { routerService } from "../../../manager/routes/core/claimed-routes.js";
+import { RecentTraffic } from "../../../manager/routes/traffic/core/recent-traffic.js";
+import { RouteMonitor } from "../../../manager/routes/traffic/route-monitor.js";
+import type { StoreEvent } from "../../../manager/store/core/change.js";
+import type { ServiceId } from "../../../shared/model/ids.js";
+import type { ServedRoute } from "../../../shared/model/route-table.js";
+import type { Service } from "../../../shared/model/service.js";
+import type { Term } from "../cluster/sim-manager.js";
+import type { Check, CheckContext } from "./check-context.js";
+
+export function routeMonitor(term: Term): RouteMonitor {
+  const traffic = new RecentTraffic(term.clock);
+  const routers = () => ({
+    routes: term.store.committed.services().map(routeOf),
+    traffic,
+    reportOf: () => undefined,
+  });
+  return new RouteMonitor({ ...term, routers });
+}
+
+export class RouteHealthCheck implements Check {
+  readonly #context: CheckContext;
+  readonly #failing = new Set<ServiceId>();
+
+  constructor(context: CheckContext) {
+    this.#context = context;
+  }
+
+  committed(events: readonly StoreEvent[]): void {
+    const { nowMs, view } = this.#context;
+    for (const change of events.map(recordChange)) {
+      if (change?.kind !== "route-health") continue;
+      const id = change.key as ServiceId;
+      if (change.after === undefined) this.#failing.delete(id);
+      for (const { action } of routeEvents(change, { view, nowMs, service: () => undefined })) {
+        if (this.#failing.has(id) === (action === "failed"))
+          this.#context.reportViolation("the events of a route alternate", `${id} ${action}`);
+        if (action === "failed") this.#failing.add(id);
+        else this.#failing.delete(id);
+      }
+    }
+  }
+
+  deviations(): string[] {
+    const { view } = this.#context;
+    const runs = (service: Service | undefined): boolean =>
+      service !== undefined &&
+      view.tasksOfService(service.id).some((task) => this.#context.runs(task));
+    return [...this.#failing]
+      .filter((id) => !view.service(id) || (runs(view.service(id)) && runs(routerService(view))))
+      .map((id) => `the route of ${id} still counts as failed`);
+  }
+}
+
+function routeOf({ id }: Service): ServedRoute {
+  const target = { kind: "tasks", port: 80, prefix: "kept", protocol: "http" } as const;
+  return { host: `${id}.test`, path: "", scheme: "http", serviceId: id, target };
+}
