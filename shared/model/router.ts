@@ -27,7 +27,7 @@ export const ADMIN_SOCKET = "admin.sock";
 export const HTTP_PORT = 80;
 export const HTTPS_PORT = 443;
 
-/** Every router answers `GET ${CHALLENGE_PATH}TOKEN` on port 80 with `TOKEN.SUFFIX` (RFC 8555, 8.3). */
+/** Every router answers `GET ${CHALLENGE_PATH}TOKEN` on both ports with `TOKEN.SUFFIX` (RFC 8555, 8.3). */
 export const CHALLENGE_PATH = "/.well-known/acme-challenge/";
 
 /** On port 80: 200 from a router that should get visitors, otherwise 503 with the reason. */

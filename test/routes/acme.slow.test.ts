@@ -4,6 +4,7 @@ import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
 
 import { hasApt } from "../../deploy/provision/apt.mjs";
+import { retryCertificate } from "../../manager/api/routes/retry-certificates.js";
 import { findRecord } from "../../manager/records/core/read-records.js";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../shared/core/time.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
@@ -47,7 +48,7 @@ function problem(world: KeeperWorld, text: string): Promise<void> {
 }
 
 const isValidation = ({ headers }: { headers: { "user-agent"?: string | undefined } }): boolean =>
-  headers["user-agent"] !== undefined;
+  headers["user-agent"] !== "skep-name-check";
 
 describeIf("certificates from Pebble", hasApt() ? undefined : "there is no apt", () => {
   test("each name gets one order from one account, and no key is shown", async () => {
@@ -206,6 +207,25 @@ describeIf("certificates from Pebble", hasApt() ? undefined : "there is no apt",
     await issued(world);
     expect(world.actions()).toEqual(["failed", "issued", "issued"]);
   });
+
+  releaseTest(
+    "a port that is closed only for the authority is named, and a retry ends the wait",
+    async () => {
+      await using world = await KeeperWorld.create(systemClock);
+      await using pebble = await startPebble(world);
+      world.intercept = (request) => {
+        if (isValidation(request)) request.socket.destroy();
+        return undefined;
+      };
+      await world.route(ROUTE);
+      await world.elect();
+      await problem(world, "open port 80 of 127.0.0.1");
+      world.intercept = () => undefined;
+      await world.store.update((tx) => retryCertificate(tx, HOST));
+      await issued(world);
+      expect([pebble.orders(), world.actions()]).toEqual([{ [HOST]: 2 }, ["failed", "issued"]]);
+    },
+  );
 
   releaseTest("the authority is not contacted until the name leads to the routers", async () => {
     await using world = await KeeperWorld.create(systemClock);

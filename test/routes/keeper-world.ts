@@ -37,6 +37,7 @@ export class KeeperWorld implements AsyncDisposable {
   addresses: readonly string[] = ["127.0.0.1"];
   lookups = 0;
   port = 0;
+  httpsPort = 0;
   /** Sees each request to the router, and may return another answer. */
   intercept: (request: IncomingMessage) => string | undefined = () => undefined;
   readonly #clock: Clock;
@@ -105,6 +106,7 @@ export class KeeperWorld implements AsyncDisposable {
       logger,
       acmeProgram: ACME_CLIENT,
       httpPort: this.port,
+      httpsPort: this.httpsPort || this.port,
       resolve: () => {
         this.lookups++;
         return Promise.resolve(this.addresses);

@@ -32,9 +32,14 @@ export function serveCertificateRetry(app: FastifyInstance, context: ApiContext)
     const writer = writerFor(request, context, ROUTER_SECRET_PREFIX);
     const hosts = await writer.update(({ atMs, view }) => dueHosts(view, Name, atMs));
     const Certificates: Retried[] = [];
-    await updateInBatches(writer, hosts, (tx, host) => void Certificates.push(retry(tx, host)), {
-      signal: NEVER,
-    });
+    await updateInBatches(
+      writer,
+      hosts,
+      (tx, host) => void Certificates.push(retryCertificate(tx, host)),
+      {
+        signal: NEVER,
+      },
+    );
     return { Certificates };
   });
 }
@@ -57,7 +62,7 @@ function dueHosts(view: StoreView, name: string | undefined, wallMs: number): st
   return [...new Set(due.map(({ host }) => host))].sort();
 }
 
-function retry(tx: Transaction, host: string): Retried {
+export function retryCertificate(tx: Transaction, host: string): Retried {
   const state = acmeState(tx.view).of(host);
   const plan = planRetry(state, tx.atMs);
   if (plan.kind === "limited") return { Name: host, LimitedUntil: formatTime(plan.untilMs) };

@@ -5,24 +5,30 @@
 import { randomBytes } from "node:crypto";
 import { lookup } from "node:dns/promises";
 import { setMaxListeners } from "node:events";
-import { get } from "node:http";
-import { BlockList, isIPv6 } from "node:net";
+import { BlockList, isIPv4, isIPv6 } from "node:net";
 
 import { Limiter } from "../../../shared/async/limiter.js";
 import { abortable, childController } from "../../../shared/async/signals.js";
-import { SECOND_MS } from "../../../shared/core/time.js";
-import { CHALLENGE_PATH, HTTP_PORT } from "../../../shared/model/router.js";
+import { CHALLENGE_PATH, HTTP_PORT, HTTPS_PORT } from "../../../shared/model/router.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import { type Answer, judgeAnswers, type Verdict } from "./core/check-verdict.js";
+import { fetchChallenge, type Fetched } from "./fetch-challenge.js";
 
 export interface NameCheckOptions {
   readonly clock: Clock;
-  /** For tests. The defaults are port 80 and the system's resolver. */
+  /** For tests. The defaults are the ports 80 and 443, and the system's resolver. */
   readonly httpPort?: number;
+  readonly httpsPort?: number;
   readonly resolve?: (host: string) => Promise<readonly string[]>;
 }
 
-const TIMEOUT_MS = 3 * SECOND_MS;
+interface Check extends Required<NameCheckOptions> {
+  readonly expected: string;
+  readonly signal: AbortSignal;
+}
+
+/** As for Let's Encrypt (https://letsencrypt.org/docs/challenge-types/). */
+const REDIRECTS_MAX = 10;
 const ADDRESSES_MAX = 32;
 
 /** Clouds serve the credentials of a host on these. */
@@ -31,11 +37,22 @@ FORBIDDEN.addSubnet("169.254.0.0", 16);
 FORBIDDEN.addSubnet("fe80::", 10, "ipv6");
 FORBIDDEN.addSubnet("fd00:ec2::", 32, "ipv6");
 
+/** A redirect chooses the path too, so it must not lead to what only the leader's host can reach. */
+const LOOPBACK = new BlockList();
+LOOPBACK.addSubnet("127.0.0.0", 8);
+LOOPBACK.addSubnet("0.0.0.0", 8);
+LOOPBACK.addSubnet("::", 127, "ipv6");
+
 /** Node runs two lookups at once. Slow names must leave one for the addresses of other managers. */
 const lookups = new Limiter(1);
 
 export function isForbidden(address: string): boolean {
   return FORBIDDEN.check(address, isIPv6(address) ? "ipv6" : "ipv4");
+}
+
+export function entersLoopback(from: string, to: string): boolean {
+  const isLoopback = (one: string): boolean => LOOPBACK.check(one, isIPv6(one) ? "ipv6" : "ipv4");
+  return isLoopback(to) && !isLoopback(from);
 }
 
 /** @throws the signal's reason */
@@ -45,67 +62,91 @@ export async function checkName(
   options: NameCheckOptions,
   signal: AbortSignal,
 ): Promise<Verdict> {
-  const { httpPort = HTTP_PORT, resolve = resolveBySystem } = options;
-  let addresses: readonly string[];
+  const {
+    clock,
+    httpPort = HTTP_PORT,
+    httpsPort = HTTPS_PORT,
+    resolve = resolveBySystem,
+  } = options;
+  using requests = childController(signal);
+  setMaxListeners(2 * ADDRESSES_MAX, requests.signal);
+  const token = randomBytes(32).toString("base64url");
+  const expected = `${token}.${suffix}`;
+  const check = { clock, httpPort, httpsPort, resolve, expected, signal: requests.signal };
+  const addresses = await addressesOf(host, check);
+  if (typeof addresses === "string")
+    return { problem: `${host} cannot be resolved (${addresses})` };
+  const url = `http://${host}${CHALLENGE_PATH}${token}`;
+  if (!URL.canParse(url)) return { problem: `${host} is not a valid host name`, isFinal: true };
+  const answers = await Promise.all(addresses.map((one) => follow(new URL(url), one, check)));
+  signal.throwIfAborted();
+  return judgeAnswers(host, httpPort, answers);
+}
+
+/** @returns the code of the error if the resolver fails */
+async function addressesOf(host: string, { resolve, signal }: Check): Promise<string[] | string> {
   try {
-    addresses = await abortable(
+    const addresses = await abortable(
       lookups.run(() => resolve(host), signal),
       signal,
     );
+    return [...new Set(addresses)].sort().slice(0, ADDRESSES_MAX);
   } catch (cause) {
     signal.throwIfAborted();
     const { code = "no code" } = cause as NodeJS.ErrnoException;
-    if (code !== "ENOTFOUND") return { problem: `${host} cannot be resolved (${code})` };
-    addresses = [];
+    return code === "ENOTFOUND" ? [] : code;
   }
-  using deadline = childController(signal);
-  setMaxListeners(ADDRESSES_MAX, deadline.signal);
-  const timer = options.clock.after(TIMEOUT_MS, () => deadline.abort());
-  const asked = [...new Set(addresses)].sort().slice(0, ADDRESSES_MAX);
-  const answers = await Promise.all(
-    asked.map((address) => ask({ address, port: httpPort, host, suffix }, deadline.signal)),
-  );
-  timer.cancel();
-  signal.throwIfAborted();
-  return judgeAnswers(host, httpPort, answers);
 }
 
 async function resolveBySystem(host: string): Promise<string[]> {
   return (await lookup(host, { all: true })).map(({ address }) => address);
 }
 
-function ask(
-  { address, port, host, suffix }: { address: string; port: number; host: string; suffix: string },
-  signal: AbortSignal,
-): Promise<Answer> {
-  if (isForbidden(address))
-    return Promise.resolve({ address, kind: "wrong", detail: "link-local, not contacted" });
-  const token = randomBytes(32).toString("base64url");
-  const expected = `${token}.${suffix}`;
-  return new Promise((resolve) => {
-    const end = (kind: Answer["kind"], detail: string): void => {
-      resolve({ address, kind, detail });
-      request.destroy();
-    };
-    const fail = ({ code = "no code" }: NodeJS.ErrnoException): void => {
-      if (code.startsWith("HPE_")) end("wrong", "not HTTP");
-      else end("dead", signal.aborted ? "timeout" : code);
-    };
-    const path = CHALLENGE_PATH + token;
-    const request = get(
-      { host: address, port, path, headers: { host }, agent: false, signal },
-      (response) => {
-        let body = "";
-        const judge = (): void =>
-          end(body.trimEnd() === expected ? "right" : "wrong", "another text");
-        response.on("error", fail).on("end", judge);
-        response.on("data", (chunk: Buffer) => {
-          body += chunk.toString();
-          if (body.length > 2 * expected.length) judge();
-        });
-        if (response.statusCode !== 200) end("wrong", `status ${response.statusCode ?? 0}`);
-      },
-    );
-    request.on("error", fail).on("close", () => setImmediate(end, "dead", "closed"));
-  });
+/** A redirect to the same name stays with the address, so that each address is tested to the end. */
+async function follow(first: URL, address: string, check: Check): Promise<Answer> {
+  const wrong = (detail: string): Answer => ({ address, kind: "wrong", detail });
+  let fetched = await ask(first, address, check);
+  for (let redirects = 0; fetched.kind === "redirect"; redirects++) {
+    if (redirects === REDIRECTS_MAX) return wrong(`more than ${REDIRECTS_MAX} redirects`);
+    const { url } = fetched;
+    const refusal = refusalOf(url, check);
+    if (refusal !== undefined) return wrong(`a redirect to ${refusal}`);
+    fetched = await (url.hostname === first.hostname
+      ? ask(url, address, check)
+      : askOtherName(url, address, check));
+    if (fetched.kind === "dead" || fetched.kind === "wrong")
+      return wrong(`after a redirect to port ${portOf(url, check)}: ${fetched.detail}`);
+  }
+  return { address, ...fetched };
+}
+
+/** What Let's Encrypt does not follow. */
+function refusalOf(url: URL, check: Check): string | undefined {
+  if (!["http:", "https:"].includes(url.protocol)) return "neither HTTP nor HTTPS";
+  if (![check.httpPort, check.httpsPort].includes(portOf(url, check)))
+    return `a port other than ${HTTP_PORT} and ${HTTPS_PORT}`;
+  return isIPv4(url.hostname) || url.hostname.startsWith("[") ? "an IP address" : undefined;
+}
+
+function portOf({ port, protocol }: URL, { httpPort, httpsPort }: Check): number {
+  if (port !== "") return Number(port);
+  return protocol === "https:" ? httpsPort : httpPort;
+}
+
+/** Tries one address of each family, as Let's Encrypt does. */
+async function askOtherName(url: URL, from: string, check: Check): Promise<Fetched> {
+  const addresses = await addressesOf(url.hostname, check);
+  let fetched: Fetched = { kind: "dead", detail: "its name cannot be resolved" };
+  if (typeof addresses === "string") return fetched;
+  if (addresses.some((to) => entersLoopback(from, to)))
+    return { kind: "wrong", detail: "loopback, not contacted" };
+  for (const address of [addresses.find(isIPv6), addresses.find(isIPv4)])
+    if (address !== undefined && fetched.kind === "dead") fetched = await ask(url, address, check);
+  return fetched;
+}
+
+async function ask(url: URL, address: string, check: Check): Promise<Fetched> {
+  if (isForbidden(address)) return { kind: "wrong", detail: "link-local, not contacted" };
+  const { clock, expected, signal } = check;
+  return await fetchChallenge({ url, address, port: portOf(url, check), expected }, clock, signal);
 }

@@ -8,8 +8,7 @@ import { HTTP_PORT, HTTPS_PORT, ROUTER_FOLDER } from "../../../shared/model/rout
 import { withReplicaCookies } from "./caddy-affinity.js";
 import { ERROR_PAGES } from "./caddy-errors.js";
 import { type DirectivesOf, DROP_FINAL_DOT, namedRoutes, servedRoute } from "./caddy-handlers.js";
-import { UNHEALTHY } from "./caddy-health.js";
-import { challenge, redirectToHttps } from "./caddy-https.js";
+import { challenge, placeholderFor, securedOverHttp } from "./caddy-https.js";
 import { logAccess, logFailure, logging, SERVER_LOGS } from "./caddy-logging.js";
 import { answer, type Json } from "./caddy-responses.js";
 
@@ -23,11 +22,10 @@ export function caddyConfig(table: RouteTable, directivesOf: DirectivesOf): Json
   const plain = [false, true].flatMap((wildcards) => {
     const some = routes.filter((route) => isWildcard(route) === wildcards);
     const own = some.filter(({ scheme }) => scheme === "http");
-    return [
-      ...own.map(served),
-      ...redirectToHttps(some.filter(({ scheme }) => scheme === "https")),
-    ];
+    const secured = some.filter(({ scheme }) => scheme === "https");
+    return [...own.map(served), ...securedOverHttp(secured, table, served)];
   });
+  const placeholder = placeholderFor(secure);
   const load_pem = table.certificates.map(({ chainPem, id, keyPem }) => ({
     certificate: chainPem,
     key: keyPem,
@@ -37,13 +35,20 @@ export function caddyConfig(table: RouteTable, directivesOf: DirectivesOf): Json
     admin: { config: { persist: false } },
     logging: logging(table),
     apps: {
-      tls: { certificates: { load_pem }, disable_ocsp_stapling: true, disable_storage_clean: true },
+      ...placeholder.apps,
+      tls: {
+        ...placeholder.tls,
+        certificates: { load_pem, ...placeholder.certificates },
+        disable_ocsp_stapling: true,
+        disable_storage_clean: true,
+      },
       http: {
         servers: {
-          http: server(HTTP_PORT, table, [UNHEALTHY, challenge(table), ...plain]),
+          http: server(HTTP_PORT, table, [challenge(table), ...plain]),
           https: {
-            ...server(HTTPS_PORT, table, secure.map(served)),
-            tls_connection_policies: connectionPolicies(secure),
+            ...server(HTTPS_PORT, table, [challenge(table), ...secure.map(served)]),
+            // The last policy makes the port speak TLS before the first route.
+            tls_connection_policies: [...connectionPolicies(secure), ...placeholder.policies, {}],
           },
         },
       },
@@ -113,7 +118,7 @@ const RECONNECT: Json = {
   handle: [{ handler: "headers", response: { set: { Connection: ["close"] } } }],
 };
 
-/** Several certificates may cover a name. The last policy makes the port speak TLS before the first. */
+/** Several certificates may cover a name. */
 function connectionPolicies(routes: readonly ServedRoute[]): Json[] {
   const byHost = new Map(routes.map(({ certificateId, host }) => [host, certificateId]));
   const policies = new Map<string, { match: { sni: string[] }; certificate_selection: Json }>();
@@ -127,5 +132,5 @@ function connectionPolicies(routes: readonly ServedRoute[]): Json[] {
     policy.match.sni.push(host);
     policies.set(key, policy);
   }
-  return [...policies.values(), {}];
+  return [...policies.values()];
 }
