@@ -33,6 +33,19 @@ export function floatingProblems(addresses: readonly FloatingAddressStatus[] = [
   );
 }
 
+/** The plan of a deployment cannot have these warnings, because it is made without the data of secrets. */
+export async function warnOfChains(
+  { client, stderr }: CommandContext,
+  specs: readonly ServiceSpec[],
+): Promise<void> {
+  const users = specs.filter((spec) => routesOf(spec).some(({ tls }) => tls.kind === "own"));
+  if (users.length === 0) return;
+  const { Routes = [] } = (await unless("failed", client.request("GET /skep/v1/routes"))) ?? {};
+  const own = Routes.filter(({ ServiceName }) => users.some(({ Name }) => Name === ServiceName));
+  for (const warning of new Set(own.flatMap(({ Certificate }) => Certificate.ChainWarning ?? [])))
+    printLine(stderr, `WARNING: ${printable(warning)}`);
+}
+
 /** Only the routes of these specs are awaited; without any, no request is made. */
 export interface RouteWait {
   readonly specs: readonly (ServiceSpec | undefined)[];
@@ -64,11 +77,13 @@ export async function waitForRoutes(
   if (refused.length > 0) throw new PartialFailureError(refused);
   const failing = list.FloatingAddresses?.filter(({ State }) => State === "failing");
   const warnings = [...routerProblems(list), ...floatingProblems(failing)];
-  for (const { Problems, ServiceName, State, URL } of list.Routes) {
+  for (const { Certificate, Problems, ServiceName, State, URL } of list.Routes) {
+    // The command has printed this warning before its wait.
+    const problems = Problems.filter((one) => one !== Certificate.ChainWarning);
     if (!wait.isQuiet) printLine(stdout, `${ServiceName} is routed at ${URL}`);
     const subject = State === "ready" ? URL : `${URL} is ${State}`;
-    if (State !== "ready" || Problems.length > 0)
-      warnings.push(printable(`${subject}: ${Problems.join("; ") || "see `skep route ls`"}`));
+    if (State !== "ready" || problems.length > 0)
+      warnings.push(printable(`${subject}: ${problems.join("; ") || "see `skep route ls`"}`));
   }
   for (const warning of warnings) printLine(stderr, `WARNING: ${warning}`);
   return list;

@@ -2,7 +2,7 @@
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { isRouted } from "../../shared/model/route.js";
 import { type CommandContext, printLine } from "../context.js";
-import { waitForRoutes } from "../operations/routes.js";
+import { waitForRoutes, warnOfChains } from "../operations/routes.js";
 import { unless } from "../optional-answer.js";
 import { printAddresses, printRoutes } from "./addresses.js";
 import { neededHostsLine } from "./needed-hosts.js";
@@ -22,6 +22,7 @@ export async function finishDeployment(
   { isDetached, output, specs, stack }: DeployedStack,
 ): Promise<void> {
   if (output === "summary") await printAddresses(context, stack);
+  await warnOfChains(context, specs);
   if (isDetached) {
     if (output === "summary") printRoutes(context, specs);
     return;

@@ -28,6 +28,6 @@ export const FileRotateResponse = reply(
     /** Names of jobs that keep an earlier version, because an update would run them again. */
     SkippedJobs: Type.Array(Text),
   },
-  {},
+  { Warnings: TextList },
 );
 export type FileRotateResponse = Static<typeof FileRotateResponse>;

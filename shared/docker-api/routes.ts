@@ -9,6 +9,8 @@ export const RouteCertificate = reply(
     /** These two are absent until there is a certificate. */
     Issuer: Text,
     NotAfter: Timestamp,
+    /** Intermediates are missing. The route's `Problems` have this too. */
+    ChainWarning: Text,
     /** With the source `acme`, since release 0.4.0. `done`: no new certificate is needed. */
     Order: reply({ State: choice("done", "pending", "failing") }, { Problem: Text }),
   },

@@ -27,6 +27,8 @@ export function rotateCommand(kind: "secret" | "config"): Command {
         body,
       });
       printLine(context.stdout, rotated.ID);
+      for (const warning of rotated.Warnings ?? [])
+        printLine(context.stderr, `WARNING: ${warning}`);
       for (const job of rotated.SkippedJobs)
         printLine(context.stderr, `${job} is a job and keeps the earlier version of ${reference}`);
       if (flags.detach === true) return;

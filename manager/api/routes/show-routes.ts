@@ -101,7 +101,7 @@ function showRoute(
   Tasks: string[],
   others: readonly Finding[],
 ): RouteStatus {
-  const { problem, served, state } = certificates.of(route);
+  const { chainWarning, problem, served, state } = certificates.of(route);
   const order = certificates.orderOf(route);
   const states = [state, ...others.map(([one]) => one)];
   const { target, tls } = route;
@@ -114,12 +114,16 @@ function showRoute(
     Certificate: {
       Source: tls.kind,
       ...(served && { Issuer: served.issuer, NotAfter: formatTime(served.notAfterMs) }),
+      ...(chainWarning !== undefined && { ChainWarning: chainWarning }),
       ...(tls.kind === "acme" && {
         Order: order ? { State: order.state, Problem: order.problem } : { State: "done" },
       }),
     },
     State: (["failing", "pending"] as const).find((one) => states.includes(one)) ?? "ready",
-    Problems: [...others.map(([, text]) => text), ...(problem === undefined ? [] : [problem])],
+    Problems: [
+      ...others.map(([, text]) => text),
+      ...[problem, chainWarning].filter((one) => one !== undefined),
+    ],
     Refusals: others.flatMap(([, text, kind]) => (kind === "refusal" ? text : [])),
   };
 }

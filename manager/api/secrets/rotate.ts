@@ -16,6 +16,7 @@ import { checkService } from "../access/check-tasks.js";
 import type { ApiContext } from "../api-context.js";
 import type { FileKind, StoredFile } from "../core/file-kind.js";
 import { findFile } from "../core/find-object.js";
+import { chainWarningsOfSecret } from "../routes/chain-warnings.js";
 import { checkSize, type FileData } from "./core/file-changes.js";
 import { planCleanup, planNewVersion, planServiceRotation, usersOf } from "./core/rotation.js";
 
@@ -74,6 +75,7 @@ export async function rotate(
   await writer.update((tx) => {
     for (const change of planCleanup(kind, tx.view, name)) tx.apply(change);
   });
+  const Warnings = kind.kind === "secret" ? chainWarningsOfSecret(store.committed, name) : [];
   return {
     ID: kind.byName(store.committed, name)?.id ?? "",
     Services: services.map(({ id, frame }) => ({
@@ -82,6 +84,7 @@ export async function rotate(
       Updated: updated.has(id),
     })),
     SkippedJobs: outdatedJobs.map(({ frame }) => serviceName(frame)),
+    ...(Warnings.length > 0 && { Warnings }),
   };
 }
 

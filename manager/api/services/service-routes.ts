@@ -23,6 +23,7 @@ import { selectServices, SERVICE_FILTERS } from "../core/select-objects.js";
 import { showSchedule } from "../core/show-schedule.js";
 import { idempotent, pathId, queryBoolean, queryText } from "../request-input.js";
 import { SerializedJson, serve } from "../route-handler.js";
+import { chainWarningsOfService } from "../routes/chain-warnings.js";
 import { serveCanaries } from "./canary-routes.js";
 import { planRebalanceRequest } from "./core/rebalance-request.js";
 import { planRunRequest } from "./core/run-request.js";
@@ -115,9 +116,12 @@ function applyRequest(
   const id = changedService(change);
   const before = tx.view.service(id);
   for (const one of [change, ...ofCredential]) tx.apply(one);
-  const warnings = serviceWarnings(tx.view, id, before);
-  if (replacesSpec && before)
-    warnings.push(...lostParts(tx.view, before, findService(tx.view, id)));
+  const after = findService(tx.view, id);
+  const warnings = [
+    ...serviceWarnings(tx.view, id, before),
+    ...chainWarningsOfService(tx.view, after),
+  ];
+  if (replacesSpec && before) warnings.push(...lostParts(tx.view, before, after));
   return warnings.length === 0 ? null : warnings;
 }
 

@@ -7,12 +7,15 @@ import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } fr
 import type { Secret } from "../../../shared/model/secret.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import { privateText } from "../../records/private-text.js";
+import { chainOf, issuerName } from "./chain.js";
 
 export interface KeyPair {
   /** The certificate of the key comes first. */
   readonly chainPem: string;
   readonly keyPem: string;
   readonly issuer: string;
+  /** See `Chain`. */
+  readonly missingIssuer: string | undefined;
   readonly names: readonly string[];
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
@@ -44,8 +47,8 @@ export function readKeyPair(text: string): KeyPair | string {
     return "has no private key in PEM format; it needs the chain and the key";
   try {
     return pairOf(
-      blocks.map((block) => new X509Certificate(block)),
-      createPrivateKey(keyBlock),
+      blocks.map((block) => new X509Certificate(rewrapped(block))),
+      createPrivateKey(rewrapped(keyBlock)),
     );
   } catch {
     // OpenSSL's messages name its own functions, and nothing that helps a user.
@@ -55,6 +58,13 @@ export function readKeyPair(text: string): KeyPair | string {
 
 export function covers({ names }: KeyPair, host: string): boolean {
   return names.includes(host) || names.includes(host.replace(/^[^.]+(?=\.)/, "*"));
+}
+
+/** Mail, web forms, YAML and JSON indent, join or escape the lines of a block. */
+function rewrapped(block: string): string {
+  const [, begin = "", body = "", end = ""] = block.split("-----");
+  const lines = body.replace(/\s|\\[nr]/g, "").match(/.{1,64}/g) ?? [];
+  return [`-----${begin}-----`, ...lines, `-----${end}-----`].join("\n");
 }
 
 function pairOf(chain: readonly X509Certificate[], given: KeyObject): KeyPair | string {
@@ -69,12 +79,12 @@ function pairOf(chain: readonly X509Certificate[], given: KeyObject): KeyPair | 
   if (leaf.serialNumber.startsWith("-"))
     return "has a certificate with a negative serial number, which Caddy cannot load";
   const names = (leaf.subjectAltName ?? "").toLowerCase().split(", ");
-  // Node has no text for an empty name.
-  const issuer = (leaf.issuer as string | undefined) ?? "";
+  const { certificates, missingIssuer } = chainOf(leaf, chain);
   return {
-    chainPem: [leaf, ...chain.filter((other) => other !== leaf)].join(""),
+    chainPem: certificates.join(""),
     keyPem: key.export({ type: "pkcs8", format: "pem" }).toString(),
-    issuer: (issuer.match(/(?<=^(?:O|CN)=).*/gm) ?? []).join(" "),
+    issuer: issuerName(leaf),
+    missingIssuer,
     names: names.filter((name) => name.startsWith("dns:")).map((name) => name.slice("dns:".length)),
     notBeforeMs: Date.parse(leaf.validFrom),
     notAfterMs: Date.parse(leaf.validTo),

@@ -28,6 +28,7 @@ export interface CertificateStatus {
   readonly state: "ready" | "pending" | "failing";
   /** That of a ready certificate is a warning. */
   readonly problem?: string;
+  readonly chainWarning?: string | undefined;
 }
 
 /** Why there is no new certificate yet. */
@@ -75,6 +76,14 @@ export function checkOwnCertificate(view: StoreView, { host, tls }: Route, wallM
   if (state === "failing") throw new InvalidArgumentError(`cannot serve ${host}: ${problem}`);
 }
 
+/** Browsers often find a missing intermediate themselves, so its absence goes unnoticed. */
+export function chainWarning(view: StoreView, name: string): string | undefined {
+  const secret = view.secretByName(name);
+  const pair = secret && keyPairOf(secret);
+  if (typeof pair !== "object" || pair.missingIssuer === undefined) return undefined;
+  return `the secret ${name} lacks the certificate of "${pair.missingIssuer}", and many clients refuse a chain without its intermediates; add it with \`skep secret rotate ${name}\``;
+}
+
 function ownStatus(view: StoreView, host: string, name: string, wallMs: number): CertificateStatus {
   const failing = (what: string): CertificateStatus => ({
     state: "failing",
@@ -89,7 +98,10 @@ function ownStatus(view: StoreView, host: string, name: string, wallMs: number):
     return failing(
       `has a certificate for ${pair.names.join(", ") || "no DNS name"}, not for ${host}`,
     );
-  const status = statusOf({ ...pair, id: secret.id }, wallMs);
+  const status = {
+    ...statusOf({ ...pair, id: secret.id }, wallMs),
+    chainWarning: chainWarning(view, name),
+  };
   if (wallMs < pair.notBeforeMs)
     return { ...status, problem: `the certificate is not valid until ${dateOf(pair.notBeforeMs)}` };
   if (status.problem === undefined) return status;
