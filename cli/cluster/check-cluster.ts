@@ -19,6 +19,7 @@ import {
   nameOf,
   testPorts,
 } from "./running-cluster.js";
+import { checkWebPorts } from "./web-ports.js";
 
 /** Prints a line for each subject. @throws PartialFailureError with all problems */
 export async function checkCluster(
@@ -58,12 +59,14 @@ export async function checkCluster(
       `${subject}: ${length === 0 ? "ok" : `${length} problem${length === 1 ? "" : "s"}`}`,
     );
   if (typeof found !== "string") fleet.print(await describeMargin(fleet, found));
+  const web = typeof found === "string" ? undefined : await checkWebPorts(fleet, installer, found);
+  for (const line of web?.lines ?? []) fleet.print(line);
   const untested =
     cluster?.nodes.filter(({ ID }) => !probed.some(({ nodeId }) => nodeId === ID)) ?? [];
   if (untested.length > 0) fleet.print(`ports not tested: ${untested.map(nameOf).join(", ")}`);
   const drained = cluster?.nodes.filter(({ Spec }) => Spec.Availability === "drain") ?? [];
   if (drained.length > 0) fleet.print(`drained: ${drained.map(nameOf).join(", ")}`);
-  const problems = Object.values(subjects).flat();
+  const problems = [...Object.values(subjects).flat(), ...(web?.problems ?? [])];
   if (problems.length > 0) throw new PartialFailureError(problems);
 }
 

@@ -118,6 +118,16 @@ export class SshHost {
     return started;
   }
 
+  /** The name or address that `ssh` connects to; undefined behind a jump host or a forwarded local port. */
+  async directHostname(): Promise<string | undefined> {
+    const { child } = this.#ssh(["-G"], ":");
+    child.stdin.end();
+    const settings = await text(child.stdout);
+    if (/^(proxyjump |proxycommand |hostname (localhost|127\.[\d.]+|::1)$)/m.test(settings))
+      return undefined;
+    return /^hostname (\S+)/m.exec(settings)?.[1];
+  }
+
   close(): void {
     this.client.close();
     for (const { child } of this.#running) child.kill();

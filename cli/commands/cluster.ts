@@ -161,7 +161,7 @@ const upgradeCommand = defineCommand({
 
 const checkCommand = defineCommand({
   name: "check",
-  summary: "Check the hosts, the ports between them, the certificates, and the managers",
+  summary: "Check the hosts, their ports, the certificates, and the managers",
   synopsis: "[OPTIONS] [[USER@]HOST[:PORT]...]",
   arguments: ANY_ARGUMENTS,
   flags: SUDO_FLAGS,

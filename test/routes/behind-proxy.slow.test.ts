@@ -95,7 +95,9 @@ describeIf("behind a proxy", hasApt() ? undefined : "there is no apt", () => {
       const caddy = await startCaddy();
       const routes = [served("a.test:1", LOCKED), served("b.test,redirect=https://a.test", HTTPS)];
       await caddy.load({ routes, challengeSuffix: "s" });
-      await eventuallyPasses(() => caddy.ask("https://a.test/"));
+      await eventuallyPasses(async () => {
+        await caddy.ask("https://a.test/");
+      });
       for (const [host, status] of Object.entries({ "a.test": 401, "b.test": 308 })) {
         expect((await caddy.ask(`https://${host}${CHALLENGE_PATH}t`)).text).toBe("t.s");
         expect((await caddy.ask(`https://${host}${CHALLENGE_PATH}t/x`)).status).toBe(status);

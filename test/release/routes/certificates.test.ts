@@ -11,6 +11,7 @@ import { chromiumObstacle, provideChromium } from "../../browser/chromium.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
 import { ADDRESS_OF, type Host, HOSTS } from "../../e2e/cluster/test-cluster.js";
 import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
+import { redirectingProxy, startHaproxy } from "../../routes/haproxy.js";
 import { Pebble } from "../../routes/pebble.js";
 import { RouteClient } from "../../routes/requests.js";
 import { createApp } from "../../routes/routed-app.js";
@@ -84,12 +85,11 @@ describeIf("certificates", condaObstacle(CADDY) ?? chromiumObstacle(), () => {
       const others = HOSTS.filter((host) => host !== leader);
       cluster.manager = others[0]!;
       const before = (await route())?.Certificate.NotAfter;
+      const orders = { ...pebble.orders(), [NAME]: number };
       await pointTo(OUTSIDE, others);
       await sh(OUTSIDE, STALL);
       await begin();
-      await expect
-        .poll(() => pebble.orders(), { timeout: LIFETIME_S * 1_000 })
-        .toEqual({ [NAME]: number });
+      await expect.poll(() => pebble.orders(), { timeout: LIFETIME_S * 1_000 }).toEqual(orders);
       await cluster.lab.cut(leader);
       await cluster.leaderAmong(others);
       await sh(OUTSIDE, "nft delete table ip stall");
@@ -104,7 +104,7 @@ describeIf("certificates", condaObstacle(CADDY) ?? chromiumObstacle(), () => {
             await client.get(`https://${NAME}/`, { from: OUTSIDE, to: ADDRESS_OF[host] }),
           ).toMatchObject({ status: 200 });
       });
-      expect(pebble.orders()).toEqual({ [NAME]: number });
+      expect(pebble.orders()).toEqual(orders);
     }
 
     test(
@@ -118,6 +118,48 @@ describeIf("certificates", condaObstacle(CADDY) ?? chromiumObstacle(), () => {
           stderr: expect.stringMatching(/shop.example.com.*(address|resolve)/),
         });
         expect(pebble.log).not.toMatch(/GET \/dir|POST /);
+      },
+    );
+
+    async function addRoute(name: string, to: Host): Promise<void> {
+      for (const host of [...HOSTS, OUTSIDE])
+        await sh(host, `echo ${cluster.lab.host(to).address} ${name} >>/etc/hosts`);
+      await skep("service", "update", "--detach", `--route-add=${name}:3000`, "web");
+    }
+
+    test("a name behind a proxy that redirects to HTTPS gets its certificate", LONG, async () => {
+      const name = "proxied.example.com";
+      const { address } = cluster.lab.host(OUTSIDE);
+      await startHaproxy(
+        redirectingProxy(address, [80, 443], `${ADDRESS_OF.host2}:443 ssl verify none`),
+        ["nsenter", `--target=${cluster.lab.daemonsOf(OUTSIDE).pidOf("dockerd")}`, "--net", "--"],
+      );
+      await addRoute(name, OUTSIDE);
+      await eventuallyPasses(async () =>
+        expect(await client.get(`https://${name}/`)).toMatchObject({ status: 200 }),
+      );
+      expect(pebble.orders()).toEqual({ [name]: 1 });
+      await skep("service", "update", "--detach", `--route-rm=${name}`, "web");
+    });
+
+    test(
+      "a port that is closed to the authority is named, and a retry ends the wait",
+      LONG,
+      async () => {
+        const name = "closed.example.com";
+        const advice = `open port 80 of host2 (${ADDRESS_OF.host2})`;
+        await sh(OUTSIDE, STALL.replace("drop", "reject with tcp reset"));
+        await addRoute(name, "host2");
+        await eventuallyPasses(async () => expect(await skep("route", "ls")).toContain(advice));
+        const retry = () => cluster.skepOn("host3").run(["route", "retry", name]);
+        expect(await retry()).toMatchObject({ code: 1, stderr: expect.stringContaining(advice) });
+        await sh(OUTSIDE, "nft delete table ip stall");
+        expect(await retry()).toMatchObject({
+          code: 0,
+          stdout: expect.stringContaining("has its certificate"),
+        });
+        expect(pebble.orders()[name]).toBe(3);
+        await skep("service", "update", "--detach", `--route-rm=${name}`, "web");
       },
     );
 

@@ -19,6 +19,7 @@ const THREE_MANAGERS = /^(host[123] Ready (Leader|Reachable)\n?){3}$/;
 /** What logins and the daemons write for themselves. */
 const UNRELATED = /^\/var\/(log|lib\/(sudo|systemd|skep\/))|\.sudo_as_admin_successful$/;
 const BLOCK = `nft 'table inet own { chain in { type filter hook input priority 0; ip saddr 192.0.2.1 udp dport 4789 drop; }; }'`;
+const CLOSE_HTTP = `nft 'table inet own { chain in { type filter hook input priority 0; tcp dport 80 drop; }; }'`;
 const UNBLOCK = "nft delete table inet own";
 
 let hosts: SshHosts;
@@ -163,7 +164,7 @@ describeIf("skep cluster", obstacle, () => {
       ]);
       expect(await hosts.on("host3", "ss --udp --listening --numeric")).toContain(":4789");
       expect(expectSuccess(await hosts.cluster("check"))).toContain(
-        "hosts: ok\nports: ok\nnodes: ok\ncertificates: ok\nmanagers: 1 of 3 may fail now\n",
+        "hosts: ok\nports: ok\nnodes: ok\ncertificates: ok\nmanagers: 1 of 3 may fail now\nports 80 and 443: ok\n",
       );
       await hosts.on("host3", BLOCK);
       await hosts.skep.output([
@@ -183,6 +184,32 @@ describeIf("skep cluster", obstacle, () => {
       );
       await hosts.on("host3", UNBLOCK);
     });
+
+    test(
+      "check names a closed port 80, and fails for it only once a route exists",
+      LONG,
+      async () => {
+        const finding = /cannot reach host2 at \S+ on 80\/tcp \(timeout\)/;
+        await hosts.skep.output(["client-cert", "revoke", "bob"]);
+        await hosts.on("host2", CLOSE_HTTP);
+        const output = expectSuccess(await hosts.cluster("check"));
+        expect(output).toContain("ports 80 and 443: 1 closed");
+        expect(output).toMatch(finding);
+        // This image is on the hosts, and its routers fail.
+        await hosts.skep.output(["router", "update", "--image", IMAGE]);
+        const flags = ["--name=site", "--replicas=0", "--route=a.test:80", "--no-resolve-image"];
+        await hosts.skep.output(["service", "create", "--detach", ...flags, IMAGE]);
+        await eventuallyPasses(async () =>
+          expect(await hosts.skep.output(["router", "ls"])).toContain("host2"),
+        );
+        expect(await hosts.cluster("check")).toMatchObject({
+          code: 1,
+          stderr: expect.stringMatching(finding),
+        });
+        await hosts.skep.output(["service", "rm", "site"]);
+        await hosts.on("host2", UNBLOCK);
+      },
+    );
 
     test("commands go through another manager while the first host is away", LONG, async () => {
       await hosts.on("host1", "ip link set eth0 down");

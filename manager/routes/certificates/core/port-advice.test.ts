@@ -11,7 +11,7 @@ const [A, B, LOST, IDLE] = ["192.0.2.1", "192.0.2.12", "192.0.2.3", "192.0.2.4"]
 const VIEW = {
   nodes: () =>
     Object.entries({ a: A, b: B, lost: LOST, idle: IDLE }).map(([id, address]) => ({
-      ...sampleNode({ id }),
+      ...sampleNode({ id, labels: id === "b" ? { "skep.public-address": "203.0.113.2" } : {} }),
       status: { address, state: id === "lost" ? "down" : "ready" },
     })),
   serviceByName: () => ({
@@ -33,6 +33,7 @@ test.each<[string, Partial<FailedAttempt>, string]>([
     "open port 80 of 2001:db8::1 to",
   ],
   ["timeout", { dead: [B] }, `open port 80 of b (${B}) to`],
+  ["timeout", { dead: ["203.0.113.2"] }, "open port 80 of b (203.0.113.2) to"],
   ["timeout", {}, `open port 80 of a (${A}), b (${B}) to`],
   ["timeout", { addresses: [] }, "open port 80 of the routers' hosts"],
   ["timeout", { dead: [LOST, IDLE] }, `lost (${LOST}) is down; idle (${IDLE}) has no router`],

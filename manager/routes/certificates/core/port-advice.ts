@@ -1,5 +1,6 @@
 /** Names the port and the hosts when the leader or the authority cannot connect to the routers. */
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { publicAddresses } from "../../../../shared/model/public-address.js";
 import { HTTP_PORT, HTTPS_PORT } from "../../../../shared/model/router.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -44,8 +45,8 @@ function open(port: number, hosts: string): string {
   return `open port ${port} of ${hosts} to the internet in each firewall`;
 }
 
-function addressesOf(node: Node): readonly string[] {
-  return [node.status.address];
+function addressesOf({ spec, status }: Node): readonly string[] {
+  return [status.address, ...(publicAddresses(spec.Labels, status.address) ?? [])];
 }
 
 function hasRouter(view: StoreView, { id }: Node): boolean {
