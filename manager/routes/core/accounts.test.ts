@@ -9,7 +9,7 @@ test.each([
   ["CORP\\jürgen", ["CORP\\jürgen"]],
   ["Rene\u0301e", ["Rene\u0301e", "Ren\u00e9e"]],
 ])("the user %j signs in as %j", (user, names) => {
-  const accounts = parseAccounts("users", `${user}:${HASH}\r\n`);
+  const accounts = parseAccounts("users", `# staff\r${user}:${HASH}\r\n`);
   expect(accounts.map(({ username }) => username)).toEqual(names);
 });
 

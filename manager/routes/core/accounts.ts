@@ -8,7 +8,7 @@ const ACCOUNT = /^(?<user>[^:]+):(?<password>\$2[aby]\$(?:0[4-9]|1[0-4])\$[./A-Z
 /** @param text of the route's secret @throws InvalidArgumentError without any of the text */
 export function parseAccounts(name: string, text: string): Account[] {
   const accounts = new Map<string, Account>();
-  for (const [at, line] of text.split("\n").entries()) {
+  for (const [at, line] of text.split(/\r\n?|\n/).entries()) {
     if (/^\s*(?:#|$)/.test(line)) continue;
     const { password = "", user = "" } = ACCOUNT.exec(line.trim())?.groups ?? {};
     const problem = userProblem(user.trim());
