@@ -236,6 +236,7 @@ test.each([
   ["image", "skep.internal/caddy", "the cluster has no image"],
   ["constraints", "node.role", "one operator"],
   ["trusted-proxies", "10.0.0.0/8\n10.1/16", "10.1/16 is not a range"],
+  ["drain-delay", "2h", "a duration from 1s to 1h"],
   ["acme-directory", "http://ca.test/dir", "not an HTTPS URL"],
   ["acme-email", "ann", "not an email address"],
   ["acme-roots", "-----BEGIN PRIVATE KEY-----\nYQ==\n-----END PRIVATE KEY-----", "without a key"],

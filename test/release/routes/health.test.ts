@@ -8,7 +8,7 @@ import { beforeAll, expect, test } from "vitest";
 import { SKEPD } from "../../../deploy/lab/built-programs.js";
 import { DEFAULT_ROUTER_IMAGE, HEALTH_PATH } from "../../../shared/model/router.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
-import { eventuallyPasses } from "../../e2e/eventually.js";
+import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
 import { RouteClient } from "../../routes/requests.js";
 import { CADDY, importRouterImage } from "../../routes/router-image.js";
 import { condaObstacle } from "../../setup/conda.mjs";
@@ -171,6 +171,10 @@ describeIf("the health of routers", condaObstacle(CADDY), () => {
           await skep("service update --detach --route-add=new.test:80,tls=off web");
           await answer(200, ["host5"], "/", "new.test");
           await skep("node update --availability=active host5");
+          // The new router does not wait for the old one to stop.
+          const list = "service ps --filter=node=host5 --format={{.DesiredState}} skep-router";
+          const wanted = async () => /Ready|Running/.exec(await skep(list))?.[0];
+          expect(await eventually("a new router", wanted)).toBe("Running");
           await recovered();
           await skep("router update --detach --constraint-add=node.hostname!=host5");
           await answer(503, ["host5"]);
