@@ -283,7 +283,7 @@ describeIf("the router", condaObstacle(CADDY), () => {
     );
 
     test("it runs on chosen nodes only, and returns after a power cut", LONG, async () => {
-      await skep("router", "update", "--constraint-add=node.hostname==host2");
+      await skep("router", "update", "--drain-delay=1s", "--constraint-add=node.hostname==host2");
       await eventuallyPasses(async () =>
         expect(await sh("host3", "ss -Hlnt sport 443; ls /dev/shm")).not.toMatch(/443|router/),
       );
