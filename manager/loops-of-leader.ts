@@ -1,6 +1,7 @@
 /** The loops that a manager starts in each term in which it leads. */
 import { fileURLToPath } from "node:url";
 
+import { run } from "./backups/helper-commands.js";
 import { ResticStorage } from "./backups/restic-storage.js";
 import type { Consensus, ConsensusOptions } from "./consensus/consensus.js";
 import { createBackup } from "./consensus/force-new-cluster.js";
@@ -69,6 +70,8 @@ export function loopsOfLeader(
       random: random.fork("certificates"),
       logger,
       acmeProgram,
+      runInTask: (container, command, signal) =>
+        run({ clock, signal, tunnels }, container, command),
     }),
     new OperationKeeper({
       store,

@@ -8,16 +8,32 @@ import * as x509 from "@peculiar/x509";
 export const KEY_ALGORITHM = { name: "ECDSA", namedCurve: "P-256" } as const;
 export const SIGNING_ALGORITHM = { ...KEY_ALGORITHM, hash: "SHA-256" } as const;
 
+const COMMON_NAME_LENGTH_MAX = 64;
+
 export interface KeyAndCsr {
   readonly keyPem: string;
   readonly csrPem: string;
 }
 
 /** Creates a key, which never leaves this host, and the request to certify it. */
-export async function createCertificateRequest(): Promise<KeyAndCsr> {
+export function createCertificateRequest(): Promise<KeyAndCsr> {
+  return createRequest({ name: [{ CN: ["skep"] }] }); // the issuer ignores the name
+}
+
+/** Creates a key, and the request to certify it for a host name. */
+export function createServerRequest(host: string): Promise<KeyAndCsr> {
+  return createRequest({
+    name: host.length <= COMMON_NAME_LENGTH_MAX ? [{ CN: [host] }] : [],
+    extensions: [new x509.SubjectAlternativeNameExtension([{ type: "dns", value: host }])],
+  });
+}
+
+async function createRequest(
+  subject: Pick<x509.Pkcs10CertificateRequestCreateParams, "extensions" | "name">,
+): Promise<KeyAndCsr> {
   const keys = await newKeys();
   const request = await x509.Pkcs10CertificateRequestGenerator.create({
-    name: [{ CN: ["skep"] }], // ignored by the issuer
+    ...subject,
     keys,
     signingAlgorithm: SIGNING_ALGORITHM,
   });

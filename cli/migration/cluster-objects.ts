@@ -9,6 +9,7 @@ import type { Secret } from "../../shared/docker-api/secret.js";
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
 import { isBackupHelper } from "../../shared/model/backup.js";
+import { isDnsChallenge } from "../../shared/model/dns-challenge.js";
 import { isKeepalived } from "../../shared/model/floating-address.js";
 import { isOneOff } from "../../shared/model/one-off.js";
 import { reservedPrefixOf } from "../../shared/model/reserved-secrets.js";
@@ -61,7 +62,8 @@ export async function readCluster(client: Client): Promise<ClusterObjects> {
           spec.Name !== ROUTER_SERVICE &&
           !isKeepalived(spec) &&
           !isBackupHelper(spec) &&
-          !isOneOff(spec),
+          !isOneOff(spec) &&
+          !isDnsChallenge(spec),
       )
       .map((service) => ({ service, spec: withNamedReferences(service.Spec, names) }))
       .toSorted((a, b) => compare(a.spec.Name, b.spec.Name)),

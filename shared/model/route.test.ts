@@ -54,7 +54,6 @@ test.each([
   ["a.test/a*:80", "a path is"],
   ["a.test/../a:80", "a path is"],
   ["a.test//a:80", "a path is"],
-  ["*.a.com:80", "no wildcard certificate"],
   ["a.com:80,tls=off,cert=a", "either cert or tls"],
   ["a.com:80,auth", "name of a secret"],
   ["a.com:80,auth=a,auth=b", "twice"],

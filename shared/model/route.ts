@@ -185,8 +185,6 @@ function parseTls(host: string, options: Options, refuse: Refuse): RouteTls {
   const kind = options.get("tls") ?? (LOCAL_HOST.test(host) ? "local" : "acme");
   if (kind !== "acme" && kind !== "local" && kind !== "off")
     return refuse("tls is acme, local or off");
-  if (kind === "acme" && host.startsWith("*"))
-    refuse("ACME issues no wildcard certificate over HTTP; add cert=SECRET or tls=local");
   return { kind };
 }
 

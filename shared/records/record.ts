@@ -8,6 +8,7 @@ import { checkShape } from "../docker-api/validate.js";
 import { AddressJobFacts } from "./address-job.js";
 import { RepositoryFacts } from "./backups.js";
 import { CERTIFICATE_KINDS } from "./certificates.js";
+import { DnsOrder } from "./dns-order.js";
 import { OneOffFacts } from "./one-off.js";
 import { RELEASE_KINDS } from "./releases.js";
 import { RouteHealthFacts } from "./route-health.js";
@@ -18,6 +19,7 @@ import { WebhookFacts } from "./webhook.js";
 /** The schema of the public part of each kind. The names are stored, so they never change. */
 const RECORD_KINDS = {
   ...CERTIFICATE_KINDS,
+  "dns-order": DnsOrder,
   ...RELEASE_KINDS,
   "address-job": AddressJobFacts,
   "one-off": OneOffFacts,

@@ -7,6 +7,7 @@ import { ACME_CLIENT } from "../../deploy/lab/built-programs.js";
 import type { ClusterEvent } from "../../manager/monitoring/events/core/cluster-event.js";
 import { describeChange } from "../../manager/monitoring/events/core/describe-change.js";
 import { CertificateKeeper } from "../../manager/routes/certificates/certificate-keeper.js";
+import type { DnsOrdersOptions } from "../../manager/routes/certificates/dns/dns-orders.js";
 import {
   type CertificateStatus,
   type RouteCertificates,
@@ -40,6 +41,8 @@ export class KeeperWorld implements AsyncDisposable {
   httpsPort = 0;
   /** Sees each request to the router, and may return another answer. */
   intercept: (request: IncomingMessage) => string | undefined = () => undefined;
+  /** `addLegoNode` replaces it. */
+  runInTask: DnsOrdersOptions["runInTask"] = () => Promise.reject(new Error("no node runs tasks"));
   readonly #clock: Clock;
   readonly #random = seededRandom("keeper");
   readonly #servers: Server[] = [];
@@ -105,6 +108,7 @@ export class KeeperWorld implements AsyncDisposable {
       random: this.#random,
       logger,
       acmeProgram: ACME_CLIENT,
+      runInTask: (...args) => this.runInTask(...args),
       httpPort: this.port,
       httpsPort: this.httpsPort || this.port,
       resolve: () => {

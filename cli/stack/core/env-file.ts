@@ -1,7 +1,8 @@
 /**
- * The one reader of files with lines of `NAME=value`. No message quotes a value or a line, which
+ * The variables of a file with lines of `NAME=value`. No message quotes a value or a line, which
  * may be a password or a part of a private key.
  */
+import { type Assignment, assignments, type EnvLines } from "../../../shared/core/env-lines.js";
 import {
   InterpolationError,
   RequiredVariableError,
@@ -11,28 +12,13 @@ import {
 import { ComposeFileError, located, type Problems } from "./problems.js";
 import type { Position } from "./yaml-tree.js";
 
-const EMPTY = /^\s*(#|$)/;
-const ASSIGNMENT = /^\s*(?:export\s+)?([\p{L}\p{N}_.[\]-]+)\s*(?:[=:]\s*(.*))?$/su;
-const RAW_ASSIGNMENT = /^\s*([^\s=]+)(?:=(.*))?$/s;
-/** A quoted value may continue on the next lines. */
-const QUOTED = /^(["'])((?:(?!\1)[^\\]|\\[^])*)\1[^\S\n]*(?:#.*)?(?=\n|$)/;
-const LITERALLY_QUOTED = /^(["'])([^]*?)\1[^\S\n]*(?:[ \t]#.*)?(?=\n|$)/;
-
 const ESCAPE = /\\(?:([abfnrtv$"\\])|0([0-3][0-7]{2}))/g;
 const ESCAPES: Readonly<Record<string, string>> = {
   ...{ a: "\x07", b: "\b", f: "\f", n: "\n", r: "\r", t: "\t", v: "\v" },
   $: "$$",
 };
 
-export interface EnvFile {
-  /** The file's name, for messages. */
-  readonly file: string;
-  /**
-   * - `compose` has `export`, comments, quotes, escapes and variables.
-   * - `literal` has no escapes and no variables, so that credentials can contain `\` and `$`.
-   * - `raw` takes everything after `=` as the value, as `docker run --env-file` does.
-   */
-  readonly format: "compose" | "literal" | "raw";
+export interface EnvFile extends Pick<EnvLines, "file" | "format"> {
   /** For `$NAME` and for a name alone; they take precedence over earlier lines of the file. */
   readonly variables: Variables;
   /** The variables of the files before this one; its own lines take precedence over them. */
@@ -48,7 +34,8 @@ export function parseEnvFile(text: string, source: EnvFile): Variables {
   const { earlier = [], variables, format, problems } = source;
   const found = new Map<string, string>();
   const known = new Map([...earlier, ...variables]);
-  for (const line of assignments(text, source)) {
+  const warn = problems.warn.bind(problems);
+  for (const line of assignments(text, { ...source, refuse, warn })) {
     const { name, value: written } = line;
     const change = changedReading(line, format);
     if (change !== undefined) problems.warn(line.at, `the value of ${name} ${change}`);
@@ -62,56 +49,8 @@ export function parseEnvFile(text: string, source: EnvFile): Variables {
   return found;
 }
 
-interface Assignment {
-  readonly at: Position;
-  readonly name: string;
-  /** All of its lines, as they are written. */
-  readonly text: string;
-  /** Without its quotes and its comment; undefined for a name alone. */
-  readonly value: string | undefined;
-  readonly quote?: string | undefined;
-}
-
-function* assignments(text: string, { file, format, problems }: EnvFile): Generator<Assignment> {
-  for (let rest = text, line = 1; rest !== ""; line += 1) {
-    const [first = ""] = rest.split("\n", 1);
-    let { length } = first;
-    if (!EMPTY.test(first)) {
-      const at = { file, line };
-      const [, name, value] = (format === "raw" ? RAW_ASSIGNMENT : ASSIGNMENT).exec(first) ?? [];
-      if (name === undefined || (format === "literal" && value === undefined)) {
-        const hint = /^\s*[^\s=]+\s[^=]*=/.test(first) ? ", without white space in the name" : "";
-        throw new ComposeFileError(located(at, `expected NAME=value${hint}`));
-      }
-      if (format === "raw" || value === undefined) yield { at, name, text: first, value };
-      else if (!/^["']/.test(value))
-        yield withoutComment({ at, name, text: first, value }, problems);
-      else {
-        const [whole, quote, inner] = quoted(rest.slice(length - value.length), format, at);
-        length += whole.length - value.length;
-        yield { at, name, text: rest.slice(0, length), value: inner, quote };
-        line += whole.split("\n").length - 1;
-      }
-    }
-    rest = rest.slice(length + 1);
-  }
-}
-
-function quoted(text: string, format: EnvFile["format"], at: Position): RegExpExecArray {
-  const found = (format === "literal" ? LITERALLY_QUOTED : QUOTED).exec(text);
-  if (found !== null) return found;
-  const expected = `a value that begins with ${text.charAt(0)} must end with ${text.charAt(0)}`;
-  throw new ComposeFileError(located(at, `${expected}, and only a comment can follow`));
-}
-
-function withoutComment(
-  { at, name, text, value = "" }: Assignment,
-  problems: Problems,
-): Assignment {
-  const comment = /[ \t]#/.exec(value);
-  if (comment?.[0] === "\t#")
-    problems.warn(at, `Compose takes a comment after a tab as a part of ${name}: use a space`);
-  return { at, name, text, value: value.slice(0, comment?.index).trimEnd() };
+function refuse(at: Position, message: string): never {
+  throw new ComposeFileError(located(at, message));
 }
 
 /** A password that an upgrade changes would lock a service out of its database. */

@@ -9,6 +9,7 @@ import { checkNotReserved, type ReservedPrefix } from "../../../shared/model/res
 import { checkDeploymentRuns } from "../../releases/deployments.js";
 import type { StoreWriter } from "../../store/store-access.js";
 import type { ApiContext } from "../api-context.js";
+import { checkDnsSecret } from "../routes/check-dns-challenges.js";
 import { checkRouterObjects } from "../routes/check-routes.js";
 import { auditedClient, clientOf } from "./api-client.js";
 import { checkServiceChanges } from "./check-service-changes.js";
@@ -36,6 +37,7 @@ export function writerFor(
           if (type === "secret")
             for (const secret of [before, after]) checkNotReserved(secret?.spec.Name, ownSecrets);
         checkRouterObjects(view, changes, tx.atMs);
+        checkDnsSecret(view, changes, client.role);
         checkServiceChanges(view, changes, client);
         for (const change of describeChanges(view, changes))
           tx.record({ ...auditedClient(request), ...change, outcome: "done", attempts: 1 });

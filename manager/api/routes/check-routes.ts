@@ -36,6 +36,7 @@ import { isInvalidPunycode, readRouteFiles } from "../../routes/route-files.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
+import { checkWildcard } from "./check-dns-challenges.js";
 
 /** The table of routes is one message, which also has a certificate for each name. */
 const FILES_BYTES_MAX = 4 * MIB;
@@ -133,6 +134,7 @@ function checkClaims(
     certificates.set(host, ofHost.set(tlsOption(one.route), one));
   }
   for (const route of added) {
+    checkWildcard(view, route);
     if (isInvalidPunycode(route))
       refuse(`the host name ${route.host} is not a valid international name`);
     const same = byAddress.get(routeAddress(route)) ?? [];

@@ -16,6 +16,7 @@ import { withStoredImage } from "../../images/core/image-use.js";
 import { routerService } from "../../routes/core/claimed-routes.js";
 import { checkFloatingAddresses } from "../../routes/floating/core/check-floating.js";
 import type { StoreView } from "../../store/core/view.js";
+import { checkDnsSettings } from "./check-dns-challenges.js";
 
 /**
  * @returns the spec, in which an image of the cluster has its digest: operators can push under its name
@@ -34,7 +35,8 @@ export function acceptRouterSettings<Spec extends SwarmSpec>(view: StoreView, sp
     if (problem) throw new InvalidArgumentError(`invalid label ${setting.label}: ${problem}`);
   }
   checkFloatingAddresses(view, routerSettings(spec));
-  const images = [ROUTER_LABELS.image, ROUTER_LABELS.floatingImage]
+  checkDnsSettings(view, spec);
+  const images = [ROUTER_LABELS.image, ROUTER_LABELS.floatingImage, ROUTER_LABELS.acmeDnsImage]
     .filter((label) => label in changed)
     .map((label) => {
       const { ContainerSpec } = withStoredImage(view, {

@@ -1,4 +1,5 @@
 /** Decides which events of the cluster are notifications, and puts them into words. */
+import { isDnsChallenge } from "../../../shared/model/dns-challenge.js";
 import type { ServiceId, TaskId } from "../../../shared/model/ids.js";
 import { isOneOff } from "../../../shared/model/one-off.js";
 import { operationNoun } from "../../../shared/model/operation-noun.js";
@@ -107,6 +108,8 @@ function lastAttemptOfJob(task: Task | undefined, view: StoreView): Notification
   if (task === undefined || service === undefined || !isJob(service.frame)) return undefined;
   // A run of a schedule has an event of its own, and a one-off task reports to its user.
   if (task.run !== undefined || isOneOff(service.frame)) return undefined;
+  // The failure of lego is an event of its certificate.
+  if (isDnsChallenge(service.frame)) return undefined;
   if (task.revision !== service.revision || !shouldRun(task.desired)) return undefined;
   const policy = view.revision(service.id, task.revision)?.template.RestartPolicy ?? {};
   const atMs = task.updatedAtMs;

@@ -4,6 +4,7 @@
  */
 import { MINUTE_MS } from "../../../shared/core/time.js";
 import { isBackupHelper } from "../../../shared/model/backup.js";
+import { isDnsChallenge } from "../../../shared/model/dns-challenge.js";
 import { isOneOff } from "../../../shared/model/one-off.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
@@ -30,7 +31,12 @@ export function stalledDeployment(
   view: StoreView,
   wallMs: number,
 ): Notification | undefined {
-  if (isUpdatePaused(service.update) || isBackupHelper(service.frame) || isOneOff(service.frame))
+  if (
+    isUpdatePaused(service.update) ||
+    isBackupHelper(service.frame) ||
+    isOneOff(service.frame) ||
+    isDnsChallenge(service.frame)
+  )
     return undefined;
   // The services of a stack are checked at the same moment, and reading all of their tasks would block the manager.
   const { all, running } = view.countTasksOfService(service.id);

@@ -12,7 +12,7 @@ import { HOUR_MS } from "../../../shared/core/time.js";
 import { assert } from "../../../shared/errors/assert.js";
 import type { FailedCheck } from "../../../shared/records/certificates.js";
 import { ControlLoop } from "../../loops/control-loop.js";
-import { findRecord } from "../../records/core/read-records.js";
+import { findRecord, listRecords } from "../../records/core/read-records.js";
 import { privateText } from "../../records/private-text.js";
 import { createRecord, updateRecord } from "../../records/write-records.js";
 import {
@@ -26,19 +26,15 @@ import { replacedId } from "./certificate-id.js";
 import { type NameState, nextCheck, nextStep } from "./core/attempts.js";
 import { judgeRouters } from "./core/check-verdict.js";
 import { withPortAdvice } from "./core/port-advice.js";
+import { mayBegin } from "./dns/core/plan-order.js";
+import { DNS_POLL_MS, DnsOrders, type DnsOrdersOptions } from "./dns/dns-orders.js";
 import { checkName, type NameCheckOptions } from "./name-check.js";
 import { acmeState } from "./name-state.js";
 import { noteStatus } from "./note-status.js";
-import {
-  checkIssued,
-  countOrder,
-  type OrderOptions,
-  storeCertificate,
-  storeFailure,
-} from "./order-results.js";
+import { checkIssued, countOrder, storeCertificate, storeFailure } from "./order-results.js";
 import { RenewalPoller } from "./renewal-poller.js";
 
-export type AcmeOrdersOptions = NameCheckOptions & OrderOptions;
+export type AcmeOrdersOptions = NameCheckOptions & DnsOrdersOptions;
 
 /** Checks mostly wait. Each program is a process of Node. */
 const NAMES_AT_ONCE = 16;
@@ -50,12 +46,14 @@ interface Attempt extends NameState {
   readonly email: string;
   readonly roots: string;
   readonly binding: string;
+  readonly usesDns: boolean;
   readonly signal: AbortSignal;
 }
 
 export class AcmeOrders {
   readonly #options: AcmeOrdersOptions;
   readonly #loop: ControlLoop<string>;
+  readonly #dns: DnsOrders;
   readonly #renewals: RenewalPoller;
   readonly #programs = new Limiter(PROGRAMS_AT_ONCE);
   /** All names share one account. */
@@ -65,6 +63,7 @@ export class AcmeOrders {
 
   constructor(options: AcmeOrdersOptions) {
     this.#options = options;
+    this.#dns = new DnsOrders(options);
     this.#renewals = new RenewalPoller(options, (host) => this.#loop.enqueue(host));
     this.#loop = new ControlLoop({
       name: "ACME orders",
@@ -72,6 +71,12 @@ export class AcmeOrders {
       logger: options.logger,
       concurrency: NAMES_AT_ONCE,
       reconcile: async (host, signal) => {
+        const open = findRecord(options.store.committed, "dns-order", host);
+        if (open !== undefined) {
+          await this.#dns.advance(open, this.#hosts, signal);
+          this.#loop.enqueueAfter(host, DNS_POLL_MS);
+          return;
+        }
         if (!this.#hosts.has(host)) return;
         const delayMs = await this.#advance(host, signal);
         if (delayMs === 0) this.#loop.enqueue(host);
@@ -93,12 +98,14 @@ export class AcmeOrders {
 
   /** Sets the names. Known ones keep their schedule, unless the settings have changed. */
   keep(hosts: readonly string[]): void {
-    const { check, directory, settings } = acmeState(this.#options.store.committed).of("");
-    const all = [check, directory, settings].join();
+    const view = this.#options.store.committed;
+    const { version } = acmeState(view);
     for (const host of hosts)
-      if (all !== this.#settings || !this.#hosts.has(host)) this.#loop.enqueue(host);
+      if (version !== this.#settings || !this.#hosts.has(host)) this.#loop.enqueue(host);
     this.#hosts = new Set(hosts);
-    this.#settings = all;
+    this.#settings = version;
+    // An open order is ended even if its route is gone.
+    for (const { key } of listRecords(view, "dns-order")) this.#loop.enqueue(key);
     this.#renewals.keep(hosts);
   }
 
@@ -117,11 +124,12 @@ export class AcmeOrders {
       if (state.name?.facts.check) await this.#noteCheck(host, undefined);
       return Math.max(1, step.untilMs - clock.wallMs());
     }
+    const usesDns = before.usesDns(host);
     const checked =
-      state.check === "on"
+      state.check === "on" && !usesDns
         ? await checkName(host, before.suffix, this.#options, signal)
         : undefined;
-    const verdict = judgeRouters(store.committed, checked, clock.wallMs());
+    const verdict = usesDns ? { dead: [] } : judgeRouters(store.committed, checked, clock.wallMs());
     if ("problem" in verdict) {
       const { check, delayMs } = nextCheck(state.name?.facts.check, verdict, clock.wallMs());
       if (JSON.stringify(check) !== JSON.stringify(state.name?.facts.check))
@@ -129,13 +137,16 @@ export class AcmeOrders {
       return delayMs;
     }
     if (state.name?.facts.check) await this.#noteCheck(host, undefined);
+    if (usesDns && !mayBegin(store.committed, host, clock.wallMs())) return DNS_POLL_MS;
     await (step.kind === "register" ? this.#registrations : this.#programs).run(async () => {
       const now = acmeState(store.committed);
       const { acmeEmail: email, acmeRoots: roots, acmeBinding: binding } = now.settings;
-      const attempt = { ...now.of(host), host, email, roots, binding, signal };
+      const attempt = { ...now.of(host), host, email, roots, binding, usesDns, signal };
       // Another name may have created the account, or used up the orders.
       const isSame =
-        now.suffix === before.suffix && nextStep(attempt, clock.wallMs()).kind === step.kind;
+        now.suffix === before.suffix &&
+        now.version === before.version &&
+        nextStep(attempt, clock.wallMs()).kind === step.kind;
       if (!isSame || !this.#hosts.has(host)) return;
       const failure = await this.#take(step.kind, attempt);
       if (failure) await this.#fail(step.kind, attempt, { ...failure, ...verdict });
@@ -146,6 +157,7 @@ export class AcmeOrders {
   async #take(step: AcmeStep, attempt: Attempt): Promise<AcmeFailure | undefined> {
     if (step === "register") return await this.#register(attempt);
     if (attempt.account?.facts.email !== attempt.email) return await this.#updateContact(attempt);
+    if (attempt.usesDns) return await this.#dns.begin(attempt.host);
     return await (step === "order" ? this.#order(attempt) : this.#complete(attempt));
   }
 

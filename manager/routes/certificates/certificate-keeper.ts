@@ -8,7 +8,6 @@ import { HOUR_MS } from "../../../shared/core/time.js";
 import { assert } from "../../../shared/errors/assert.js";
 import { newId } from "../../../shared/model/ids.js";
 import { type Route, ROUTE_LABEL } from "../../../shared/model/route.js";
-import type { Random } from "../../../shared/ports/random.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import { ControlLoop } from "../../loops/control-loop.js";
 import type { LeaderLoop } from "../../loops/leader-loops.js";
@@ -27,18 +26,14 @@ import { routeCertificates } from "./route-certificates.js";
 /** Commands stay small, so that other writes do not wait long. */
 const CHANGES_PER_PASS = 100;
 
-export interface CertificateKeeperOptions extends AcmeOrdersOptions {
-  readonly random: Random;
-}
-
 export class CertificateKeeper implements LeaderLoop {
   readonly name = "certificate keeper";
-  readonly #options: CertificateKeeperOptions;
+  readonly #options: AcmeOrdersOptions;
   readonly #orders: AcmeOrders;
   readonly #loop: ControlLoop<"all">;
   #routes: ReadonlyMap<string, Route> = new Map();
 
-  constructor(options: CertificateKeeperOptions) {
+  constructor(options: AcmeOrdersOptions) {
     const logger = options.logger.child({ part: this.name });
     this.#options = { ...options, logger };
     this.#orders = new AcmeOrders(this.#options);

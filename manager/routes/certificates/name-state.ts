@@ -1,4 +1,5 @@
 /** Collects the records that decide about the ACME certificate of a name. */
+import { usesDnsChallenge } from "../../../shared/model/dns-challenge.js";
 import {
   type RouterSettings,
   routerSettings,
@@ -12,6 +13,9 @@ export interface AcmeState {
   readonly settings: RouterSettings;
   /** What routers append to the token of a challenge. */
   readonly suffix: string;
+  /** It changes with every setting that affects an order. */
+  readonly version: string;
+  usesDns(host: string): boolean;
   /** Valid as long as the view is. */
   of(host: string): NameState;
 }
@@ -28,14 +32,28 @@ export function acmeState(view: StoreView): AcmeState {
     account: findRecord(view, "acme-account", directory),
     usage: findRecord(view, "acme-directory", directory),
   };
+  const dnsSettings = formatHash(
+    stableHash([
+      shared.settings,
+      settings.acmeDns,
+      settings.acmeDnsCheck,
+      settings.acmeDnsImage,
+      settings.acmeDnsResolvers,
+      view.secretByName(settings.acmeDnsCredentials)?.id,
+    ]),
+  );
+  const usesDns = (host: string): boolean => usesDnsChallenge(host, settings.acmeDnsDomains);
   return {
     settings,
+    version: [shared.check, directory, dnsSettings, ...settings.acmeDnsDomains].join(),
+    usesDns,
     suffix: shared.account?.facts.suffix ?? view.cluster()?.id ?? "",
     of: (host) => ({
       ...shared,
       certificate: findRecord(view, "acme-certificate", host),
       order: findRecord(view, "acme-order", host),
       name: findRecord(view, "certificate-status", host),
+      ...(usesDns(host) && { settings: dnsSettings, order: undefined }),
     }),
   };
 }

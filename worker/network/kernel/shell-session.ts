@@ -7,6 +7,7 @@ import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import type { Readable, Writable } from "node:stream";
 
+import { shellWord } from "../../../shared/core/shell-word.js";
 import { handleOf } from "./process-session.js";
 
 export interface ProgramOutcome {
@@ -66,9 +67,10 @@ export class ShellSession {
   }
 
   #scriptOf(argv: readonly string[], input: string): string {
-    const command = argv.map(quoted).join(" ");
+    const command = argv.map(shellWord).join(" ");
     // A here-document would not do: some shells store it in a file, and the input may have keys.
-    const run = input === "" ? `${command} </dev/null` : `printf %s ${quoted(input)} | ${command}`;
+    const run =
+      input === "" ? `${command} </dev/null` : `printf %s ${shellWord(input)} | ${command}`;
     return `${run}\nprintf '${this.#marker} %s\\n' $?; printf ${this.#marker} >&2\n`;
   }
 
@@ -111,8 +113,4 @@ export class ShellSession {
     for (const pipe of [this.#shell.stdin, this.#shell.stdout, this.#shell.stderr])
       handleOf(pipe)[change]();
   }
-}
-
-function quoted(word: string): string {
-  return `'${word.replaceAll("'", `'\\''`)}'`;
 }

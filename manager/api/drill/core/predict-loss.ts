@@ -10,6 +10,7 @@ import type { RaftMemberReport } from "../../../../shared/docker-api/raft-report
 import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
 import { isBackupHelper } from "../../../../shared/model/backup.js";
+import { isDnsChallenge } from "../../../../shared/model/dns-challenge.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { isOneOff } from "../../../../shared/model/one-off.js";
@@ -107,7 +108,7 @@ function* predictLoss(
   // The helpers of a backup fail with their operation, which is tried again.
   const services = [
     ...new Set(lost.flatMap(({ serviceId }) => before.service(serviceId) ?? [])),
-  ].filter(({ frame }) => !isBackupHelper(frame) && !isOneOff(frame));
+  ].filter(({ frame }) => !isBackupHelper(frame) && !isOneOff(frame) && !isDnsChallenge(frame));
   const simulation = new SimulatedState(new Head(before), time);
   const { view: after } = simulation;
   markDown(simulation, nodes);

@@ -3,6 +3,7 @@ import ipaddr from "ipaddr.js";
 
 import { HOUR_MS } from "../../../core/time.js";
 import type { SwarmSpec } from "../../../docker-api/swarm-spec.js";
+import { DEFAULT_LEGO_IMAGE } from "../../dns-challenge.js";
 import { DEFAULT_FLOATING_IMAGE } from "../../floating-address.js";
 import { parseImageReference } from "../../image-reference.js";
 import { DEFAULT_ROUTER_IMAGE } from "../../router.js";
@@ -44,6 +45,24 @@ const HOST_ADDRESS = named(
     return isValid && !SPECIAL_RANGES.includes(ipaddr.parse(text).range());
   },
 );
+
+/** The provider `manual` waits for a person. */
+const DNS_PROVIDER = named(
+  "the code of an automatic DNS provider of lego, such as cloudflare",
+  (text) => /^[a-z\d][a-z\d-]*$/.test(text) && text !== "manual",
+);
+
+const DOMAIN = named("a domain in ASCII and without a wildcard, such as example.com", (text) =>
+  /^[a-z\d-]+(?:\.[a-z\d-]+)*\.?$/i.test(text),
+);
+
+const RESOLVER = named("an IP address with an optional port, such as 192.0.2.1:53", (text) => {
+  const [, v4, v6 = text, port = "53"] = /^(?:([\d.]+)|\[(.+)\]):([1-9]\d*)$/.exec(text) ?? [];
+  return (
+    (ipaddr.IPv4.isValidFourPartDecimal(v4 ?? text) || ipaddr.IPv6.isValid(v6)) &&
+    Number(port) < 2 ** 16
+  );
+});
 
 export const ROUTER = group(
   {
@@ -123,6 +142,44 @@ export const ROUTER = group(
       summary: "Secret with KEY-ID:HMAC-KEY, for external account binding",
       syntax: { ...anyText("the name of a secret"), notation: "secret" },
       default: "",
+      role: "admin",
+    },
+    acmeDns: {
+      summary: "DNS provider of lego, for wildcards and other DNS challenges",
+      syntax: DNS_PROVIDER,
+      default: "",
+      role: "admin",
+    },
+    acmeDnsCredentials: {
+      summary: "Secret with the DNS provider's variables, as lines of NAME=value",
+      syntax: { ...anyText("the name of a secret"), notation: "secret" },
+      default: "",
+      role: "admin",
+    },
+    acmeDnsDomains: {
+      summary: "Use DNS challenges for this domain and all names below it",
+      syntax: lines(DOMAIN),
+      default: "",
+      role: "admin",
+      flag: "acme-dns-domain",
+    },
+    acmeDnsResolvers: {
+      summary: "Let lego ask this resolver instead of the host's",
+      syntax: lines(RESOLVER),
+      default: "",
+      role: "admin",
+      flag: "acme-dns-resolver",
+    },
+    acmeDnsCheck: {
+      summary: "Wait until the zone's name servers have the TXT record",
+      syntax: oneOf("on", "off"),
+      default: "on",
+      role: "admin",
+    },
+    acmeDnsImage: {
+      summary: "Image with lego 4 and a shell",
+      syntax: IMAGE,
+      default: DEFAULT_LEGO_IMAGE,
       role: "admin",
     },
     acmeCheck: {
