@@ -14,7 +14,7 @@ const PAGE = `<!doctype html>
 <p>${ADVICE}</p>
 `;
 
-const SERVER_ERROR = { vars_regexp: { [STATUS]: { pattern: "^5" } } };
+export const SERVER_ERROR = { vars_regexp: { [STATUS]: { pattern: "^5" } } };
 /** Clients of gRPC derive their code from the status, and would read a body as a message. */
 const GETS_PAGE = { ...SERVER_ERROR, not: [{ protocol: "grpc" }] };
 
@@ -36,11 +36,6 @@ export const RETHROW: Json = {
 export function onError(tried: readonly Json[], match: Json, handle: readonly Json[]): Json {
   const errors = { routes: [{ match: [match], handle }, RETHROW] };
   return { handler: "subroute", routes: [{ handle: tried }], errors };
-}
-
-/** Every error that reaches the server is logged, and a refusal such as 401 is no failure. */
-export function answeringRefusals(guards: readonly Json[]): Json {
-  return onError(guards, { not: [SERVER_ERROR] }, [{ handler: "static_response" }]);
 }
 
 /** It keeps the error's status, and drops the cookies that name the tasks that have failed. */

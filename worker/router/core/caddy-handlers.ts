@@ -10,7 +10,6 @@ import {
   type RouteWithCookie,
   splitsVisitors,
 } from "./caddy-affinity.js";
-import { answeringRefusals } from "./caddy-errors.js";
 import { logRoute } from "./caddy-logging.js";
 import { proxy, retry, retryRoute, type Upstreams } from "./caddy-proxy.js";
 import { answer, type Json, redirect } from "./caddy-responses.js";
@@ -58,12 +57,9 @@ function handlers(route: RouteWithCookie, directivesOf: DirectivesOf): Json[] {
     return [answer(503, "The configuration of this route has an error.")];
   const isStripped = path !== "" && (target.kind === "redirect" || target.prefix === "stripped");
   const http_basic = { accounts, hash: { algorithm: "bcrypt" }, hash_cache: {} };
-  const guards = [
+  return [
     ...(accounts === undefined ? [] : [{ handler: "authentication", providers: { http_basic } }]),
     ...(own === undefined ? [] : [own]),
-  ];
-  return [
-    ...(guards.length === 0 ? [] : [answeringRefusals(guards)]),
     ...(isStripped ? [strip(path)] : []),
     ...(target.kind === "redirect"
       ? [redirect(target.url)]

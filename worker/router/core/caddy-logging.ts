@@ -7,6 +7,7 @@
 import { routeAddress } from "../../../shared/model/route.js";
 import type { RouteTable, ServedRoute } from "../../../shared/model/route-table.js";
 import { ROUTER_FOLDER } from "../../../shared/model/router.js";
+import { SERVER_ERROR } from "./caddy-errors.js";
 import type { Json } from "./caddy-responses.js";
 
 /** A file in the router's folder. */
@@ -74,6 +75,7 @@ export function logAccess({ hasAccessLog }: RouteTable): Json[] {
 /** The first of a server's routes for errors. Caddy's own line for an error that has a page is only for debugging. */
 export function logFailure({ hasAccessLog }: RouteTable): Json {
   return {
+    match: [SERVER_ERROR],
     handle: [
       { handler: "vars", access_logger_names: ["failure"] },
       ...(hasAccessLog ? [] : ADD_DETAILS),
