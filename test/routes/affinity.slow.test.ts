@@ -183,7 +183,9 @@ describeWithCaddy("a sticky route", () => {
   test("hides its cookie from scripts and shared caches", async () => {
     const ask = (await startSite(",sticky")).visitor();
     const { headers } = await ask();
-    expect(headers["set-cookie"]?.join()).toMatch(/^skep-replica=\w+; Path=\/; HttpOnly,own=1$/);
+    expect(headers["set-cookie"]?.join()).toMatch(
+      /^skep-replica=\w+; Path=\/; HttpOnly(; SameSite=Lax)?,own=1$/,
+    );
     expect(headers["cache-control"]).toMatch(/^private/);
     expect((await ask()).headers["cache-control"]).toBe(CACHED);
   });

@@ -46,7 +46,9 @@ export const PROTECT_REPLICA_COOKIE: Json = {
     add: PRIVATE.add,
     replace: {
       ...PRIVATE.replace,
-      "Set-Cookie": [{ search_regexp: `^${REPLICA_COOKIE}.*`, replace: "$0; HttpOnly" }],
+      "Set-Cookie": [
+        { search_regexp: `^(${REPLICA_COOKIE}.*Path=/)(; HttpOnly)?`, replace: "$1; HttpOnly" },
+      ],
     },
   },
 };
