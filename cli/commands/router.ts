@@ -9,6 +9,7 @@ import { listRoutes } from "../operations/routes.js";
 import { compareNaturally } from "../output/human.js";
 import { LIST_FORMAT_FLAG, printList } from "../output/list-format.js";
 import type { ListView } from "../output/table.js";
+import { FLOATING_VIEW } from "./router/floating-view.js";
 import { updateCommand } from "./router/update.js";
 
 const INDENT_SPACES = 4;
@@ -47,10 +48,15 @@ const listCommand = defineCommand({
   arguments: NO_ARGUMENTS,
   flags: { format: LIST_FORMAT_FLAG, quiet: toggle("Only display node IDs", { short: "q" }) },
   async run({ client, stdout }, { flags: { format, quiet } }) {
-    const { AddressJobs, Routers } = await listRoutes(client);
+    const { AddressJobs, FloatingAddresses, Routers } = await listRoutes(client);
     const rows = Routers.toSorted((a, b) => compareNaturally(a.Hostname, b.Hostname));
     await printList(stdout, VIEW, rows, { format, ids: quiet === true ? "only" : "with-columns" });
-    if (AddressJobs === undefined || quiet === true || (format ?? "table") !== "table") return;
+    if (quiet === true || (format ?? "table") !== "table") return;
+    if (FloatingAddresses !== undefined) {
+      printLine(stdout, "");
+      await printList(stdout, FLOATING_VIEW, FloatingAddresses, { format, ids: "with-columns" });
+    }
+    if (AddressJobs === undefined) return;
     printLine(stdout, "");
     await printList(stdout, JOB_VIEW, AddressJobs, { format, ids: "with-columns" });
   },

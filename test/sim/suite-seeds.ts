@@ -3,6 +3,7 @@
  * a direct test with a mutant, because the run of a seed changes with the code.
  */
 import { FIRST_ADDRESS_JOB_SEED } from "./whole/address-job-check.js";
+import { FIRST_FLOATING_SEED } from "./whole/floating-addresses.js";
 import { FIRST_SMALL_NETWORK_SEED } from "./whole/networks.js";
 import { FIRST_ONE_OFF_SEED } from "./whole/one-off-clients.js";
 import { FIRST_ROUTE_SEED } from "./whole/routes.js";
@@ -38,6 +39,7 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
     ...seedRange(FIRST_SMALL_NETWORK_SEED, 50),
     ...seedRange(FIRST_CANARY_SEED, 50),
     ...seedRange(FIRST_ROUTE_SEED, 50),
+    ...seedRange(FIRST_FLOATING_SEED, 20),
     ...seedRange(FIRST_ONE_OFF_SEED, 50),
     ...seedRange(FIRST_ADDRESS_JOB_SEED, 50),
   ],

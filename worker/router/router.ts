@@ -5,7 +5,7 @@
  * The table is kept in memory only. Without one, as after a restart without managers, Caddy is left alone
  * and goes on serving.
  */
-import { copyFile, lstat, mkdir, readdir, rm } from "node:fs/promises";
+import { copyFile, mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 
 import { Limiter } from "../../shared/async/limiter.js";
@@ -26,6 +26,7 @@ import { RequestDrain } from "./request-drain.js";
 import { probeRoute } from "./route-probe.js";
 import { RouterHealth, type RouterHealthOptions } from "./router-health.js";
 import { RouterPorts } from "./router-ports.js";
+import { taskFolder, tasksWithFolder } from "./task-folders.js";
 import { TrafficMeter } from "./traffic-meter.js";
 
 export interface RouterOptions extends Pick<
@@ -40,8 +41,6 @@ export interface RouterOptions extends Pick<
   readonly logger: Logger;
 }
 
-/** As for secrets: it is in memory, and engines with mounts of their own see it too. */
-const ROOT = "/dev/shm";
 const RETRY = { firstMs: 500, limitMs: 30_000 };
 /** After its stop signal, Caddy closes its ports within this time. */
 const CLOSE_MS = 300;
@@ -127,15 +126,8 @@ export class Router {
     if (this.#caddies.size === 0) await this.#ports.checkFree();
   }
 
-  /** The tasks that have a folder. That of another user must never get the keys. */
-  async tasks(): Promise<TaskId[]> {
-    const names = (await readdir(ROOT).catch((): string[] => [])).filter((name) =>
-      name.startsWith(this.#prefix),
-    );
-    const own = await Promise.all(names.map((name) => isOwnFolder(join(ROOT, name))));
-    return names
-      .filter((_, at) => own[at])
-      .map((name) => name.slice(this.#prefix.length) as TaskId);
+  tasks(): Promise<TaskId[]> {
+    return tasksWithFolder(this.#prefix);
   }
 
   /** The task runs, and may have been started by an earlier `skepd`. */
@@ -183,7 +175,7 @@ export class Router {
   }
 
   #folderOf(taskId: TaskId): string {
-    return join(ROOT, `${this.#prefix}${taskId}`);
+    return taskFolder(this.#prefix, taskId);
   }
 
   #serveAfter(delayMs: number): void {
@@ -223,9 +215,4 @@ export class Router {
       ...this.traffic.counter.takeReport(),
     });
   }
-}
-
-async function isOwnFolder(path: string): Promise<boolean> {
-  const stats = await lstat(path).catch(() => undefined);
-  return stats?.isDirectory() === true && stats.uid === process.geteuid?.();
 }

@@ -157,6 +157,14 @@ describeIf("a floating address", condaObstacle(CADDY), () => {
       expect(await holder()).not.toBe(host);
     });
 
+    test("nor does a constraint that excludes the holder", LONG, async () => {
+      const host = await holder();
+      await refusesNothing(() => update(`--constraint-add=node.hostname!=${host}`));
+      await update(`--constraint-rm=node.hostname!=${host}`);
+      await settle();
+      expect(await holder()).not.toBe(host);
+    });
+
     test("nor does another image, or one that cannot check the health", LONG, async () => {
       for (const host of HOSTS) {
         await sh(host, `docker tag ${DEFAULT_FLOATING_IMAGE} keepalived:next`);

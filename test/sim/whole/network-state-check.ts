@@ -6,6 +6,8 @@
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { OverlayNetwork } from "../../../shared/model/node-networks.js";
+import { isRouted } from "../../../shared/model/route.js";
+import { isRouter } from "../../../shared/model/router.js";
 import type { Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import { dnsState } from "../../../worker/network/dns/core/dns-state.js";
@@ -24,6 +26,9 @@ export class NetworkStateCheck implements Check {
   readonly #changedMs = new Map<TaskId, number>();
   readonly #wasUnready = new Set<TaskId>();
   #nextMs = 0;
+  /** A router is on the networks of routed services. Both sets include former ones. */
+  readonly #routers = new Set<string>();
+  readonly #routedNetworks = new Set<string>();
 
   constructor(context: CheckContext) {
     this.#context = context;
@@ -32,6 +37,12 @@ export class NetworkStateCheck implements Check {
   committed(events: readonly StoreEvent[]): void {
     const { nowMs, view } = this.#context;
     for (const event of events) {
+      if (event.type === "service" && event.after !== undefined) {
+        const { frame, id } = event.after;
+        if (isRouter(frame)) this.#routers.add(id);
+        for (const { template } of isRouted(frame) ? view.revisions(id) : [])
+          this.#routedNetworks.add(template.Networks?.[0]?.Target ?? "");
+      }
       if (event.type === "task") {
         const { before, after } = event;
         const id = (after ?? before)?.id;
@@ -72,7 +83,9 @@ export class NetworkStateCheck implements Check {
     }
     if (network.kind === "ingress" || forMs <= LEFT_WITHIN_MS) return;
     const isOnIt = [...this.#context.tasks.values()].some(({ task, deletedMs = nowMs }) => {
-      if (task.nodeId !== nodeId || !isOn(task, network)) return false;
+      const routesTo =
+        this.#routers.has(task.serviceId) && this.#routedNetworks.has(network.networkId);
+      if (task.nodeId !== nodeId || !(isOn(task, network) || routesTo)) return false;
       return nowMs - deletedMs <= LEFT_WITHIN_MS;
     });
     if (isOnIt || view.node(nodeId) === undefined) return;

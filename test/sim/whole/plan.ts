@@ -8,6 +8,7 @@ import { type Random, seededRandom } from "../../../shared/ports/random.js";
 import { pick } from "../pick.js";
 import { type ConsensusPlan, consensusPlanOf } from "./consensus-plan.js";
 import { ELECTION_FAULTS, FAULTS } from "./faults.js";
+import { FLOATING_REQUESTS, hasFloating } from "./floating-addresses.js";
 import { MANAGER_FAULTS } from "./manager-faults.js";
 import { hasRoutes, ROUTE_REQUESTS } from "./routes.js";
 import { CANARY_REQUESTS, FIRST_CANARY_SEED, USER_REQUESTS } from "./user-requests.js";
@@ -59,6 +60,8 @@ export function planOf(seed: number): Plan {
   const forMs = 15_000 + random.below(30_000);
   const hosts = hostsOf(random, forMs);
   const always = seed < FIRST_CANARY_SEED ? [] : Object.keys(CANARY_REQUESTS);
+  if (hasFloating(seed))
+    always.push(...Object.keys(FLOATING_REQUESTS).flatMap((kind) => [kind, kind, kind]));
   if (hasRoutes(seed)) always.push(...Object.keys(ROUTE_REQUESTS), ...Object.keys(ROUTE_REQUESTS));
   return {
     seed,

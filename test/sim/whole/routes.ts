@@ -5,7 +5,7 @@ import { ROUTE_LABEL } from "../../../shared/model/route.js";
 import { isJob } from "../../../shared/model/service.js";
 import { pick } from "../pick.js";
 import { EDITS } from "./specs.js";
-import { update, type UserRequest } from "./user-requests.js";
+import { servicesOfUsers, update, type UserRequest } from "./user-requests.js";
 
 /** A range of its own leaves the other seeds unchanged. */
 export const FIRST_ROUTE_SEED = 300_000;
@@ -17,7 +17,7 @@ export function hasRoutes(seed: number): boolean {
 
 export const ROUTE_REQUESTS: Readonly<Record<string, UserRequest>> = {
   "deploy with a route": (view, random, atMs) => {
-    const services = view.services().filter(({ frame }) => !isJob(frame));
+    const services = servicesOfUsers(view).filter(({ frame }) => !isJob(frame));
     if (services.length === 0) return [];
     return [
       update(view, pick(random, services), (spec) => routed(EDITS.image(spec, random)), atMs),

@@ -17,6 +17,12 @@ import { findDeviations } from "./convergence-check.js";
 import { describeEvent } from "./describe-event.js";
 import { DrainCheck } from "./drain-check.js";
 import { FAULTS } from "./faults.js";
+import {
+  FLOATING_REQUESTS,
+  floatingCheck,
+  floatingLoops,
+  hasFloating,
+} from "./floating-addresses.js";
 import { behaviourOf } from "./images.js";
 import { MANAGER_FAULTS } from "./manager-faults.js";
 import { networkRequests } from "./networks.js";
@@ -63,6 +69,8 @@ export async function runPlan(plan: Plan, print?: (line: string) => void): Promi
   if (hasAddressJob(plan.seed))
     for (const manager of cluster.managers)
       manager.moreLoops = (term) => [...addressJobLoops(term), routeMonitor(term)];
+  if (hasFloating(plan.seed))
+    for (const manager of cluster.managers) manager.moreLoops = floatingLoops;
   await cluster.start();
   const run = new Run(plan, cluster, print ?? (() => undefined));
   return await run.run();
@@ -103,6 +111,7 @@ class Run {
       ...checksOf(this.#context),
       ...ofRoutes,
       ...ofJob,
+      ...(hasFloating(plan.seed) ? [floatingCheck(this.#context)] : []),
       ...oneOffClients(this.#context, plan),
     ];
     cluster.store.watch(({ events }) => this.#committed(events));
@@ -239,7 +248,11 @@ class Run {
   #runEvent({ kind, number }: PlannedEvent): void {
     const random = seededRandom(`whole ${this.#plan.seed}/happening ${number}`);
     const fault = FAULTS[kind] ?? MANAGER_FAULTS[kind];
-    const request = USER_REQUESTS[kind] ?? CANARY_REQUESTS[kind] ?? ROUTE_REQUESTS[kind];
+    const request =
+      USER_REQUESTS[kind] ??
+      CANARY_REQUESTS[kind] ??
+      ROUTE_REQUESTS[kind] ??
+      FLOATING_REQUESTS[kind];
     if (request !== undefined) this.#request(request, `${number} ${kind}`);
     if (fault === undefined) return;
     const { lastsMs, begin } = fault;

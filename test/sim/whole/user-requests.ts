@@ -19,9 +19,11 @@ import type { StoreView } from "../../../manager/store/core/view.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { NodeSpec } from "../../../shared/docker-api/node-spec.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { isKeepalived } from "../../../shared/model/floating-address.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
 import type { Availability, Node } from "../../../shared/model/node.js";
 import { isOneOff } from "../../../shared/model/one-off.js";
+import { isRouter } from "../../../shared/model/router.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { pick } from "../pick.js";
@@ -208,6 +210,10 @@ function hasConstrained(view: StoreView): (node: Node) => boolean {
     });
 }
 
-function servicesOfUsers(view: StoreView): readonly Service[] {
-  return view.services().filter(({ id }) => !isOfAddressJobCheck(id));
+export function servicesOfUsers(view: StoreView): readonly Service[] {
+  return view
+    .services()
+    .filter(
+      ({ frame, id }) => !isOfAddressJobCheck(id) && !isRouter(frame) && !isKeepalived(frame),
+    );
 }
