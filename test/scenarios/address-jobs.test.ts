@@ -1,6 +1,7 @@
 /** Address jobs with the real orchestrator and scheduler, in simulated time. */
 import { expect, onTestFinished, test } from "vitest";
 
+import { oneOffSpec } from "../../manager/api/one-offs/core/one-off-spec.js";
 import { showAddressJobs } from "../../manager/api/routes/show-address-jobs.js";
 import { jobEvents } from "../../manager/monitoring/events/core/job-events.js";
 import { notificationOf } from "../../manager/notifications/core/notification.js";
@@ -205,4 +206,15 @@ test("no node of an earlier release gets a run, because it would drop the addres
   const job = await start("once", 8);
   await job.world.wait(2_200);
   expect(job.tasks()[0]?.status.error).toContain("release of Skep without address jobs");
+});
+
+test("a one-off command of the job gets the addresses too, and is refused without any", async () => {
+  const { unhealthy, world } = await start();
+  await world.wait(100);
+  const service = world.service("dns");
+  const spec = () => oneOffSpec(world.view, service.id, { Service: "dns" }, { service, slot: 1 });
+  expect(spec().TaskTemplate?.ContainerSpec?.Env).toContain(`SKEP_ROUTER_NODES=${ALL}`);
+  for (const id of Object.keys(ADDRESSES)) unhealthy.add(id);
+  await world.wait(1_000);
+  expect(spec).toThrow("no healthy router has a public address");
 });

@@ -7,9 +7,12 @@ import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { ONE_OFF_LABEL, ONE_OFF_STACK_LABEL } from "../../../../shared/model/one-off.js";
+import { isAddressJob } from "../../../../shared/model/schedule.js";
 import { isGlobal, isJob } from "../../../../shared/model/service.js";
 import { serviceNameProblem } from "../../../../shared/model/service-name.js";
 import { isAvailable } from "../../../orchestration/orchestrator/core/slot-placement.js";
+import { factsOfRequestedRun } from "../../../routes/address-jobs/core/plan-address-job.js";
+import { routerVariables } from "../../../routes/address-jobs/core/public-routers.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { VolumeUser } from "../../../volumes/core/mounts.js";
 import { namesOfSlot } from "../../../volumes/core/volume-users.js";
@@ -33,7 +36,7 @@ export function sourceSlot(view: StoreView, name: string): VolumeUser | undefine
   return { service, slot: slot ?? 1 };
 }
 
-/** @throws InvalidArgumentError */
+/** @throws InvalidArgumentError; FailedPreconditionError for an address job without addresses */
 export function oneOffSpec(
   view: StoreView,
   id: ServiceId,
@@ -68,7 +71,7 @@ export function oneOffSpec(
   };
 }
 
-/** With the volumes and files that the slot's next task would get. */
+/** With the volumes, files and routers' addresses that the slot's next task would get. */
 function asInSlot(view: StoreView, template: TaskSpec, source: VolumeUser): TaskSpec {
   const { frame, revision } = source.service;
   const named = (mount: Mount): Mount => {
@@ -79,5 +82,8 @@ function asInSlot(view: StoreView, template: TaskSpec, source: VolumeUser): Task
   // A rotation leaves a job alone, until it runs again.
   const { ContainerSpec = {} } = isJob(frame) ? withCurrentFiles(view, template) : template;
   const Mounts = (ContainerSpec.Mounts ?? []).map(named);
-  return { ...template, ContainerSpec: { ...ContainerSpec, Mounts } };
+  if (!isAddressJob(frame)) return { ...template, ContainerSpec: { ...ContainerSpec, Mounts } };
+  const { wanted } = factsOfRequestedRun(view, source.service);
+  const Env = [...routerVariables(wanted), ...(ContainerSpec.Env ?? [])];
+  return { ...template, ContainerSpec: { ...ContainerSpec, Env, Mounts } };
 }

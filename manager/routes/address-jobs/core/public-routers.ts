@@ -38,13 +38,14 @@ export function addressEnvironment(
   serviceId: ServiceId,
 ): Pick<Task, "environment"> | undefined {
   const routers = findRecord(view, "address-job", serviceId)?.facts.lastRun?.routers;
-  if (routers === undefined) return undefined;
+  return routers && { environment: routerVariables(routers) };
+}
+
+export function routerVariables(routers: readonly PublicRouter[]): string[] {
   const addresses = addressesOf(routers);
-  return {
-    environment: [
-      `SKEP_ROUTER_NODES=${routers.map(({ name }) => name).join(" ")}`,
-      `SKEP_ROUTER_IPV4=${addresses.filter((one) => !isIpv6(one)).join(" ")}`,
-      `SKEP_ROUTER_IPV6=${addresses.filter(isIpv6).join(" ")}`,
-    ],
-  };
+  return [
+    `SKEP_ROUTER_NODES=${routers.map(({ name }) => name).join(" ")}`,
+    `SKEP_ROUTER_IPV4=${addresses.filter((one) => !isIpv6(one)).join(" ")}`,
+    `SKEP_ROUTER_IPV6=${addresses.filter(isIpv6).join(" ")}`,
+  ];
 }
