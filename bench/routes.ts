@@ -17,6 +17,7 @@ import { hostFaults } from "../test/routes/host-faults.js";
 import { importKeepalivedImage } from "../test/routes/keepalived-image.js";
 import { createApp } from "../test/routes/routed-app.js";
 import { importRouterImage } from "../test/routes/router-image.js";
+import { recordGone } from "./record-gone.js";
 import { type Figure, median, type Progress, type Report } from "./report.js";
 import { waitUntil } from "./wait-until.js";
 
@@ -46,6 +47,7 @@ export async function benchRoutes(progress: Progress): Promise<Report> {
       await manyRoutes(site),
       await lostHosts(site),
       await lostAddress(site),
+      await recordGone(site, HOSTS, CLIENT),
     ];
     return { bench: "routes", figures };
   } finally {

@@ -54,9 +54,18 @@ describeIf("the job for Route 53", toolsObstacle, () => {
     const env = { ...offlineEnvironment(endpoint), HOME: folder, PATH: `${folder}:/usr/bin:/bin` };
     const route53 = async (words: string) =>
       (
-        await run([join(folder, "aws"), "route53", "--output=text", ...words.split(" ")], {
-          env,
-        })
+        await run(
+          [
+            join(folder, "aws"),
+            "route53",
+            "--output=text",
+            "--region=us-east-1",
+            ...words.split(" "),
+          ],
+          {
+            env,
+          },
+        )
       ).trim();
     const HOSTED_ZONE_ID = await route53(
       "create-hosted-zone --name=shop.test --caller-reference=1 --query=HostedZone.Id",
