@@ -11,7 +11,8 @@ import { TaskDb } from "../../worker/agent/task-db.js";
 import { unavailable } from "../../worker/network/core/network-capability.js";
 import { lockHostNetwork } from "../../worker/network/host-network-lock.js";
 import type { EngineKind } from "../data-folder/node-settings.js";
-import { Worker, type WorkerOptions } from "./worker.js";
+import { Worker } from "./worker.js";
+import type { WorkerOptions } from "./worker-options.js";
 
 const RETRY_MS = 10_000;
 

@@ -4,20 +4,13 @@
  */
 import { runConcurrently } from "../../shared/async/run-concurrently.js";
 import { onAbort } from "../../shared/async/signals.js";
-import type { GenericResource } from "../../shared/docker-api/resources.js";
 import { EngineClient } from "../../shared/engine/engine-client.js";
-import type { Measurements } from "../../shared/metrics/measurements.js";
 import type { EngineHealth } from "../../shared/model/engine-health.js";
-import type { NodeRole } from "../../shared/model/node.js";
 import type { OverlayNetwork } from "../../shared/model/node-networks.js";
-import type { TrustedRoots } from "../../shared/model/trusted-roots.js";
-import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
-import type { Random } from "../../shared/ports/random.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { SKEP_VERSION } from "../../shared/skep-version.js";
 import { Agent } from "../../worker/agent/agent.js";
-import type { AgentStorage } from "../../worker/agent/agent-storage.js";
 import type { AttachmentReconciler } from "../../worker/agent/attachment-reconciler.js";
 import { dispatcherConnector, reachHost } from "../../worker/agent/dispatcher-client.js";
 import type { SessionState } from "../../worker/agent/manager-sessions.js";
@@ -25,9 +18,7 @@ import type { ApiSocket } from "../../worker/api-socket/api-socket.js";
 import { ContainerApi } from "../../worker/container-api/container-api.js";
 import { TunnelConnector } from "../../worker/container-api/tunnel-connector.js";
 import { reportUsage } from "../../worker/container-api/usage-report.js";
-import type { DiskLimits } from "../../worker/disk/core/disk-space.js";
 import type { DiskMonitor } from "../../worker/disk/disk-monitor.js";
-import type { PrivilegedTasks } from "../../worker/engine/docker/engine-description.js";
 import type { UsageSource } from "../../worker/engine/engine.js";
 import { Keepalived } from "../../worker/floating/keepalived.js";
 import { withKeepalived } from "../../worker/floating/keepalived-engine.js";
@@ -37,7 +28,6 @@ import { Isolator } from "../../worker/isolation/isolator.js";
 import { LogPublisher } from "../../worker/logs/log-publisher.js";
 import { ServiceUsage } from "../../worker/metrics/core/service-usage.js";
 import type { WorkerFigures } from "../../worker/metrics/core/worker-metrics.js";
-import type { NetworkCapability } from "../../worker/network/core/network-capability.js";
 import type { HostNetwork } from "../../worker/network/host-network.js";
 import { Kernel } from "../../worker/network/kernel/kernel.js";
 import { ListeningPorts } from "../../worker/network/listening-ports.js";
@@ -46,51 +36,13 @@ import { withRouter } from "../../worker/router/router-engine.js";
 import { VolumeHolds } from "../../worker/volumes/volume-holds.js";
 import type { VolumeServer } from "../../worker/volumes/volume-server.js";
 import { probeNode } from "../../worker/witness/probe-node.js";
-import type { EngineKind } from "../data-folder/node-settings.js";
 import type { NodeIdentity } from "../identity/identity.js";
-import type { ManagerClient } from "../manager-calls/manager-client.js";
 import { createAttachments, networkStateHandler } from "./create-attachments.js";
 import { createDiskMonitor } from "./create-disk-monitor.js";
 import { createEngine, type HostEngine } from "./create-engine.js";
 import { createNetwork } from "./create-network.js";
 import { createVolumeServer } from "./create-volume-server.js";
-
-export interface WorkerOptions {
-  readonly dataDir: string;
-  readonly hostname: string;
-  /** The resources from `--generic-resource`. */
-  readonly genericResources?: readonly GenericResource[];
-  readonly privilegedTasks?: PrivilegedTasks;
-  readonly engine: EngineKind;
-  readonly engineSocket: string;
-  /** The limits from `--clean-disk-above` and `--disk-full-above`. */
-  readonly diskLimits?: DiskLimits;
-  /** Socket of the public API. */
-  readonly socketPath: string;
-  readonly network: NetworkCapability;
-  /** See `swarm init --data-path-addr`. */
-  readonly dataPath?: string;
-  /** Search path for network programs, in the form of `PATH`. */
-  readonly programPath: string;
-  readonly identity: NodeIdentity;
-  readonly client: ManagerClient;
-  /** `host:port` of the managers to try first on a new node. */
-  readonly managers: readonly string[];
-  readonly preferredManagers?: readonly string[];
-  /** Address that other nodes use for this host, without a port. Absent: the managers detect it. */
-  readonly address?: string;
-  /** The port at which other nodes probe this one. */
-  readonly probePort: number;
-  /** The ports of `skepd`, such as `2377/tcp`. */
-  readonly ownPorts: readonly string[];
-  readonly onRole: (role: NodeRole) => void;
-  readonly onRoots: (roots: TrustedRoots) => void;
-  readonly storage: AgentStorage;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  readonly measurements?: Measurements;
-}
+import type { WorkerOptions } from "./worker-options.js";
 
 /** Managers wait no longer for what the tasks use. */
 const USAGE_TIMEOUT_MS = 3_000;
