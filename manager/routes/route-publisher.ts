@@ -17,8 +17,8 @@ import type { StoreEvent } from "../store/core/change.js";
 import type { StoreReader, StoreWatcher, Watch } from "../store/store-access.js";
 import { changesRoutes, routerService } from "./core/claimed-routes.js";
 import { changesFormerPorts } from "./core/former-ports.js";
-import { changesMembers } from "./floating/core/floating-groups.js";
 import { isWantedOrRunning } from "./core/healthy-routers.js";
+import { changesMembers } from "./floating/core/floating-groups.js";
 import { routeTable } from "./route-table.js";
 import { RecentTraffic } from "./traffic/core/recent-traffic.js";
 
