@@ -3,9 +3,9 @@ import type { AddressJobStatus } from "../../../shared/docker-api/routes.js";
 import { isAddressJob, scheduleOf } from "../../../shared/model/schedule.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { AddressJobFacts } from "../../../shared/records/address-job.js";
+import { addressesOf } from "../../orchestration/orchestrator/core/address-environment.js";
 import { currentFacts, isLastRunCurrent } from "../../routes/address-jobs/core/plan-address-job.js";
 import {
-  addressesOf,
   publicRouter,
   unknownAddressProblem,
 } from "../../routes/address-jobs/core/public-routers.js";

@@ -10,9 +10,9 @@ import { ONE_OFF_LABEL, ONE_OFF_STACK_LABEL } from "../../../../shared/model/one
 import { isAddressJob } from "../../../../shared/model/schedule.js";
 import { isGlobal, isJob } from "../../../../shared/model/service.js";
 import { serviceNameProblem } from "../../../../shared/model/service-name.js";
+import { routerVariables } from "../../../orchestration/orchestrator/core/address-environment.js";
 import { isAvailable } from "../../../orchestration/orchestrator/core/slot-placement.js";
 import { factsOfRequestedRun } from "../../../routes/address-jobs/core/plan-address-job.js";
-import { routerVariables } from "../../../routes/address-jobs/core/public-routers.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { VolumeUser } from "../../../volumes/core/mounts.js";
 import { namesOfSlot } from "../../../volumes/core/volume-users.js";

@@ -14,13 +14,13 @@ import {
   shouldRun,
 } from "../../../../shared/model/task-state.js";
 import { findRecord } from "../../../records/core/read-records.js";
-import { addressEnvironment } from "../../../routes/address-jobs/core/public-routers.js";
 import type { Change } from "../../../store/core/change.js";
 import { missingFiles } from "../../../store/core/missing-files.js";
 import { NO_SLOT } from "../../../store/core/slot-index.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { needsAddresses } from "../../allocator/core/allocate.js";
 import type { Action, NewTask } from "./action.js";
+import { addressEnvironment } from "./address-environment.js";
 import { hasStopped, type SlotKey, slotKey, tasksOfSlot } from "./slot.js";
 import { restoreRevision } from "./updater/restore-revision.js";
 import { planServiceCredential } from "./updater/service-credential.js";

@@ -1,0 +1,30 @@
+/** The variables with which the tasks of an address job get the routers. */
+import type { ServiceId } from "../../../../shared/model/ids.js";
+import { isIpv6 } from "../../../../shared/model/node-networks.js";
+import type { Task } from "../../../../shared/model/task.js";
+import type { PublicRouter } from "../../../../shared/records/address-job.js";
+import { findRecord } from "../../../records/core/read-records.js";
+import type { StoreView } from "../../../store/core/view.js";
+
+/** For a new task of a run. @returns undefined unless the service is an address job */
+export function addressEnvironment(
+  view: StoreView,
+  serviceId: ServiceId,
+): Pick<Task, "environment"> | undefined {
+  const routers = findRecord(view, "address-job", serviceId)?.facts.lastRun?.routers;
+  return routers && { environment: routerVariables(routers) };
+}
+
+export function routerVariables(routers: readonly PublicRouter[]): string[] {
+  const addresses = addressesOf(routers);
+  return [
+    `SKEP_ROUTER_NODES=${routers.map(({ name }) => name).join(" ")}`,
+    `SKEP_ROUTER_IPV4=${addresses.filter((one) => !isIpv6(one)).join(" ")}`,
+    `SKEP_ROUTER_IPV6=${addresses.filter(isIpv6).join(" ")}`,
+  ];
+}
+
+/** Without duplicates, which nodes behind one NAT have and DNS providers refuse. */
+export function addressesOf(routers: readonly PublicRouter[]): string[] {
+  return [...new Set(routers.flatMap(({ addresses }) => addresses))];
+}
