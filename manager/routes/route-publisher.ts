@@ -20,7 +20,7 @@ import { changesFormerPorts } from "./core/former-ports.js";
 import { isWantedOrRunning } from "./core/healthy-routers.js";
 import { changesMembers } from "./floating/core/floating-groups.js";
 import { routeTable } from "./route-table.js";
-import { RecentTraffic } from "./traffic/core/recent-traffic.js";
+import { RecentTraffic } from "./traffic/recent-traffic.js";
 
 const BATCH_DELAY_MS = 50;
 /** Each table costs a reload, so a new route waits this long for its local certificate. */

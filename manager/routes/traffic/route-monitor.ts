@@ -10,15 +10,19 @@ import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { createRecord, removeRecord, updateRecord } from "../../records/write-records.js";
 import { isReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreAccess } from "../../store/store-access.js";
-import type { RouterObservations } from "../route-publisher.js";
-import { planRouteHealth, type Streak } from "./core/route-health.js";
+import { type HealthInput, planRouteHealth, type Streak } from "./core/route-health.js";
+import type { RecentTraffic } from "./recent-traffic.js";
 
 const PERIOD_MS = 5 * SECOND_MS;
 const KIND = "route-health";
 
+interface ObservedRouters extends Pick<HealthInput, "reportOf" | "routes"> {
+  readonly traffic: RecentTraffic;
+}
+
 export interface RouteMonitorOptions {
   readonly store: StoreAccess;
-  readonly routers: () => Pick<RouterObservations, "reportOf" | "routes" | "traffic"> | undefined;
+  readonly routers: () => ObservedRouters | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }

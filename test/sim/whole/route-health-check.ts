@@ -2,7 +2,7 @@
 import { routeEvents } from "../../../manager/monitoring/events/core/route-events.js";
 import { recordChange } from "../../../manager/records/core/read-records.js";
 import { routerService } from "../../../manager/routes/core/claimed-routes.js";
-import { RecentTraffic } from "../../../manager/routes/traffic/core/recent-traffic.js";
+import { RecentTraffic } from "../../../manager/routes/traffic/recent-traffic.js";
 import { RouteMonitor } from "../../../manager/routes/traffic/route-monitor.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import type { ServiceId } from "../../../shared/model/ids.js";

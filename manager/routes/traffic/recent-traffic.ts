@@ -1,14 +1,14 @@
 /** The requests that all routers have reported for each route. Only the leader has them, in memory. */
-import { MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
-import type { RouteStatus } from "../../../../shared/docker-api/routes.js";
+import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
+import type { RouteStatus } from "../../../shared/docker-api/routes.js";
 import {
   addTraffic,
   NO_TRAFFIC,
   percentiles,
   type RouteTraffic,
   type Traffic,
-} from "../../../../shared/model/traffic.js";
-import type { Clock } from "../../../../shared/ports/clock.js";
+} from "../../../shared/model/traffic.js";
+import type { Clock } from "../../../shared/ports/clock.js";
 
 interface Period {
   readonly fromMs: number;
