@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 
 import { run } from "./backups/helper-commands.js";
 import { ResticStorage } from "./backups/restic-storage.js";
+import { within, type Work } from "./backups/work.js";
 import type { Consensus, ConsensusOptions } from "./consensus/consensus.js";
 import { createBackup } from "./consensus/force-new-cluster.js";
 import { MembershipReconciler } from "./consensus/membership/membership-reconciler.js";
@@ -16,6 +17,10 @@ import { RecordMigrator } from "./records/record-migrator.js";
 import { LeaseKeeper } from "./releases/lease-keeper.js";
 import { AddressJobKeeper } from "./routes/address-jobs/address-job-keeper.js";
 import { CertificateKeeper } from "./routes/certificates/certificate-keeper.js";
+import {
+  type DnsOrdersOptions,
+  LEGO_COMMAND_LIMIT_MS,
+} from "./routes/certificates/dns/dns-orders.js";
 import type { RouterObservations } from "./routes/route-publisher.js";
 import { RouterKeeper } from "./routes/router-keeper.js";
 import { RootRotator } from "./trust/ca/root-rotator.js";
@@ -70,8 +75,7 @@ export function loopsOfLeader(
       random: random.fork("certificates"),
       logger,
       acmeProgram,
-      runInTask: (container, command, signal) =>
-        run({ clock, signal, tunnels }, container, command),
+      runInTask: legoCommands({ clock, tunnels }),
     }),
     new OperationKeeper({
       store,
@@ -91,4 +95,12 @@ export function loopsOfLeader(
     }),
     ...(measurements ? [new TaskStartMeter(store, measurements.taskStarts, clock)] : []),
   ];
+}
+
+function legoCommands(access: Pick<Work, "clock" | "tunnels">): DnsOrdersOptions["runInTask"] {
+  const title = "a command in lego's container";
+  return (container, command, signal) =>
+    within({ ...access, signal }, LEGO_COMMAND_LIMIT_MS, title, (limited) =>
+      run(limited, container, { ...command, title }),
+    );
 }

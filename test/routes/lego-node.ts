@@ -1,5 +1,5 @@
 /** Stands in for the orchestrator and an agent: each service with lego gets a running task at once. */
-import type { HelperCommand } from "../../manager/backups/helper-commands.js";
+import type { TaskCommand } from "../../manager/routes/certificates/dns/dns-orders.js";
 import { isDnsChallenge } from "../../shared/model/dns-challenge.js";
 import type { NodeId, ServiceId } from "../../shared/model/ids.js";
 import type { Service } from "../../shared/model/service.js";
@@ -8,7 +8,7 @@ import { change } from "../store/writes.js";
 import type { KeeperWorld } from "./keeper-world.js";
 
 export interface LegoContainer {
-  run(command: HelperCommand, signal: AbortSignal): Promise<string>;
+  run(command: TaskCommand, signal: AbortSignal): Promise<string>;
   remove(): void;
 }
 

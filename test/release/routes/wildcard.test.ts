@@ -156,16 +156,42 @@ describeIf("a wildcard", condaObstacle(CADDY), () => {
       expect(pebble.orders()).toEqual({ [ZONE]: 2, unvalidated: 2 });
     });
 
-    test("lego removes its record although its task is stopped", LONG, async () => {
+    test("an order is repeated elsewhere if lego's host is lost", LONG, async () => {
       await setNameServer("closed");
-      await skep("service", "update", "--detach", `--route-add=*.new.${ZONE}:3000`, "web");
-      const added = () => knot.lookUp(`_acme-challenge.new.${ZONE}`, "TXT");
-      await expect.poll(added, POLL).toHaveLength(1);
-      const services = await skep("service", "ls", "--quiet", "--filter=label=skep.dns-challenge");
-      await skep("service", "rm", "web", ...services.split("\n"));
+      const routes = [`--route-rm=*.${ZONE}:3000`, `--route-add=*.lost.${ZONE}:3000`];
+      await skep("service", "update", "--detach", ...routes, "web");
+      await expect
+        .poll(() => knot.lookUp(`_acme-challenge.lost.${ZONE}`, "TXT"), POLL)
+        .toHaveLength(1);
+      const lost = HOSTS[(await Promise.all(HOSTS.map(legoOn))).findIndex(Boolean)]!;
+      const others = HOSTS.filter((host) => host !== lost);
+      cluster.manager = others[0]!;
+      await cluster.lab.cut(lost);
+      await cluster.leaderAmong(others);
       await setNameServer("open");
-      await expect.poll(() => Promise.all(HOSTS.map(legoOn)), POLL).toEqual(["", "", ""]);
-      expect(await added()).toEqual([]);
+      await expect.poll(async () => (await route())?.Certificate.NotAfter, POLL).toBeDefined();
+      await cluster.lab.mend(lost);
     });
+
+    test(
+      "lego removes its record although its task is stopped, and no container stays",
+      LONG,
+      async () => {
+        await setNameServer("closed");
+        await skep("service", "update", "--detach", `--route-add=*.new.${ZONE}:3000`, "web");
+        const added = () => knot.lookUp(`_acme-challenge.new.${ZONE}`, "TXT");
+        await expect.poll(added, POLL).toHaveLength(1);
+        const services = await skep(
+          "service",
+          "ls",
+          "--quiet",
+          "--filter=label=skep.dns-challenge",
+        );
+        await skep("service", "rm", "web", ...services.split("\n"));
+        await setNameServer("open");
+        await expect.poll(() => Promise.all(HOSTS.map(legoOn)), POLL).toEqual(["", "", ""]);
+        expect(await added()).toEqual([]);
+      },
+    );
   });
 });

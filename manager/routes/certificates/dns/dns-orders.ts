@@ -3,13 +3,10 @@
  * to sign, so the certificate's key stays in the store. `AcmeOrders` decides when a name is due.
  */
 import { createServerRequest } from "../../../../shared/certificate-request.js";
-import { MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
-import { newId, type ServiceId } from "../../../../shared/model/ids.js";
+import { SECOND_MS } from "../../../../shared/core/time.js";
+import { newId, type NodeId, type ServiceId } from "../../../../shared/model/ids.js";
 import type { Random } from "../../../../shared/ports/random.js";
 import type { StoredRecord } from "../../../../shared/records/record.js";
-import type { HelperCommand } from "../../../backups/helper-commands.js";
-import { within } from "../../../backups/work.js";
-import type { TaskContainer } from "../../../node-access/tunnels/task-exec.js";
 import { privateText } from "../../../records/private-text.js";
 import { createRecord, removeRecord } from "../../../records/write-records.js";
 import type { Transaction } from "../../../store/store-access.js";
@@ -30,12 +27,17 @@ import { isOutdated, mayBegin, planOrder } from "./core/plan-order.js";
 import { readDnsCredentials } from "./dns-credentials.js";
 import { legoScript } from "./lego-script.js";
 
+export interface TaskCommand {
+  readonly command: readonly string[];
+  readonly input?: readonly Uint8Array[];
+}
+
 export interface DnsOrdersOptions extends OrderOptions {
   readonly random: Random;
-  /** @returns the command's output @throws ClusterError */
+  /** @returns the command's output @throws ClusterError, also after `LEGO_COMMAND_LIMIT_MS` */
   readonly runInTask: (
-    container: TaskContainer,
-    command: HelperCommand,
+    container: { readonly nodeId: NodeId; readonly containerId: string },
+    command: TaskCommand,
     signal: AbortSignal,
   ) => Promise<string>;
 }
@@ -45,7 +47,7 @@ type Order = StoredRecord<"dns-order">;
 /** Waits poll, because a busy cluster commits far more often than this. */
 export const DNS_POLL_MS = SECOND_MS;
 /** A report waits up to ten seconds for lego. */
-const COMMAND_LIMIT_MS = MINUTE_MS / 2;
+export const LEGO_COMMAND_LIMIT_MS = 30 * SECOND_MS;
 
 export class DnsOrders {
   readonly #options: DnsOrdersOptions;
@@ -86,7 +88,7 @@ export class DnsOrders {
    * @throws ClusterError the container cannot be reached, in which lego goes on
    */
   async advance(order: Order, hosts: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
-    const { clock, store } = this.#options;
+    const { clock, runInTask, store } = this.#options;
     const acme = acmeState(store.committed);
     const state = hosts.has(order.key) ? acme.of(order.key) : undefined;
     const plan = planOrder(store.committed, order, state, clock.wallMs());
@@ -102,7 +104,7 @@ export class DnsOrders {
 
     const read = readDnsCredentials(store.committed, acme.settings.acmeDnsCredentials);
     const variables = typeof read === "string" || isOutdated(order, state) ? undefined : read;
-    const report = await this.#run(plan, { command: REPORT_COMMAND }, signal);
+    const report = await runInTask(plan, { command: REPORT_COMMAND }, signal);
     const [, progress, text = ""] = /^(\w+)\n(.*)/s.exec(report) ?? [];
     if (progress === "issued") {
       const pem = text + privateText(order);
@@ -115,20 +117,8 @@ export class DnsOrders {
         return;
       }
       const script = Buffer.from(legoScript(order, state, acme.settings, variables));
-      await this.#run(plan, { command: submitCommand(script.length), input: [script] }, signal);
+      await runInTask(plan, { command: submitCommand(script.length), input: [script] }, signal);
     }
-  }
-
-  #run(
-    container: TaskContainer,
-    command: Omit<HelperCommand, "title">,
-    signal: AbortSignal,
-  ): Promise<string> {
-    const { clock, runInTask } = this.#options;
-    const title = "a command in lego's container";
-    return within({ clock, signal }, COMMAND_LIMIT_MS, title, (limited) =>
-      runInTask(container, { ...command, title }, limited.signal),
-    );
   }
 
   async #end(order: Order, result: AcmeFailure | KeyPair): Promise<void> {
