@@ -27,7 +27,7 @@ export interface Visit {
   /** The wall clock at its start. */
   readonly atMs: number;
   readonly tookMs: number;
-  /** The status, or the code of the error. */
+  /** The status, `interrupted`, or the code of the error if there was no connection. */
   readonly outcome: string;
 }
 

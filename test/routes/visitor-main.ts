@@ -18,9 +18,13 @@ const ca = readFileSync(rootFile);
 async function visit(): Promise<Visit> {
   const atMs = systemClock.wallMs();
   const outcome = await new Promise<string>((resolve) => {
+    let isConnected = false;
     get({ host, ca, agent: false, signal: AbortSignal.timeout(LIMIT_MS) })
+      .on("socket", (socket) => socket.once("connect", () => (isConnected = true)))
       .on("response", (response) => resolve(String(response.resume().statusCode)))
-      .on("error", ({ code, message }: NodeJS.ErrnoException) => resolve(code ?? message));
+      .on("error", ({ code, message }: NodeJS.ErrnoException) =>
+        resolve(isConnected ? "interrupted" : (code ?? message)),
+      );
   });
   return { atMs, tookMs: systemClock.wallMs() - atMs, outcome };
 }

@@ -59,9 +59,13 @@ describeIf("a floating address", condaObstacle(CADDY), () => {
       const site = { lab: cluster.lab, from: CLIENT, name: "shop.test", rootFile: routes.rootFile };
       return [...new Set((await withVisitor(site, change)).map(({ outcome }) => outcome))];
     };
-    /** A connection that is open while the address moves is reset. */
+    /** A connection that is open while the address moves is lost. Its reset can arrive before the client sees it open. */
     const refusesNothing = async (change: () => Promise<unknown>) =>
-      expect((await outcomesDuring(change)).filter((one) => one !== "ECONNRESET")).toEqual(["200"]);
+      expect(
+        (await outcomesDuring(change)).filter(
+          (one) => !["interrupted", "ECONNRESET"].includes(one),
+        ),
+      ).toEqual(["200"]);
     const settle = async () => {
       await eventuallyPasses(async () =>
         expect(await routes.list()).toMatchObject({
