@@ -4,19 +4,19 @@ import "reflect-metadata"; // @peculiar/x509 does not load without it
 import * as x509 from "@peculiar/x509";
 import { expect, test } from "vitest";
 
-import { newKeys, privateKeyPem } from "../../../../shared/certificate-request.js";
-import { DAY_MS, MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
-import { UnavailableError } from "../../../../shared/errors/cluster-error.js";
-import { DNS_CHALLENGE_LABEL, isDnsChallenge } from "../../../../shared/model/dns-challenge.js";
-import { ManualClock } from "../../../../shared/ports/manual-clock.js";
-import { seededRandom } from "../../../../shared/ports/random.js";
-import { KeeperWorld } from "../../../../test/routes/keeper-world.js";
-import { addLegoNode, type LegoContainer } from "../../../../test/routes/lego-node.js";
-import { waitFor } from "../../../../test/setup/wait-for.js";
-import { pick } from "../../../../test/sim/pick.js";
-import { sampleStatus } from "../../../../test/store/samples.js";
-import { createRecord } from "../../../records/write-records.js";
-import { acmeState } from "../name-state.js";
+import { createRecord } from "../../manager/records/write-records.js";
+import { acmeState } from "../../manager/routes/certificates/name-state.js";
+import { newKeys, privateKeyPem } from "../../shared/certificate-request.js";
+import { DAY_MS, MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
+import { UnavailableError } from "../../shared/errors/cluster-error.js";
+import { DNS_CHALLENGE_LABEL, isDnsChallenge } from "../../shared/model/dns-challenge.js";
+import { ManualClock } from "../../shared/ports/manual-clock.js";
+import { seededRandom } from "../../shared/ports/random.js";
+import { waitFor } from "../setup/wait-for.js";
+import { pick } from "../sim/pick.js";
+import { sampleStatus } from "../store/samples.js";
+import { KeeperWorld } from "./keeper-world.js";
+import { addLegoNode, type LegoContainer } from "./lego-node.js";
 
 const ROUTES = ["a", "b", "c", "d", "e"].flatMap((one) => [
   `${one}.example.com:80`,
