@@ -4,7 +4,7 @@ import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
 
 import { hasApt } from "../../deploy/provision/apt.mjs";
-import { retryCertificate } from "../../manager/api/routes/retry-certificates.js";
+import { retryCertificate } from "../../manager/api/certificates/retry-certificates.js";
 import { findRecord } from "../../manager/records/core/read-records.js";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../shared/core/time.js";
 import { systemClock } from "../../shared/ports/system-clock.js";

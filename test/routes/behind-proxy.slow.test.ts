@@ -109,8 +109,13 @@ describeIf("behind a proxy", hasApt() ? undefined : "there is no apt", () => {
       const [caddy, { port }] = [await startCaddy(), await startEcho()];
       const { certificatePem: ca, keyPem } = await selfSigned(["*.shop.test"]);
       const certificates = [{ id: "c", chainPem: ca, keyPem }];
-      await caddy.load({ routes: [served(`a.shop.test:${port}`, HTTPS)], certificates });
-      await caddy.logged("certificate obtained");
+      await caddy.load({
+        routes: [served(`a.shop.test:${port}`, HTTPS), served(`b.test:${port}`, HTTPS)],
+        certificates,
+      });
+      await eventuallyPasses(async () => {
+        await caddy.ask("https://b.test/");
+      });
       expect(
         (await caddy.ask("https://a.shop.test/", { ca, rejectUnauthorized: true })).status,
       ).toBe(200);

@@ -1,6 +1,5 @@
 /** The health URL. A file switches its answer, because a reload would hold back new connections. */
 import { HEALTH_PATH, ROUTER_FOLDER } from "../../../shared/model/router.js";
-import { SKIP_LOG } from "./caddy-logging.js";
 import { answer, type Json } from "./caddy-responses.js";
 
 /**
@@ -17,7 +16,7 @@ const IF_MARKED: Json = {
 
 const IF_NOT_EXPIRED: Json = {
   match: [{ expression: "int({http.vars.until}) > int({time.now.unix})" }],
-  handle: [SKIP_LOG, answer(503, "This router is unhealthy.")],
+  handle: [answer(503, "This router is unhealthy.")],
 };
 
 /** Must precede the challenge of ACME, which gives the answer of a healthy router. */

@@ -1,18 +1,18 @@
-// The command against the real API. The tests store what the leader's loop would.
+// `skep route retry` against the real API. The tests store what the leader's loop would.
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { createRecord } from "../../../manager/records/write-records.js";
+import { createRecord } from "../../manager/records/write-records.js";
 import {
   type FailedAttempt,
   nextFailure,
-} from "../../../manager/routes/certificates/core/attempts.js";
-import { acmeState } from "../../../manager/routes/certificates/name-state.js";
-import { noteStatus } from "../../../manager/routes/certificates/note-status.js";
-import { DAY_MS } from "../../../shared/core/time.js";
-import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
-import { runSkep } from "../../../test/setup/run-skep.js";
-import { SleepingClock } from "../../../test/setup/sleeping-clock.js";
-import { ADD_OLD_MANAGER } from "../../../test/store/old-manager.js";
+} from "../../manager/routes/certificates/core/attempts.js";
+import { acmeState } from "../../manager/routes/certificates/name-state.js";
+import { noteStatus } from "../../manager/routes/certificates/note-status.js";
+import { DAY_MS } from "../../shared/core/time.js";
+import { ApiFixture, TASK_TEMPLATE } from "../setup/api-fixture.js";
+import { runSkep } from "../setup/run-skep.js";
+import { SleepingClock } from "../setup/sleeping-clock.js";
+import { ADD_OLD_MANAGER } from "../store/old-manager.js";
 
 const HOST = "shop.example.com";
 const CLOSED = { kind: "invalid", problem: "closed" } as const;
