@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 
+import { DEFAULT_LEGO_IMAGE } from "../../shared/model/dns-challenge.js";
 import { DEFAULT_ROUTER_IMAGE } from "../../shared/model/router.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { sampleTask } from "../../test/samples/objects.js";
@@ -35,12 +36,12 @@ test("finds the images of the current and the previous spec, and of a task that 
   expect(findNamedImages(store.committed, { images }).named).toContain("image:1");
 });
 
-test("the images of restic and of the router are in use without their services", async () => {
+test("the images of restic, the router and lego are in use without their services", async () => {
   const { store } = createMemoryStore({ clock: new ManualClock() });
   const image = "skep.internal/restic:1@sha256:ab";
   const settings = { repository: "/backups", image, schedule: "@daily", keep: "1" };
   await store.update((tx) => putRepository(tx, { ...repositoryFacts(tx.view), settings }));
-  const images = ["skep.internal/restic@sha256:ab", DEFAULT_ROUTER_IMAGE];
+  const images = ["skep.internal/restic@sha256:ab", DEFAULT_ROUTER_IMAGE, DEFAULT_LEGO_IMAGE];
   expect(findNamedImages(store.committed, { images }).named).toEqual(images);
   expect([...usersOfImages(store.committed)]).toEqual([["sha256:ab", ["skep-backup"]]]);
 });

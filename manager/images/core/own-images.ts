@@ -1,4 +1,4 @@
-/** The images of Skep's own services, which exist only during a backup, or while there are routes. */
+/** The images of Skep's own services, which exist only during a backup or an order, or while there are routes. */
 import { FLOATING_SERVICE } from "../../../shared/model/floating-address.js";
 import { ROUTER_SERVICE } from "../../../shared/model/router.js";
 import { routerSettings } from "../../../shared/model/settings/table/router.js";
@@ -7,8 +7,12 @@ import { repositoryFacts } from "../../volumes/core/read-volumes.js";
 
 /** The images by the names of their users. */
 export function ownImages(view: StoreView): ReadonlyMap<string, string> {
-  const images = new Map([[ROUTER_SERVICE, routerSettings(view.cluster()?.spec).image]]);
-  images.set(FLOATING_SERVICE, routerSettings(view.cluster()?.spec).floatingImage);
+  const { acmeDnsImage, floatingImage, image } = routerSettings(view.cluster()?.spec);
+  const images = new Map([
+    [ROUTER_SERVICE, image],
+    [FLOATING_SERVICE, floatingImage],
+    ["skep-lego", acmeDnsImage],
+  ]);
   const { settings } = repositoryFacts(view);
   if (settings !== undefined) images.set("skep-backup", settings.image);
   return images;
