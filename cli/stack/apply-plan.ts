@@ -70,11 +70,12 @@ export async function applyPlan(
   if (hasSwitch(changes)) {
     await rollOutWithSwitch(context, { ...rollout, finish: (one) => setRoutes(context, one) });
     await prune(context, changes);
-  } else if (flags.detach === true) {
-    for (const service of services) await deploy(service);
-  } else {
-    await rollOut(context, rollout);
+    return;
   }
+  if (flags.detach === true) for (const service of services) await deploy(service);
+  else await rollOut(context, rollout);
+  // The update of a former service may still be rolled back, which gives it the route again.
+  await setServing(context, deployment, "To");
 }
 
 async function prune(context: CommandContext, { unused }: StackChanges): Promise<void> {

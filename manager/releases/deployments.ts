@@ -76,6 +76,7 @@ export function beginDeployment(
   const { digest } = content;
   const target = Rollback && chooseTarget(history, { stack, digest, to: Rollback.To });
   recordFoundStack(tx, stack, content);
+  forgetFinishedMoves(tx, stack);
   const source = target === undefined ? Source : target.Source;
   const release = {
     ...nextRelease(tx, stack, "running"),

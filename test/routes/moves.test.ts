@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { listRecords } from "../../manager/records/core/read-records.js";
+import { securedRoutes } from "../../manager/routes/certificates/core/housekeeping.js";
 import { routerService } from "../../manager/routes/core/claimed-routes.js";
 import { ReleasedProject } from "../setup/released-project.js";
 import { routeHistory } from "./route-history.js";
@@ -28,6 +29,11 @@ test.each([
   ["is renamed", { a: routed }, { b: routed }],
   ["passes it on", { a: routed, b: plain }, { a: plain, b: routed }],
   ["swaps it", { a: routed, b: preview }, { a: preview, b: routed }],
+  [
+    "swaps it for one with another port",
+    { a: routed, b: { ...plain, "x-route": "preview.test:81,tls=off" } },
+    { a: preview, b: { ...plain, "x-route": "shop.test:81,tls=off" } },
+  ],
   ["gets a proxy", { a: routed }, { a: plain, b: { ...routed, depends_on: ["a"] } }],
   ["needs the next", { a: routed }, { a: { ...plain, depends_on: ["b"] }, b: routed }],
   ["becomes global", { a: routed }, { a: { ...plain, deploy: { mode: "global" } }, b: routed }],
@@ -35,6 +41,7 @@ test.each([
   const history = await begin(before);
   const { stderr, stdout } = await shop.deployed(file(after), "--prune");
   expect(stdout).toContain("move route shop.test from myshop_a to myshop_b, once that is ready");
+  expect(stdout).toContain("Waiting 10s for requests under way");
   expect(stderr).not.toContain("interrupted");
   expect((await shop.deployed(file(after), "--prune")).stdout).toContain("nothing has changed");
   await shop.output("rollback -p myshop");
@@ -73,9 +80,41 @@ test("it stays moved if the former service is rolled back by its own policy", as
   expect(history).toEqual(["a", "b"]);
 });
 
+test("it stays moved if that happens after a deployment with --detach", async () => {
+  const history = await begin({ a: routed, b: preview });
+  const a = { image: "crash", deploy: { update_config: { failure_action: "rollback" } } };
+  await shop.deployed(file({ a, b: routed }), "--detach");
+  await shop.swarm.clock.advance(60_000);
+  expect((await shop.service("a")).UpdateStatus?.State).toBe("rollback_completed");
+  expect(history.at(-1)).toBe("b");
+});
+
+const withCanary = { image: "next", deploy: { labels: { "skep.canary": "1" } } };
+
+test("the former service's canaries can be aborted, and it stays moved", async () => {
+  const history = await begin({ a: routed });
+  await shop.deployed(file({ a: withCanary, b: routed }));
+  await shop.output("service abort myshop_a");
+  expect(history).toEqual(["a", "b"]);
+});
+
+test("a move that has ended between deployments lets no two services have the route", async () => {
+  await begin({ a: routed });
+  await shop.deploy(file({ b: { ...routed, image: "crash" } }), "--prune");
+  await shop.output("service rm myshop_b");
+  expect((await shop.deploy(file({ a: routed, b: routed }))).stderr).toContain("already in use");
+});
+
+test("the certificate that is kept is that of the service with the requests", async () => {
+  await shop.deployed(file({ a: { ...plain, "x-route": "shop.test:80,tls=acme" } }), "--detach");
+  await shop.deploy(file({ b: { image: "crash", "x-route": "shop.test:80" } }), "--prune");
+  expect(shop.state.serviceByName("myshop_b")).toBeDefined();
+  expect(securedRoutes(shop.state).get("shop.test")?.tls.kind).toBe("acme");
+});
+
 test("it waits for the promotion of the new service's canaries", async () => {
   const history = await begin({ a: routed, b: plain });
-  const b = { ...routed, image: "next", deploy: { labels: { "skep.canary": "1" } } };
+  const b = { ...routed, ...withCanary };
   expect((await shop.deploy(file({ a: plain, b }))).stderr).toContain("service promote myshop_b");
   expect(history).toEqual(["a"]);
   await shop.output("service promote myshop_b");

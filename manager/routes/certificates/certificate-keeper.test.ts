@@ -8,10 +8,16 @@ import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { KeeperWorld } from "../../../test/routes/keeper-world.js";
 import { selfSigned } from "../../../test/routes/self-signed.js";
 import { waitFor } from "../../../test/setup/wait-for.js";
-import { createService, sampleSecret } from "../../../test/store/samples.js";
+import {
+  createService,
+  sampleRevision,
+  sampleSecret,
+  sampleService,
+} from "../../../test/store/samples.js";
 import { change } from "../../../test/store/writes.js";
 import { certificateMetrics } from "../../monitoring/metrics/certificate-metrics.js";
 import { createRecord } from "../../records/write-records.js";
+import { switchRoutes } from "../route-owners.js";
 import { nextFailure } from "./core/attempts.js";
 
 function hasKinds(world: KeeperWorld, ...kinds: string[]): Promise<void> {
@@ -32,6 +38,23 @@ test("without routes it has no timer, and reads no list at an event", async () =
   await clock.advance(0);
   expect([services.mock.calls.length, clock.pending]).toEqual([0, 0]);
   expect(world.events).toMatchObject([{ type: "secret", action: "create" }]);
+});
+
+test("a route that moves gets the certificate of its new service at the switch", async () => {
+  const clock = new ManualClock();
+  await using world = await KeeperWorld.create(clock);
+  const Moves = [{ Address: "shop.test", From: "web", To: "next" }];
+  const serve = (Serving: "From" | "To") =>
+    world.store.update((tx) => switchRoutes(tx, "", { Moves, Serving }));
+  await world.route("shop.test:80,cert=own");
+  await serve("From");
+  const frame = { Name: "next", Labels: { "skep.route": "shop.test:80" } };
+  const service = sampleService("next", { frame });
+  await change(world.store, { kind: "create-service", service, revision: sampleRevision("next") });
+  await world.elect();
+  await clock.advance(0);
+  await serve("To");
+  await hasKinds(world, "local-certificate", "local-root", "route-owners");
 });
 
 test("local names get a certificate for servers, which is renewed under the same root", async () => {

@@ -66,6 +66,7 @@ export class CertificateKeeper implements LeaderLoop {
     if (event.type === "service")
       return event.before?.frame.Labels?.[ROUTE_LABEL] !== event.after?.frame.Labels?.[ROUTE_LABEL];
     const kind = recordChange(event)?.kind;
+    if (kind === "route-owners") return true;
     // The steps of an order change nothing here. A user's secret may be a certificate or a binding.
     if (kind !== undefined) return kind === "local-certificate" || kind === "acme-certificate";
     return (event.type === "cluster" || event.type === "secret") && this.#routes.size > 0;

@@ -1,20 +1,23 @@
 /** Which certificates the local authority issues, and which records are no longer needed. */
 import { HOUR_MS } from "../../../../shared/core/time.js";
-import { longestPathFirst, type Route, routesOf } from "../../../../shared/model/route.js";
+import { longestPathFirst, type Route } from "../../../../shared/model/route.js";
 import type { StoredRecord } from "../../../../shared/records/record.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { claimedRoutes } from "../../core/claimed-routes.js";
 import { forgottenMs } from "./attempts.js";
 import { renewalMs } from "./lifetime.js";
 
 /** Signing is the cost, so names share certificates. Public authorities allow as many. */
 const NAMES_PER_CERTIFICATE = 100;
 
-/** One route for each host name that needs a certificate: that of the shortest path, as in routers. */
+/**
+ * One route for each host name that needs a certificate: that of the shortest path, as in routers. One that
+ * gets no requests yet counts only if the name has no other.
+ */
 export function securedRoutes(view: StoreView): Map<string, Route> {
-  const routes = view
-    .services()
-    .flatMap(({ frame }) => routesOf(frame))
-    .sort(longestPathFirst);
+  const routes = claimedRoutes(view)
+    .sort((a, b) => Number(!a.owner) - Number(!b.owner) || longestPathFirst(a.route, b.route))
+    .map(({ route }) => route);
   return new Map(
     routes.filter(({ tls }) => tls.kind !== "off").map((route) => [route.host, route]),
   );
