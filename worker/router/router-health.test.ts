@@ -216,6 +216,25 @@ describe("the drain delay", () => {
     expect([await after(500), await waited]).toEqual(["", 1_250]);
   });
 
+  test("does not begin again when a drained node leaves", async () => {
+    const { after, health, retired, timed } = world("w1 m1");
+    retired.add(OLD);
+    void timed();
+    await after(15_000);
+    const waited = timed(health.beforeDeparture());
+    await after(20_000);
+    expect(await waited).toBe(5_000);
+  });
+
+  test("does not hold up the stop that follows a departure", async () => {
+    const { after, health, retired, state, timed } = world("w1 m1");
+    state.delayMs = 90_000;
+    retired.add(OLD);
+    const waited = health.beforeDeparture().then(() => timed());
+    await after(151_000);
+    expect(await waited).toBe(0);
+  });
+
   test("holds up a shutdown for a minute at most", async () => {
     const { after, health, state, timed } = world("w1 m1");
     state.delayMs = 300_000;

@@ -39,8 +39,10 @@ export class RouterHealth {
   readonly #options: RouterHealthOptions;
   readonly #writes = new Limiter(1);
   readonly #wakeup = new Wakeup();
-  /** The Caddies that serve only until their drain delay ends. */
-  readonly #leaving = new Set<TaskId>();
+  /** The Caddies that serve only until their drain delay ends, each with the time at which it began. */
+  readonly #leaving = new Map<TaskId, number>();
+  /** When the host shuts down or leaves, no delay lasts beyond this time. */
+  #departureMs = Infinity;
   /** Until the first verdict, the marker of an earlier `skepd` stays. */
   #hasVerdict = false;
   #cutOff: string | undefined;
@@ -84,7 +86,7 @@ export class RouterHealth {
   }
 
   async caddiesChanged(): Promise<void> {
-    for (const taskId of this.#leaving)
+    for (const taskId of this.#leaving.keys())
       if (!this.#options.caddies.has(taskId)) this.#leaving.delete(taskId);
     this.partition.check();
     await this.#publish();
@@ -101,8 +103,8 @@ export class RouterHealth {
   /** Resolves when the host may shut down or leave the cluster. */
   async beforeDeparture(): Promise<void> {
     const { caddies, clock } = this.#options;
-    const endMs = clock.nowMs() + DEPARTURE_LIMIT_MS;
-    const isNeeded = (): Promise<boolean> => Promise.resolve(clock.nowMs() < endMs);
+    this.#departureMs = clock.nowMs() + DEPARTURE_LIMIT_MS;
+    const isNeeded = (): Promise<boolean> => Promise.resolve(true);
     await Promise.all([...caddies.keys()].map((taskId) => this.#drain(taskId, isNeeded, NEVER)));
   }
 
@@ -113,11 +115,11 @@ export class RouterHealth {
     signal: AbortSignal,
   ): Promise<void> {
     const { caddies, clock } = this.#options;
-    const startMs = clock.nowMs();
+    const startMs = this.#leaving.get(taskId) ?? clock.nowMs();
     while (await isNeeded()) {
       const delayMs = (await caddies.get(taskId)?.health.drainDelayMs()) ?? 0;
-      if (clock.nowMs() >= startMs + delayMs) return;
-      this.#leaving.add(taskId);
+      if (clock.nowMs() >= Math.min(startMs + delayMs, this.#departureMs)) return;
+      this.#leaving.set(taskId, startMs);
       await this.#publish();
       await clock.sleep(POLL_MS, signal);
     }
