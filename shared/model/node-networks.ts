@@ -65,7 +65,7 @@ export interface Peer {
   readonly gateways: readonly string[];
   /** Its `host:port`, if it is a manager. Since release 0.4.0. */
   readonly manager?: string;
-  /** Routers do not expect to reach it. Absent while it is not down, and before release 0.4.0. */
+  /** Routers do not expect to reach it. Absent while it is not down, without routes, and before release 0.4.0. */
   readonly node?: "down";
 }
 

@@ -1,12 +1,13 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
-import type { NetworkId } from "../../../../shared/model/ids.js";
+import type { NetworkId, NodeId } from "../../../../shared/model/ids.js";
 import { ENCRYPTION_PLUGIN, encryptionObstacle } from "../../../../shared/model/node.js";
 import type { NodeNetworks } from "../../../../shared/model/node-networks.js";
+import { ROUTER_SERVICE } from "../../../../shared/model/router.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import { newSimulation, ordinaryStep, type Step } from "../../../../test/allocation-steps.js";
-import { sampleNode } from "../../../../test/samples/objects.js";
+import { sampleNode, sampleService } from "../../../../test/samples/objects.js";
 import { byTier } from "../../../../test/setup/tier.js";
 import { idOf, sampleAttachment } from "../../../../test/store/samples.js";
 import type { StoreEvent } from "../../../store/core/change.js";
@@ -49,6 +50,34 @@ function follow(all: readonly Step[], check: (view: StoreView, index: NodeNetwor
 function networksByNode(view: StoreView, index: NodeNetworksIndex) {
   return new Map(view.nodes().map(({ id }) => [id, index.of(id)]));
 }
+
+test("only a cluster with a router sends its nodes which peers are down", () => {
+  const [a, b] = ["a", "b"] as [NodeId, NodeId];
+  const router = sampleService({ id: "router", name: ROUTER_SERVICE });
+  const all: Step[] = [
+    (world) => {
+      for (const id of [a, b])
+        world.apply({ kind: "create-node", node: sampleNode({ id, networkPlugins: ["overlay"] }) });
+      world.allocateAll();
+    },
+    (world) => {
+      const status = { ...world.view.node(b)!.status, state: "down" } as const;
+      world.apply({ kind: "observe-node", nodeId: b, status });
+    },
+    (world) => world.apply({ kind: "create-service", ...router }),
+    (world) => world.apply({ kind: "remove-service", serviceId: router.service.id }),
+  ];
+  const events: StoreEvent[] = [];
+  const world = newSimulation((event) => void events.push(event));
+  const index = new NodeNetworksIndex(world.view);
+  const seen = all.map((step) => {
+    step(world);
+    for (const event of events.splice(0)) index.observe(event, world.view);
+    index.update(world.view);
+    return index.of(a)!.networks[0]!.peers[0]!.node;
+  });
+  expect(seen).toEqual([undefined, undefined, "down", undefined]);
+});
 
 describe("the network state of the nodes, after any sequence of changes", () => {
   test("equals a state computed from scratch", () => {

@@ -30,6 +30,7 @@ import type {
   Peer,
   Subnet,
 } from "../../../../shared/model/node-networks.js";
+import { ROUTER_SERVICE } from "../../../../shared/model/router.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { attachedEndpoints } from "./attached-endpoints.js";
@@ -65,6 +66,8 @@ export class NodeNetworksIndex {
   readonly #dirtyNetworks = new Set<NetworkId>();
   readonly #dirtyNodes = new Set<NodeId>();
   #arePortsDirty = false;
+  /** Only routers need to know which peers are down, and each such change is sent to all nodes. */
+  #hasRouter = false;
 
   constructor(view: StoreView) {
     for (const id of servicesWithEndpoints(view)) this.#dirtyServices.add(id);
@@ -121,6 +124,9 @@ export class NodeNetworksIndex {
 
   /** @returns the nodes whose network state has changed */
   update(view: StoreView): ReadonlySet<NodeId> {
+    const hasRouter = view.serviceByName(ROUTER_SERVICE) !== undefined;
+    if (hasRouter !== this.#hasRouter) for (const { id } of view.networks()) this.#markNetwork(id);
+    this.#hasRouter = hasRouter;
     for (const id of this.#dirtyServices) this.#settleService(id, view);
     this.#dirtyServices.clear();
     for (const id of this.#dirtyNetworks) this.#settleNetwork(id, view);
@@ -149,7 +155,7 @@ export class NodeNetworksIndex {
     const isSamePeer =
       before?.gateways === after?.gateways &&
       before?.manager?.address === after?.manager?.address &&
-      isDown(before) === isDown(after);
+      (!this.#hasRouter || isDown(before) === isDown(after));
     if (isSamePeer && !hasMoved && !hasChangedSupport) return;
     this.#dirtyNodes.add(id);
     for (const { networkId } of before?.gateways ?? []) {
@@ -205,7 +211,10 @@ export class NodeNetworksIndex {
       .flatMap((serviceId) => this.#services.get(serviceId)?.networks.get(id) ?? []);
     const peers = [...this.#nodesByNetwork.of(id)]
       .sort()
-      .flatMap((nodeId) => peerOn(network, view.node(nodeId)));
+      .flatMap((nodeId) => peerOn(network, view.node(nodeId)))
+      .map((peer): Peer =>
+        this.#hasRouter && isDown(view.node(peer.nodeId)) ? { ...peer, node: "down" } : peer,
+      );
     const before = this.#sharedParts.get(id);
     this.#sharedParts.set(id, {
       peers: reuseList(before?.peers, peers),
@@ -309,7 +318,7 @@ function peerOn(network: Network, node: Node | undefined): readonly Peer[] {
     gateways,
     ...(node.manager && { manager: node.manager.address }),
   };
-  return [isDown(node) ? { ...peer, node: "down" } : peer];
+  return [peer];
 }
 
 /** Returns the previous list if both are equal. */
