@@ -24,13 +24,13 @@ export function routersHealth(
 ): RouterHealth[] {
   const service = routerService(view);
   if (service === undefined) return [];
+  const byNode = new Map<NodeId | undefined, Task[]>();
+  for (const task of view.tasksOfService(service.id).filter(isWantedOrRunning))
+    byNode.set(task.nodeId, [...(byNode.get(task.nodeId) ?? []), task]);
   const nodes = view.nodes().toSorted((a, b) => (nodeHostname(a) < nodeHostname(b) ? -1 : 1));
   return nodes.flatMap((node) => {
-    const tasks = view
-      .tasksOfNode(node.id)
-      .filter(({ serviceId }) => serviceId === service.id)
-      .filter(isWantedOrRunning);
-    if (tasks.length === 0) return [];
+    const tasks = byNode.get(node.id);
+    if (tasks === undefined) return [];
     const unhealthy = storedReason(node, tasks) ?? reportOf(node.id)?.unhealthy ?? "";
     return [{ node, ...(unhealthy !== "" && { unhealthy }) }];
   });
