@@ -77,3 +77,20 @@ export function overlaps(a: IpRange, b: IpRange): boolean {
 function valueOf(address: ipaddr.IPv4 | ipaddr.IPv6): bigint {
   return address.toByteArray().reduce((sum, byte) => (sum << BITS_PER_BYTE) | BigInt(byte), 0n);
 }
+
+const SPECIAL_RANGES = [
+  "broadcast",
+  "ipv4Mapped",
+  "linkLocal",
+  "loopback",
+  "multicast",
+  "unspecified",
+];
+
+/** Whether other hosts can reach a host at this address, which must be in a usual notation. */
+export function isHostAddress(text: string): boolean {
+  const isValid =
+    ipaddr.IPv4.isValidFourPartDecimal(text) ||
+    (/^[\da-f:]+$/i.test(text) && ipaddr.IPv6.isValid(text));
+  return isValid && !SPECIAL_RANGES.includes(ipaddr.parse(text).range());
+}

@@ -6,6 +6,7 @@ import type { SwarmSpec } from "../../../docker-api/swarm-spec.js";
 import { DEFAULT_LEGO_IMAGE } from "../../dns-challenge.js";
 import { DEFAULT_FLOATING_IMAGE } from "../../floating-address.js";
 import { parseImageReference } from "../../image-reference.js";
+import { isHostAddress } from "../../ip-address.js";
 import { DEFAULT_ROUTER_IMAGE } from "../../router.js";
 import { group } from "../setting.js";
 import { anyText, checked, durationUpTo, lines, oneOf, type Syntax } from "../syntax.js";
@@ -27,23 +28,9 @@ const ADDRESS_RANGE = named("a range of addresses, such as 10.0.0.0/16 or 192.0.
   return match[1] === undefined || ipaddr.IPv4.isValidFourPartDecimal(match[1]);
 });
 
-const SPECIAL_RANGES = [
-  "unspecified",
-  "broadcast",
-  "multicast",
-  "linkLocal",
-  "loopback",
-  "ipv4Mapped",
-];
-
 const HOST_ADDRESS = named(
   "a unicast address without a prefix length, such as 10.0.0.50",
-  (text) => {
-    const isValid =
-      ipaddr.IPv4.isValidFourPartDecimal(text) ||
-      (/^[\da-f:]+$/i.test(text) && ipaddr.IPv6.isValid(text));
-    return isValid && !SPECIAL_RANGES.includes(ipaddr.parse(text).range());
-  },
+  isHostAddress,
 );
 
 /** The provider `manual` waits for a person. */
