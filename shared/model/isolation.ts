@@ -9,3 +9,5 @@ export const ISOLATION_DELAY_MS = 2 * SECOND_MS;
 export const ISOLATION_TABLE = "inet skep_drill";
 /** It always stays open. */
 export const SSH_PORT = 22;
+/** keepalived asks for its router's health at this address, so that a drill can refuse only these requests. */
+export const HEALTH_CHECK_ADDRESS = "127.0.0.112";

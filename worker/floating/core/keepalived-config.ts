@@ -1,6 +1,7 @@
 /** The configuration of keepalived for one host. It needs release 2.3.2, for a check more than once a second. */
 import type { FloatingGroup } from "../../../shared/model/floating-address.js";
 import type { NodeId } from "../../../shared/model/ids.js";
+import { HEALTH_CHECK_ADDRESS } from "../../../shared/model/isolation.js";
 import { isIpv6 } from "../../../shared/model/node-networks.js";
 import { HEALTH_PATH } from "../../../shared/model/router.js";
 
@@ -18,7 +19,7 @@ const GLOBALS = `global_defs {
 
 /** A reload of Caddy holds back connections for up to 2 s, on all hosts at once. That is no failure. */
 const HEALTH_CHECK = `vrrp_script router {
-  script "wget -q -O /dev/null http://127.0.0.1${HEALTH_PATH}"
+  script "wget -q -O /dev/null http://${HEALTH_CHECK_ADDRESS}${HEALTH_PATH}"
   interval 0.25
   timeout 3
   fall 2

@@ -3,12 +3,29 @@
  * removes these after their timeout, so the isolation begins and ends without any process.
  */
 import { isEngineInterface } from "../../../shared/model/interface-names.js";
-import { ISOLATION_DELAY_MS, ISOLATION_TABLE, SSH_PORT } from "../../../shared/model/isolation.js";
+import {
+  HEALTH_CHECK_ADDRESS,
+  ISOLATION_DELAY_MS,
+  ISOLATION_TABLE,
+  SSH_PORT,
+} from "../../../shared/model/isolation.js";
 
 /** Without neighbour discovery and its leases, the host would lose the ports that stay open. */
 const ADDRESS_TRAFFIC = [
   "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-solicit, nd-router-advert }",
   "udp dport { 67, 68, 546, 547 }",
+];
+
+/**
+ * keepalived announces its addresses through a packet socket, which passes no rule. It would draw all visitors
+ * to the isolated host, unless its health check fails.
+ */
+const REFUSE_HEALTH_CHECK = [
+  "chain output {",
+  "type filter hook output priority 0; policy accept;",
+  "meta nfproto @delay accept",
+  `meta nfproto @isolated ip daddr ${HEALTH_CHECK_ADDRESS} meta l4proto tcp reject with tcp reset`,
+  "}",
 ];
 
 export const REMOVE_ISOLATION = `add table ${ISOLATION_TABLE}\ndelete table ${ISOLATION_TABLE}\n`;
@@ -47,6 +64,7 @@ export function isolationRules(
     set("isolated", ISOLATION_DELAY_MS + durationMs),
     ...chain("prerouting", -450, "iifname", "dport"),
     ...chain("postrouting", 450, "oifname", "sport"),
+    ...REFUSE_HEALTH_CHECK,
     "}\n",
   ].join("\n");
 }
