@@ -1,0 +1,68 @@
+/** Gives the tasks of one of the cluster's own services a folder, through which the agent drives them. */
+import type { ServiceFrame } from "../../shared/docker-api/service-spec.js";
+import type { TaskId } from "../../shared/model/ids.js";
+import type { Engine, TaskRun } from "./engine.js";
+
+interface Folders {
+  /** The tasks that have one, also from an earlier `skepd`. */
+  tasks(): Promise<TaskId[]>;
+  /** @returns the folder to mount */
+  prepare(taskId: TaskId, signal: AbortSignal): Promise<string>;
+  remove(taskId: TaskId): Promise<void>;
+}
+
+interface OwnService {
+  readonly matches: (frame: Pick<ServiceFrame, "Labels" | "Name">) => boolean;
+  readonly mount: { readonly Target: string; readonly ReadOnly?: boolean };
+}
+
+interface WithFolders {
+  readonly methods: Omit<Engine, "observe" | "start" | "stop">;
+  readonly has: (taskId: TaskId) => Promise<boolean>;
+  readonly forget: (taskId: TaskId) => Promise<void>;
+}
+
+export function withFolders(engine: Engine, folders: Folders, service: OwnService): WithFolders {
+  let found: Promise<Set<TaskId>> | undefined;
+  const tasks = (): Promise<Set<TaskId>> => (found ??= folders.tasks().then((ids) => new Set(ids)));
+  const forget = async (taskId: TaskId): Promise<void> => {
+    if ((await tasks()).delete(taskId)) await folders.remove(taskId);
+  };
+  const methods: WithFolders["methods"] = {
+    ...(engine.images && { images: engine.images }),
+    ...(engine.prober && { prober: engine.prober }),
+    ping: (signal) => engine.ping(signal),
+    describe: (signal) => engine.describe(signal),
+    events: (signal) => engine.events(signal),
+    list: async (signal) => [...new Set([...(await engine.list(signal)), ...(await tasks())])],
+    prepare: async (run, signal) => {
+      if (!isTaskOf(service, run)) return await engine.prepare(run, signal);
+      (await tasks()).add(run.taskId);
+      const folder = await folders.prepare(run.taskId, signal);
+      return await engine.prepare(withMount(run, service, folder), signal);
+    },
+    release: async (taskId) => {
+      await forget(taskId);
+      await engine.release?.(taskId);
+    },
+    remove: async (taskId, signal) => {
+      await engine.remove(taskId, signal);
+      await forget(taskId);
+    },
+  };
+  return { methods, forget, has: async (taskId) => (await tasks()).has(taskId) };
+}
+
+/** Only administrators can give a task the host's network, also under a leader of an earlier release. */
+function isTaskOf({ matches }: OwnService, run: TaskRun): boolean {
+  const { serviceLabels: Labels, serviceName: Name, template } = run.template;
+  return template.Networks?.[0]?.Target === "host" && matches({ Name, Labels });
+}
+
+function withMount(run: TaskRun, { mount }: OwnService, Source: string): TaskRun {
+  const { template } = run.template;
+  const folder = { Type: "bind" as const, Source, ...mount };
+  const Mounts = [...(template.ContainerSpec?.Mounts ?? []), folder];
+  const ContainerSpec = { ...template.ContainerSpec, Mounts };
+  return { ...run, template: { ...run.template, template: { ...template, ContainerSpec } } };
+}
