@@ -66,7 +66,7 @@ const ADDED = [
   "rollback",
   "service abort",
   "service promote",
-  ...["route ca", "route ls", "router inspect", "router ls", "router update"],
+  ...["route ca", "route ls", "route retry", "router inspect", "router ls", "router update"],
   "service history",
   "service rebalance",
   "service run",
