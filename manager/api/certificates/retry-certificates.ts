@@ -1,10 +1,9 @@
 /** `POST /skep/v1/routes/retry` ends the wait of failed certificates. An extension to Docker's API. */
-import { domainToASCII } from "node:url";
-
 import type { FastifyInstance } from "fastify";
 
 import { RouteRetryRequest, type RouteRetryResponse } from "../../../shared/docker-api/routes.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import { canonicalHost } from "../../../shared/model/host-name.js";
 import { tlsOption } from "../../../shared/model/route.js";
 import { ROUTER_SECRET_PREFIX } from "../../../shared/model/router.js";
 import { planRetry } from "../../routes/certificates/core/retry.js";
@@ -48,7 +47,7 @@ export function serveCertificateRetry(app: FastifyInstance, context: ApiContext)
 function dueHosts(view: StoreView, name: string | undefined, wallMs: number): string[] {
   let routes = claimedRoutes(view).map(({ route }) => route);
   if (name !== undefined) {
-    const host = domainToASCII(name.replace(/^https?:\/\//i, "").replace(/\.?([:/].*)?$/, ""));
+    const host = canonicalHost(name.replace(/^https?:\/\//i, "").replace(/[:/].*/, ""));
     routes = routes.filter((route) => route.host === host);
     if (routes[0] === undefined)
       throw new InvalidArgumentError(`no route has the host name "${name}"; see skep route ls`);

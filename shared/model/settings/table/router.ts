@@ -5,6 +5,7 @@ import { HOUR_MS } from "../../../core/time.js";
 import type { SwarmSpec } from "../../../docker-api/swarm-spec.js";
 import { DEFAULT_LEGO_IMAGE } from "../../dns-challenge.js";
 import { DEFAULT_FLOATING_IMAGE } from "../../floating-address.js";
+import { canonicalHost } from "../../host-name.js";
 import { parseImageReference } from "../../image-reference.js";
 import { isHostAddress } from "../../ip-address.js";
 import { DEFAULT_ROUTER_IMAGE } from "../../router.js";
@@ -39,8 +40,8 @@ const DNS_PROVIDER = named(
   (text) => /^[a-z\d][a-z\d-]*$/.test(text) && text !== "manual",
 );
 
-const DOMAIN = named("a domain in ASCII and without a wildcard, such as example.com", (text) =>
-  /^[a-z\d-]+(?:\.[a-z\d-]+)*\.?$/i.test(text),
+const DOMAIN = named("a domain without a wildcard, such as example.com", (text) =>
+  /^[a-z\d-]+(?:\.[a-z\d-]+)*$/.test(canonicalHost(text)),
 );
 
 const RESOLVER = named("an IP address with an optional port, such as 192.0.2.1:53", (text) => {
