@@ -9,7 +9,7 @@ import { waitingLines } from "../output/plan-page.js";
 const MOVES_SHOWN = 20;
 
 export function lossPage(loss: Loss, wallMs: number): string {
-  const { Name, Nodes, Routes, Services, Survives, Tasks, Volumes, Waiting } = loss;
+  const { Addresses = [], Name, Nodes, Routes, Services, Survives, Tasks, Volumes, Waiting } = loss;
   const hosts = Nodes.length === 1 && Nodes[0] === Name ? "" : ` (${Nodes.join(", ")})`;
   const withOutcome = (...outcomes: LostTask["Outcome"][]): LostTask[] =>
     Tasks.filter(({ Outcome }) => outcomes.includes(Outcome));
@@ -35,6 +35,10 @@ export function lossPage(loss: Loss, wallMs: number): string {
     ),
     ...Volumes.map((volume) => volumeLine(volume, wallMs)),
     ...Routes.map(({ Outcome, Reason, URL }) => `route ${URL} is ${Outcome}: ${Reason}`),
+    ...Addresses.map(
+      ({ Address, Outcome, Reason }) =>
+        `address ${Address} ${Outcome === "lost" ? "is lost" : "fails over"}: ${Reason}`,
+    ),
   ];
   const heading = `If ${Name}${hosts} is lost, ${Survives ? "everything survives" : "NOT everything survives"}:`;
   return [heading, ...lines.map((line) => `  ${line}`)].map((l) => `${printable(l)}\n`).join("");

@@ -1,7 +1,9 @@
 /** The end of a deployment or a rollback: where the stack answers, and whether it does. */
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { isRouted } from "../../shared/model/route.js";
+import { isAddressJob } from "../../shared/model/schedule.js";
 import { type CommandContext, printLine } from "../context.js";
+import { waitForAddressJobs } from "../operations/address-jobs.js";
 import { waitForRoutes, warnOfChains } from "../operations/routes.js";
 import { unless } from "../optional-answer.js";
 import { printAddresses, printRoutes } from "./addresses.js";
@@ -16,7 +18,7 @@ interface DeployedStack {
   readonly output: "summary" | "routes" | "quiet";
 }
 
-/** @throws PartialFailureError with the cause, if a route does not answer */
+/** @throws PartialFailureError with the cause, if a route does not answer or an address job fails */
 export async function finishDeployment(
   context: CommandContext,
   { isDetached, output, specs, stack }: DeployedStack,
@@ -28,7 +30,10 @@ export async function finishDeployment(
     return;
   }
   const services = specs.map(({ Name }) => Name);
-  const routes = await waitForRoutes(context, { specs, services, isQuiet: output === "quiet" });
+  const wait = { specs, services, isQuiet: output === "quiet" };
+  const routes = await waitForRoutes(context, wait);
+  await waitForAddressJobs(context, wait);
+  if (specs.some(isAddressJob)) context.interrupted.throwIfAborted();
   if (routes !== undefined) await tryRoutes(context, stack, routes);
   else if (specs.some(isRouted)) context.interrupted.throwIfAborted();
   if (output !== "summary") return;

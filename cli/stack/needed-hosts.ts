@@ -27,8 +27,9 @@ export async function neededHostsLine(
   const routers =
     routes?.Routers.filter(({ Health, State }) => State === "ready" && Health !== "unhealthy") ??
     [];
+  const holders = routes?.FloatingAddresses?.flatMap(({ Holders }) => Holders) ?? [];
   const used = new Set(
-    [...tasks, ...(routers.length === 1 ? routers : [])].map(({ NodeID }) => NodeID),
+    [...tasks, ...holders, ...(routers.length === 1 ? routers : [])].map(({ NodeID }) => NodeID),
   );
   const node = nodes.flatMap(({ ID, Status }) =>
     used.has(ID) && Status.State !== "down" ? ID : [],
@@ -40,10 +41,17 @@ export async function neededHostsLine(
   const needed = (await predictLosses(client, { node })).flatMap((loss) => {
     const lost = lostServices(loss).filter((name) => services.includes(name));
     if (routers.length === 1 && routers[0]?.Hostname === loss.Name) lost.push("the only router");
+    else if (routes !== undefined) lost.push(...lostAddresses(loss));
     return lost.length === 0 ? [] : `${loss.Name} (${lost.join(", ")})`;
   });
   if (needed.length === 0) return `Stack ${stack} can do without any one host`;
   return printable(`Stack ${stack} cannot do without ${needed.join(" or ")}; see \`skep drill\``);
+}
+
+function lostAddresses({ Addresses = [] }: Loss): string[] {
+  return Addresses.flatMap(({ Address, Outcome }) =>
+    Outcome === "lost" ? `the address ${Address}` : [],
+  );
 }
 
 /** A start from a backup takes time and loses writes, so it does not count. */

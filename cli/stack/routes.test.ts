@@ -172,3 +172,9 @@ test("an import leaves out the router and its secrets", async () => {
   expect(stdout).toContain("own");
   expect(stdout).not.toContain("router");
 });
+
+test("a deployment says that its address job has not run", async () => {
+  await swarm.report("manager1", { Release: { StateFormat: 9 } });
+  const { stderr } = await swarm.deploy(web("x-schedule: '@routers'"), "--detach=false");
+  expect(stderr).toContain("WARNING: address job shop_web is waiting: no healthy router");
+});

@@ -41,6 +41,13 @@ export const LostRoute = reply(
 );
 export type LostRoute = Static<typeof LostRoute>;
 
+/** A floating address, or the public addresses that an address job publishes, separated by commas. */
+export const LostAddress = reply(
+  { Address: Text, Outcome: choice("lost", "fails-over"), Reason: Text },
+  {},
+);
+export type LostAddress = Static<typeof LostAddress>;
+
 /** The numbers of voting managers: all, those that are reachable after the loss, and the quorum. */
 export const Quorum = reply({ Total: Int64, Left: Int64, Needed: Int64 }, {});
 export type Quorum = Static<typeof Quorum>;
@@ -61,7 +68,7 @@ export const Loss = reply(
     Volumes: Type.Array(LostVolume),
     Routes: Type.Array(LostRoute),
   },
-  {},
+  { Addresses: Type.Array(LostAddress) },
 );
 export type Loss = Static<typeof Loss>;
 

@@ -5,10 +5,11 @@ import { ON_ROUTERS } from "./settings/table/schedule.js";
 
 /** @param time formats the time of the next run */
 export function nextRunText(
-  { NextAt, Schedule, Suspended }: ScheduleStatus,
+  { NextAt, Runs, Schedule, Suspended }: ScheduleStatus,
   time: (atMs: number) => string,
 ): string {
-  if (Schedule === ON_ROUTERS && !Suspended) return "next run when the routers change";
+  if (Schedule === ON_ROUTERS && !Suspended)
+    return Runs[0]?.State === "failed" ? "to be retried" : "next run when the routers change";
   if (NextAt === undefined) return Suspended ? "suspended" : "no next run";
   return `next run ${time(Date.parse(NextAt))}`;
 }

@@ -1,6 +1,7 @@
 /** Address jobs with the real orchestrator and scheduler, in simulated time. */
 import { expect, onTestFinished, test } from "vitest";
 
+import { lostAddresses } from "../../manager/api/drill/core/lost-addresses.js";
 import { oneOffSpec } from "../../manager/api/one-offs/core/one-off-spec.js";
 import { showAddressJobs } from "../../manager/api/routes/show-address-jobs.js";
 import { jobEvents } from "../../manager/monitoring/events/core/job-events.js";
@@ -217,4 +218,29 @@ test("a one-off command of the job gets the addresses too, and is refused withou
   for (const id of Object.keys(ADDRESSES)) unhealthy.add(id);
   await world.wait(1_000);
   expect(spec).toThrow("no healthy router has a public address");
+});
+
+test("a corrected job is not shown with the failure of its former version", async () => {
+  const job = await start("crash");
+  await job.world.wait(10_000);
+  await job.world.updateService("dns", () => addressJob("once"));
+  expect(job.shown()).toMatchObject({ State: "applying", Problems: [] });
+  expect(await job.runsWithin(0.6)).toEqual([ALL]);
+  expect(job.shown()).toMatchObject({ State: "applying", Problems: [] });
+});
+
+test.each([
+  ["once", {}, [], "fails-over", "the job dns removes it"],
+  ["crash", {}, [], "lost", "the job dns is failing"],
+  ["once", { "skep.schedule.suspended": "true" }, [], "lost", "the job dns is suspended"],
+  ["once", {}, ["node.hostname==n2"], "lost", "the job dns has no node left"],
+])("a drill knows the job %s %j %j", async (image, labels, Constraints, Outcome, Reason) => {
+  const { world } = await start();
+  const spec = addressJob(image, labels);
+  const TaskTemplate = { ...spec.TaskTemplate, Placement: { Constraints } };
+  await world.updateService("dns", () => ({ ...spec, TaskTemplate }));
+  await world.wait(10_000);
+  expect(lostAddresses(world.view, [world.node("n2")], { hasQuorum: true })).toEqual([
+    { Address: ADDRESSES.n2, Outcome, Reason },
+  ]);
 });

@@ -7,6 +7,7 @@ import { type CommandContext, printLine } from "../../context.js";
 import type { Client, RequestOptions } from "../../daemon/client.js";
 import { collectVariables } from "../../flags/key-values.js";
 import { withServiceSettings } from "../../flags/settings.js";
+import { waitForAddressJobs } from "../../operations/address-jobs.js";
 import { checkLeaderKnowsSchedules } from "../../operations/check-schedule.js";
 import { registryAuthFor } from "../../operations/registry-auth.js";
 import { pinImage, withDefaultTag } from "../../operations/resolve-image.js";
@@ -44,11 +45,13 @@ export const createCommand = defineCommand({
       before: undefined,
       progress: flags.quiet === true ? "quiet" : "shown",
     });
-    await waitForRoutes(context, {
+    const wait = {
       specs: [call.body],
       services: [created.ID],
       isQuiet: flags.quiet === true,
-    });
+    };
+    await waitForRoutes(context, wait);
+    await waitForAddressJobs(context, wait);
   },
 });
 

@@ -3,6 +3,7 @@ import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { uint } from "../../flags/numbers.js";
+import { waitForAddressJobs } from "../../operations/address-jobs.js";
 import { applyUpdate, inspectService, WAIT_FLAGS } from "../../operations/apply-update.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
 
@@ -33,6 +34,11 @@ export const rollbackCommand = defineCommand({
       requestedChange: "rollback",
       before,
       progress: flags.quiet === true ? "quiet" : "shown",
+    });
+    await waitForAddressJobs(context, {
+      specs: [before.Spec],
+      services: [before.ID],
+      isQuiet: flags.quiet === true,
     });
   },
 });

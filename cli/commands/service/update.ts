@@ -7,6 +7,7 @@ import type { Client } from "../../daemon/client.js";
 import { UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { withServiceSettings } from "../../flags/settings.js";
+import { waitForAddressJobs } from "../../operations/address-jobs.js";
 import { applyUpdate, inspectService, type ServiceUpdate } from "../../operations/apply-update.js";
 import { checkLeaderKnowsSchedules } from "../../operations/check-schedule.js";
 import { registryAuthFor } from "../../operations/registry-auth.js";
@@ -48,11 +49,13 @@ export const updateCommand = defineCommand({
       before: update.before,
       progress: flags.quiet === true ? "quiet" : "shown",
     });
-    await waitForRoutes(context, {
+    const wait = {
       specs: [update.rollback === undefined ? update.spec : update.before.PreviousSpec],
       services: [update.before.ID],
       isQuiet: flags.quiet === true,
-    });
+    };
+    await waitForRoutes(context, wait);
+    await waitForAddressJobs(context, wait);
   },
 });
 

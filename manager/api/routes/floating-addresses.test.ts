@@ -7,6 +7,7 @@ import { ROUTER_LABELS } from "../../../shared/model/settings/table/router.js";
 import { sampleNode } from "../../../test/samples/objects.js";
 import { callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
+import { runSkep } from "../../../test/setup/run-skep.js";
 import { showFloating } from "../../routes/floating/core/show-floating.js";
 import { planFloating } from "../../routes/floating/floating-service.js";
 import { routeTable } from "../../routes/route-table.js";
@@ -128,4 +129,21 @@ test("an address with two holders is failing, and other settings can still chang
     { State: "failing", Holders: [{ Hostname: "c" }, { Hostname: "d" }] },
   ]);
   expect(await set("10.1.0.50 10.1.0.51")).toBe("accepted");
+});
+
+test.each([
+  ["10.1.0.50", 0, "address 10.1.0.50 fails over: another node takes it"],
+  ["10.3.0.50", 1, "address 10.3.0.50 is lost: no other node can hold it"],
+])("a drill of the holder of %s ends with %i", async (address, status, line) => {
+  const names = { memberId: "1", nodeId: api.managerId, hostname: "manager1", address: "" };
+  api.members.push({ ...names, role: "leader", reachability: "reachable" });
+  await addNode("old", ["10.3.0.4/24"]);
+  await set(address);
+  await addNode("holder", ["10.1.0.3/24", "10.3.0.3/24", `${address}/32`]);
+  await runSkep(["node", "update", "--availability=drain", "old"], api);
+  expect(await runSkep(["drill", "holder"], api)).toMatchObject({
+    status,
+    stdout: expect.stringContaining(line),
+  });
+  expect((await runSkep(["drill", "a"], api)).stdout).not.toContain(address);
 });

@@ -1,10 +1,11 @@
 /** What each address job has applied, and what keeps it from applying the healthy routers. */
 import type { AddressJobStatus } from "../../../shared/docker-api/routes.js";
-import { isAddressJob, scheduleOf } from "../../../shared/model/schedule.js";
-import { type Service, serviceName } from "../../../shared/model/service.js";
+import { isAddressJob } from "../../../shared/model/schedule.js";
+import { serviceName } from "../../../shared/model/service.js";
 import type { AddressJobFacts } from "../../../shared/records/address-job.js";
 import { addressesOf } from "../../orchestration/orchestrator/core/address-environment.js";
-import { currentFacts, isLastRunCurrent } from "../../routes/address-jobs/core/plan-address-job.js";
+import { addressJobState } from "../../routes/address-jobs/core/address-job-state.js";
+import { currentFacts } from "../../routes/address-jobs/core/plan-address-job.js";
 import {
   publicRouter,
   unknownAddressProblem,
@@ -22,7 +23,7 @@ export function showAddressJobs(
   return jobs.map((service) => {
     const facts = currentFacts(view, service);
     const { applied, wanted } = facts;
-    const [State, problem] = stateOf(view, service, facts);
+    const [State, problem] = addressJobState(view, service, facts);
     const routers = routersHealth(view, (id) => observed?.reportOf(id));
     const unknown = unknownAddressProblem(routers.map(({ node }) => node));
     return {
@@ -37,24 +38,6 @@ export function showAddressJobs(
       ),
     };
   });
-}
-
-function stateOf(
-  view: StoreView,
-  service: Service,
-  facts: AddressJobFacts,
-): readonly [state: AddressJobStatus["State"], problem?: string] {
-  if (scheduleOf(service.frame)?.isSuspended === true) return ["suspended"];
-  if (facts.wanted.length === 0) return ["waiting", "no healthy router has a public address"];
-  const ended = service.schedule?.runs.findLast(({ state }) => state !== "running");
-  if (ended?.state === "failed")
-    return [
-      "failing",
-      `run ${ended.number} failed: ${ended.message}; see skep service logs ${serviceName(service.frame)}`,
-    ];
-  const isApplied =
-    facts.applied?.run === facts.lastRun?.number && isLastRunCurrent(view, service, facts);
-  return [isApplied ? "applied" : "applying"];
 }
 
 function dampingProblem(

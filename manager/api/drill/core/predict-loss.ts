@@ -35,6 +35,7 @@ import type { StoreView } from "../../../store/core/view.js";
 import { findNode } from "../../core/find-object.js";
 import { showWaiting } from "../../explain/core/show-steps.js";
 import { listVolumes } from "../../volumes/core/list-volumes.js";
+import { lostAddresses } from "./lost-addresses.js";
 import { lostVolume, predictRecovery } from "./lost-volumes.js";
 
 export interface DrillRequest {
@@ -144,9 +145,10 @@ function* predictLoss(
     yield;
   }
   const Routes = lostRoutes(before, after, new Map(Services.map(({ After, ID }) => [ID, After])));
-  Survives &&= Routes.every(({ Outcome }) => Outcome !== "lost");
+  const Addresses = lostAddresses(before, nodes, { hasQuorum });
+  Survives &&= [...Routes, ...Addresses].every(({ Outcome }) => Outcome !== "lost");
   const Nodes = nodes.map(nodeHostname).sort();
-  return { Name, Nodes, Survives, Managers, Services, Tasks, Waiting, Volumes, Routes };
+  return { Name, Nodes, Survives, Managers, Services, Tasks, Waiting, Volumes, Routes, Addresses };
 }
 
 /** @param task as it was before the loss */
