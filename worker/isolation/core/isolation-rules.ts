@@ -24,7 +24,9 @@ const REFUSE_HEALTH_CHECK = [
   "chain output {",
   "type filter hook output priority 0; policy accept;",
   "meta nfproto @delay accept",
-  `meta nfproto @isolated ip daddr ${HEALTH_CHECK_ADDRESS} meta l4proto tcp reject with tcp reset`,
+  // Newer releases of nft refuse a set of protocols and an address in one rule.
+  "meta nfproto != @isolated accept",
+  `ip daddr ${HEALTH_CHECK_ADDRESS} meta l4proto tcp reject with tcp reset`,
   "}",
 ];
 
