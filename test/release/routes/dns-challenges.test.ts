@@ -11,20 +11,20 @@ import { promisify } from "node:util";
 
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 
-import { hasApt } from "../../deploy/provision/apt.mjs";
-import { createRecord } from "../../manager/records/write-records.js";
-import { DAY_MS, MINUTE_MS } from "../../shared/core/time.js";
-import { closedAddress } from "../setup/closed-address.js";
-import { describeIf } from "../setup/requirements.js";
-import { revealed } from "../setup/revealed.js";
-import { waitFor } from "../setup/wait-for.js";
-import { KeeperWorld } from "./keeper-world.js";
-import { Knot } from "./knot.js";
-import { knotCredentials, provideLego } from "./lego.js";
-import { addLegoNode, type LegoContainer } from "./lego-node.js";
-import { Pebble, type PebbleOptions } from "./pebble.js";
-import { selfSigned } from "./self-signed.js";
-import { skippingClock } from "./skipping-clock.js";
+import { hasApt } from "../../../deploy/provision/apt.mjs";
+import { createRecord } from "../../../manager/records/write-records.js";
+import { DAY_MS, MINUTE_MS } from "../../../shared/core/time.js";
+import { KeeperWorld } from "../../routes/keeper-world.js";
+import { Knot } from "../../routes/knot.js";
+import { knotCredentials, provideLego } from "../../routes/lego.js";
+import { addLegoNode, type LegoContainer } from "../../routes/lego-node.js";
+import { Pebble, type PebbleOptions } from "../../routes/pebble.js";
+import { selfSigned } from "../../routes/self-signed.js";
+import { skippingClock } from "../../routes/skipping-clock.js";
+import { closedAddress } from "../../setup/closed-address.js";
+import { describeIf } from "../../setup/requirements.js";
+import { revealed } from "../../setup/revealed.js";
+import { waitFor } from "../../setup/wait-for.js";
 
 const APEX = "shop.example.com";
 const WILDCARD = `*.${APEX}`;
