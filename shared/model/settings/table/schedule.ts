@@ -67,7 +67,8 @@ export const SCHEDULE = group(
       role: "operator",
     },
     timeout: {
-      summary: "Stop a run after this time, as failed (default no limit, or 2m with @routers)",
+      summary:
+        "Stop a run after this time, as failed; 2m if unset with @routers (default no limit)",
       syntax: DURATION,
       role: "operator",
     },
