@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, request, type RequestListener } from "node:http";
 import { request as requestHttps, type RequestOptions } from "node:https";
 import type { AddressInfo } from "node:net";
@@ -81,7 +82,9 @@ export async function startCaddy() {
   let log = "";
   for (const stream of [child.stdout, child.stderr])
     stream.on("data", (chunk) => (log += String(chunk)));
-  await eventuallyPasses(() => requestApi(admin, { path: "/config/" }));
+  // Each load replaces the server of administration too.
+  const headers = { connection: "close" };
+  await eventuallyPasses(() => requestApi(admin, { path: "/config/", headers }));
   return {
     address,
     admin,
@@ -99,9 +102,18 @@ export async function startCaddy() {
         .replaceAll(ROUTER_FOLDER, folder)
         .replaceAll('":80"', `"${address}:${PORTS.http}"`)
         .replaceAll('":443"', `"${address}:${PORTS.https}"`);
-      await requestApi(admin, { path: "/load", body: JSON.parse(edit(json)) });
+      await requestApi(admin, { path: "/load", headers, body: JSON.parse(edit(json)) });
+      // The former listeners close later, and reset their connections. A host holds these back meanwhile.
+      await waitFor(() => expect(listenersAt(address)).toBe(Object.keys(PORTS).length));
     },
   };
+}
+
+function listenersAt(address: string): number {
+  const host = Buffer.from(address.split(".").map(Number).reverse()).toString("hex");
+  const ports = Object.values(PORTS).map((port) => port.toString(16));
+  const listening = new RegExp(` ${host}:(?:${ports.join("|")}) 0+:0+ 0A `, "gi");
+  return readFileSync("/proc/net/tcp", "utf8").match(listening)?.length ?? 0;
 }
 
 type Asking = Omit<RequestOptions, "headers"> & {

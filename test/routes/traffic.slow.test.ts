@@ -5,6 +5,7 @@ import { connect } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 
 import type { TaskId } from "../../shared/model/ids.js";
+import type { OverlayNetwork } from "../../shared/model/node-networks.js";
 import { CHALLENGE_PATH, HEALTH_PATH } from "../../shared/model/router.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { TrafficMeter } from "../../worker/router/traffic-meter.js";
@@ -13,6 +14,7 @@ import { testLogger } from "../setup/bug-watch.js";
 import { describeWithCaddy, served, startCaddy, startTask } from "./real-caddy.js";
 
 const ROUTER = "router" as TaskId;
+const endpoints = [{ addresses: ["127.0.0.1"], routed: { serviceId: "web", revision: 2 } }];
 const headers = { cookie: "a=sesame", authorization: "Bearer sesame", referer: "/?sesame" };
 
 async function startSite(hasAccessLog: boolean) {
@@ -30,7 +32,7 @@ async function startSite(hasAccessLog: boolean) {
   await caddy.load({ routes, hasAccessLog });
   const startMeter = async (): Promise<TrafficMeter> => {
     const meter = new TrafficMeter({
-      networks: () => [],
+      networks: () => [{ endpoints } as unknown as OverlayNetwork],
       onTraffic: () => undefined,
       clock: systemClock,
       logger: testLogger,
@@ -76,6 +78,19 @@ describeWithCaddy("the logs of a router", () => {
     const restarted = await startMeter();
     await caddy.ask("http://a.test/");
     await expectTotals(restarted, [{ requests: 1 }, { requests: 0 }, { requests: 0 }]);
+  });
+
+  test.each([0, 50, 100])("it counts for its revision with a share of %i", async (share) => {
+    const { caddy, routes: plain, startMeter } = await startSite(false);
+    const routes = plain.map((route) => ({ ...route, canary: { share } }));
+    const meter = await startMeter();
+    meter.counter.countFor(routes);
+    await caddy.load({ routes });
+    for (const path of ["/", "/drop"]) await caddy.ask(`http://a.test${path}`);
+    await expectTotals(meter, [{ requests: 2 }, {}, {}]);
+    expect(meter.counter.takeReport().traffic).toMatchObject([
+      { revision: 2, requests: 2, errors: 1 },
+    ]);
   });
 
   test.each(["/socket", "/stream"])("%s counts, but has no latency", async (path) => {

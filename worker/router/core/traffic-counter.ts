@@ -20,6 +20,14 @@ export interface RouteTotal extends RouteTraffic {
   readonly latencyMs: number;
 }
 
+interface LoggedRequest {
+  /** In seconds. */
+  readonly duration?: number;
+  readonly status?: number;
+  readonly route?: string;
+  readonly task?: string;
+}
+
 interface Counts {
   requests: number;
   errors: number;
@@ -39,7 +47,6 @@ interface CountedRevision extends Pick<RevisionTraffic, "revision" | "serviceId"
 /** With a report each second, 5,000 busy routes take turns within 20 s. */
 export const ROUTES_PER_REPORT = 250;
 
-const FIELDS = /"duration":([\d.e+-]+),"status":(\d+),"route":"([^"]+)"(?:,"task":"([\d.]+)")?/;
 const SWITCHING_PROTOCOLS = 101;
 
 export class TrafficCounter {
@@ -79,11 +86,11 @@ export class TrafficCounter {
   add(lines: readonly string[], networks: readonly OverlayNetwork[]): void {
     const revisions = this.#revisionsByTask(networks);
     for (const line of lines) {
-      const [, seconds, status, address = "", task = ""] = FIELDS.exec(line) ?? [];
+      const { duration = 0, route: address = "", status = 0, task = "" } = parseLine(line);
       const route = this.#routes.get(address);
       if (route === undefined) continue;
       if (!this.#unreported.has(route)) this.#unreported.set(route, noCounts());
-      const request = { status: Number(status), durationMs: Number(seconds) * SECOND_MS };
+      const request = { status, durationMs: duration * SECOND_MS };
       for (const counts of [route.total, this.#unreported.get(route), revisions.get(task)])
         if (counts !== undefined) count(counts, request);
     }
@@ -114,6 +121,16 @@ export class TrafficCounter {
       for (const address of addresses) byTask.set(address, counted.total);
     }
     return byTask;
+  }
+}
+
+/** Caddy adds other fields, depending on the placeholders that a request has used. */
+function parseLine(line: string): LoggedRequest {
+  try {
+    return (JSON.parse(line) as LoggedRequest | null) ?? {};
+  } catch {
+    // A full file system cuts lines short.
+    return {};
   }
 }
 
