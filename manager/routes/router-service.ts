@@ -51,8 +51,6 @@ function routerSpec({ constraints, image }: RouterSettings): ServiceSpec {
           `CADDY_ADMIN=unix/${ROUTER_FOLDER}/${ADMIN_SOCKET}`,
           `XDG_CONFIG_HOME=${ROUTER_FOLDER}`,
           `XDG_DATA_HOME=${ROUTER_FOLDER}`,
-          // Rarer garbage collection saves a good part of the CPU time that the log of requests costs.
-          "GOGC=400",
         ],
         User: "0",
         ReadOnly: true,

@@ -14,6 +14,7 @@ interface Folders {
 interface OwnService {
   readonly matches: (frame: Pick<ServiceFrame, "Labels" | "Name">) => boolean;
   readonly mount: { readonly Target: string; readonly ReadOnly?: boolean };
+  readonly variables?: readonly string[];
 }
 
 interface WithFolders {
@@ -39,7 +40,7 @@ export function withFolders(engine: Engine, folders: Folders, service: OwnServic
       if (!isTaskOf(service, run)) return await engine.prepare(run, signal);
       (await tasks()).add(run.taskId);
       const folder = await folders.prepare(run.taskId, signal);
-      return await engine.prepare(withMount(run, service, folder), signal);
+      return await engine.prepare(completed(run, service, folder), signal);
     },
     release: async (taskId) => {
       await forget(taskId);
@@ -59,10 +60,11 @@ function isTaskOf({ matches }: OwnService, run: TaskRun): boolean {
   return template.Networks?.[0]?.Target === "host" && matches({ Name, Labels });
 }
 
-function withMount(run: TaskRun, { mount }: OwnService, Source: string): TaskRun {
+function completed(run: TaskRun, { mount, variables = [] }: OwnService, Source: string): TaskRun {
   const { template } = run.template;
   const folder = { Type: "bind" as const, Source, ...mount };
   const Mounts = [...(template.ContainerSpec?.Mounts ?? []), folder];
-  const ContainerSpec = { ...template.ContainerSpec, Mounts };
+  const Env = [...(template.ContainerSpec?.Env ?? []), ...variables];
+  const ContainerSpec = { ...template.ContainerSpec, Env, Mounts };
   return { ...run, template: { ...run.template, template: { ...template, ContainerSpec } } };
 }

@@ -18,6 +18,8 @@ export function withRouter(engine: Engine, router: Router, clock: Clock): Engine
   const { forget, has, methods } = withFolders(engine, router, {
     matches: isRouter,
     mount: { Target: ROUTER_FOLDER },
+    // This saves part of the CPU time that the log of requests costs. In the spec, it would make an upgrade replace the routers.
+    variables: ["GOGC=400"],
   });
   return {
     ...methods,
