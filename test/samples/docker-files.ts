@@ -48,9 +48,13 @@ export function dockerFiles(nowMs: number): Readonly<Record<string, RequestHandl
       },
     },
   ];
+  // Pages show dates and lists show ages, and neither may depend on the day of the test.
+  const longAgo = new Date(nowMs - 6.5 * 365 * 24 * HOUR_MS).toISOString();
+  const listed = (file: Config | Secret) =>
+    file.CreatedAt === OLD.CreatedAt ? { ...file, CreatedAt: longAgo, UpdatedAt: longAgo } : file;
   return {
-    "GET /secrets": () => secrets,
-    "GET /configs": () => configs,
+    "GET /secrets": () => secrets.map(listed),
+    "GET /configs": () => configs.map(listed),
     ...Object.fromEntries(
       secrets.map((one) => [`GET /secrets/${one.Spec.Name ?? ""}`, () => one] as const),
     ),
