@@ -132,11 +132,13 @@ describeIf("the dashboard's stacks", chromiumObstacle(), () => {
     await page.route("**/skep/v1/routes", (route) => route.fulfill({ json: { Routes } }));
     await page.goto(`${url}#/`);
     await see(
-      "https://shop.test shop_web 2 acme ready https://*.other.test agent 2 acme failing no DNS",
+      "https://shop.test shop_web 2 - - - - acme ready https://*.other.test agent 2 - - - - acme failing no DNS",
     );
     await reviewPage(page, "routes");
     await page.getByRole("group", { name: "routes" }).getByText("shop_web").click();
-    await see(/^shop_web .* https:..shop.test shop_web 2 acme ready Tasks/);
+    await see(
+      /^shop_web .* https:..shop.test shop_web 2 - - - - acme ready Requests, .* last minute. Tasks/,
+    );
   });
 
   test("many stacks are in natural order, and one that continues on the next page keeps its heading", async () => {
