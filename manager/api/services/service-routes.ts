@@ -11,8 +11,8 @@ import {
   ACTIONS_PER_COMMAND,
   executeAction,
 } from "../../orchestration/orchestrator/execute-action.js";
-import { storeAddressJob } from "../../routes/address-jobs/address-job-keeper.js";
 import { factsOfRequestedRun } from "../../routes/address-jobs/core/plan-address-job.js";
+import { storeAddressJob } from "../../routes/address-jobs/store-address-job.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
 import { writerFor } from "../access/client-writer.js";

@@ -1,16 +1,15 @@
 /** The leader's loop that starts the runs of address jobs when the healthy routers change. */
-import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
+import type { NodeId } from "../../../shared/model/ids.js";
 import type { RouterReport } from "../../../shared/model/route-table.js";
 import { isAddressJob } from "../../../shared/model/schedule.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
-import type { AddressJobFacts } from "../../../shared/records/address-job.js";
 import { ControlLoop } from "../../loops/control-loop.js";
 import type { LeaderLoop } from "../../loops/leader-loops.js";
 import { executeAction } from "../../orchestration/orchestrator/execute-action.js";
-import { findRecord, listRecords } from "../../records/core/read-records.js";
-import { createRecord, removeRecord, updateRecord } from "../../records/write-records.js";
+import { listRecords } from "../../records/core/read-records.js";
+import { removeRecord } from "../../records/write-records.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { StoreAccess, Transaction } from "../../store/store-access.js";
@@ -18,6 +17,7 @@ import { routersHealth } from "../core/healthy-routers.js";
 import { planAddressJob } from "./core/plan-address-job.js";
 import { publicRouter } from "./core/public-routers.js";
 import type { HealthyRouter } from "./core/wanted-routers.js";
+import { storeAddressJob } from "./store-address-job.js";
 
 export interface AddressJobKeeperOptions {
   readonly store: StoreAccess;
@@ -87,10 +87,4 @@ export class AddressJobKeeper implements LeaderLoop {
     this.#healthySinceMs = new Map(routers.map(({ nodeId }) => [nodeId, sinceMs(nodeId)]));
     return routers.map((router) => ({ router, healthyForMs: nowMs - sinceMs(router.nodeId) }));
   }
-}
-
-export function storeAddressJob(tx: Transaction, key: ServiceId, facts: AddressJobFacts): void {
-  const record = findRecord(tx.view, "address-job", key);
-  if (record === undefined) createRecord(tx, { kind: "address-job", key, facts });
-  else updateRecord(tx, record, facts);
 }
