@@ -1,0 +1,18 @@
+FROM debian:13-slim
+
+# Debian's mirrors keep only the newest patch release of a package, so the pins leave that open.
+# Change this date to install the newest ones.
+ARG PATCHED=2026-12-31
+RUN mkdir /etc/postgresql-common \
+ && echo 'create_main_cluster = false' > /etc/postgresql-common/createcluster.conf \
+ && groupadd --gid 5432 postgres \
+ && useradd --uid 5432 --gid postgres --home-dir /var/lib/postgresql postgres \
+ && apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
+      postgresql-17 'patroni=4.0.*' 'etcd-server=3.5.*' 'etcd-client=3.5.*' \
+      python3-etcd python3-psycopg2 wget jq \
+ && rm -rf /var/lib/apt/lists/* \
+ && install --directory --owner postgres --group postgres /data
+
+ENV PATH=/usr/lib/postgresql/17/bin:/usr/local/bin:/usr/bin LANG=C.UTF-8
+USER postgres
