@@ -8,6 +8,7 @@ import { planBuilds } from "../stack/builds/plan-builds.js";
 import { shipBuilds } from "../stack/builds/ship-builds.js";
 import { createNetworks, deployFiles, missingNetworks } from "../stack/deploy-objects.js";
 import { findNamed } from "../stack/deployed-services.js";
+import { withGeneratedSecrets } from "../stack/generated-secrets.js";
 import { planStack } from "../stack/plan-stack.js";
 import type { Project } from "../stack/project.js";
 import { readProject } from "../stack/read-project.js";
@@ -45,7 +46,8 @@ export async function specFromFile(context: CommandContext, wanted: Wanted): Pro
     resolveImage: "always",
     registryAuth: flags["with-registry-auth"] === true ? "sent" : "omitted",
   });
-  await provideObjects(context, objectsOf(whole, service), deployer);
+  const objects = objectsOf(await withGeneratedSecrets(context.client, whole), service);
+  await provideObjects(context, objects, deployer);
   const [{ spec } = service] = await resolveServices(idsIn(context.client), [service]);
   const { Image = "", ...container } = spec.TaskTemplate?.ContainerSpec ?? {};
   const ContainerSpec = { ...container, Image: images?.get(Image) ?? Image };

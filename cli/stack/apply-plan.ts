@@ -12,6 +12,7 @@ import { hasSwitch } from "./core/route-moves.js";
 import { type DeployFlags, timeoutMsOf } from "./deploy-flags.js";
 import { createNetworks, deployFiles } from "./deploy-objects.js";
 import { awaitFormerWriters } from "./former-writers.js";
+import { adoptSecrets } from "./generated-secrets.js";
 import type { StackChanges } from "./plan-stack.js";
 import { removeObjects } from "./remove-objects.js";
 import { resolveServices } from "./resolve-services.js";
@@ -49,6 +50,7 @@ export async function applyPlan(
   if (!hasSwitch(changes)) await prune(context, changes);
   await awaitFormerWriters(context, gained);
   await createNetworks(context, networks);
+  await adoptSecrets(context.client, stack);
   await deployFiles(context, stack, "secret", plan.Secrets);
   await deployFiles(context, stack, "config", plan.Configs);
   const services = await resolveServices(idsIn(context.client), stack.services);

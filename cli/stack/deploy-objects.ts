@@ -6,6 +6,7 @@ import { type CommandContext, printLine } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { UsageError } from "../errors.js";
 import { unless } from "../optional-answer.js";
+import { isGenerated } from "./generated-secrets.js";
 import type { StackNetworks } from "./specs/networks.js";
 import type { StackSpec } from "./specs/stack-spec.js";
 import { ofStack } from "./stack-objects.js";
@@ -61,6 +62,8 @@ export async function deployFiles(
       await client.request(`POST /${kind}s/create`, { body: spec });
       continue;
     }
+    // Another client has generated it since this one looked.
+    if (kind === "secret" && isGenerated(stack, name)) continue;
     if (step === "rotate") {
       printLine(stdout, `Rotating ${kind} ${name}`);
       const Except = stack.services.flatMap((service) => service.spec.Name ?? []);

@@ -14,6 +14,7 @@ import { withDefaultOrders } from "./default-orders.js";
 import type { DeployFlags } from "./deploy-flags.js";
 import { missingNetworks, unusedServices } from "./deploy-objects.js";
 import { checkNoneRenamed } from "./former-writers.js";
+import { withGeneratedSecrets } from "./generated-secrets.js";
 import { stackPlanPage } from "./plan-stack.js";
 import type { Project } from "./project.js";
 import { deployRelease } from "./releases/deploy-release.js";
@@ -116,7 +117,7 @@ async function planDeployment(
   const { flags, images, project } = source;
   const existing = await client.request("GET /services", ofStack(source.stack.name));
   const stack = withSource(
-    await withDefaultOrders(client, source.stack, project),
+    await withDefaultOrders(client, await withGeneratedSecrets(client, source.stack), project),
     source,
     existing,
   );

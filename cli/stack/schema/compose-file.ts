@@ -93,7 +93,7 @@ const volume = struct({
 });
 
 /** Secrets and configs have the same keys, but `content` is for configs only. */
-const fileObject = struct({
+const FILE_KEYS = {
   name: text,
   file: path,
   environment: text,
@@ -103,7 +103,9 @@ const fileObject = struct({
   driver: text,
   driver_opts: driverOptions,
   template_driver: text,
-});
+};
+
+const secret = struct({ ...FILE_KEYS, "x-generate": flag });
 
 const paths = withShortForm(listOf(path), "a path or a list of paths", (node) =>
   textOf(node) === undefined ? undefined : list([node], node),
@@ -122,12 +124,12 @@ export const composeFile = struct({
   services: mapOf(service),
   networks: mapOf(external(network)),
   volumes: mapOf(external(volume)),
-  secrets: mapOf(external(fileObject)),
-  configs: mapOf(external(fileObject)),
+  secrets: mapOf(external(secret)),
+  configs: mapOf(external(struct(FILE_KEYS))),
   models: ignored("a stack has no models", anything),
 });
 
 export type ComposeFile = ValueOf<typeof composeFile>;
 export type ComposeNetwork = ValueOf<typeof network>;
 export type ComposeVolume = ValueOf<typeof volume>;
-export type ComposeFileObject = ValueOf<typeof fileObject>;
+export type ComposeFileObject = ValueOf<typeof secret>;

@@ -1,5 +1,6 @@
 /** The secrets and configs of a stack, and the references of services to them. */
 import type { SecretSpec } from "../../../shared/docker-api/secret.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
 import type { FileReference } from "../../flags/attachments.js";
 import { omitUndefined } from "../../omit-undefined.js";
 import type { Variables } from "../core/interpolate.js";
@@ -19,7 +20,7 @@ export interface DataSources {
 }
 
 /**
- * The request that creates a secret or config; undefined for an external one.
+ * The request that creates a secret or config; undefined for an external or a generated one.
  *
  * @throws ComposeFileError without data, BadValueError if its file cannot be read
  */
@@ -28,7 +29,7 @@ export function fileObjectSpec(
   [key, object]: readonly [string, ComposeFileObject],
   sources: DataSources,
 ): SecretSpec | undefined {
-  if (object.external === true) return undefined;
+  if (object.external === true || needsValue(object)) return undefined;
   const { driver, driver_opts: options, template_driver: templating } = object;
   return omitUndefined({
     Name: object.name ?? scopedName(stack, key),
@@ -40,6 +41,22 @@ export function fileObjectSpec(
         : omitUndefined({ Name: driver, Options: options && Object.fromEntries(options) }),
     Templating: templating === undefined ? undefined : { Name: templating },
   });
+}
+
+/** The requests that create the generated secrets, without their data. */
+export function generatedSpecs(stack: string, secrets: Definitions): SecretSpec[] {
+  return [...(secrets ?? [])]
+    .filter(([, secret]) => needsValue(secret))
+    .map(([key, { labels }]) => {
+      const { [STACK_LABEL]: _stack, ...Labels } = stackLabels(stack, labels);
+      return { Name: objectName(stack, key, secrets), Labels };
+    });
+}
+
+/** Any other source takes precedence, so that a project can give an included file its own password. */
+function needsValue(secret: ComposeFileObject): boolean {
+  const source = secret.file ?? secret.content ?? secret.environment ?? secret.driver;
+  return secret["x-generate"] === true && secret.external !== true && source === undefined;
 }
 
 function dataOf({ file, content, environment }: ComposeFileObject, sources: DataSources): Buffer {

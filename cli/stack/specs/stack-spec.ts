@@ -20,7 +20,13 @@ import type { Project } from "../project.js";
 import type { ComposeFile } from "../schema/compose-file.js";
 import type { ComposeService } from "../schema/service.js";
 import { backupLabels, serviceOfBackup } from "./backups.js";
-import { type DataSources, fileObjectSpec, fileReferences, objectName } from "./file-objects.js";
+import {
+  type DataSources,
+  fileObjectSpec,
+  fileReferences,
+  generatedSpecs,
+  objectName,
+} from "./file-objects.js";
 import { isDefined, networksOf, type StackNetworks, stackNetworks } from "./networks.js";
 import { labelledRoutes } from "./routes.js";
 import { serviceSpec } from "./service-spec.js";
@@ -42,6 +48,8 @@ export interface StackSpec {
   readonly name: string;
   readonly networks: StackNetworks;
   readonly secrets: readonly SecretSpec[];
+  /** Without data. They are among `secrets` only while a deployment creates them. */
+  readonly generatedSecrets: readonly SecretSpec[];
   readonly configs: readonly SecretSpec[];
   /** Each after the services that it depends on. */
   readonly services: readonly StackService[];
@@ -72,6 +80,7 @@ export function stackSpec(stack: string, project: Project, sources: DataSources)
     name: stack,
     networks: stackNetworks(stack, model),
     secrets: fileObjects("secrets"),
+    generatedSecrets: generatedSpecs(stack, model.secrets),
     configs: fileObjects("configs"),
     services: inStartOrder(constrainedFirst(services), problems),
   };
