@@ -14,5 +14,13 @@ RUN mkdir /etc/postgresql-common \
  && rm -rf /var/lib/apt/lists/* \
  && install --directory --owner postgres --group postgres /data
 
-ENV PATH=/usr/lib/postgresql/17/bin:/usr/local/bin:/usr/bin LANG=C.UTF-8
+COPY patroni.yaml postgresql.conf setup.sql /etc/db/
+COPY bin/ /usr/local/bin/
+RUN chmod 644 /etc/db/* && chmod 755 /usr/local/bin/* \
+ && ln -s db-guard /usr/local/bin/guarded-pg_basebackup \
+ && ln -s db-guard /usr/local/bin/guarded-pg_rewind
+
+ENV PATH=/usr/lib/postgresql/17/bin:/usr/local/bin:/usr/bin LANG=C.UTF-8 \
+    PGDATA=/data/postgres PATRONICTL_CONFIG_FILE=/tmp/patroni.json
 USER postgres
+CMD ["db-start"]

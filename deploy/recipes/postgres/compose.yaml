@@ -1,0 +1,55 @@
+# PostgreSQL that survives the loss of any one of three hosts. Skep's docs/postgres.md is its guide.
+# Connect to db:5432, as the user app to the database app, with the secret db_password.
+
+x-member: &member
+  build: .
+  init: true
+  x-min-available: 2
+  deploy:
+    replicas: 3 # the scripts in bin/ count on exactly three
+    placement: { max_replicas_per_node: 1 }
+    update_config: { order: stop-first }
+
+# Neither service has a health check, because that would stop a member while it changes its role.
+services:
+  db:
+    <<: *member
+    hostname: "db-{{.Task.Slot}}"
+    networks: [db-private, default]
+    secrets: [db_password, db_admin_password]
+    volumes: ["db-member:/data"]
+    shm_size: 256M
+    stop_grace_period: 2m
+    x-ready: { cmd: [db-ready], interval: 2s, retries: 2 }
+    x-primary: { path: /primary, port: 8008, alias: db }
+
+  db-etcd:
+    <<: *member
+    command: [etcd-start]
+    hostname: "db-etcd-{{.Task.Slot}}"
+    environment:
+      DB_FAST_FAILOVER: ${DB_FAST_FAILOVER:-true}
+    networks: [db-private]
+    volumes: ["db-etcd-member:/data"]
+    x-ready: { path: /health, port: 2379, interval: 2s, retries: 2 }
+
+networks:
+  db-private: # etcd asks for no password: attach nothing else
+    internal: true
+    # Checks and the members' names use a service's first network, in the order of their names.
+    name: 0-${COMPOSE_PROJECT_NAME:?}_db-private
+
+volumes:
+  db-member:
+    x-backup:
+      replicated: true
+      schedule: "30 2 * * *"
+      verify: "0 5 * * 0"
+      dump: pg_dump --format=custom --compress=0 app
+      load: db-load
+      check: pg_amcheck --install-missing app
+  db-etcd-member:
+
+secrets:
+  db_password: { x-generate: true }
+  db_admin_password: { x-generate: true }

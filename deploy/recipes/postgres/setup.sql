@@ -1,0 +1,12 @@
+-- The primary runs this after each deployment of the database and after a restore, so it must be
+-- repeatable. Add further roles and extensions here.
+\set ON_ERROR_STOP on
+\set password `cat /run/secrets/db_password`
+set log_statement = none;
+set log_min_error_statement = panic;
+
+select 'create role app login' where to_regrole('app') is null \gexec
+alter role app password :'password';
+select 'create database app owner app' where not exists (select from pg_database where datname = 'app') \gexec
+
+\connect app
