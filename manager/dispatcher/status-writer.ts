@@ -6,6 +6,7 @@ import { pause } from "../../shared/async/signals.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
 import { ClusterError, type ErrorCode, NoLeaderError } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";
+import { rankedRole } from "../../shared/model/primary.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { TaskStatusUpdate } from "../../shared/rpc/dispatcher-messages.js";
@@ -120,8 +121,10 @@ export class StatusWriter {
       await this.#store.update((tx) => {
         for (const report of batch) {
           const { taskId, status } = report;
-          if (classifyReport(report, tx.view.task(taskId)) !== "store") continue;
-          tx.apply({ kind: "observe-task", taskId, status });
+          const task = tx.view.task(taskId);
+          if (task === undefined || classifyReport(report, task) !== "store") continue;
+          const role = status.role && rankedRole(tx.view, task, status.role);
+          tx.apply({ kind: "observe-task", taskId, status: role ? { ...status, role } : status });
         }
       });
       return [];

@@ -63,6 +63,10 @@ export const TaskStatus = reply(
     NodeDown: Flag,
     /** Extension: it fails its readiness check, as `Err` explains. `Overdue` fails an update. */
     NotReady: struct({ Reason: Text, Overdue: Flag }),
+    /** Extension: `primary`, `standby`, `superseded` or `unresponsive`, if it has a primary check. */
+    Role: Text,
+    /** Extension: why its primary check does not pass. */
+    RoleDetail: Text,
   },
 );
 export type TaskStatus = Static<typeof TaskStatus>;

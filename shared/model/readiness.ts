@@ -27,14 +27,19 @@ export type PortProbe =
       readonly path: string;
       /** Frameworks refuse host names that they do not know, so this is that of a route. */
       readonly hostHeader: string;
+      /** The lowest status that fails. Default: 400. */
+      readonly failsFrom?: number;
     };
 
-export interface ReadinessCheck {
+export interface Check {
   /** All must pass, in this order. */
   readonly probes: readonly Probe[];
   readonly intervalMs: number;
   readonly timeoutMs: number;
   readonly retries: number;
+}
+
+export interface ReadinessCheck extends Check {
   readonly deadlineMs: number | undefined;
 }
 

@@ -93,6 +93,19 @@ export interface TaskStatus {
   readonly heldBack?: true;
   /** Its container runs and fails its readiness check. `error` has the details. */
   readonly notReady?: NotReady;
+  /** The result of its primary check. Several tasks may claim the role: `primaryOf` picks one. */
+  readonly role?: TaskRole;
+}
+
+export const ROLE_CLAIMS = ["primary", "standby", "unresponsive"] as const;
+
+export interface TaskRole {
+  /** `unresponsive`: it has claimed to be the primary, and its checks have timed out since. */
+  readonly claim: (typeof ROLE_CLAIMS)[number];
+  /** Why the check does not pass. */
+  readonly detail?: string;
+  /** Of several claims the highest wins. The leader sets it, and a standby has none. */
+  readonly rank?: number;
 }
 
 export interface NotReady {
@@ -121,7 +134,7 @@ export function isReady({ status }: Task): boolean {
 
 /** The status of a task that its node will never report again. */
 export function orphanedStatus(
-  { notReady: _ended, ...status }: TaskStatus,
+  { notReady: _ended, role: _lost, ...status }: TaskStatus,
   atMs: number,
   message: string,
 ): TaskStatus {

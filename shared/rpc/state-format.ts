@@ -130,7 +130,8 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
     SnapshotItem: 15,
     StoredRecord: 10,
     Task: 18,
-    TaskStatus: 8,
+    TaskRole: 3,
+    TaskStatus: 9,
     UpdateProgress: 6,
   },
 ];

@@ -8,7 +8,7 @@ import type { Task } from "../../shared/model/task.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { sleepOn } from "../../shared/ports/sleep-on.js";
 import { nextStep, type StatusChange } from "../../worker/agent/core/task-machine.js";
-import { type ReadinessWatch, watchReadiness } from "../../worker/agent/readiness-watch.js";
+import { startChecks, type TaskChecks } from "../../worker/agent/task-checks.js";
 import { refused } from "../../worker/engine/core/probe-failure.js";
 import type { Prober } from "../../worker/engine/engine.js";
 import { testLogger } from "../setup/bug-watch.js";
@@ -23,7 +23,7 @@ const RUNNING = {
 
 export class ProbedContainers {
   readonly closed = new Set<TaskId>();
-  readonly #watches = new Map<TaskId, ReadinessWatch | undefined>();
+  readonly #watches = new Map<TaskId, TaskChecks | undefined>();
   readonly #clock: Clock;
 
   constructor(clock: Clock) {
@@ -49,7 +49,7 @@ export class ProbedContainers {
         : undefined;
     };
     const template = { ...task, serviceName: "", serviceLabels: {}, template: spec };
-    const watch = watchReadiness(
+    const watch = startChecks(
       { clock, engine: { prober: () => prober }, logger: testLogger },
       { assignment: { task, template }, container: RUNNING, reported: task.status, onChange },
       new AbortController().signal,
@@ -66,7 +66,7 @@ export class ProbedContainers {
       desired: "running",
       launches: "allow",
       observed: RUNNING,
-      readiness: this.#watches.get(id)?.current(),
+      readiness: this.#watches.get(id)?.readiness(),
       reported: status.state,
       reportedError: status.error,
       isReportedUnhealthy: false,

@@ -38,7 +38,7 @@ export class StatusReporter {
 
   /**
    * Merges the status that a manager has stored. If the local one is newer, it is reported again.
-   * Readiness comes and goes within one state, and only this node knows it.
+   * Readiness and the role change within one state, and only this node knows them.
    */
   merge(taskId: TaskId, status: TaskStatus): void {
     const known = this.#current.get(taskId);
@@ -47,7 +47,8 @@ export class StatusReporter {
       this.#pending.delete(taskId);
     } else if (
       observedRank(known.state) > observedRank(status.state) ||
-      known.notReady?.reason !== status.notReady?.reason
+      known.notReady?.reason !== status.notReady?.reason ||
+      known.role?.claim !== status.role?.claim
     ) {
       this.#pending.add(taskId);
     }

@@ -29,7 +29,7 @@ import {
   type Step,
   type TaskSituation,
 } from "./core/task-machine.js";
-import { type ReadinessWatch, watchReadiness } from "./readiness-watch.js";
+import { startChecks, type TaskChecks } from "./task-checks.js";
 
 /** Delay after the engine did not answer; a trigger ends it early. */
 const RETRY = { firstMs: 100, limitMs: 5_000 };
@@ -66,7 +66,7 @@ export class TaskRunner {
   /** Ends the delay of a retry. Undefined while the runner is idle. */
   #wakeup: Wakeup | undefined;
   #preparing: AbortController | undefined;
-  #readiness: ReadinessWatch | undefined;
+  #checks: TaskChecks | undefined;
 
   /** @param observed the known state of the container; undefined if it must be inspected first. */
   constructor(
@@ -154,7 +154,7 @@ export class TaskRunner {
       if (this.#events !== this.#eventsSeen) this.#observed = undefined;
       this.#eventsSeen = this.#events;
       this.#observed ??= await this.#ports.engine.observe(this.taskId, signal);
-      this.#followReadiness(this.#observed, signal);
+      this.#followChecks(this.#observed, signal);
       let step = this.#nextStep(this.#observed);
       while (step.kind === "report" && !isTerminal(step.change.state)) {
         this.#report(step.change);
@@ -171,16 +171,16 @@ export class TaskRunner {
   }
 
   /** Checks run from the moment at which the container is healthy, for as long as it should serve. */
-  #followReadiness(container: TaskObservation, signal: AbortSignal): void {
+  #followChecks(container: TaskObservation, signal: AbortSignal): void {
     const [assignment, reported] = [this.#assignment, this.#ports.status(this.taskId)];
     const isWanted =
       this.#desired !== "gone" && shouldRun(this.#desired) && !isTerminal(reported.state);
     const isChecked = isWanted && container.kind === "running" && container.health !== "starting";
-    if (isChecked && container.pid === this.#readiness?.pid) return;
-    this.#readiness?.stop();
-    this.#readiness =
+    if (isChecked && container.pid === this.#checks?.pid) return;
+    this.#checks?.stop();
+    this.#checks =
       isChecked && assignment !== undefined
-        ? watchReadiness(
+        ? startChecks(
             this.#ports,
             { assignment, container, reported, onChange: () => this.trigger() },
             signal,
@@ -189,14 +189,16 @@ export class TaskRunner {
   }
 
   #nextStep(observed: TaskObservation): Step {
-    const { state, container, error } = this.#ports.status(this.taskId);
+    const { state, container, error, role } = this.#ports.status(this.taskId);
     return nextStep({
       desired: this.#desired,
       reported: state,
       isReportedUnhealthy: container?.isUnhealthy === true,
       reportedError: error,
       observed,
-      readiness: this.#readiness?.current(),
+      readiness: this.#checks?.readiness(),
+      role: this.#checks?.role(),
+      reportedRole: role,
       launches: this.#ports.launches(this.#desired === "gone" ? undefined : this.#assignment),
     });
   }

@@ -61,7 +61,7 @@ async function attempt(
         .on("upgrade", resolve)
         .on("error", reject);
     });
-    if (statusCode < 400) return undefined;
+    if (statusCode < (probe.failsFrom ?? 400)) return undefined;
     return { reason: "http-status", detail: `${what} answers with status ${statusCode}` };
   } catch (error) {
     signal.throwIfAborted();

@@ -7,6 +7,7 @@ import {
 } from "../../../shared/model/container-options.js";
 import { managersObstacle } from "../../../shared/model/option-support.js";
 import { OPTION } from "../../../shared/model/settings/table/option.js";
+import { PRIMARY } from "../../../shared/model/settings/table/primary.js";
 import { READY } from "../../../shared/model/settings/table/ready.js";
 import type { CommandContext } from "../../context.js";
 import { BadValueError, UsageError } from "../../errors.js";
@@ -50,13 +51,15 @@ function parseGpus(input: string): string {
   throw new BadValueError("must be a number or all; --device takes the CDI name of a single GPU");
 }
 
+const CHECK_SETTINGS = [...READY.settings, ...PRIMARY.settings];
+
 const VALUE_FLAGS = {
   gpus: single(
     "gpu-request",
     'Number of GPUs to reserve for each task, or "all" to share those of its node',
     parseGpus,
   ),
-  ...settingFlags([...OPTION.settings, ...READY.settings], () => true),
+  ...settingFlags([...OPTION.settings, ...CHECK_SETTINGS], () => true),
 } satisfies FlagSet;
 
 export const CREATE_OPTION_FLAGS = {
@@ -101,7 +104,7 @@ export async function withOptionFlags(
   const ContainerSpec = withSettingFlags(
     context,
     edited.ContainerSpec ?? {},
-    READY.settings,
+    CHECK_SETTINGS,
     flags,
   );
   return { ...edited, ContainerSpec };

@@ -3,7 +3,7 @@
  * an agent can observe, and not older than the stored one.
  */
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
-import type { Task, TaskStatus } from "../../../shared/model/task.js";
+import { ROLE_CLAIMS, type Task, type TaskStatus } from "../../../shared/model/task.js";
 import { isTerminal, mayFollow, observedRank } from "../../../shared/model/task-state.js";
 
 export interface ReportedStatus {
@@ -26,11 +26,12 @@ export type ReportClass =
   | "foreign";
 
 export function classifyReport(report: ReportedStatus, task: Task | undefined): ReportClass {
-  const { notReady, state } = report.status;
+  const { notReady, role, state } = report.status;
   const rank = observedRank(state);
   if (rank < observedRank("accepted") || rank > observedRank("rejected")) return "foreign";
   // The reason becomes a label of a metric.
   if (notReady !== undefined && !/^[a-z-]{1,32}$/.test(notReady.reason)) return "foreign";
+  if (role !== undefined && !ROLE_CLAIMS.includes(role.claim)) return "foreign";
   if (task === undefined) return "stale";
   if (task.nodeId !== report.nodeId) return "foreign";
   const current = task.status.state;
@@ -40,14 +41,15 @@ export function classifyReport(report: ReportedStatus, task: Task | undefined): 
 
 /** Truncates the texts to what the store can hold for every task. */
 export function truncateReport(report: ReportedStatus): ReportedStatus {
-  const { message, error } = report.status;
-  if (message.length <= TEXT_LIMIT_CHARACTERS && (error ?? "").length <= TEXT_LIMIT_CHARACTERS) {
+  const { message, error, role } = report.status;
+  if ([message, error, role?.detail].every((text = "") => text.length <= TEXT_LIMIT_CHARACTERS)) {
     return report;
   }
   const status = {
     ...report.status,
     message: truncate(message),
     ...(error !== undefined && { error: truncate(error) }),
+    ...(role?.detail !== undefined && { role: { ...role, detail: truncate(role.detail) } }),
   };
   return { ...report, status };
 }

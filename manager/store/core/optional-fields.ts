@@ -11,13 +11,13 @@ const FORMAT = 9;
 
 /** Leaves these fields out unless the state already has their format, and every manager reads it. */
 export function fitToFormat(change: Change, head: Head): Change {
-  // This field may raise the format, but an agent's report must not be refused because of it.
+  // These fields may raise the format, but an agent's report must not be refused because of them.
   if (
     change.kind === "observe-task" &&
-    change.status.notReady &&
+    (change.status.notReady ?? change.status.role) &&
     !isReadableByManagers(head, FORMAT)
   ) {
-    const { notReady: _inError, ...status } = change.status;
+    const { notReady: _inError, role: _unknown, ...status } = change.status;
     return { ...change, status };
   }
   const plain = withoutOptionalFields(change);

@@ -8,6 +8,7 @@ import { BACKUP } from "./table/backup.js";
 import { CANARY } from "./table/canary.js";
 import { NODE } from "./table/node.js";
 import { OPTION } from "./table/option.js";
+import { PRIMARY } from "./table/primary.js";
 import { PUBLIC_ADDRESS } from "./table/public-address.js";
 import { PUBLISH } from "./table/publish.js";
 import { READY } from "./table/ready.js";
@@ -19,6 +20,7 @@ import { VOLUMES } from "./table/volumes.js";
 export const GROUPS: readonly Group[] = [
   ROUTE,
   READY,
+  PRIMARY,
   SCHEDULE,
   CRONJOB,
   CANARY,

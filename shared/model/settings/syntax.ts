@@ -104,13 +104,13 @@ export function jsonList(item: Syntax<string>): Syntax<readonly string[]> {
   };
 }
 
-/** In milliseconds, from one second. */
-export function durationUpTo(maxMs: number, expected: string): Syntax<number> {
+/** In milliseconds. */
+export function durationUpTo(maxMs: number, expected: string, minMs = SECOND_MS): Syntax<number> {
   return {
     expected,
     parse(text) {
       const ms = parseDurationMs(text) ?? 0;
-      return ms >= SECOND_MS && ms <= maxMs ? ms : undefined;
+      return ms >= minMs && ms <= maxMs ? ms : undefined;
     },
   };
 }

@@ -11,11 +11,13 @@
  * - Nothing starts before the desired state is `running`, except a task whose hold has lapsed.
  */
 import { assertNever } from "../../../shared/errors/assert.js";
+import { isSameRole } from "../../../shared/model/primary.js";
 import {
   type ContainerStatus,
   nonZeroExit,
   type NotReady,
   type PublishedPort,
+  type TaskRole,
   UNHEALTHY,
 } from "../../../shared/model/task.js";
 import {
@@ -45,6 +47,9 @@ export interface TaskSituation {
   readonly observed: TaskObservation;
   /** Absent if the task has nothing to check. */
   readonly readiness?: Readiness | undefined;
+  /** The latest result of its primary check, and the one in the last report. */
+  readonly role?: TaskRole | undefined;
+  readonly reportedRole?: TaskRole | undefined;
   /**
    * `hold`: no complete assignment has arrived since the agent started, or the task waits for a hold
    * on its volumes. `resume`: that hold has lapsed, so the task starts without a manager's order.
@@ -60,6 +65,7 @@ export interface StatusChange {
   readonly container?: ContainerStatus;
   readonly ports?: readonly PublishedPort[];
   readonly notReady?: NotReady;
+  readonly role?: TaskRole;
 }
 
 export type Step =
@@ -188,13 +194,17 @@ function whileStarting({ observed, reported }: TaskSituation): Step {
 function whileHealthy(situation: TaskSituation): Step {
   const { isReportedUnhealthy, observed, readiness = "ready", reported, reportedError } = situation;
   if (readiness === "unknown") return whileStarting(situation);
+  const { reportedRole, role } = situation;
+  const error = readiness === "ready" ? undefined : readiness.error;
+  const isReported = reportedError === error && isSameRole(role, reportedRole);
+  const facts = { ...containerOf(observed), ...(role && { role }) };
   if (readiness === "ready") {
-    if (reported === "running" && !isReportedUnhealthy && reportedError === undefined) return WAIT;
-    return report({ state: "running", message: "started", ...containerOf(observed) });
+    if (reported === "running" && !isReportedUnhealthy && isReported) return WAIT;
+    return report({ state: "running", message: "started", ...facts });
   }
-  if (reportedError === readiness.error) return WAIT;
+  if (isReported) return WAIT;
   const state = reported === "running" ? "running" : "starting";
-  return report({ state, message: "not ready", ...readiness, ...containerOf(observed) });
+  return report({ state, message: "not ready", ...readiness, ...facts });
 }
 
 /** The end of a task that was not ordered to stop, in Docker's wording. */

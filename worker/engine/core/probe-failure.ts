@@ -6,6 +6,8 @@ import type { NotReady } from "../../../shared/model/task.js";
 export interface ProbeFailure {
   readonly reason: NotReady["reason"];
   readonly detail: string;
+  /** A command has not given an exit status. */
+  readonly isUnfinished?: true;
 }
 
 export interface Listener {
@@ -45,5 +47,9 @@ export function commandEnded(status: number | string, output: string): ProbeFail
 }
 
 export function commandTimedOut(timeoutMs: number): ProbeFailure {
-  return { reason: "command", detail: `its check takes more than ${timeoutMs / SECOND_MS}s` };
+  return {
+    reason: "command",
+    detail: `its check takes more than ${timeoutMs / SECOND_MS}s`,
+    isUnfinished: true,
+  };
 }

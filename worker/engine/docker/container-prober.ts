@@ -1,4 +1,4 @@
-/** Runs the readiness probes of one container. */
+/** Runs the probes of one container. */
 import { readFile } from "node:fs/promises";
 
 import { childController } from "../../../shared/async/signals.js";
@@ -71,7 +71,11 @@ class ContainerCommands {
     } catch (error) {
       if (!(error instanceof EngineResponseError)) throw error;
       this.#lateId = undefined;
-      return { reason: "command", detail: `its check does not start: ${error.message}` };
+      return {
+        reason: "command",
+        detail: `its check does not start: ${error.message}`,
+        isUnfinished: true,
+      };
     }
   }
 

@@ -23,7 +23,7 @@ const PREFIX_LENGTH = 52;
 const RANDOM_LENGTH = 6;
 
 /** Traefik can find containers by their own labels. */
-const TRAFFIC_LABEL = /^(?:skep\.ready|traefik)\b/;
+const TRAFFIC_LABEL = /^(?:skep\.ready|skep\.primary|traefik)\b/;
 
 /** The slot whose volumes the task gets; undefined if the service is not deployed. */
 export function sourceSlot(view: StoreView, name: string): VolumeUser | undefined {

@@ -5,6 +5,7 @@ import type {
 } from "../../../../shared/docker-api/task.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { genericResources } from "../../../../shared/model/generic-resources.js";
+import { roleOf } from "../../../../shared/model/primary.js";
 import type { HostPortConfig } from "../../../../shared/model/revision.js";
 import { isJob } from "../../../../shared/model/service.js";
 import type { ContainerStatus, Task, TaskStatus } from "../../../../shared/model/task.js";
@@ -24,6 +25,7 @@ const NO_TEMPLATE = { ContainerSpec: { Image: "" } };
 export function showTask(view: StoreView, task: Task): ShownTask {
   const revision = view.revision(task.serviceId, task.revision);
   const slot = shownSlot(view, task);
+  const [Role, RoleDetail] = [roleOf(view, task), task.status.role?.detail];
   return {
     ID: task.id,
     Version: { Index: task.version },
@@ -43,6 +45,7 @@ export function showTask(view: StoreView, task: Task): ShownTask {
       ...showStatus(withWait(view, task, revision?.template)),
       PortStatus: portsOf(task.status, revision?.hostPorts),
       ...(isOnDownNode(view, task) && { NodeDown: true }),
+      ...(Role && { Role, ...(RoleDetail && { RoleDetail }) }),
     },
     DesiredState: task.desired,
     ...(task.addresses === undefined

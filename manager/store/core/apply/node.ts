@@ -81,7 +81,7 @@ export function removeNode(draft: Draft, id: NodeId): void {
     );
   const lost = draft.state.tasksOfNode(id).filter(({ status }) => !isTerminal(status.state));
   for (const task of lost) {
-    const { error: _, notReady: _ended, ...status } = task.status;
+    const { error: _, notReady: _ended, role: _lost, ...status } = task.status;
     const orphaned = {
       ...status,
       state: "orphaned",

@@ -1,4 +1,5 @@
 /** Detects repeated status reports: agents resend all statuses after every reconnect. */
+import { isSameRole } from "../../../../shared/model/primary.js";
 import type { PublishedPort, TaskStatus } from "../../../../shared/model/task.js";
 
 /** Ignores the time of the observation. */
@@ -9,6 +10,7 @@ export function sameStatus(a: TaskStatus, b: TaskStatus): boolean {
     a.error === b.error &&
     a.notReady?.reason === b.notReady?.reason &&
     a.notReady?.isOverdue === b.notReady?.isOverdue &&
+    isSameRole(a.role, b.role) &&
     sameContainer(a, b) &&
     samePorts(a.ports ?? [], b.ports ?? [])
   );

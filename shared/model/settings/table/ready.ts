@@ -14,7 +14,7 @@ import {
 const WORDS = jsonList(anyText("words"));
 
 /** As in a Dockerfile, a list in JSON needs no shell. */
-const COMMAND: Syntax<readonly string[]> = {
+export const COMMAND: Syntax<readonly string[]> = {
   expected: "a command for the shell, or a list of a program and its arguments",
   notation: "command",
   parse(text) {
@@ -26,10 +26,14 @@ const COMMAND: Syntax<readonly string[]> = {
   },
 };
 
-const PORT: Syntax<number> = {
+export const PORT: Syntax<number> = {
   expected: "a port from 1 to 65535",
   parse: (text) => (/^[1-9]\d*$/.test(text) && Number(text) <= 65_535 ? Number(text) : undefined),
 };
+
+export const PATH = matching(/^\/[!-~]{0,255}$/, "a path such as /up, without a host or spaces");
+
+export const RETRIES = numeric(/^[1-9]\d{0,2}$/, "a number from 1 to 999");
 
 const PERIOD = { ...DURATION, ...durationUpTo(HOUR_MS, "a duration from 1s to 1h") };
 
@@ -51,7 +55,7 @@ export const READY = group(
     },
     path: {
       summary: "A task is ready while it answers this HTTP path with a status below 400",
-      syntax: matching(/^\/[!-~]{0,255}$/, "a path such as /up, without a host or spaces"),
+      syntax: PATH,
       role: "operator",
     },
     port: {
@@ -73,7 +77,7 @@ export const READY = group(
     },
     retries: {
       summary: "Failed checks in a row after which a task is no longer ready",
-      syntax: numeric(/^[1-9]\d{0,2}$/, "a number from 1 to 999"),
+      syntax: RETRIES,
       default: "3",
       role: "operator",
     },
