@@ -78,11 +78,8 @@ export async function provideDebianPackages(request, { log = () => {}, signal } 
  */
 async function fetchInto(scratch, { suite, packages, dependencies, paths = [] }, signal) {
   const archives = join(scratch, "cache", "archives");
-  for (const folder of ["lists/partial", "cache/archives/partial", "root/usr"]) {
-    mkdirSync(join(scratch, folder), { recursive: true });
-  }
   for (const folder of MERGED_FOLDERS) {
-    mkdirSync(join(scratch, "root/usr", folder));
+    mkdirSync(join(scratch, "root/usr", folder), { recursive: true });
     symlinkSync(`usr/${folder}`, join(scratch, "root", folder));
   }
   const apart = privateState(scratch);
@@ -107,6 +104,9 @@ async function fetchInto(scratch, { suite, packages, dependencies, paths = [] },
  * @returns {string[]}
  */
 function privateState(scratch) {
+  for (const folder of ["lists/partial", "cache/archives/partial"]) {
+    mkdirSync(join(scratch, folder), { recursive: true });
+  }
   writeFileSync(join(scratch, "status"), "");
   return aptOptions({
     "Dir::State::Lists": join(scratch, "lists"),
@@ -118,13 +118,13 @@ function privateState(scratch) {
 }
 
 /**
- * Options for packages of another Debian release, from the mirror that this machine uses.
+ * The line of `sources.list` for a Debian release, on the mirror that this machine uses.
  * @param {string} scratch
  * @param {string} suite
- * @param {AbortSignal | undefined} signal
- * @returns {Promise<string[]>}
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<string>}
  */
-async function onlyDebian(scratch, suite, signal) {
+export async function debianSource(scratch, suite, signal) {
   let mirror = await debianMirror([], signal);
   if (mirror === undefined) {
     // Lists that were never updated do not say which source is Debian.
@@ -135,8 +135,19 @@ async function onlyDebian(scratch, suite, signal) {
   if (mirror === undefined)
     throw new Error("this machine's package sources include no Debian mirror");
   const signedBy = existsSync(KEYRING) ? `[signed-by=${KEYRING}] ` : "";
+  return `deb ${signedBy}${mirror} ${suite} main`;
+}
+
+/**
+ * Options for packages of another Debian release.
+ * @param {string} scratch
+ * @param {string} suite
+ * @param {AbortSignal | undefined} signal
+ * @returns {Promise<string[]>}
+ */
+async function onlyDebian(scratch, suite, signal) {
   const sourceList = join(scratch, "sources.list");
-  writeFileSync(sourceList, `deb ${signedBy}${mirror} ${suite} main\n`);
+  writeFileSync(sourceList, `${await debianSource(scratch, suite, signal)}\n`);
   return aptOptions({
     "Dir::Etc::SourceList": sourceList,
     "Dir::Etc::SourceParts": "/dev/null",

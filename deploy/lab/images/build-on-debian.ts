@@ -1,0 +1,61 @@
+/**
+ * Builds a Dockerfile that installs Debian's packages on hosts, which reach no mirror. This machine
+ * builds each text of the Dockerfile once, and the hosts get the result as their build cache.
+ */
+import { createHash } from "node:crypto";
+import { mkdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { provideCached } from "../../provision/cache.mjs";
+import type { LabHost } from "../layout.js";
+import { runProgram } from "../run-program.js";
+import { withBuildEngine } from "./build-engine.js";
+import { DEBIAN_BASE, provideDebianBase } from "./debian-base.js";
+
+/**
+ * Later builds of the same Dockerfile on these hosts use the cache too, if they have the classic builder.
+ * @param context a folder whose Dockerfile begins with `DEBIAN_BASE`, and downloads before it copies files
+ */
+export async function buildOnDebian(
+  hosts: readonly Pick<LabHost, "dockerSocket">[],
+  context: string,
+  tag: string,
+): Promise<void> {
+  const hash = createHash("sha256").update(readFileSync(join(context, "Dockerfile")));
+  const cache = `build-cache-${hash.digest("hex").slice(0, 12)}`;
+  const archive = await provideBuildCache(context, cache);
+  await Promise.all(
+    hosts.map(async ({ dockerSocket: socket }) => {
+      if (!(await hasImage(socket, cache))) await docker(socket, ["load", "--input", archive]);
+      await docker(socket, ["build", "--quiet", "--network=none", "--tag", tag, context]);
+    }),
+  );
+}
+
+/** @param name of both the image and the cached folder */
+async function provideBuildCache(context: string, name: string): Promise<string> {
+  const folder = await provideCached(name, async (scratch) => {
+    const [base, kept] = [await provideDebianBase(), join(scratch, "kept")];
+    mkdirSync(kept);
+    await withBuildEngine(async (socket) => {
+      if (!(await hasImage(socket, DEBIAN_BASE)))
+        await docker(socket, ["import", '--change=CMD ["bash"]', base, DEBIAN_BASE]);
+      const flags = ["--quiet", "--force-rm", "--network=host", "--tag", name];
+      await docker(socket, ["build", ...flags, context]);
+      // The builder finds a step by its parent, which an archive names only if it contains it.
+      const steps = (await docker(socket, ["history", "--quiet", name])).trim().split("\n");
+      await docker(socket, ["save", `--output=${kept}/images.tar`, name, DEBIAN_BASE, ...steps]);
+    });
+    return kept;
+  });
+  return join(folder, "images.tar");
+}
+
+async function hasImage(socket: string, name: string): Promise<boolean> {
+  return (await docker(socket, ["images", "--quiet", name])) !== "";
+}
+
+function docker(socket: string, args: readonly string[]): Promise<string> {
+  const env = { DOCKER_BUILDKIT: "0", DOCKER_CONTEXT: undefined };
+  return runProgram(["docker", "--host", `unix://${socket}`, ...args], { env });
+}
