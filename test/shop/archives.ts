@@ -12,14 +12,18 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
 
+import { BUNDLE } from "../../deploy/lab/built-programs.js";
 import { run } from "../../deploy/provision/apt.mjs";
 import { appletsOf, findStaticBusybox } from "../../deploy/provision/busybox.mjs";
 import { cachedFolder, provideCached } from "../../deploy/provision/cache.mjs";
 import { PACKAGES, type Recipe, RECIPES } from "./recipes.js";
 
-export const SHOP_FOLDER = fileURLToPath(new URL("../../deploy/examples/shop", import.meta.url));
+/** Benchmarks run this file from `dist/`, which has no Compose files. */
+const REPOSITORY = join(BUNDLE, "../..");
+export const SHOP_FOLDER = join(REPOSITORY, "deploy/examples/shop");
+/** Compose files for the same application with one PostgreSQL. */
+export const SINGLE_DATABASE_FOLDER = join(REPOSITORY, "test/shop/single-database");
 
 /** Increment it when this file makes other archives from the same recipes. */
 const FORMAT = 2;

@@ -5,11 +5,11 @@ import { join } from "node:path";
 import { parse } from "yaml";
 
 import type { CommandLine } from "../setup/command-line.js";
-import { provideArchives, RECIPE_ID, SHOP_FOLDER } from "./archives.js";
+import { provideArchives, RECIPE_ID, SHOP_FOLDER, SINGLE_DATABASE_FOLDER } from "./archives.js";
 import { type ImageKind, RECIPES } from "./recipes.js";
 
-const FILES = ["compose.yaml", "traefik.yaml"].map((name) => join(SHOP_FOLDER, name));
-/** The flags that deploy the shop with Traefik and published ports. */
+const FILES = [join(SINGLE_DATABASE_FOLDER, "compose.yaml"), join(SHOP_FOLDER, "traefik.yaml")];
+/** The flags that deploy the shop with a single database, Traefik and published ports. */
 export const BEHIND_TRAEFIK = FILES.flatMap((file) => ["-c", file]);
 
 const APP_FOLDER = join(SHOP_FOLDER, "app");

@@ -1,4 +1,4 @@
-/** The example `deploy/examples/shop` in a laboratory, and customers who place orders in it. */
+/** The shop with a single database in a laboratory, and customers who place orders in it. */
 import { randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

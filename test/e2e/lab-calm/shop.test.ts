@@ -1,5 +1,5 @@
-// The example `deploy/examples/shop` with real programs: it is deployed and updated as its README
-// says, while customers place orders.
+// The application of `deploy/examples/shop` with real programs and a single database: it is deployed
+// and updated while customers place orders.
 import { createRequire } from "node:module";
 
 import { beforeAll, expect, test } from "vitest";

@@ -17,7 +17,7 @@ import { RouteClient } from "../../routes/requests.js";
 import { importRouterImage } from "../../routes/router-image.js";
 import { condaObstacle } from "../../setup/conda.mjs";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
-import { archivesObstacle, SHOP_FOLDER } from "../../shop/archives.js";
+import { archivesObstacle, SINGLE_DATABASE_FOLDER } from "../../shop/archives.js";
 import { importImages } from "../../shop/images.js";
 import { expectSuccess, SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 
@@ -33,7 +33,10 @@ const NEW = ["host5", "host6", "host7"] as unknown as Host[];
 const OFFLINE = { web: { build: { network: "none" } }, migrate: { build: { network: "none" } } };
 /** A scheduled operation would make the test depend on the time of day. */
 const UNSCHEDULED = { pgdata: { "x-backup": { schedule: "@yearly", verify: "@yearly" } } };
-const FILES = ["compose.yaml", "backups.yaml"].flatMap((name) => ["-c", join(SHOP_FOLDER, name)]);
+const FILES = ["compose.yaml", "backups.yaml"].flatMap((name) => [
+  "-c",
+  join(SINGLE_DATABASE_FOLDER, name),
+]);
 
 /** They must wait for their restore, too. */
 const OTHER_MODES = { global: ["--mode=global"], twins: ["--replicas=2"] };

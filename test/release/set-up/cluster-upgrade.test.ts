@@ -11,7 +11,7 @@ import { SshHosts } from "../../e2e/ssh-hosts.js";
 import { type Answers, requestCommand } from "../../network/requests.js";
 import { commandLine } from "../../setup/command-line.js";
 import { describeIf } from "../../setup/requirements.js";
-import { archivesObstacle, SHOP_FOLDER } from "../../shop/archives.js";
+import { archivesObstacle, SHOP_FOLDER, SINGLE_DATABASE_FOLDER } from "../../shop/archives.js";
 import { appImage, buildApp, importImages } from "../../shop/images.js";
 import { expectSuccess } from "../../shop/running-shop.js";
 
@@ -57,7 +57,8 @@ describeIf("a cluster of release 0.2.0 with the shop", obstacle, () => {
     );
     for (const name of NAMES.slice(1))
       await hosts.on(name, `skep swarm join --token ${token} 192.0.2.1:2377`);
-    cpSync(SHOP_FOLDER, join(hosts.host("host1").share, "shop"), { recursive: true });
+    for (const folder of [SHOP_FOLDER, SINGLE_DATABASE_FOLDER])
+      cpSync(folder, join(hosts.host("host1").share, "shop"), { recursive: true });
     await hosts.on("host1", DEPLOY);
   }, LONG.timeout);
   afterAll(() => hosts[Symbol.asyncDispose]());

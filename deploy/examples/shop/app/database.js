@@ -1,12 +1,38 @@
-/** Connects to PostgreSQL. The driver reads the host and the user from `PGHOST` and `PGUSER`. */
+/** Queries PostgreSQL, also across a failover. The driver reads `PGHOST`, `PGUSER` and `PGDATABASE`. */
 import { readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 
-import { Pool } from "pg";
+import { DatabaseError, Pool } from "pg";
 
-export function openDatabase() {
-  const password = readFileSync(process.env.PGPASSWORD_FILE, "utf8").trim();
-  const pool = new Pool({ password, max: 4 });
-  // Without a listener, the loss of an idle connection would end the process.
-  pool.on("error", (error) => console.error(`database: ${error.message}`));
-  return pool;
+/** A host without power refuses nothing, so only a time limit ends an attempt to reach it. */
+const CONNECT_LIMIT_MS = 1_000;
+const RETRY_FOR_MS = 15_000;
+const RETRY_AFTER_MS = 200;
+/** SQLSTATE of a broken connection, of a server that starts or stops, and of a former primary. */
+const FAILOVER_CODES = /^(08|57P|25006)/;
+
+const pool = new Pool({
+  password: readFileSync(process.env.PGPASSWORD_FILE, "utf8").trim(),
+  max: 4,
+  connectionTimeoutMillis: CONNECT_LIMIT_MS,
+  allowExitOnIdle: true,
+});
+// Without a listener, the loss of an idle connection would end the process.
+pool.on("error", (error) => console.error(`database: ${error.message}`));
+
+/**
+ * Repeats the statement until a primary answers. An attempt without an answer may have been
+ * committed, so the statement must be idempotent.
+ */
+export async function query(text, { values, limitMs } = {}) {
+  const deadline = performance.now() + RETRY_FOR_MS;
+  for (;;) {
+    try {
+      return await pool.query({ text, values, query_timeout: limitMs });
+    } catch (error) {
+      const isFinal = error instanceof DatabaseError && !FAILOVER_CODES.test(error.code);
+      if (isFinal || performance.now() > deadline) throw error;
+      await sleep(RETRY_AFTER_MS);
+    }
+  }
 }

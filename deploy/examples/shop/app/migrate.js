@@ -1,17 +1,16 @@
 /** Prepares the database for this version. The previous version keeps working with the result. */
-import { openDatabase } from "./database.js";
+import { query } from "./database.js";
 
 const { VERSION } = process.env;
 
-const database = openDatabase();
-await database.query(`
+await query(`
   create table if not exists versions (version text primary key);
   create table if not exists orders (
     id serial primary key,
+    key uuid unique,
     item text not null,
     version text not null references versions
   );
 `);
-await database.query("insert into versions values ($1) on conflict do nothing", [VERSION]);
-await database.end();
+await query("insert into versions values ($1) on conflict do nothing", { values: [VERSION] });
 console.log(`migrated to version ${VERSION}`);

@@ -1,19 +1,33 @@
 /** The shop's web server. It stores orders in PostgreSQL, and counts them in Valkey. */
+import { randomUUID } from "node:crypto";
 import { createServer } from "node:http";
 
 import { Redis } from "ioredis";
 import { WebSocketServer } from "ws";
 
-import { openDatabase } from "./database.js";
+import { query } from "./database.js";
 
 const { CACHE_HOST, VERSION } = process.env;
 const PORT = 3000;
 /** No new connections arrive after SIGTERM, but earlier ones may still wait to be accepted. */
 const DRAIN_MS = 1_000;
 const GOING_AWAY = 1001; // RFC 6455, section 7.4.1
+const INSERT_LIMIT_MS = 2_000;
+/**
+ * The key makes a repetition harmless. Unlike `do nothing`, the update is a write, so its commit waits
+ * until a standby has the row.
+ */
+const INSERT = `insert into orders (key, item, version) values ($1, $2, $3)
+  on conflict (key) do update set item = excluded.item returning id`;
 
-const database = openDatabase();
-const cache = new Redis({ host: CACHE_HOST });
+// Commands fail quickly while the cache is away, and a silent connection is replaced.
+const cache = new Redis({
+  host: CACHE_HOST,
+  enableOfflineQueue: false,
+  commandTimeout: 200,
+  connectTimeout: 2_000,
+  socketTimeout: 2_000,
+});
 cache.on("error", (error) => console.error(`cache: ${error.message}`));
 
 const server = createServer((request, response) => {
@@ -48,9 +62,11 @@ async function answer({ method, url }) {
 }
 
 async function placeOrder(item) {
-  const insert = "insert into orders (item, version) values ($1, $2) returning id";
-  const { rows } = await database.query(insert, [item, VERSION]);
-  return { version: VERSION, order: rows[0].id, sold: await cache.incr(`sold:${item}`) };
+  const values = [randomUUID(), item, VERSION];
+  const { rows } = await query(INSERT, { values, limitMs: INSERT_LIMIT_MS });
+  // The order is stored, so it succeeds without its counter.
+  const sold = await cache.incr(`sold:${item}`).catch(() => null);
+  return { version: VERSION, order: rows[0].id, sold };
 }
 
 /** Ends the process once the open requests are answered. */
