@@ -2,11 +2,11 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 
+import { installPrograms, writeArchive } from "../../deploy/demo/shop/archives.js";
 import { provideCached } from "../../deploy/provision/cache.mjs";
 import { DEFAULT_RESTIC_IMAGE } from "../../shared/model/backup.js";
 import type { CommandLine } from "../setup/command-line.js";
 import { provideConda } from "../setup/conda.mjs";
-import { installPrograms, writeArchive } from "../shop/archives.js";
 
 const VERSION = DEFAULT_RESTIC_IMAGE.split(":")[1]!;
 export const RESTIC = { name: `restic-${VERSION}`, packages: [`restic=${VERSION}`, "openssh"] };

@@ -2,11 +2,11 @@
 import { mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 
+import { writeArchive } from "../../deploy/demo/shop/archives.js";
 import { runProgram } from "../../deploy/lab/run-program.js";
 import { provideCached } from "../../deploy/provision/cache.mjs";
 import { provideDebianPackages } from "../../deploy/provision/debian-packages.mjs";
 import { DEFAULT_LEGO_IMAGE } from "../../shared/model/dns-challenge.js";
-import { writeArchive } from "../shop/archives.js";
 import type { Knot } from "./knot.js";
 
 const SUITE = process.env["SKEP_TEST_LEGO_SUITE"];

@@ -4,8 +4,8 @@ import { createRequire } from "node:module";
 
 import { beforeAll, expect, test } from "vitest";
 
+import { archivesObstacle } from "../../../deploy/demo/shop/archives.js";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
-import { archivesObstacle } from "../../shop/archives.js";
 import {
   deploy,
   ENTRANCES,

@@ -5,17 +5,18 @@ import { join } from "node:path";
 
 import { beforeAll, expect, test } from "vitest";
 
+import { archivesObstacle } from "../../../deploy/demo/shop/archives.js";
+import { IMAGE_NAMES } from "../../../deploy/demo/shop/recipes.js";
 import { patienceMs } from "../../setup/patience.js";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
-import { archivesObstacle } from "../../shop/archives.js";
-import { importImages, publicName } from "../../shop/images.js";
+import { importImages } from "../../shop/images.js";
 import { useFaultsLab } from "../cluster/labs.js";
 import { eventuallyPasses } from "../eventually.js";
 
 const STACK = `
 services:
   db:
-    image: ${publicName("db")}
+    image: ${IMAGE_NAMES.db}
     environment: { POSTGRES_PASSWORD_FILE: /run/secrets/password }
     secrets: [password]
     volumes: ["data:/var/lib/postgresql"]

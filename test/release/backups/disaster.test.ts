@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
+import { archivesObstacle } from "../../../deploy/demo/shop/archives.js";
 import { IMAGE } from "../../../deploy/provision/image.mjs";
 import { BackupClient } from "../../backups/backup-client.js";
 import { importResticImage } from "../../backups/restic-image.js";
@@ -17,8 +18,7 @@ import { RouteClient } from "../../routes/requests.js";
 import { importRouterImage } from "../../routes/router-image.js";
 import { condaObstacle } from "../../setup/conda.mjs";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
-import { archivesObstacle, SINGLE_DATABASE_FOLDER } from "../../shop/archives.js";
-import { importImages } from "../../shop/images.js";
+import { importImages, SINGLE_DATABASE_FOLDER } from "../../shop/images.js";
 import { expectSuccess, SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 
 const PAGE = readFileSync(new URL("../../../docs/disaster.md", import.meta.url), "utf8");

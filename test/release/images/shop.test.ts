@@ -1,12 +1,13 @@
 /** The shop is deployed from its folder without a registry, and outlives the host that has built it. */
 import { expect, test } from "vitest";
 
+import { archivesObstacle } from "../../../deploy/demo/shop/archives.js";
+import { IMAGE_NAMES } from "../../../deploy/demo/shop/recipes.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
 import { developerOn } from "../../e2e/developer.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
-import { archivesObstacle } from "../../shop/archives.js";
-import { BEHIND_TRAEFIK, importImages, publicName } from "../../shop/images.js";
+import { BEHIND_TRAEFIK, importImages } from "../../shop/images.js";
 import { expectSuccess, SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 
 const PUBLIC = ["etcd", "proxy", "db", "cache"] as const;
@@ -35,7 +36,7 @@ describeIf("the shop", archivesObstacle(), () => {
         // The laboratory reaches no registry, so the public images are shipped too.
         await importImages(cluster.engineOn("host1"), ["node", ...PUBLIC]);
         const developer = developerOn(lab, { engine: "host1" });
-        for (const kind of PUBLIC) await developer.output(["image", "push", publicName(kind)]);
+        for (const kind of PUBLIC) await developer.output(["image", "push", IMAGE_NAMES[kind]]);
         expectSuccess(await developer.run(["secret", "create", "shop_db_password", "-"], "secret"));
         const services = {
           db: AWAY,

@@ -4,6 +4,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 
+import { archivesObstacle, SHOP_FOLDER } from "../../../deploy/demo/shop/archives.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { PrivateSystem } from "../../e2e/private-system.js";
 import { releaseMissing, releasePackage } from "../../e2e/release-package.js";
@@ -11,8 +12,7 @@ import { SshHosts } from "../../e2e/ssh-hosts.js";
 import { type Answers, requestCommand } from "../../network/requests.js";
 import { commandLine } from "../../setup/command-line.js";
 import { describeIf } from "../../setup/requirements.js";
-import { archivesObstacle, SHOP_FOLDER, SINGLE_DATABASE_FOLDER } from "../../shop/archives.js";
-import { appImage, buildApp, importImages } from "../../shop/images.js";
+import { appImage, buildApp, importImages, SINGLE_DATABASE_FOLDER } from "../../shop/images.js";
 import { expectSuccess } from "../../shop/running-shop.js";
 
 const RELEASE = "df63b63";

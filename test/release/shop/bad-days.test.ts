@@ -2,12 +2,12 @@
 // fails, no row is lost, and no task is replaced that the plan did not name.
 import { beforeAll, expect, test } from "vitest";
 
+import { archivesObstacle } from "../../../deploy/demo/shop/archives.js";
 import { readView } from "../../e2e/cluster/cluster-view.js";
 import { useCalmLab } from "../../e2e/cluster/labs.js";
 import { HOSTS } from "../../e2e/cluster/test-cluster.js";
 import type { CommandResult } from "../../setup/command-line.js";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
-import { archivesObstacle } from "../../shop/archives.js";
 import { appImage } from "../../shop/images.js";
 import {
   deploy,

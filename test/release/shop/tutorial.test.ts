@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 
+import { archivesObstacle, SHOP_FOLDER } from "../../../deploy/demo/shop/archives.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { PrivateSystem } from "../../e2e/private-system.js";
 import { SshHosts } from "../../e2e/ssh-hosts.js";
@@ -13,7 +14,6 @@ import { CADDY, importRouterImage } from "../../routes/router-image.js";
 import { commandLine } from "../../setup/command-line.js";
 import { condaObstacle } from "../../setup/conda.mjs";
 import { describeIf } from "../../setup/requirements.js";
-import { archivesObstacle, SHOP_FOLDER } from "../../shop/archives.js";
 import { importImages } from "../../shop/images.js";
 import { SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 

@@ -1,7 +1,9 @@
 /**
- * What replaces the public images of the shop in tests. Each image has the programs of its model at
+ * What replaces the public images of the shop in a laboratory. Each image has the programs of its model at
  * the same paths, and starts in the same way, as far as the shop depends on it.
  */
+import { DEFAULT_ROUTER_IMAGE } from "../../../shared/model/router.js";
+
 export interface Recipe {
   /** Without its busybox an image has no shell. */
   readonly busybox: "included" | "left out";
@@ -17,8 +19,15 @@ export interface Recipe {
   readonly settings: readonly string[];
 }
 
+const CADDY_VERSION = /:([\d.]+)/.exec(DEFAULT_ROUTER_IMAGE)?.[1] ?? "";
 /** Of conda-forge. */
-export const PACKAGES = ["traefik=3", "postgresql=18", "valkey-server=9", "etcd=3"];
+export const PACKAGES = [
+  "traefik=3",
+  "postgresql=18",
+  "valkey-server=9",
+  "etcd=3",
+  `caddy=${CADDY_VERSION}`,
+];
 
 const START_POSTGRES = `
   if [ ! -s "$PGDATA/PG_VERSION" ]; then
@@ -30,6 +39,7 @@ const START_POSTGRES = `
 `;
 
 export const RECIPES = {
+  router: { busybox: "left out", programs: ["caddy"], symbols: "kept", settings: [] },
   proxy: { busybox: "included", programs: ["traefik"], settings: ['ENTRYPOINT ["traefik"]'] },
   db: {
     busybox: "included",
@@ -65,3 +75,13 @@ export const RECIPES = {
 } as const satisfies Record<string, Recipe>;
 
 export type ImageKind = keyof typeof RECIPES;
+
+/** The names in the Compose files and in the application's Dockerfile. */
+export const IMAGE_NAMES: Readonly<Record<ImageKind, string>> = {
+  router: DEFAULT_ROUTER_IMAGE,
+  proxy: "traefik:v3.7",
+  db: "postgres:18",
+  cache: "valkey/valkey:9",
+  etcd: "gcr.io/etcd-development/etcd:v3.6.5",
+  node: "node:24-alpine",
+};

@@ -8,7 +8,7 @@ import { randomUUID } from "node:crypto";
 import { request } from "node:https";
 import type { LookupFunction } from "node:net";
 
-import { systemClock } from "../../shared/ports/system-clock.js";
+import { systemClock } from "../../../shared/ports/system-clock.js";
 import { type Order, ORDERS_PER_SECOND, type ShopAddress } from "./orders.js";
 
 /** Longer than the shop waits for its database. */

@@ -3,8 +3,8 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 
-import { SHOP_CUSTOMERS } from "../../deploy/lab/built-programs.js";
-import type { Argv } from "../../deploy/lab/host-command.js";
+import { SHOP_CUSTOMERS } from "../../lab/built-programs.js";
+import type { Argv } from "../../lab/host-command.js";
 
 export const ORDERS_PER_SECOND = 10;
 /** The query for the second argument of `judgeOrders`. */

@@ -13,17 +13,14 @@ import {
 } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 
-import { BUNDLE } from "../../deploy/lab/built-programs.js";
-import { run } from "../../deploy/provision/apt.mjs";
-import { appletsOf, findStaticBusybox } from "../../deploy/provision/busybox.mjs";
-import { cachedFolder, provideCached } from "../../deploy/provision/cache.mjs";
-import { PACKAGES, type Recipe, RECIPES } from "./recipes.js";
+import { BUNDLE } from "../../lab/built-programs.js";
+import { run } from "../../provision/apt.mjs";
+import { appletsOf, findStaticBusybox } from "../../provision/busybox.mjs";
+import { cachedFolder, provideCached } from "../../provision/cache.mjs";
+import { IMAGE_NAMES, type ImageKind, PACKAGES, type Recipe, RECIPES } from "./recipes.js";
 
-/** Benchmarks run this file from `dist/`, which has no Compose files. */
-const REPOSITORY = join(BUNDLE, "../..");
-export const SHOP_FOLDER = join(REPOSITORY, "deploy/examples/shop");
-/** Compose files for the same application with one PostgreSQL. */
-export const SINGLE_DATABASE_FOLDER = join(REPOSITORY, "test/shop/single-database");
+/** In the sources, also when this code runs from `dist/`. */
+export const SHOP_FOLDER = join(BUNDLE, "../../deploy/examples/shop");
 
 /** Increment it when this file makes other archives from the same recipes. */
 const FORMAT = 2;
@@ -33,7 +30,7 @@ const USERS = { root: 0, postgres: 999, node: 1000 };
 const WRITABLE_BY_ALL = ["tmp", "var/lib/postgresql"];
 
 /** Changes with all that the archives are made from. */
-export const RECIPE_ID = createHash("sha256")
+const RECIPE_ID = createHash("sha256")
   .update(JSON.stringify([FORMAT, PACKAGES, RECIPES, process.version]))
   .update(readFileSync(join(SHOP_FOLDER, "app/package-lock.json")))
   .digest("hex")
@@ -46,8 +43,23 @@ export function archivesObstacle(): string | undefined {
   return "micromamba is not installed, which downloads the shop's programs from conda-forge";
 }
 
+/**
+ * Leaves out the engine of a kept laboratory that has the image.
+ * @param docker runs the engine's command line, and returns its output
+ */
+export async function importImage(
+  docker: (args: readonly string[]) => Promise<string>,
+  kind: ImageKind,
+): Promise<void> {
+  const [name, label] = [IMAGE_NAMES[kind], `skep.recipe=${RECIPE_ID}`];
+  if ((await docker(["images", "--quiet", `--filter=label=${label}`, name])) !== "") return;
+  const settings = ["ENV PATH=/usr/local/bin:/bin", `LABEL ${label}`, ...RECIPES[kind].settings];
+  const changes = settings.flatMap((setting) => ["--change", setting]);
+  await docker(["import", ...changes, join(await provideArchives(), `${kind}.tar`), name]);
+}
+
 /** @returns a folder with `KIND.tar` for each recipe */
-export function provideArchives(): Promise<string> {
+function provideArchives(): Promise<string> {
   return provideCached(CACHE_NAME, async (scratch) => {
     const archives = join(scratch, "archives");
     mkdirSync(archives);
