@@ -20,6 +20,7 @@ export const STATE_RULES: ObjectRules = {
   "skep.state.v1.Change": { form: "union" },
   "skep.state.v1.AssignTask": { optionalLists: ["generics"] },
   "skep.state.v1.Cluster": { optionalLists: ["clientCertificates", "networkKeys"] },
+  "skep.state.v1.ServiceEndpoint": { optionalLists: ["primaryVips"] },
   "skep.state.v1.SnapshotHeader": { optionalLists: ["audit"] },
   "skep.state.v1.Node": { optionalLists: ["gateways"] },
   "skep.state.v1.NodeStatus": {

@@ -175,6 +175,8 @@ const ADDED: Readonly<Record<string, string>> = {
   "SwarmJoinRequest.Availability": "docker swarm join --availability sends it",
   "PortStatus.Ports[].HostAddresses": "ours: the addresses to which the port is bound",
   "TaskStatus.NotReady": "ours: why the task fails its readiness check",
+  "TaskStatus.Role": "ours: whether the task is the primary",
+  "TaskStatus.RoleDetail": "ours: why the task is not the primary",
   "TaskStatus.NodeDown": "ours: the state is only the last one that was reported",
   "TaskSpec.ContainerSpec.Healthcheck": "the engine and its clients use this spelling",
 };

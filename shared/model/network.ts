@@ -52,8 +52,15 @@ export interface ServiceEndpoint {
   /** All ports of the spec; ingress ports have their assigned numbers. */
   readonly ports: readonly EndpointPortConfig[];
   readonly vips: readonly NetworkAddresses[];
+  /** Those of an additional alias for its primary. */
+  readonly primaryVips?: readonly NetworkAddresses[];
   /** Why the allocation failed; shown on the service's tasks. */
   readonly error?: string;
+}
+
+export function allVips(endpoint: ServiceEndpoint | undefined): readonly NetworkAddresses[] {
+  const { primaryVips, vips = [] } = endpoint ?? {};
+  return primaryVips === undefined ? vips : [...vips, ...primaryVips];
 }
 
 /** Networks that exist on every host without being created. */

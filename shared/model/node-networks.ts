@@ -86,6 +86,10 @@ export interface Endpoint {
   readonly kind?: "attachment";
   /** Set if routers reach the task at this endpoint. */
   readonly routed?: RoutedTask;
+  /** Connections that were meant for the primary of its service, and lead here, are reset. */
+  readonly role?: "standby";
+  /** Its host name, while that does not lead to it. Queries for it are not forwarded. */
+  readonly withheldName?: string;
 }
 
 export interface RoutedTask {
@@ -105,6 +109,11 @@ export interface NetworkService {
    * Addresses of the tasks that accept new connections: running, healthy, and not about to stop.
    */
   readonly backends: readonly string[];
+  /**
+   * Set if `backends` has only the primary; `members` are then the addresses for `tasks.NAME`. An additional
+   * alias is a second entry of its service, which earlier releases understand too.
+   */
+  readonly primaryOf?: { readonly members: readonly string[] };
 }
 
 export interface IngressPort {

@@ -24,6 +24,7 @@ const NETWORK_RULES: ObjectRules = {
     fields: {
       serving: flag("state", "serving", "silent"),
       attached: flag("kind", "attachment", undefined),
+      standby: flag("role", "standby", undefined),
       lost: flag("node", "down", undefined),
     },
   },

@@ -127,6 +127,7 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
     NotReady: 2,
     RemoveRecord: 1,
     Revision: 11,
+    ServiceEndpoint: 4,
     SnapshotItem: 15,
     StoredRecord: 10,
     Task: 18,

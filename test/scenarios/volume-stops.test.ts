@@ -197,7 +197,7 @@ test.each([
     .tasksOfNode(world.node(nodeId).id)
     .find(({ status }) => !isTerminal(status.state));
   const { networks } = endpointsOfService(world.view, world.service("db").id);
-  expect(networks.get(NETWORK.id)?.service?.backends).toEqual(task!.addresses![0]!.addresses);
+  expect(networks.get(NETWORK.id)?.services?.[0]?.backends).toEqual(task!.addresses![0]!.addresses);
 });
 
 test.each([

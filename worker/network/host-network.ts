@@ -110,7 +110,7 @@ export class HostNetwork implements NetworkPlane {
     });
     const files = new TaskFiles(join(folder, "tasks"), hostResolvConf, this.#logger);
     this.#tasks = new HostTasks(files, this.#overlay, this.#addresses);
-    const pids = (): Iterable<number> => this.#addresses.pids().values();
+    const pids = (): ReadonlyMap<TaskId, number> => this.#addresses.pids();
     this.#resets = new ConnectionResetter({ ...options, logger: this.#logger, pids });
     this.#routes = new HostRoutes(options);
     this.#tables = new KernelTables(kernel);

@@ -26,6 +26,7 @@ import { pathId, queryText, queryVersion, readJson, userAgentOf } from "../reque
 import type { RequestWithBody, RequestWithId } from "../route-handler.js";
 import { withCanaries } from "./core/canary-changes.js";
 import { checkEngines } from "./core/check-engines.js";
+import { checkPrimaryAliases } from "./core/check-primary.js";
 import { checkService } from "./core/check-service.js";
 import { randomServiceName } from "./core/random-service-name.js";
 import {
@@ -108,7 +109,9 @@ export function createChange(
   authorship: Omit<PlannedUpdate, "expectedVersion">,
 ): Change {
   checkEngines(view, spec.template);
-  return planServiceCreate(view, id, resolved(view, spec), authorship);
+  const complete = resolved(view, spec);
+  checkPrimaryAliases(view, id, complete);
+  return planServiceCreate(view, id, complete, authorship);
 }
 
 /** @throws as `createChange` */
@@ -120,6 +123,7 @@ export function updateChange(
 ): Change {
   checkEngines(view, spec.template, view.revision(service.id, service.revision)?.template);
   const { frame, template } = resolved(view, spec);
+  checkPrimaryAliases(view, service.id, { frame, template });
   const change = planServiceUpdate(view, service, { frame, template }, planned);
   if (!isJob(frame)) return withCanaries(view, service, change, planned.atMs);
   if (change.newRevision === undefined) return change;

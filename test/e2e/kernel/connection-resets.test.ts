@@ -34,7 +34,7 @@ describeWithLab("tasks behind a published port that end together", () => {
       await kernel.runOrThrow(["conntrack", "-I", ...entry.split(" ")]);
     }
     const run = vi.spyOn(kernel, "run");
-    const options = { kernel, clock: systemClock, logger: silentLogger, pids: () => [] };
+    const options = { kernel, clock: systemClock, logger: silentLogger, pids: () => new Map() };
     const resetter = new ConnectionResetter(options);
 
     resetter.observe(published([...Object.keys(STATES), "10.0.0.5"]));

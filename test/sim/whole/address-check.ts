@@ -3,7 +3,7 @@
  * unreachable hosts, and that a released address is not reused for a minute.
  */
 import type { StoreEvent } from "../../../manager/store/core/change.js";
-import type { NetworkAddresses } from "../../../shared/model/network.js";
+import { allVips, type NetworkAddresses } from "../../../shared/model/network.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import type { Check, CheckContext } from "./check-context.js";
 
@@ -79,7 +79,7 @@ export class AddressCheck implements Check {
     }
     for (const { id, gateways = [] } of view.nodes()) ownAll(gateways, `node ${id}`);
     for (const { id, endpoint } of view.services()) {
-      ownAll(endpoint?.vips ?? [], `service ${id}`);
+      ownAll(allVips(endpoint), `service ${id}`);
       for (const { PublishMode, Protocol = "tcp", PublishedPort = 0 } of endpoint?.ports ?? []) {
         if (PublishMode === "host" || PublishedPort === 0) continue;
         own(`port ${Protocol}/${PublishedPort}`, `service ${id}`);

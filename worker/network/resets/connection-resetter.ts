@@ -1,6 +1,7 @@
 /**
  * Ends the TCP connections to tasks that have ended or whose node is down. Otherwise a client waits
- * for a quarter of an hour if it sends, and for ever if it only listens.
+ * for a quarter of an hour if it sends, and for ever if it only listens. A former primary loses
+ * only the connections that were meant for the primary.
  *
  * - A client on this host has its socket destroyed (`ss --kill`).
  * - A client of a published port gets a reset, with a sequence number that only it knows. So this
@@ -11,6 +12,7 @@ import { readFile } from "node:fs/promises";
 import { connect } from "node:net";
 
 import { Limiter } from "../../../shared/async/limiter.js";
+import type { TaskId } from "../../../shared/model/ids.js";
 import { isIpv6, type NodeNetworks } from "../../../shared/model/node-networks.js";
 import type { Clock, Timer } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
@@ -23,6 +25,11 @@ import {
   parseFlows,
   socketFilter,
 } from "./core/dead-connections.js";
+import {
+  type AliasedConnections,
+  type FormerPrimaries,
+  formerPrimaries,
+} from "./core/former-primaries.js";
 
 /** Tasks that end within this time are handled together, after their own last packets. */
 const ENDED_DELAY_MS = 1_000;
@@ -40,7 +47,7 @@ export interface ResetterOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   /** The ids of the processes whose network namespaces have clients. */
-  readonly pids: () => Iterable<number>;
+  readonly pids: () => ReadonlyMap<TaskId, number>;
 }
 
 export class ConnectionResetter {
@@ -58,6 +65,7 @@ export class ConnectionResetter {
   observe(state: NodeNetworks): void {
     if (state === this.#state) return;
     const gone = goneAddresses(this.#state, state);
+    this.#resetDemoted(formerPrimaries(this.#state, state));
     this.#state = state;
     this.#gone = [...this.#gone, ...gone];
     if (gone.some(({ how }) => how === "down")) this.#resetGone();
@@ -82,16 +90,32 @@ export class ConnectionResetter {
     const ofClients = gone.filter(({ isIngress }) => !isIngress).map(({ address }) => address);
     const isPublished = ports.some(({ protocol }) => protocol === "tcp");
     const ofRouter = gone.filter(({ isRouted }) => isRouted).map(({ address }) => address);
-    const resets = [
+    this.#inBackground([
       this.#destroySockets([], ofRouter),
       this.#resetPublished(gone.filter(({ isIngress }) => isIngress && isPublished)),
-      ...(ofClients.length === 0 ? [] : [...this.#options.pids()]).map((pid) =>
+      ...(ofClients.length === 0 ? [] : [...this.#options.pids().values()]).map((pid) =>
         this.#resetInside(pid, ofClients),
       ),
-    ];
+    ]);
+  }
+
+  #resetDemoted({ aliased, published, routed }: FormerPrimaries): void {
+    this.#inBackground([
+      ...aliased.flatMap((connections) => {
+        const pids = this.#options.pids();
+        return connections.clients
+          .flatMap((taskId) => pids.get(taskId) ?? [])
+          .map((pid) => this.#resetAliased(namespaceOf(pid), connections));
+      }),
+      ...published.map((address) => this.#resetFlows(address)),
+      this.#destroySockets([], routed),
+    ]);
+  }
+
+  #inBackground(resets: readonly Promise<void>[]): void {
     for (const reset of resets)
       reset.catch((error: unknown) => {
-        this.#options.logger.warn({ error }, "cannot reset the connections to a task that is gone");
+        this.#options.logger.warn({ error }, "cannot reset the connections to a task");
       });
   }
 
@@ -100,17 +124,33 @@ export class ConnectionResetter {
     if (snmp === undefined || !hasConnections(snmp)) return;
     const { kernel } = this.#options;
     const namespace = namespaceOf(pid);
-    const families = new Set(gone.map((address) => (isIpv6(address) ? "ipv6" : "ipv4")));
-    const lists = [...families].map(async (family) => {
-      const list = ["conntrack", "-L", "-f", family, "-p", "tcp"] as const;
-      return parseFlows((await kernel.run(list, { namespace })).stdout);
-    });
-    const dead = new Set(gone);
-    const flows = (await Promise.all(lists)).flat().filter(({ backend }) => dead.has(backend));
+    const flows = await this.#flowsTo(gone, namespace);
     await this.#destroySockets(flows, gone, namespace);
     // Where the kernel cannot destroy sockets, the next packet reaches another task, which resets.
     for (const backend of new Set(flows.map((flow) => flow.backend)))
       await kernel.deleteConntrackEntries(["-p", "tcp", "--reply-src", backend], namespace);
+  }
+
+  async #resetAliased(namespace: string, { backends, vips }: AliasedConnections): Promise<void> {
+    const all = await this.#flowsTo(backends, namespace);
+    const flows = all.filter(({ address }) => vips.includes(address));
+    await this.#destroySockets(flows, [], namespace);
+    const pairs = new Map(flows.map((flow) => [`${flow.address} ${flow.backend}`, flow]));
+    for (const { address, backend } of pairs.values()) {
+      const match = ["-p", "tcp", "--orig-dst", address, "--reply-src", backend];
+      await this.#options.kernel.deleteConntrackEntries(match, namespace);
+    }
+  }
+
+  async #flowsTo(backends: readonly string[], namespace: string): Promise<Flow[]> {
+    const { kernel } = this.#options;
+    const families = new Set(backends.map((address) => (isIpv6(address) ? "ipv6" : "ipv4")));
+    const lists = [...families].map(async (family) => {
+      const list = ["conntrack", "-L", "-f", family, "-p", "tcp"] as const;
+      return parseFlows((await kernel.run(list, { namespace })).stdout);
+    });
+    const wanted = new Set(backends);
+    return (await Promise.all(lists)).flat().filter(({ backend }) => wanted.has(backend));
   }
 
   /** @param namespace default: the host's */

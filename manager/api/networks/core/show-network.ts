@@ -10,6 +10,7 @@ import type { NetworkId } from "../../../../shared/model/ids.js";
 import { offsetIn, rangeOf, rangeOfAddress } from "../../../../shared/model/ip-address.js";
 import { macOf } from "../../../../shared/model/mac-address.js";
 import {
+  allVips,
   isIngress,
   type Network,
   type NetworkAddresses,
@@ -124,7 +125,7 @@ function addressesInUse(view: StoreView, id: NetworkId): readonly string[] {
     all.flatMap(({ networkId, addresses }) => (networkId === id ? addresses : []));
   return [
     ...view.nodes().flatMap(({ gateways }) => on(gateways)),
-    ...view.services().flatMap(({ endpoint }) => on(endpoint?.vips)),
+    ...view.services().flatMap(({ endpoint }) => on(allVips(endpoint))),
     ...view.attachments().flatMap(({ addresses }) => on(addresses)),
     ...view.tasks().flatMap((task) => (isTerminal(task.status.state) ? [] : on(task.addresses))),
   ];

@@ -20,6 +20,7 @@ import {
 } from "../../../../shared/model/node.js";
 import { managersObstacle } from "../../../../shared/model/option-support.js";
 import { matchesPlatform, platformsOf } from "../../../../shared/model/platform.js";
+import { hasPrimaryCheck, PRIMARY_FORMAT } from "../../../../shared/model/primary.js";
 import { hasReadinessSettings, READINESS_FORMAT } from "../../../../shared/model/readiness.js";
 import { checkReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -35,6 +36,8 @@ export function checkEngines(view: StoreView, template: TaskSpec, current: TaskS
   if (hasOptions(template) && !hasOptions(current)) checkManagers(view);
   if (hasReadinessSettings(template) && !hasReadinessSettings(current))
     checkReadableByManagers(view, READINESS_FORMAT);
+  if (hasPrimaryCheck(template) && !hasPrimaryCheck(current))
+    checkReadableByManagers(view, PRIMARY_FORMAT);
   const known = new Set(featuresOf(current).map(({ what }) => what));
   const features = featuresOf(template).filter(({ what }) => !known.has(what));
   if (features.length === 0) return;

@@ -16,6 +16,7 @@ import { MalformedRequestError } from "../../core/malformed-request.js";
 import { checkCanaries } from "./check-canaries.js";
 import { checkEndpoint } from "./check-endpoint.js";
 import { checkPlaceholders } from "./check-placeholders.js";
+import { checkPrimary } from "./check-primary.js";
 import { checkReadiness } from "./check-readiness.js";
 import { checkSchedule } from "./check-schedule.js";
 import { checkTaskTemplate } from "./check-task-template.js";
@@ -43,6 +44,7 @@ export function checkService(spec: ServiceSpec): void {
   checkCanaries(spec);
   checkSchedule(spec);
   checkReadiness(spec);
+  checkPrimary(spec);
 }
 
 function checkName(name: string): void {

@@ -12,6 +12,7 @@ import { backupWarnings } from "../../../backups/core/check-policies.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { addressJobWarnings } from "./check-address-job.js";
 import { portsOfSkepd } from "./check-endpoint.js";
+import { primaryWarnings } from "./check-primary.js";
 import { readinessWarnings } from "./check-readiness.js";
 import { scheduleWarnings } from "./check-schedule.js";
 import { policyWarnings } from "./policy-warnings.js";
@@ -28,6 +29,7 @@ export function serviceWarnings(view: StoreView, id: ServiceId, before?: Service
     ...portWarnings(view, service),
     ...canaryWarnings(view, service),
     ...readinessWarnings(view, service, template),
+    ...primaryWarnings(view, service, template),
     ...backupWarnings(view, service),
     ...scheduleWarnings(service.frame, template),
     ...addressJobWarnings(view, service.frame, template),

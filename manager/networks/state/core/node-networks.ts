@@ -224,7 +224,7 @@ export class NodeNetworksIndex {
       ]),
       services: reuseList(
         before?.services,
-        shares.flatMap(({ service }) => service ?? []),
+        shares.flatMap(({ services }) => services ?? []),
       ),
     });
   }

@@ -37,7 +37,7 @@ function pools(
     tasksOfService: () => tasks,
   } as unknown as StoreView;
   return [...endpointsOfService(view, service.id).networks.values()].map(
-    ({ endpoints, service: shown }) =>
+    ({ endpoints, services: [shown] = [] }) =>
       `${endpoints.map(({ routed }) => routed?.pool ?? "-").join(" ")} ${shown?.backends.length}`,
   );
 }

@@ -22,6 +22,7 @@ import {
   isIngress,
   isRemoved,
   type Network,
+  type NetworkAddresses,
   overlayTargets,
 } from "../../../../shared/model/network.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
@@ -41,6 +42,7 @@ import {
 } from "../../../../shared/template/core/placeholders.js";
 import { taskName } from "../../../store/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { type PrimaryRouting, primaryRouting, withAlias, withRole } from "./primary-endpoints.js";
 import { routedTasks } from "./routed-tasks.js";
 
 export interface ServiceEndpoints {
@@ -52,7 +54,7 @@ export interface ServiceEndpoints {
 export interface ServiceNetworkEndpoints {
   readonly endpoints: readonly Endpoint[];
   /** Absent on the ingress network, which has no DNS, and for a removed service. */
-  readonly service?: NetworkService;
+  readonly services?: readonly NetworkService[];
 }
 
 /** Length of a short container id, the default host name of a container. */
@@ -68,26 +70,25 @@ export function endpointsOfService(view: StoreView, serviceId: ServiceId): Servi
     ...placed.flatMap(({ task }) => (task.addresses ?? []).map(({ networkId }) => networkId)),
     ...specNetworks(view, serviceId),
   ]);
-  const routedOn = routedTasks(
-    view,
-    serviceId,
-    placed.flatMap(({ state, task }) => (state === "serving" ? task : [])),
-  );
+  const serving = placed.flatMap(({ state, task }) => (state === "serving" ? task : []));
+  const routedOn = routedTasks(view, serviceId, serving);
+  const primary = primaryRouting(view, serviceId, serving);
   const networks = new Map<NetworkId, ServiceNetworkEndpoints>();
   for (const networkId of networkIds) {
     const network = view.network(networkId);
     if (network === undefined) continue;
-    const endpoints = placed.flatMap((one) =>
-      endpointOn(networkId, one, routedOn(network, one.task)),
-    );
+    const plain = placed.flatMap((one) => endpointOn(networkId, one, routedOn(network, one.task)));
+    const endpoints = primary ? plain.map((one) => withRole(primary, network, one)) : plain;
     if (isIngress(network)) {
-      networks.set(networkId, { endpoints: endpoints.map((one) => ({ ...one, names: [] })) });
+      networks.set(networkId, {
+        endpoints: endpoints.map(({ withheldName: _, ...one }) => ({ ...one, names: [] })),
+      });
       continue;
     }
-    const service = serviceOn(view, serviceId, networkId, endpoints);
-    networks.set(networkId, { endpoints, ...(service && { service }) });
+    const services = servicesOn(view, serviceId, networkId, { endpoints, primary });
+    networks.set(networkId, { endpoints, ...(services && { services }) });
   }
-  return { networks, ports: portsOf(view, serviceId, networks) };
+  return { networks, ports: portsOf(view, serviceId, networks, primary) };
 }
 
 /** The others have no endpoints. Cheaper than listing the tasks of every service. */
@@ -123,6 +124,7 @@ interface PlacedTask {
   readonly names: readonly string[];
   readonly state: Endpoint["state"];
   readonly node?: "down";
+  readonly withheldName?: string;
 }
 
 function hasActiveEndpoint(task: Task): task is PlacedTask["task"] {
@@ -134,18 +136,24 @@ function toPlacedTask(
   serves: (task: Task) => boolean,
 ): (task: PlacedTask["task"]) => PlacedTask {
   return (task) => {
-    if (view.node(task.nodeId)?.status.state === "down")
-      return { task, names: [], state: "silent", node: "down" };
+    const hostname = hostnameOf(view, task);
+    const nameless = (): PlacedTask => ({
+      task,
+      names: [],
+      state: "silent",
+      ...(hostname && { withheldName: hostname }),
+    });
+    if (view.node(task.nodeId)?.status.state === "down") return { ...nameless(), node: "down" };
     const state = serves(task) ? "serving" : "silent";
     const keepsNames = task.status.notReady !== undefined && shouldRun(task.desired);
     if (state === "silent" && !keepsNames) {
       // Members of a cluster such as etcd become healthy only once they have found each other.
       const isStarting = shouldRun(task.desired) && task.desired !== "ready";
-      const hostname = isStarting || waitsForHold(task) ? hostnameOf(view, task) : undefined;
-      return { task, names: hostname === undefined ? [] : [hostname], state };
+      const hasName = hostname !== undefined && (isStarting || waitsForHold(task));
+      return hasName ? { task, names: [hostname], state } : nameless();
     }
     const containerId = task.status.container?.containerId.slice(0, SHORT_ID_LENGTH);
-    const names = [taskName(view, task), containerId, hostnameOf(view, task)];
+    const names = [taskName(view, task), containerId, hostname];
     return { task, names: names.filter((name) => name !== undefined), state };
   };
 }
@@ -195,21 +203,26 @@ function wantedTemplates(view: StoreView, serviceId: ServiceId): readonly TaskSp
   return wantedRevisions(service).flatMap((one) => view.revision(serviceId, one)?.template ?? []);
 }
 
-function serviceOn(
+function servicesOn(
   view: StoreView,
   serviceId: ServiceId,
   networkId: NetworkId,
-  endpoints: readonly Endpoint[],
-): NetworkService | undefined {
+  { endpoints, primary }: { endpoints: readonly Endpoint[]; primary: PrimaryRouting | undefined },
+): NetworkService[] | undefined {
   const service = view.service(serviceId);
   if (service === undefined) return undefined;
-  return {
+  const here = (vips: readonly NetworkAddresses[] = []): readonly string[] =>
+    vips.find((vip) => vip.networkId === networkId)?.addresses ?? [];
+  const plain = {
     serviceId,
     name: serviceName(service.frame),
     aliases: aliasesOn(view, serviceId, networkId),
-    vips: service.endpoint?.vips.find((vip) => vip.networkId === networkId)?.addresses ?? [],
+    vips: here(service.endpoint?.vips),
     backends: backendsOf(view, service, endpoints).flatMap(({ addresses }) => addresses),
   };
+  return primary
+    ? withAlias(primary, plain, endpoints, here(service.endpoint?.primaryVips))
+    : [plain];
 }
 
 export function aliasesOn(
@@ -237,14 +250,20 @@ function portsOf(
   view: StoreView,
   serviceId: ServiceId,
   networks: ReadonlyMap<NetworkId, ServiceNetworkEndpoints>,
+  primary: PrimaryRouting | undefined,
 ): readonly IngressPort[] {
   const service = view.service(serviceId);
   const published = (service?.endpoint?.ports ?? []).filter(isInMesh);
   if (service === undefined || published.length === 0) return [];
   const local = localPorts(service.frame.Labels);
   const share = [...networks].find(([id]) => isActiveIngress(view.network(id)))?.[1];
-  const backends = backendsOf(view, service, share?.endpoints ?? []).flatMap(
-    ({ nodeId, addresses }) => addresses.map((address) => ({ address, nodeId })),
+  const { endpoints = [] } = share ?? {};
+  const targets =
+    primary?.alias.kind === "own"
+      ? endpoints.filter(({ taskId }) => primary.targets.has(taskId))
+      : backendsOf(view, service, endpoints);
+  const backends = targets.flatMap(({ nodeId, addresses }) =>
+    addresses.map((address) => ({ address, nodeId })),
   );
   const bound = boundPorts(service.frame);
   return published.filter(isRequestedBy(service.frame)).map((port) => {

@@ -18,6 +18,8 @@ import {
 } from "../../../../shared/model/network.js";
 import { encryptionObstacle, hasNetworkPlugin, type Node } from "../../../../shared/model/node.js";
 import { portKey } from "../../../../shared/model/port-key.js";
+import { PRIMARY_FORMAT } from "../../../../shared/model/primary.js";
+import { primaryAlias } from "../../../../shared/model/primary-alias.js";
 import type { Revision } from "../../../../shared/model/revision.js";
 import { isRouted } from "../../../../shared/model/route.js";
 import { isRouter, ROUTER_SERVICE } from "../../../../shared/model/router.js";
@@ -26,6 +28,7 @@ import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import { isHeldBack, type Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { Change } from "../../../store/core/change.js";
+import { isReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { AllocatedResources } from "./allocated-resources.js";
 import type { AllocationKey } from "./pending-allocations.js";
@@ -220,9 +223,24 @@ function endpointOf(allocation: AllocationContext, service: Service): ServiceEnd
   const networks = [...new Set(revisions.flatMap((revision) => networksOf(view, revision)))];
   if (networks.length === 0 && !requested.some(isMeshPort)) return undefined;
   const ports = allocatePorts(allocation, service, requested);
-  const vips = mode === "dnsrr" ? { allocated: [] } : allocateVips(allocation, service, networks);
-  const error = ports.error ?? vips.error;
-  return { ports: ports.allocated, vips: vips.allocated, ...(error !== undefined && { error }) };
+  const alias = primaryAlias(service.frame, view.revision(service.id, service.revision)?.template);
+  const hasVips = mode !== "dnsrr" || alias?.kind === "own";
+  const vips = allocateVips(allocation, hasVips ? networks : [], service.endpoint?.vips);
+  // A leader of an earlier release accepts the settings as plain labels.
+  const canStore = (): boolean =>
+    service.endpoint?.primaryVips !== undefined || isReadableByManagers(view, PRIMARY_FORMAT);
+  const named =
+    alias?.kind === "additional" && canStore()
+      ? networks.filter((network) => !isIngress(network))
+      : [];
+  const ofAlias = allocateVips(allocation, named, service.endpoint?.primaryVips);
+  const error = ports.error ?? vips.error ?? ofAlias.error;
+  return {
+    ports: ports.allocated,
+    vips: vips.allocated,
+    ...(ofAlias.allocated.length > 0 && { primaryVips: ofAlias.allocated }),
+    ...(error !== undefined && { error }),
+  };
 }
 
 interface Allocated<T> {
@@ -232,10 +250,10 @@ interface Allocated<T> {
 
 function allocateVips(
   { resources, nowMs }: AllocationContext,
-  service: Service,
   networks: readonly Network[],
+  before: readonly NetworkAddresses[] = [],
 ): Allocated<NetworkAddresses> {
-  const present = new Map((service.endpoint?.vips ?? []).map((vip) => [vip.networkId, vip]));
+  const present = new Map(before.map((vip) => [vip.networkId, vip]));
   const allocated: NetworkAddresses[] = [];
   for (const network of networks) {
     const own = present.get(network.id);

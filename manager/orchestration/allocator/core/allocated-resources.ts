@@ -6,6 +6,7 @@
 import type { Attachment } from "../../../../shared/model/attachment.js";
 import type { NetworkId, NodeId, TaskId } from "../../../../shared/model/ids.js";
 import {
+  allVips,
   type Network,
   type NetworkAddresses,
   networkName,
@@ -54,7 +55,7 @@ export class AllocatedResources {
         return;
       case "service": {
         const { before, after } = event;
-        this.#replace(before?.endpoint?.vips, after?.endpoint?.vips, nowMs);
+        this.#replace(allVips(before?.endpoint), allVips(after?.endpoint), nowMs);
         if (before?.endpoint) this.ports.release(before.id, before.endpoint.ports, nowMs);
         if (after?.endpoint) this.ports.markAllocated(after.id, after.endpoint.ports);
         return;

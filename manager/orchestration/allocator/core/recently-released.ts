@@ -5,7 +5,7 @@
  * store.
  */
 import type { NetworkId } from "../../../../shared/model/ids.js";
-import type { NetworkAddresses } from "../../../../shared/model/network.js";
+import { allVips, type NetworkAddresses } from "../../../../shared/model/network.js";
 import { portKey } from "../../../../shared/model/port-key.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
@@ -48,7 +48,7 @@ export class RecentlyReleased {
     switch (event.type) {
       case "service": {
         const { before, after } = event;
-        this.#trackReleased(before?.endpoint?.vips, after?.endpoint?.vips, nowMs);
+        this.#trackReleased(allVips(before?.endpoint), allVips(after?.endpoint), nowMs);
         const kept = new Set(meshKeys(after));
         for (const key of meshKeys(before)) {
           if (kept.has(key)) continue;

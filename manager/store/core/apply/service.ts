@@ -8,6 +8,7 @@ import {
   NameConflictError,
 } from "../../../../shared/errors/cluster-error.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
+import { allVips } from "../../../../shared/model/network.js";
 import { type Revision, REVISIONS_KEPT } from "../../../../shared/model/revision.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import type { ChangeOf } from "../change.js";
@@ -64,7 +65,7 @@ export function updateService(draft: Draft, change: ChangeOf<"update-service">):
 
 export function allocateService(draft: Draft, change: ChangeOf<"allocate-service">): void {
   const before = existingService(draft.state, change.serviceId);
-  for (const { networkId } of change.endpoint?.vips ?? []) existingNetwork(draft.state, networkId);
+  for (const { networkId } of allVips(change.endpoint)) existingNetwork(draft.state, networkId);
   const { endpoint: _former, ...service } = before;
   draft.setService(before.id, before, {
     ...service,

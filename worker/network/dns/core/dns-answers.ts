@@ -19,7 +19,7 @@ export type DnsAnswer =
   | { readonly kind: "nothing" }
   /** An external name, to be resolved by these or by the host's resolvers. */
   | { readonly kind: "forward"; readonly resolvers: readonly string[] | "host" }
-  /** An external name, and the client has no way out of its networks. */
+  /** The host name of a task whose node is down, or an external name for a client without a way out. */
   | { readonly kind: "unknown" }
   /** The client's namespace is not programmed yet: hold the query. */
   | { readonly kind: "wait" };
@@ -39,6 +39,7 @@ interface IndexedNetwork {
   readonly suffix: string;
   readonly names: ReadonlyMap<string, readonly string[]>;
   readonly pointers: ReadonlyMap<string, string>;
+  readonly withheld: NonNullable<NetworkNames["withheld"]>;
 }
 
 /** The state, indexed for lookups. */
@@ -65,7 +66,7 @@ export class NameIndex {
     if (client.namespace === "bare") return { kind: "wait" };
     const name = question.name.toLowerCase();
     const found = question.type === "PTR" ? findPointer(name, networks) : findName(name, networks);
-    if (found === undefined) return externalAnswer(client);
+    if (found === undefined) return withheldAnswer(name, networks) ?? externalAnswer(client);
     if (typeof found === "string") return { kind: "pointer", name: found };
     const fitting = found.filter((address) => isOfType(question.type, address));
     if (fitting.length === 0) return { kind: "nothing" };
@@ -77,14 +78,23 @@ export class NameIndex {
   }
 }
 
+/** The members of a cluster can tell by this answer whether the host of another one is down. */
+function withheldAnswer(name: string, networks: readonly IndexedNetwork[]): DnsAnswer | undefined {
+  const tasks = networks.flatMap(({ suffix, withheld }) =>
+    withheld.filter((one) => name === one.name || name === one.name + suffix),
+  );
+  if (tasks.length === 0) return undefined;
+  return { kind: tasks.every(({ isDown }) => isDown) ? "unknown" : "nothing" };
+}
+
 function externalAnswer({ resolvers, fallback }: DnsClient): DnsAnswer {
   if (resolvers.length > 0) return { kind: "forward", resolvers };
   if (fallback === "unreachable") return { kind: "addresses", addresses: [UNREACHABLE] };
   return fallback === "host" ? { kind: "forward", resolvers: "host" } : { kind: "unknown" };
 }
 
-function indexed({ name, names, pointers }: NetworkNames): IndexedNetwork {
-  return { suffix: `.${name}`, names: new Map(names), pointers: new Map(pointers) };
+function indexed({ name, names, pointers, withheld = [] }: NetworkNames): IndexedNetwork {
+  return { suffix: `.${name}`, names: new Map(names), pointers: new Map(pointers), withheld };
 }
 
 /** Unqualified names on any of the networks first, then names with a network suffix. */

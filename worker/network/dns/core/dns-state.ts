@@ -41,6 +41,8 @@ export interface NetworkNames {
   readonly names: readonly (readonly [string, readonly string[]])[];
   /** Reverse lookup: one name for each address. */
   readonly pointers: readonly (readonly [string, string])[];
+  /** Host names of tasks that have no address now. Absent before release 0.4.0. */
+  readonly withheld?: readonly { readonly name: string; readonly isDown: boolean }[];
 }
 
 /** A DNS client: a task of this node. */
@@ -115,15 +117,20 @@ export function networkNames({ networks }: NodeNetworks): readonly NetworkNames[
     name: network.name.toLowerCase(),
     names: [...namesOf(network)],
     pointers: pointersOf(network),
+    withheld: network.endpoints.flatMap(({ node, withheldName }) =>
+      withheldName === undefined
+        ? []
+        : { name: withheldName.toLowerCase(), isDown: node === "down" },
+    ),
   }));
 }
 
 /** A name leads to endpoints that are not serving only if it is their own, and nothing else has it. */
 function namesOf({ services, endpoints }: OverlayNetwork): Map<string, readonly string[]> {
   const names = new Map<string, readonly string[]>();
-  for (const { name, vips, backends } of services) {
+  for (const { name, vips, backends, primaryOf } of services) {
     names.set(name.toLowerCase(), vips.length > 0 ? vips : backends);
-    names.set(`tasks.${name.toLowerCase()}`, backends);
+    names.set(`tasks.${name.toLowerCase()}`, primaryOf?.members ?? backends);
   }
   const shared = new Map<string, readonly string[]>();
   const addShared = (name: string, addresses: readonly string[]): void => {
@@ -131,10 +138,10 @@ function namesOf({ services, endpoints }: OverlayNetwork): Map<string, readonly 
     const known = shared.get(key);
     shared.set(key, known === undefined ? addresses : [...new Set([...known, ...addresses])]);
   };
-  for (const { aliases, vips, backends } of services) {
+  for (const { aliases, vips, backends, primaryOf } of services) {
     for (const alias of aliases) {
       addShared(alias, vips.length > 0 ? vips : backends);
-      addShared(`tasks.${alias}`, backends);
+      addShared(`tasks.${alias}`, primaryOf?.members ?? backends);
     }
   }
   // A service's name has priority over equal aliases.

@@ -1,0 +1,92 @@
+/** Checks the settings of a service's primary against each other, the other services and the nodes. */
+import type { ServiceFrame, ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
+import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import type { NetworkId, ServiceId } from "../../../../shared/model/ids.js";
+import { networkName, overlayTargets } from "../../../../shared/model/network.js";
+import { nodeHostname, readableFormat } from "../../../../shared/model/node.js";
+import { hasPrimaryCheck, PRIMARY_FORMAT } from "../../../../shared/model/primary.js";
+import { ownNames, primaryAlias } from "../../../../shared/model/primary-alias.js";
+import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { PRIMARY } from "../../../../shared/model/settings/table/primary.js";
+import type { StoreView } from "../../../store/core/view.js";
+
+interface Spec {
+  readonly frame: ServiceFrame;
+  readonly template: TaskSpec;
+}
+
+/** @throws InvalidArgumentError */
+export function checkPrimary({ TaskTemplate }: ServiceSpec): void {
+  const labels = TaskTemplate?.ContainerSpec?.Labels;
+  const { path, port } = PRIMARY.read(labels);
+  if (path !== undefined && port === undefined)
+    throw new InvalidArgumentError(
+      `the path ${path} of the primary check needs a port: add --primary-port, or port to x-primary`,
+    );
+  const given = PRIMARY.settings.find(({ label }) => labels?.[label] !== undefined);
+  if (given !== undefined && !hasPrimaryCheck(TaskTemplate))
+    throw new InvalidArgumentError(
+      `the ${given.name} of the primary needs a check: add --primary-cmd or --primary-port, or cmd or port to x-primary`,
+    );
+}
+
+/**
+ * Services may share a name on a network, but not one that must lead only to a primary.
+ * @param spec with the ids of its networks
+ * @throws InvalidArgumentError
+ */
+export function checkPrimaryAliases(view: StoreView, id: ServiceId, spec: Spec): void {
+  const networkIds = overlayTargets(spec.template);
+  if (networkIds.length === 0) return;
+  for (const { frame, id: otherId, revision } of view.services()) {
+    const template = view.revision(otherId, revision)?.template ?? {};
+    if (otherId === id || !(hasPrimaryCheck(template) || hasPrimaryCheck(spec.template))) continue;
+    for (const networkId of overlayTargets(template).filter((one) => networkIds.includes(one))) {
+      checkPair(view, networkId, spec, { frame, template });
+      checkPair(view, networkId, { frame, template }, spec);
+    }
+  }
+}
+
+function checkPair(view: StoreView, networkId: NetworkId, owner: Spec, other: Spec): void {
+  const alias = primaryAlias(owner.frame, owner.template);
+  if (alias === undefined) return;
+  const reserved = alias.kind === "own" ? namesOn(networkId, owner) : [alias.name];
+  const name = namesOn(networkId, other).find((one) => reserved.includes(one));
+  if (name === undefined) return;
+  const network = networkName(view.network(networkId)?.spec ?? {});
+  throw new InvalidArgumentError(
+    `on the network ${network}, the name ${name} would lead to the primary of ${serviceName(owner.frame)} and also to ${serviceName(other.frame)}: give one of them another name or network`,
+  );
+}
+
+function namesOn(networkId: NetworkId, { frame, template }: Spec): string[] {
+  const own = ownNames(
+    frame,
+    template.Networks?.filter(({ Target }) => Target === networkId),
+  );
+  const alias = primaryAlias(frame, template);
+  return alias === undefined ? own : [...own, alias.name];
+}
+
+export function primaryWarnings(view: StoreView, { frame }: Service, template: TaskSpec): string[] {
+  if (!hasPrimaryCheck(template)) return [];
+  const alias = primaryAlias(frame, template);
+  if (alias === undefined) return ["the primary check of a job is ignored."];
+  const warnings: string[] = [];
+  if (alias.kind === "additional" && overlayTargets(template).length === 0)
+    warnings.push(`the alias ${alias.name} is ignored without an overlay network.`);
+  if (alias.kind === "own" && frame.EndpointSpec?.Mode === "dnsrr")
+    warnings.push(
+      `dnsrr is ignored, because ${alias.name} is a virtual IP for the primary; tasks.${alias.name} lists the tasks.`,
+    );
+  const earlier = view
+    .nodes()
+    .filter((node) => node.description && readableFormat(node) < PRIMARY_FORMAT);
+  if (earlier.length > 0)
+    warnings.push(
+      `on ${earlier.map(nodeHostname).join(", ")}, a primary is not found and connections to a former one are not reset, until Skep is upgraded there.`,
+    );
+  return warnings;
+}
