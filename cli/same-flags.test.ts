@@ -112,6 +112,9 @@ const ADDED_FLAGS = [
   "swarm update --rebalance-cool-down",
   "swarm update --rebalance-parallelism",
   "service rollback --to",
+  ...["node rm", "service rollback", "service scale", "service update"].map(
+    (command) => `${command} --ignore-min-available`,
+  ),
   ...["env-file", "profile", "project-directory"].flatMap((name) => [
     `stack config --${name}`,
     `stack deploy --${name}`,

@@ -21,6 +21,7 @@ export interface ServiceUpdate {
   readonly before: Service;
   readonly spec: ServiceSpec;
   readonly rollback?: "previous";
+  readonly ignoreMinAvailable?: boolean | undefined;
   /** Undefined keeps the credentials of the current spec. */
   readonly registryAuth?: string | undefined;
 }
@@ -38,6 +39,7 @@ export function updateRequest({
   before,
   spec,
   rollback,
+  ignoreMinAvailable,
   registryAuth,
 }: ServiceUpdate): RequestOptions<"POST /services/:id/update"> {
   return {
@@ -45,6 +47,7 @@ export function updateRequest({
     query: {
       version: before.Version.Index,
       rollback,
+      ignoreMinAvailable,
       registryAuthFrom: registryAuth === undefined ? "spec" : undefined,
     },
     body: spec,

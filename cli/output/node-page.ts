@@ -16,6 +16,7 @@ export function nodePage(node: Node): string {
     ` State:\t\t\t${capitalized(status.State ?? "")}`,
     line(" Message:              \t", capitalized(status.Message ?? "")),
     ` Availability:         \t${capitalized(spec.Availability ?? "")}`,
+    ...(status.DrainWaits ?? []).map((wait) => ` Drain waits:\t\t${wait}`),
     line(" Address:\t\t", status.Addr),
     section(
       "Manager Status:",

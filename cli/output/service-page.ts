@@ -39,6 +39,7 @@ export function servicePage(
       canaryLines(canaries).map((text) => ` ${text}`),
     ),
     rebalanceStatus(service),
+    availabilityStatus(service),
     placementSection(task.Placement ?? {}),
     updateSection("UpdateConfig:", "Update order:     ", spec.UpdateConfig),
     updateSection("RollbackConfig:", "Rollback order:   ", spec.RollbackConfig),
@@ -86,6 +87,15 @@ function rebalanceStatus({ RebalanceStatus: status }: Service): PageLine {
   return section("RebalanceStatus:", [
     ` State:\t\t${status.State ?? ""}`,
     ` Message:\t${status.Message ?? ""}`,
+  ]);
+}
+
+function availabilityStatus({ AvailabilityStatus: status }: Service): PageLine {
+  if (status === undefined) return undefined;
+  return section("AvailabilityStatus:", [
+    ` Minimum:\t${status.Minimum ?? 0}`,
+    ` Ready:\t\t${status.Ready ?? 0}`,
+    ...(status.Waits ?? []).map((wait) => ` Waits:\t\t${wait}`),
   ]);
 }
 

@@ -4,6 +4,7 @@
  */
 import { goDuration, NS_PER_MS } from "../../shared/core/time.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
+import { minAvailable } from "../../shared/model/availability.js";
 import type { CommandContext } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { PartialFailureError } from "../errors.js";
@@ -180,11 +181,19 @@ async function observeServices(
     stack === undefined
       ? [filterQuery({ id: ids }), filterQuery({ ...upToDate, service: ids })]
       : [stackQuery(stack), stackQuery(stack, upToDate)];
-  const [services, tasks, nodes] = await Promise.all([
+  const [listed, tasks, nodes] = await Promise.all([
     client.request("GET /services", { query: { filters: servicesQuery } }),
     client.request("GET /tasks", { query: { filters: tasksQuery } }),
     client.request("GET /nodes"),
   ]);
+  // A list does not say what waits for a minimum.
+  const services = await Promise.all(
+    listed.map(async (service) =>
+      minAvailable(service.Spec) === 0
+        ? service
+        : await client.request("GET /services/:id", { id: service.ID }),
+    ),
+  );
   const live = nodes.filter(({ Status: status }) => status.State !== "down");
   const liveNodes = new Set(live.map(({ ID: id }) => id));
   return new Map(

@@ -31,6 +31,8 @@ export const NodeSpec = struct({
    * not running yet. Absent: tasks wait for their replacements.
    */
   DrainDeadline: Timestamp,
+  /** Extension: the present drain does not wait for the minimums of services. Only its request sets it. */
+  DrainIgnoresMinAvailable: Flag,
 });
 export type NodeSpec = Static<typeof NodeSpec>;
 
@@ -48,6 +50,8 @@ export type UncheckedNodeSpec = Static<typeof UncheckedNodeSpec>;
 export const NodeDrainRequest = struct({
   /** Time from now until the deadline; absent: no deadline. */
   Within: Nanoseconds,
+  /** Also stops the tasks that their services need for their minimums. */
+  IgnoreMinAvailable: Flag,
 });
 export type NodeDrainRequest = Static<typeof NodeDrainRequest>;
 
@@ -145,7 +149,13 @@ export type ReportedVolumes = Required<Pick<NodeDescription, "Volumes">> &
 export const NodeState = choice("unknown", "down", "ready", "disconnected");
 export type NodeState = Static<typeof NodeState>;
 
-export const NodeStatus = struct({ State: NodeState, Message: Text, Addr: Text });
+export const NodeStatus = struct({
+  State: NodeState,
+  Message: Text,
+  Addr: Text,
+  /** Extension: a sentence for each service whose minimum holds back the node's drain. */
+  DrainWaits: TextList,
+});
 export type NodeStatus = Static<typeof NodeStatus>;
 
 export const Reachability = choice("unknown", "unreachable", "reachable");

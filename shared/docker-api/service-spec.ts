@@ -92,6 +92,14 @@ export const RebalanceStatus = struct({
 });
 export type RebalanceStatus = Static<typeof RebalanceStatus>;
 
+/** Extension: included when a service with a minimum of ready tasks is inspected. */
+const AvailabilityStatus = struct({
+  Minimum: Uint64,
+  Ready: Uint64,
+  /** A sentence for each of the first stops that the minimum holds back. */
+  Waits: Type.Array(Text),
+});
+
 /** Included in lists requested with `status=true`. */
 export const ServiceStatus = reply(
   { RunningTasks: Uint64, DesiredTasks: Uint64, CompletedTasks: Uint64 },
@@ -133,6 +141,7 @@ export const Service = reply(
     PreviousSpec: ServiceSpec,
     UpdateStatus,
     RebalanceStatus,
+    AvailabilityStatus,
     ServiceStatus,
     JobStatus,
     ScheduleStatus,

@@ -59,6 +59,8 @@ export interface UpdateProgress {
   readonly canaryFrom?: number;
   /** Why a rollback runs, or has completed. Earlier formats of the state lack it: see `rollback.ts`. */
   readonly cause?: RollbackCause;
+  /** A user has let this update or rollback go below the minimum of ready tasks. */
+  readonly ignoresMinimum?: boolean;
 }
 
 export interface PreviousService {

@@ -46,6 +46,10 @@ export const VolumeOperation = Type.Object({
   progress: Type.Optional(Type.Object({ bytes: Type.Number(), totalBytes: Type.Number() })),
   /** The tasks that mount the current copies of these volumes are stopped. Their nodes have the hold already. */
   stop: Type.Optional(Type.Object({ holdId: Text, volumes: TextList })),
+  /** Precedes `stop`: the tasks on these volumes no longer count towards the minimums of their services. */
+  claimed: Type.Optional(TextList),
+  /** Its stop does not wait for these minimums. */
+  ignoresMinimum: Type.Optional(Type.Boolean()),
   /** Those of `volumes` that a user or their own schedule asked for. The others belong to their group. */
   named: Type.Optional(TextList),
   /** The beginning of the id of the snapshot to read. */

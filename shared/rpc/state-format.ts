@@ -133,7 +133,7 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
     Task: 18,
     TaskRole: 3,
     TaskStatus: 9,
-    UpdateProgress: 6,
+    UpdateProgress: 7,
   },
 ];
 

@@ -121,6 +121,16 @@ const COMMANDS: Readonly<Record<string, Command>> = {
     world.hosts.probes.closed.delete(world.taskAt(slotName).id);
     return undefined;
   },
+  /** primary db.1: its task claims the role */
+  primary: async (world, { words: [slotName = ""] }) => {
+    const { id: taskId, status } = world.taskAt(slotName);
+    await world.change({
+      kind: "observe-task",
+      taskId,
+      status: { ...status, role: { claim: "primary" } },
+    });
+    return undefined;
+  },
   /** drain n1, or drain n1 deadline=30s */
   drain: async (world, { words: [id = ""], options: { deadline } }) => {
     const drain = deadline === undefined ? {} : { Within: nanoseconds(deadline) };

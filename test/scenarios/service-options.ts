@@ -13,6 +13,7 @@ import type {
   UpdateConfig,
 } from "../../shared/docker-api/service-spec.js";
 import type { Placement, RestartPolicy } from "../../shared/docker-api/task-spec.js";
+import { MIN_AVAILABLE_LABEL } from "../../shared/model/availability.js";
 import { CANARY_LABELS } from "../../shared/model/canary.js";
 import { DEFAULT_ORDER_LABEL } from "../../shared/model/default-order.js";
 import { VOLUMES_STAY_LABEL } from "../../shared/model/local-volumes.js";
@@ -80,6 +81,7 @@ const EDITS: Readonly<Record<string, (spec: ServiceSpec, value: string) => Servi
   /** stay=false: tasks do not return to their volumes */
   stay: (spec, value) => ({ ...spec, Labels: { [VOLUMES_STAY_LABEL]: value } }),
   canary: (spec, value) => withLabel(spec, CANARY_LABELS.count, value),
+  "min-available": (spec, value) => withLabel(spec, MIN_AVAILABLE_LABEL, value),
   share: (spec, value) => withLabel(spec, CANARY_LABELS.share, value),
   "max-errors": (spec, value) => withLabel(spec, CANARY_LABELS.maxErrors, value),
   "default-order": (spec, value) => withLabel(spec, DEFAULT_ORDER_LABEL, value),

@@ -4,6 +4,7 @@
  */
 import { FIRST_ADDRESS_JOB_SEED } from "./whole/address-job-check.js";
 import { FIRST_FLOATING_SEED } from "./whole/floating-addresses.js";
+import { FIRST_MINIMUM_SEED } from "./whole/minimums.js";
 import { FIRST_SMALL_NETWORK_SEED } from "./whole/networks.js";
 import { FIRST_ONE_OFF_SEED } from "./whole/one-off-clients.js";
 import { FIRST_ROUTE_SEED } from "./whole/routes.js";
@@ -33,6 +34,7 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
     ...seedRange(FIRST_ROUTE_SEED, 5),
     ...seedRange(FIRST_ONE_OFF_SEED, 3),
     ...seedRange(FIRST_ADDRESS_JOB_SEED, 1),
+    ...seedRange(FIRST_MINIMUM_SEED, 3),
   ],
   release: [
     ...seedRange(1, 300),
@@ -42,6 +44,7 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
     ...seedRange(FIRST_FLOATING_SEED, 20),
     ...seedRange(FIRST_ONE_OFF_SEED, 50),
     ...seedRange(FIRST_ADDRESS_JOB_SEED, 50),
+    ...seedRange(FIRST_MINIMUM_SEED, 50),
   ],
 };
 
@@ -49,7 +52,7 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
 export const VOLUME_SEEDS: Omit<SuiteSeeds, "main"> = {
   // Only the last one has a maintenance, and restores the state while the hosts keep their disks.
   gate: [1, 2, 3, 4, 5, 36],
-  release: seedRange(1, 300),
+  release: [...seedRange(1, 300), ...seedRange(FIRST_MINIMUM_SEED, 30)],
 };
 
 /** Of deployments and rollbacks that compete for one stack. */

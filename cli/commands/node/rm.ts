@@ -4,11 +4,13 @@ import { confirm } from "../../confirm.js";
 import { printLine } from "../../context.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import type { FlagSet } from "../../flags/flag.js";
+import { IGNORE_MINIMUM_FLAG } from "../../flags/min-available.js";
 import { toggle } from "../../flags/numbers.js";
 import { forEachReference } from "../../operations/for-each.js";
 import { volumeEffects } from "./volume-effects.js";
 
 const FLAGS = {
+  ...IGNORE_MINIMUM_FLAG,
   force: toggle("Force remove a node from the swarm", { short: "f" }),
 } satisfies FlagSet;
 
@@ -22,7 +24,10 @@ export const removeCommand = defineCommand({
   flags: FLAGS,
   async run(context, { flags, args }) {
     const { client, input, stderr, stdout } = context;
-    const query = { force: flags.force === true ? true : undefined };
+    const query = {
+      force: flags.force === true ? true : undefined,
+      ignoreMinAvailable: flags["ignore-min-available"],
+    };
     await forEachReference(args, async (reference) => {
       const effects = await volumeEffects(client, reference, "remove");
       for (const effect of effects) printLine(stderr, effect);

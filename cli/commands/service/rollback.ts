@@ -2,6 +2,7 @@
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
 import { namesOf } from "../../flags/completion-sources.js";
+import { IGNORE_MINIMUM_FLAG } from "../../flags/min-available.js";
 import { uint } from "../../flags/numbers.js";
 import { waitForAddressJobs } from "../../operations/address-jobs.js";
 import { applyUpdate, inspectService, WAIT_FLAGS } from "../../operations/apply-update.js";
@@ -15,15 +16,22 @@ export const rollbackCommand = defineCommand({
   completion: namesOf("service"),
   flags: {
     ...WAIT_FLAGS,
+    ...IGNORE_MINIMUM_FLAG,
     to: uint("Revision to roll back to, from `skep service history` (default: the previous)"),
   },
   async run(context, { flags, args }) {
     const [reference = ""] = args;
     const before = await inspectService(context.client, reference);
+    const ignoreMinAvailable = flags["ignore-min-available"];
     if (flags.to === undefined) {
-      await applyUpdate(context, { before, spec: before.Spec, rollback: "previous" });
+      await applyUpdate(context, {
+        before,
+        spec: before.Spec,
+        rollback: "previous",
+        ignoreMinAvailable,
+      });
     } else {
-      const query = { version: before.Version.Index, to: flags.to };
+      const query = { version: before.Version.Index, to: flags.to, ignoreMinAvailable };
       await context.client.request("POST /skep/v1/services/:id/rollback", { id: before.ID, query });
     }
     printLine(context.stdout, reference);

@@ -3,14 +3,15 @@ import type { Service, ServiceSpec } from "../../../shared/docker-api/service-sp
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { BadValueError, PartialFailureError, UsageError } from "../../errors.js";
-import type { FlagSet } from "../../flags/flag.js";
+import type { FlagSet, FlagValues } from "../../flags/flag.js";
+import { IGNORE_MINIMUM_FLAG } from "../../flags/min-available.js";
 import { parseUint } from "../../flags/numbers.js";
 import { cut } from "../../flags/parse-line.js";
 import { applyUpdate, inspectService, WAIT_FLAGS } from "../../operations/apply-update.js";
 import { collectFailures } from "../../operations/for-each.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
 
-const FLAGS = { detach: WAIT_FLAGS.detach } satisfies FlagSet;
+const FLAGS = { ...IGNORE_MINIMUM_FLAG, detach: WAIT_FLAGS.detach } satisfies FlagSet;
 
 interface Scaling {
   readonly reference: string;
@@ -27,7 +28,7 @@ export const scaleCommand = defineCommand({
   async run(context, { flags, args }) {
     const scaled: { readonly reference: string; readonly before: Service }[] = [];
     const failures = await collectFailures(args.map(parseScaling), async (scaling) => {
-      scaled.push({ reference: scaling.reference, before: await scale(context, scaling) });
+      scaled.push({ reference: scaling.reference, before: await scale(context, scaling, flags) });
     });
     const waitFailures =
       flags.detach === true
@@ -60,10 +61,15 @@ function parseScaling(input: string): Scaling {
 async function scale(
   context: CommandContext,
   { reference, replicasText }: Scaling,
+  flags: FlagValues<typeof FLAGS>,
 ): Promise<Service> {
   const replicas = parseReplicas(replicasText);
   const before = await inspectService(context.client, reference);
-  await applyUpdate(context, { before, spec: scaledSpec(before.Spec, replicas) });
+  await applyUpdate(context, {
+    before,
+    spec: scaledSpec(before.Spec, replicas),
+    ignoreMinAvailable: flags["ignore-min-available"],
+  });
   printLine(context.stdout, `${reference} scaled to ${replicas}`);
   return before;
 }

@@ -10,6 +10,7 @@ import {
 } from "../../flags/container-values.js";
 import { type FlagSet, type FlagValues, list, repeatable, single, text } from "../../flags/flag.js";
 import { parseLabel, parseVariable } from "../../flags/key-values.js";
+import { IGNORE_MINIMUM_FLAG } from "../../flags/min-available.js";
 import { parseMount } from "../../flags/mount.js";
 import { toggle } from "../../flags/numbers.js";
 import { routeFlag } from "../../flags/routes.js";
@@ -69,6 +70,7 @@ export const UPDATE_COMMAND_FLAGS = {
   ),
   "publish-add": ports("Add or update a published port"),
   "publish-rm": ports("Remove a published port by its target port"),
+  ...IGNORE_MINIMUM_FLAG,
   rollback: toggle("Rollback to previous specification"),
   "route-add": routeFlag("Add a route, or replace the one with the same host and path"),
   "route-rm": list("Remove a route by its HOST[/PATH]"),

@@ -27,7 +27,7 @@ import { withOptionFlags } from "./option-flags.js";
 import { UPDATE_COMMAND_FLAGS, type UpdateFlags } from "./update-flags.js";
 
 /** The only flags that `--rollback` can be combined with. */
-const ALLOWED_WITH_ROLLBACK = ["rollback", "detach", "quiet"];
+const ALLOWED_WITH_ROLLBACK = ["rollback", "detach", "quiet", "ignore-min-available"];
 
 export const updateCommand = defineCommand({
   name: "update",
@@ -45,7 +45,7 @@ export const updateCommand = defineCommand({
     await waitForService(context, {
       serviceId: update.before.ID,
       reference,
-      requestedChange: update.rollback === undefined ? "forward" : "rollback",
+      requestedChange: endsInRollback(update, flags) ? "rollback" : "forward",
       before: update.before,
       progress: flags.quiet === true ? "quiet" : "shown",
     });
@@ -59,6 +59,19 @@ export const updateCommand = defineCommand({
   },
 });
 
+/** The override alone releases what is waiting, which may be a rollback. */
+function endsInRollback(
+  { before, ignoreMinAvailable, rollback }: ServiceUpdate,
+  flags: UpdateFlags,
+): boolean {
+  const isRelease = ignoreMinAvailable === true && !editsSpec(flags);
+  return rollback !== undefined || (isRelease && before.UpdateStatus?.State === "rollback_started");
+}
+
+function editsSpec(flags: UpdateFlags): boolean {
+  return Object.keys(flags).some((name) => !ALLOWED_WITH_ROLLBACK.includes(name));
+}
+
 /** Applies the flags to the current spec of the service. */
 export async function buildUpdate(
   context: CommandContext,
@@ -66,12 +79,13 @@ export async function buildUpdate(
   reference: string,
 ): Promise<ServiceUpdate> {
   const isRollback = flags.rollback === true;
-  if (isRollback && Object.keys(flags).some((name) => !ALLOWED_WITH_ROLLBACK.includes(name))) {
+  if (isRollback && editsSpec(flags)) {
     throw new UsageError("other flags may not be combined with --rollback");
   }
   const before = await inspectService(context.client, reference);
-  if (isRollback) return { before, spec: before.Spec, rollback: "previous" };
-  return await updateFrom(context, before, flags);
+  const ignoreMinAvailable = flags["ignore-min-available"];
+  if (isRollback) return { before, ignoreMinAvailable, spec: before.Spec, rollback: "previous" };
+  return { ...(await updateFrom(context, before, flags)), ignoreMinAvailable };
 }
 
 async function updateFrom(

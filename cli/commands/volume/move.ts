@@ -4,6 +4,7 @@ import { printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { type FlagSet, text } from "../../flags/flag.js";
+import { IGNORE_MINIMUM_FLAG } from "../../flags/min-available.js";
 import { toggle } from "../../flags/numbers.js";
 import { DETACH_FLAG, report } from "../backup/follow.js";
 import { requireCopies } from "./require-copies.js";
@@ -12,6 +13,7 @@ import { NODE_FLAG } from "./volume-arguments.js";
 const FLAGS = {
   ...DETACH_FLAG,
   ...NODE_FLAG,
+  ...IGNORE_MINIMUM_FLAG,
   stop: toggle("Stop the tasks that use the volume for the last pass of the copy"),
   to: text("Node that gets the volume", { completion: namesOf("node") }),
 } satisfies FlagSet;
@@ -23,13 +25,13 @@ export const moveCommand = defineCommand({
   arguments: ONE_ARGUMENT,
   completion: namesOf("volume"),
   flags: FLAGS,
-  async run(context, { flags: { detach, node, stop, to }, args: [name = ""] }) {
+  async run(context, { flags: { detach, node, stop, to, ...flags }, args: [name = ""] }) {
     if (!to) throw new UsageError("--to is required: the node for the volume");
     const begun = await requireCopies(
       "move a volume",
       context.client.request("POST /skep/v1/volumes/:id/move", {
         id: name,
-        query: { to, node, stop },
+        query: { to, node, stop, ignoreMinAvailable: flags["ignore-min-available"] },
       }),
     );
     if (begun.ID === "") printLine(context.stdout, `volume ${name} is on ${to} already`);

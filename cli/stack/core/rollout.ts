@@ -11,6 +11,7 @@ import {
   describeHold,
   describeSchedule,
   startConvergence,
+  waitRows,
 } from "../../output/progress/core/converge.js";
 import { countTasks, type Observation } from "../../output/progress/core/count-tasks.js";
 import type { ProgressRow } from "../../output/progress/core/rows.js";
@@ -253,7 +254,8 @@ function haveReached({ service, tasks }: Observation, states: readonly TaskState
 function progressText(observation: Observation): string {
   const { rows, complete } = countTasks(observation, "forward");
   const count = rows[0]?.text.trim() ?? "";
-  return complete ? count : joined(count, errorOf(observation) ?? "");
+  const wait = waitRows(observation.service)[0]?.text ?? "";
+  return complete ? count : joined(joined(count, errorOf(observation) ?? ""), wait);
 }
 
 function joined(text: string, error: string): string {

@@ -3,7 +3,7 @@
 /** Name of the lifecycle hook of each group, which holds an instance until its host is drained. */
 export const DRAIN_HOOK = "drain";
 
-/** Tasks that still run after this time are stopped, even if they have no replacement. */
+/** Tasks that still run after this time are stopped, even without a replacement, unless a minimum needs them. */
 export const DRAIN_DEADLINE_MINUTES = 10;
 
 /**

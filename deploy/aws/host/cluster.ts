@@ -71,6 +71,7 @@ export class Cluster {
         hostname: node.Description.Hostname ?? "",
         role: roleOf(node),
         isDrained: node.Spec.Availability === "drain",
+        drainWait: node.Status.DrainWaits?.join("; "),
         isDown: node.Status.State === "down",
         takesTasks: node.Spec.Availability === "active" && node.Status.State === "ready",
         isOutdated: (node.Description.Release?.StateFormat ?? 1) < MOVES_FORMAT,

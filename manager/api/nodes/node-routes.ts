@@ -9,6 +9,7 @@ import {
 import type { Node } from "../../../shared/model/node.js";
 import { planNodeRemoval } from "../../consensus/node-replacement/core/plan-node-removal.js";
 import { checkCopiesRemain } from "../../images/core/image-use.js";
+import type { StoreView } from "../../store/core/view.js";
 import { waitForState } from "../../store/wait-for-state.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
@@ -27,6 +28,8 @@ import {
 import { serve } from "../route-handler.js";
 import {
   checkNodeSpec,
+  checkTasksAreSpare,
+  drainWaits,
   isBeingDemoted,
   isDemotion,
   planDrain,
@@ -44,7 +47,7 @@ export function serveNodes(app: FastifyInstance, context: ApiContext): void {
   serve(app, "GET /nodes", async (request) => {
     const filters = parseFilters(queryText(request, "filters"), NODE_FILTERS);
     return await readCommitted(context, (view, manager) =>
-      selectNodes(view, filters).map((node) => showNodeOf(manager, node)),
+      selectNodes(view, filters).map((node) => showNodeOf(view, manager, node)),
     );
   });
 
@@ -54,7 +57,7 @@ export function serveNodes(app: FastifyInstance, context: ApiContext): void {
     async (request) =>
       await readCommitted(context, (view, manager) => {
         const node = findNode(view, pathId(request));
-        return showNodeOf(manager, node);
+        return showNodeOf(view, manager, node);
       }),
   );
 
@@ -100,6 +103,8 @@ export function serveNodes(app: FastifyInstance, context: ApiContext): void {
         (tx) => {
           const node = findNode(tx.view, id);
           const removal = planNodeRemoval(tx.view, node, { mode, atMs: tx.atMs });
+          if (part === 0 && !queryFlag(request, "ignoreMinAvailable"))
+            checkTasksAreSpare(tx.view, node);
           removal.changes.forEach((change) => tx.apply(change));
           return removal.complete;
         },
@@ -110,7 +115,11 @@ export function serveNodes(app: FastifyInstance, context: ApiContext): void {
   });
 }
 
-function showNodeOf(manager: ApiManager, node: Node): ShownNode {
+function showNodeOf(view: StoreView, manager: ApiManager, node: Node): ShownNode {
   const status = manager.managerStatus(node.id);
-  return showNode(node, { status, obstacle: manager.replacementObstacle(node) });
+  return showNode(node, {
+    status,
+    obstacle: manager.replacementObstacle(node),
+    drainWaits: drainWaits(view, node),
+  });
 }

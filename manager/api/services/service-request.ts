@@ -22,12 +22,20 @@ import { findService } from "../core/find-object.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import { withNetworkIds } from "../networks/core/network-changes.js";
 import { readRegistryAuth } from "../registries/registry-auth.js";
-import { pathId, queryText, queryVersion, readJson, userAgentOf } from "../request-input.js";
+import {
+  pathId,
+  queryFlag,
+  queryText,
+  queryVersion,
+  readJson,
+  userAgentOf,
+} from "../request-input.js";
 import type { RequestWithBody, RequestWithId } from "../route-handler.js";
 import { withCanaries } from "./core/canary-changes.js";
 import { checkEngines } from "./core/check-engines.js";
 import { checkPrimaryAliases } from "./core/check-primary.js";
 import { checkService } from "./core/check-service.js";
+import { checkMinAvailable, ignoringMinimum } from "./core/min-available.js";
 import { randomServiceName } from "./core/random-service-name.js";
 import {
   type AcceptedSpec,
@@ -81,18 +89,26 @@ export function readServiceUpdate(
   const by = userAgentOf(request);
   if (rollback) {
     return {
-      changeOf: (view, atMs) =>
+      changeOf: withOverride(request, (view, atMs) =>
         planServiceRollback(view, findService(view, id), { expectedVersion, atMs, by }),
+      ),
       credentialChanges: (view) =>
         planServiceCredential(view, findService(view, id).id, "previous"),
     };
   }
   const spec = acceptSpec(sent, context);
+  const ignoresMinimum = queryFlag(request, "ignoreMinAvailable");
   return {
     // Every stored spec has this default, and no Compose file can set it.
     replacesSpec: !sent.TaskTemplate?.Runtime,
-    changeOf: (view, atMs) =>
-      updateChange(view, findService(view, id), spec, { expectedVersion, atMs, by }),
+    changeOf: withOverride(request, (view, atMs) =>
+      updateChange(view, findService(view, id), spec, {
+        expectedVersion,
+        atMs,
+        by,
+        ignoresMinimum,
+      }),
+    ),
     credentialChanges: (view) => {
       const service = findService(view, id);
       if (credential === "previous") previousOf(service);
@@ -109,6 +125,7 @@ export function createChange(
   authorship: Omit<PlannedUpdate, "expectedVersion">,
 ): Change {
   checkEngines(view, spec.template);
+  checkMinAvailable(view, spec.frame);
   const complete = resolved(view, spec);
   checkPrimaryAliases(view, id, complete);
   return planServiceCreate(view, id, complete, authorship);
@@ -119,9 +136,10 @@ export function updateChange(
   view: StoreView,
   service: Service,
   spec: AcceptedSpec,
-  planned: PlannedUpdate,
+  planned: PlannedUpdate & { readonly ignoresMinimum?: boolean },
 ): Change {
   checkEngines(view, spec.template, view.revision(service.id, service.revision)?.template);
+  checkMinAvailable(view, spec.frame, service.frame, planned);
   const { frame, template } = resolved(view, spec);
   checkPrimaryAliases(view, service.id, { frame, template });
   const change = planServiceUpdate(view, service, { frame, template }, planned);
@@ -181,8 +199,17 @@ export function readServiceRollback(request: RequestWithId): ServiceRequest["cha
   }
   const expectedVersion = queryVersion(request, "service");
   const by = userAgentOf(request);
-  return (view, atMs) => {
+  return withOverride(request, (view, atMs) => {
     const service = findService(view, pathId(request));
     return planRollbackToRevision(view, service, Number(to), { expectedVersion, atMs, by });
-  };
+  });
+}
+
+function withOverride(
+  request: RequestWithId,
+  changeOf: ServiceRequest["changeOf"],
+): ServiceRequest["changeOf"] {
+  if (!queryFlag(request, "ignoreMinAvailable")) return changeOf;
+  return (view, atMs) =>
+    ignoringMinimum(findService(view, pathId(request)), changeOf(view, atMs), atMs);
 }

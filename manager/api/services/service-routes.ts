@@ -25,6 +25,7 @@ import { idempotent, pathId, queryBoolean, queryText } from "../request-input.js
 import { SerializedJson, serve } from "../route-handler.js";
 import { chainWarningsOfService } from "../routes/chain-warnings.js";
 import { serveCanaries } from "./canary-routes.js";
+import { showAvailability } from "./core/min-available.js";
 import { planRebalanceRequest } from "./core/rebalance-request.js";
 import { planRunRequest } from "./core/run-request.js";
 import { serializeServices } from "./core/serialize-services.js";
@@ -76,9 +77,13 @@ export function serveServices(app: FastifyInstance, context: ApiContext): void {
 
   serve(app, "GET /services/:id", async (request) => {
     const withDefaults = queryBoolean(request, "insertDefaults");
-    const shown = await readCommitted(context, (view) =>
-      showService(view, findService(view, pathId(request))),
-    );
+    const shown = await readCommitted(context, (view) => {
+      const service = findService(view, pathId(request));
+      return {
+        ...showService(view, service),
+        ...showAvailability(view, service, context.clock.wallMs()),
+      };
+    });
     // Stored specs include all defaults except those that Docker shows for jobs.
     return withDefaults
       ? { ...shown, Spec: { ...shown.Spec, ...completeUpdates(shown.Spec) } }

@@ -11,6 +11,7 @@ import type { Transaction } from "../../store/store-access.js";
 import { homeOf } from "../../volume-operations/core/copies.js";
 import type { OperationRequest } from "../../volume-operations/core/request.js";
 import { beginOperation, cancelOperation } from "../../volume-operations/requests.js";
+import { write } from "../../volume-operations/write-step.js";
 import {
   allVolumes,
   backupLogOf,
@@ -111,7 +112,7 @@ function keysOf(view: StoreView, reference: string): string[] {
   return [...new Set([reference, ...volumesNamed(view, reference).map(({ key }) => key)])];
 }
 
-/** `?to=NODE&node=NODE&stop=1` */
+/** `?to=NODE&node=NODE&stop=1&ignoreMinAvailable=1` */
 function move(tx: Transaction, request: RequestWithId, random: Random): BegunOperation {
   const { view } = tx;
   const to = queryText(request, "to") ?? "";
@@ -123,14 +124,23 @@ function move(tx: Transaction, request: RequestWithId, random: Random): BegunOpe
     target,
   );
   const running = operationOf(view, key);
-  if (running?.operation === "move" && running.nodeId === target.id)
+  const override = queryFlag(request, "ignoreMinAvailable") && { ignoresMinimum: true };
+  if (running?.operation === "move" && running.nodeId === target.id) {
+    if (override) write(tx, { operation: { ...running, ...override } });
     return { ID: running.id, Volumes: running.volumes };
+  }
   const group = groupOf(view, key);
   if (running === undefined && group.every((one) => homeOf(view, one)?.id === target.id))
     return { ID: "", Volumes: group.map((one) => one.key) };
   return begin(
     tx,
-    { operation: "move", volumes: [key], nodeId: target.id, mayStop: queryFlag(request, "stop") },
+    {
+      operation: "move",
+      volumes: [key],
+      nodeId: target.id,
+      mayStop: queryFlag(request, "stop"),
+      ...override,
+    },
     random,
   );
 }

@@ -8,6 +8,7 @@
  */
 import { Limiter } from "../../../shared/async/limiter.js";
 import { DAY_MS } from "../../../shared/core/time.js";
+import { minAvailable } from "../../../shared/model/availability.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { Clock } from "../../../shared/ports/clock.js";
@@ -106,7 +107,7 @@ export class Orchestrator {
       for (const event of events) {
         if (event.type === "node") this.#trackReadiness(event.before, event.after);
         if (event.type === "service") this.#canaries.serviceChanged(event.before, event.after);
-        this.#enqueue(affectedBy(event, store.committed, (id) => this.#isUpdating(id)));
+        this.#enqueue(affectedBy(event, store.committed, (id) => this.#followsReadiness(id)));
       }
     });
     try {
@@ -125,8 +126,13 @@ export class Orchestrator {
   /** @returns the actions, none of them executed, if they are too many for one command */
   reconcileWithin(tx: Transaction, serviceId: ServiceId): readonly Action[] {
     const actions = this.#plan(tx, serviceId);
-    if (actions.length > ACTIONS_PER_COMMAND) return actions;
-    for (const action of actions) executeAction(tx, { serviceId, action }, this.#options.random);
+    if (actions.length > ACTIONS_PER_COMMAND) {
+      if (minAvailable(tx.view.service(serviceId)?.frame ?? {}) === 0) return actions;
+      // A stop is admitted for the present state only, so the rest is planned again.
+      this.#enqueueService(serviceId);
+    }
+    for (const action of actions.slice(0, ACTIONS_PER_COMMAND))
+      executeAction(tx, { serviceId, action }, this.#options.random);
     return [];
   }
 
@@ -141,8 +147,9 @@ export class Orchestrator {
     else this.#services.enqueue(serviceId);
   }
 
-  #isUpdating(serviceId: ServiceId): boolean {
+  #followsReadiness(serviceId: ServiceId): boolean {
     const service = this.#options.store.committed.service(serviceId);
+    if (service !== undefined && minAvailable(service.frame) > 0) return true;
     return isUpdateInProgress(service?.update) || service?.rebalance?.state === "rebalancing";
   }
 

@@ -97,7 +97,7 @@ function planKind(run: Run): Step {
 
 /** A new leader first ends the former one's stop. A move goes on with what has been copied. */
 function begin(now: Situation, stored: VolumeOperation): Step {
-  const { momentMs: _moment, parts, pruning: _pruning, stop, ...rest } = stored;
+  const { claimed: _claimed, momentMs: _moment, parts, pruning: _pruning, stop, ...rest } = stored;
   const operation = { ...rest, ...(parts && stored.operation === "move" && { parts }) };
   if (stop !== undefined) return change({ operation: { ...operation, step: "interrupted" } });
   const { attempts = 0 } = operation;

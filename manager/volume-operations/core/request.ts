@@ -36,7 +36,14 @@ import { fail, type Situation } from "./step.js";
 
 export interface OperationRequest extends Pick<
   VolumeOperation,
-  "copy" | "isByOperator" | "mayStop" | "nodeId" | "operation" | "snapshotId" | "untilMs"
+  | "copy"
+  | "ignoresMinimum"
+  | "isByOperator"
+  | "mayStop"
+  | "nodeId"
+  | "operation"
+  | "snapshotId"
+  | "untilMs"
 > {
   /** The keys of volumes of one group, or `CLUSTER_BACKUP`. `copy` and `snapshotId` refer to the first. */
   readonly volumes: readonly string[];

@@ -1,12 +1,32 @@
 /** Stops the tasks of an operation's parts. The nodes get their holds first, which end without a manager. */
+import { MINUTE_MS } from "../../../shared/core/time.js";
+import { minAvailable } from "../../../shared/model/availability.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { HoldOrder } from "../../../shared/model/volume-orders.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
-import { haveStopped } from "../../orchestration/orchestrator/core/volume-stops.js";
+import { minimumObstacles } from "../../orchestration/orchestrator/core/availability.js";
+import {
+  haveStopped,
+  keepsMinimum,
+  tasksOn,
+} from "../../orchestration/orchestrator/core/volume-stops.js";
 import { homeOf, requireHome, untilConnected, volumeOf } from "./copies.js";
 import { copyParts, makeRoom } from "./parts.js";
-import { change, firstStep, ordering, perform, type Run, type Step, within } from "./step.js";
+import {
+  change,
+  fail,
+  firstStep,
+  ordering,
+  perform,
+  type Run,
+  type Step,
+  waitUpTo,
+  within,
+} from "./step.js";
+
+/** Only a few backups run at once, so one that waits delays those of other services. */
+const BACKUP_WAIT_MS = 10 * MINUTE_MS;
 
 /** Stops the tasks, copies for the last time, and then plans `finish`, all within the limit. */
 export function whileStopped(run: Run, limitMs: number, finish: () => Step): Step {
@@ -16,6 +36,8 @@ export function whileStopped(run: Run, limitMs: number, finish: () => Step): Ste
   const [first] = held.keys();
   if (first === undefined) return finish();
   const volumes = [...held.values()].flat().map(({ key }) => key);
+  const admission = untilAdmitted(run, volumes);
+  if (admission !== undefined) return admission;
   const untilStopped = (): Step | undefined => {
     if (operation.stop?.volumes.join() !== volumes.join())
       return change({
@@ -32,6 +54,23 @@ export function whileStopped(run: Run, limitMs: number, finish: () => Step): Ste
   );
 }
 
+/** The claim precedes the holds, so that the wait for a spare task does not count against their limit. */
+function untilAdmitted(run: Run, volumes: string[]): Step | undefined {
+  const { operation, view } = run;
+  if (!keepsMinimum(operation) || (operation.stop ?? operation.claimed) !== undefined)
+    return undefined;
+  const tasks = tasksOn(view, volumes);
+  if (tasks.every(({ serviceId }) => minAvailable(view.service(serviceId)?.frame ?? {}) === 0))
+    return undefined;
+  const [obstacle] = minimumObstacles(view, tasks);
+  if (obstacle === undefined) return change({ operation: { ...operation, claimed: volumes } });
+  const limitMs = operation.operation === "backup" ? BACKUP_WAIT_MS : Infinity;
+  return (
+    waitUpTo(run, obstacle, limitMs, `waiting: ${obstacle}`) ??
+    fail(`its tasks cannot be stopped: ${obstacle}`)
+  );
+}
+
 export function hold(run: Run, limitMs: HoldOrder["limitMs"]): Step | undefined {
   const holdId = holdIdOf(run.operation);
   return firstStep(heldVolumes(run), ([nodeId, volumes]) => {
@@ -45,7 +84,11 @@ export function hold(run: Run, limitMs: HoldOrder["limitMs"]): Step | undefined 
 }
 
 /** The nodes then lose their holds, and the tasks start. */
-export function released({ stop: _stop, ...operation }: VolumeOperation): VolumeOperation {
+export function released({
+  claimed: _claimed,
+  stop: _stop,
+  ...operation
+}: VolumeOperation): VolumeOperation {
   return operation;
 }
 

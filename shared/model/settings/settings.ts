@@ -4,6 +4,7 @@
  * Settings travel as labels, because Docker's clients drop unknown fields of a spec.
  */
 import type { Group, Setting } from "./setting.js";
+import { AVAILABILITY } from "./table/availability.js";
 import { BACKUP } from "./table/backup.js";
 import { CANARY } from "./table/canary.js";
 import { NODE } from "./table/node.js";
@@ -24,6 +25,7 @@ export const GROUPS: readonly Group[] = [
   SCHEDULE,
   CRONJOB,
   CANARY,
+  AVAILABILITY,
   PUBLISH,
   VOLUMES,
   BACKUP,

@@ -6,7 +6,7 @@
  * Go; named strings and all sizes of integers are `string` and `int`.
  */
 const DECLARATIONS = `
-Service ID:string +Meta Spec:ServiceSpec PreviousSpec:*ServiceSpec Endpoint:Endpoint UpdateStatus:*UpdateStatus ServiceStatus:*ServiceStatus JobStatus:*JobStatus RebalanceStatus:*RebalanceStatus
+Service ID:string +Meta Spec:ServiceSpec PreviousSpec:*ServiceSpec Endpoint:Endpoint UpdateStatus:*UpdateStatus ServiceStatus:*ServiceStatus JobStatus:*JobStatus RebalanceStatus:*RebalanceStatus AvailabilityStatus:*AvailabilityStatus
 Meta Version:Version CreatedAt:Time UpdatedAt:Time
 Version Index:int
 Annotations Name:string Labels:map[]string
@@ -19,6 +19,7 @@ GlobalJob
 UpdateConfig Parallelism:int Delay:Duration FailureAction:string Monitor:Duration MaxFailureRatio:float Order:string
 UpdateStatus State:string StartedAt:*Time CompletedAt:*Time Message:string
 RebalanceStatus State:string By:string StartedAt:*Time CompletedAt:*Time Moved:int Avoided:[]string Message:string
+AvailabilityStatus Minimum:int Ready:int Waits:[]string
 ServiceStatus RunningTasks:int DesiredTasks:int CompletedTasks:int
 JobStatus JobIteration:Version LastExecution:Time
 Endpoint Spec:EndpointSpec Ports:[]PortConfig VirtualIPs:[]EndpointVirtualIP

@@ -93,9 +93,9 @@ const BUGS: readonly Bug[] = [
   ],
   [
     "an update ignores its parallelism",
-    "manager/orchestration/orchestrator/core/updater/plan-update.ts",
-    ".slice(0, Math.max(0, rules.parallelism - unavailable));",
-    ".slice(0, Math.max(rules.parallelism, unavailable));",
+    "manager/orchestration/orchestrator/core/updater/next-slots.ts",
+    "parallelism - inProgress",
+    "parallelism",
   ],
   [
     "an update skips its delay",

@@ -7,6 +7,7 @@ import { DRIVER_MUTANTS } from "./driver-mutants.js";
 import { ELECTION_MUTANTS } from "./election-mutants.js";
 import { IMAGE_MUTANTS } from "./image-mutants.js";
 import { MANAGERS_MUTANTS } from "./managers-mutants.js";
+import { MINIMUM_MUTANTS } from "./minimum-mutants.js";
 import type { Mutant } from "./mutant.js";
 import { NETWORK_MUTANTS } from "./network-mutants.js";
 import { VOLUME_MUTANTS } from "./volume-mutants.js";
@@ -22,4 +23,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...MANAGERS_MUTANTS,
   ...NETWORK_MUTANTS,
   ...VOLUME_MUTANTS,
+  ...MINIMUM_MUTANTS,
 ];

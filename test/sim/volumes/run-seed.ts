@@ -5,6 +5,7 @@ import { RaftConsensus } from "../agreement/raft-consensus.js";
 import { pick } from "../pick.js";
 import type { Violation } from "../whole/check-context.js";
 import { consensusPlanOf } from "../whole/consensus-plan.js";
+import { hasMinimums } from "../whole/minimums.js";
 import { DISASTERS, type Events, NODE_CHANGES, OUTAGES, REQUESTS } from "./random-events.js";
 import { closeScene, openScene, type Scene } from "./scene.js";
 import { trace } from "./trace.js";
@@ -42,7 +43,9 @@ export async function runSeed(seed: number, { only, print }: RunOptions = {}): P
     ...(raft && { consensus: (context) => new RaftConsensus(context, raft) }),
   });
   if (print !== undefined) trace(world, print);
-  const names = Object.keys(WORKLOADS) as WorkloadName[];
+  const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
+    (name) => (name === "quorum") === hasMinimums(seed),
+  );
   const scene = await openScene(world, [
     ...new Set([names[seed % names.length]!, pick(random, names)]),
   ]);

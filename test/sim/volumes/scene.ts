@@ -4,6 +4,7 @@ import { Administrator } from "./administrator.js";
 import { followAdvice, workloadsNeedingUser } from "./advice.js";
 import { CurrentCopies } from "./checks/current-copies.js";
 import { leftovers, servicesThatWait } from "./checks/deviations.js";
+import { checkMinimums } from "./checks/minimum-check.js";
 import { checkMoments } from "./checks/moment-check.js";
 import { checkOutcomes } from "./checks/outcome-check.js";
 import { checkRecoveries } from "./checks/recovery-check.js";
@@ -28,6 +29,7 @@ const POLL_MS = 1_000;
 export async function openScene(world: World, workloads: readonly WorkloadName[]): Promise<Scene> {
   const current = new CurrentCopies(world);
   checkWrites(world);
+  checkMinimums(world);
   checkMoments(world);
   checkRetention(world);
   checkRecoveries(world, current);

@@ -20,6 +20,10 @@ const DUMPED: Policy = { ...RECOVERED, dump: "dump", load: "load", verify: "@eve
 const NONE: Policy = {};
 
 const TWO: ServiceSpec = { Mode: { Replicated: { Replicas: 2 } } };
+const TWO_OF_THREE: ServiceSpec = {
+  Mode: { Replicated: { Replicas: 3 } },
+  Labels: { "skep.min-available": "2" },
+};
 const JOB: ServiceSpec = { Mode: { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } } };
 const SCHEDULED: ServiceSpec = { ...JOB, Labels: { "skep.schedule": "@every 10s" } };
 const APART: ServiceSpec = { ...TWO, TaskTemplate: { Placement: { MaxReplicas: 1 } } };
@@ -51,6 +55,10 @@ export const WORKLOADS = {
   },
   import: { services: [service("import", { import: LIVE }, JOB)] },
   report: { services: [service("report", { report: LIVE }, SCHEDULED)] },
+  quorum: {
+    owner: "slot",
+    services: [service("quorum", { "quorum-{{.Task.Slot}}": STOPPED }, TWO_OF_THREE)],
+  },
 } as const satisfies Record<string, Workload>;
 
 export type WorkloadName = keyof typeof WORKLOADS;

@@ -5,6 +5,7 @@ import type { Check, CheckContext } from "./check-context.js";
 import { ContainerCheck } from "./container-check.js";
 import { FenceCheck } from "./fence-check.js";
 import { GenericsCheck } from "./generics-check.js";
+import { minimumCheck } from "./minimums.js";
 import { NetworkStateCheck } from "./network-state-check.js";
 import { PlacementCheck } from "./placement-check.js";
 import { ReadinessCheck } from "./readiness-check.js";
@@ -16,6 +17,7 @@ export function checksOf(context: CheckContext): readonly Check[] {
   AssignmentCheck.attach(context);
   return [
     new UpdateCheck(context),
+    minimumCheck(context),
     new SlotCheck(context),
     new PlacementCheck(context),
     new RestartCheck(context),

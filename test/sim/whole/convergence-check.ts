@@ -14,6 +14,7 @@ import { isOneOff } from "../../../shared/model/one-off.js";
 import type { Service } from "../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
+import { isNeeded } from "../cluster/minimum-check.js";
 import { type CheckContext, newestBySlot, slotName } from "./check-context.js";
 import { hasGenericsFor } from "./generic-holdings.js";
 import { capacityOf, fitsInto, holdersOn, reservedBy } from "./holdings.js";
@@ -60,7 +61,7 @@ function inTheWay(context: CheckContext): string[] {
       if (next?.status.state !== "pending" || old.status.state !== "running") return [];
       const wouldFit =
         context.isActive(old.nodeId!) && isDeepStrictEqual(needsOf(old), needsOf(next));
-      return wouldFit ? [`${next.id} waits for the room of ${old.id}`] : [];
+      return wouldFit && !isNeeded(view, old) ? [`${next.id} waits for the room of ${old.id}`] : [];
     });
   });
 }
@@ -69,7 +70,13 @@ function inTheWay(context: CheckContext): string[] {
 function overcommitted(context: CheckContext): string[] {
   const { view } = context;
   const full = view.nodes().filter((node) => {
-    return !fitsInto(capacityOf(node), reservedBy(view, holdersOn(view, node.id)));
+    return !fitsInto(
+      capacityOf(node),
+      reservedBy(
+        view,
+        holdersOn(view, node.id).filter((task) => !isNeeded(view, task)),
+      ),
+    );
   });
   return full.filter(({ id }) => context.isActive(id)).map(({ id }) => `${id} is overcommitted`);
 }
@@ -136,12 +143,13 @@ function checkTask(context: CheckContext, service: Service, task: Task): string[
   if (isRecord(context, task)) return [];
   if (state !== "running") return [`${task.id} at ${slotName(task)} is ${state}, ${task.desired}`];
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
+  const mayStay = hasPendingReplacement(context, task) || isNeeded(view, task);
   if (node?.status.state !== "ready" || node.spec.Availability === "drain") {
-    if (hasPendingReplacement(context, task)) return [];
+    if (mayStay) return [];
     return [`${task.id} is on ${node?.id ?? "no node"}`];
   }
   const fits = matchesNode(parseConstraints(template?.Placement?.Constraints ?? []), node);
-  if (!fits && context.isActive(node.id) && !hasPendingReplacement(context, task)) {
+  if (!fits && context.isActive(node.id) && !mayStay) {
     return [`${task.id} is on ${node.id}, against its constraints`];
   }
   if (!context.runs(task)) return [`${task.id} does not run on ${node.id}`];
@@ -233,7 +241,9 @@ function checkGlobal(context: CheckContext, service: Service, tasks: readonly Ta
       return [`${service.id} is not on ${node.id}`];
     }
     const isExcluded = node.spec.Availability === "drain" || !fits;
-    return isExcluded && wanted.length > 0 ? [`${service.id} is on ${node.id}`] : [];
+    return isExcluded && wanted.some((task) => !isNeeded(view, task))
+      ? [`${service.id} is on ${node.id}`]
+      : [];
   });
 }
 
@@ -262,6 +272,7 @@ function checkUpdate(context: CheckContext, service: Service, wanted: readonly T
   const old = [...newestBySlot(context, wanted).values()].filter((task) => {
     return !context.isCurrent(task) && !isStable(task, service);
   });
+  if (old.length > 0 && old.every((task) => isNeeded(view, task))) return [];
   if (old.length > 0) return [`${service.id} still has ${old.map(({ id }) => id).join()}`];
   if (service.update?.canaryFrom !== undefined) return [];
   return state.endsWith("completed") ? [] : [`the update of ${service.id} is ${state}`];

@@ -10,6 +10,7 @@ import { type ConsensusPlan, consensusPlanOf } from "./consensus-plan.js";
 import { ELECTION_FAULTS, FAULTS } from "./faults.js";
 import { FLOATING_REQUESTS, hasFloating } from "./floating-addresses.js";
 import { MANAGER_FAULTS } from "./manager-faults.js";
+import { hasMinimums, MINIMUM_REQUESTS } from "./minimums.js";
 import { hasRoutes, ROUTE_REQUESTS } from "./routes.js";
 import { CANARY_REQUESTS, FIRST_CANARY_SEED, USER_REQUESTS } from "./user-requests.js";
 
@@ -62,6 +63,8 @@ export function planOf(seed: number): Plan {
   const always = seed < FIRST_CANARY_SEED ? [] : Object.keys(CANARY_REQUESTS);
   if (hasFloating(seed))
     always.push(...Object.keys(FLOATING_REQUESTS).flatMap((kind) => [kind, kind, kind]));
+  if (hasMinimums(seed))
+    always.push(...Object.keys(MINIMUM_REQUESTS), "set minimums", "activate all", "force");
   if (hasRoutes(seed)) always.push(...Object.keys(ROUTE_REQUESTS), ...Object.keys(ROUTE_REQUESTS));
   return {
     seed,

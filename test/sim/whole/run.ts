@@ -25,6 +25,7 @@ import {
 } from "./floating-addresses.js";
 import { behaviourOf } from "./images.js";
 import { MANAGER_FAULTS } from "./manager-faults.js";
+import { MINIMUM_REQUESTS } from "./minimums.js";
 import { networkRequests } from "./networks.js";
 import { oneOffClients } from "./one-off-clients.js";
 import type { Plan, PlannedEvent } from "./plan.js";
@@ -251,6 +252,7 @@ class Run {
     const request =
       USER_REQUESTS[kind] ??
       CANARY_REQUESTS[kind] ??
+      MINIMUM_REQUESTS[kind] ??
       ROUTE_REQUESTS[kind] ??
       FLOATING_REQUESTS[kind];
     if (request !== undefined) this.#request(request, `${number} ${kind}`);

@@ -12,6 +12,7 @@ import type { Node } from "../../../shared/model/node.js";
 import type { Service } from "../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
+import { spareTasks } from "../cluster/minimum-check.js";
 import { type Check, type CheckContext, newestBySlot, slotName } from "./check-context.js";
 import { missingGenerics } from "./generic-holdings.js";
 import { capacityOf, fitsInto, holdersOn, reservedBy } from "./holdings.js";
@@ -98,6 +99,9 @@ export class UpdateCheck implements Check {
       this.#isInProgress(each, settings, made.createdAtMs),
     );
     if (inProgress.length <= settings.parallelism) return;
+    // A service below its minimum gets the missing tasks at once.
+    const isAtOnce = inProgress.every(({ task }) => task.createdAtMs === made.createdAtMs);
+    if (isAtOnce && inProgress.length <= -spareTasks(this.#context.view, service.id)) return;
     const detail = `with ${slotName(made)}, ${inProgress.length} slots are renewed at once, of ${settings.parallelism}`;
     this.#context.reportViolation("an update keeps to its parallelism and delay", detail);
   }

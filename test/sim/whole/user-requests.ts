@@ -159,12 +159,12 @@ function read({ version }: Service, atMs: number) {
 }
 
 export function become({ id: nodeId, spec }: Node, availability: Availability): Change {
-  const { DrainDeadline: _, ...rest } = spec;
+  const { DrainDeadline: _, DrainIgnoresMinAvailable: _override, ...rest } = spec;
   const changed: NodeSpec = { ...rest, Availability: availability };
   return { kind: "update-node", nodeId, spec: changed };
 }
 
-function ofService(
+export function ofService(
   view: StoreView,
   random: Random,
   changes: (service: Service) => readonly Change[],

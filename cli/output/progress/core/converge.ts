@@ -78,7 +78,7 @@ export function checkConvergence(
     observation,
     state?.startsWith("rollback") === true ? "back" : "forward",
   );
-  const shownRows = [...updateRows(status), ...rows];
+  const shownRows = [...updateRows(status), ...rows, ...waitRows(service)];
   const message = status?.Message ?? "";
   const hasHadTime = ({ ID, Spec, Status }: Task): boolean =>
     !earlierUnready.has(ID) ||
@@ -167,6 +167,11 @@ function hasEndedSlot({ service, tasks: all }: Observation): boolean {
 function freshStatus(service: Service, before: Convergence): UpdateStatus | undefined {
   const { UpdateStatus: status } = service;
   return JSON.stringify(status) === JSON.stringify(before.staleStatus) ? undefined : status;
+}
+
+/** Says what the service's minimum of ready tasks holds back. */
+export function waitRows({ AvailabilityStatus }: Service): ProgressRow[] {
+  return (AvailabilityStatus?.Waits ?? []).slice(0, 1).map((text) => ({ id: "waiting", text }));
 }
 
 /** The reason of a rollback in progress. */

@@ -14,6 +14,7 @@ import { planSteps, type Step } from "./leaving-hosts.js";
 import type { Situation } from "./situation.js";
 
 const LEAVING = { state: "leaving" } as const;
+const NEEDED = { isDrained: true, tasks: 1, drainWait: "service db needs 2 ready tasks" };
 const DATA = { volumes: [volume("data")] };
 const LABELLED = { labels: { db: "1" } };
 /** It has appointed the second host. */
@@ -29,6 +30,8 @@ describe("a host whose instance is terminated", () => {
   test.each<[state: string, fields: Host, steps: string]>([
     ["runs tasks", { tasks: 2 }, "drain 0"],
     ["is drained, but tasks still run", { isDrained: true, tasks: 1 }, ""],
+    ["has a task that its service needs", NEEDED, "hold 0"],
+    ["still has it after an hour", { ...NEEDED, waitedMs: HOUR_MS }, "retain 0"],
     ["is an empty manager", { isDrained: true, role: "manager" }, "demote 0"],
     ["still is a member of the Raft group", { isDrained: true, role: "demoting" }, ""],
     ["is an empty worker", { isDrained: true }, "remove 0"],

@@ -16,7 +16,7 @@ import {
   volumesToKeep,
 } from "./situation.js";
 
-/** An instance that still has volumes after this time is kept, so that its group can go on. */
+/** An instance that still has volumes or needed tasks after this time is kept, so that its group can go on. */
 const RETAIN_AFTER_MS = HOUR_MS;
 
 export type Step =
@@ -58,12 +58,17 @@ function isClusterEnding(situation: Situation): boolean {
 function hookStep(instance: Instance, situation: Situation): Step | undefined {
   const node = situation.nodes.find(({ hostname }) => hostname === instance.id);
   if (node === undefined) return { kind: "terminate", instance };
-  const handover = nextHandover(node, situation) ?? waitForKeptCopies(node, situation);
+  const handover =
+    nextHandover(node, situation) ?? waitForMinimums(node) ?? waitForKeptCopies(node, situation);
   if (handover === undefined) return undefined;
   const reason =
     handover.kind === "wait" ? handover.reason : "it hands over its labels and volumes";
   const isOverdue = (situation.waitedMs.get(instance.id) ?? 0) >= RETAIN_AFTER_MS;
   return { kind: isOverdue && instance.group.retains ? "retain" : "hold", instance, reason };
+}
+
+function waitForMinimums({ drainWait }: ClusterNode): Handover | undefined {
+  return drainWait === undefined ? undefined : { kind: "wait", reason: drainWait };
 }
 
 function waitForKeptCopies(node: ClusterNode, situation: Situation): Handover | undefined {

@@ -42,6 +42,8 @@ export interface ClusterNode {
   /** `demoting`: still a member of the Raft group. */
   readonly role: "manager" | "demoting" | "worker";
   readonly isDrained: boolean;
+  /** Why the minimum of a service holds back its drain. */
+  readonly drainWait?: string | undefined;
   readonly isDown: boolean;
   /** It is ready and active. */
   readonly takesTasks: boolean;

@@ -9,9 +9,11 @@ import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import { dryRun } from "../../../orchestration/explain/core/dry-run.js";
 import {
+  contextFor,
   dryRunService,
   type ExplainContext,
 } from "../../../orchestration/explain/core/explain-service.js";
+import { describeHeldStops } from "../../../orchestration/explain/core/held-stops.js";
 import type { PlannedStep } from "../../../orchestration/explain/core/planned-steps.js";
 import { SimulatedState } from "../../../orchestration/explain/core/simulated-state.js";
 import { waitingTasks } from "../../../orchestration/explain/core/waiting-tasks.js";
@@ -39,6 +41,8 @@ export function dryRunChange(
   const { view } = simulation;
   const service = view.service(serviceId);
   assert(service !== undefined, `service ${serviceId} disappeared during the dry run`);
+  if (outlook === "waiting")
+    Warnings.push(...describeHeldStops(contextFor(simulation, service, input.observations)));
   const plannedSteps = showSteps(view, serviceId, steps);
   const unchangedSteps = before === undefined ? [] : stepsWithoutChange(input, serviceId);
   return {

@@ -17,9 +17,11 @@ import {
   type Node,
   NODE_ROLES,
   nodeAvailability,
+  nodeHostname,
   nodeRole,
 } from "../../../../shared/model/node.js";
 import { labelsProblem } from "../../../../shared/model/settings/check-labels.js";
+import { minimumObstacles } from "../../../orchestration/orchestrator/core/availability.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { formatTime } from "../../core/format-time.js";
@@ -73,17 +75,38 @@ export function planNodeUpdate(
       throw new FailedPreconditionError("attempting to demote the last manager of the swarm");
     }
   }
-  return { kind: "update-node", nodeId: node.id, expectedVersion, spec: withDeadline(node, spec) };
+  return { kind: "update-node", nodeId: node.id, expectedVersion, spec: withDrain(node, spec) };
 }
 
 /**
- * Keeps the drain deadline while the node stays drained, because Docker's clients omit the field,
- * and removes it when the drain ends.
+ * Keeps the deadline and the override while the node stays drained, because Docker's clients omit
+ * these fields, and removes them when the drain ends.
  */
-function withDeadline(node: Node, { DrainDeadline: sent, ...spec }: NodeSpec): NodeSpec {
+function withDrain(
+  node: Node,
+  { DrainDeadline: sent, DrainIgnoresMinAvailable: _sent, ...spec }: NodeSpec,
+): NodeSpec {
   if (spec.Availability !== "drain") return spec;
   const deadline = sent ?? (isDrained(node) ? node.spec.DrainDeadline : undefined);
-  return deadline === undefined ? spec : { ...spec, DrainDeadline: deadline };
+  return {
+    ...spec,
+    ...(deadline !== undefined && { DrainDeadline: deadline }),
+    ...(node.spec.DrainIgnoresMinAvailable && { DrainIgnoresMinAvailable: true }),
+  };
+}
+
+/** Why the node's drain cannot stop all of its tasks now. */
+export function drainWaits(view: StoreView, node: Node): string[] {
+  return isDrained(node) ? minimumObstacles(view, view.tasksOfNode(node.id)) : [];
+}
+
+/** @throws FailedPreconditionError a service needs the node's tasks for its minimum */
+export function checkTasksAreSpare(view: StoreView, node: Node): void {
+  const obstacles = minimumObstacles(view, view.tasksOfNode(node.id));
+  if (obstacles.length === 0) return;
+  throw new FailedPreconditionError(
+    `node ${nodeHostname(node)} cannot be removed, because ${obstacles.join("; ")}: drain it first, or use \`skep node rm --force --ignore-min-available\``,
+  );
 }
 
 function isDrained(node: Node): boolean {
@@ -91,19 +114,23 @@ function isDrained(node: Node): boolean {
 }
 
 /**
- * Drains a node; if a deadline is given, its tasks are stopped by then.
+ * Drains a node; if a deadline is given, the tasks that their services can spare are stopped by then.
  * @throws InvalidArgumentError
  */
 export function planDrain(
   { id: nodeId, spec }: Node,
-  { Within: withinNs }: NodeDrainRequest,
+  { IgnoreMinAvailable, Within: withinNs }: NodeDrainRequest,
   atMs: number,
 ): Change {
   if (withinNs !== undefined && withinNs < 0) {
     throw new InvalidArgumentError("a deadline cannot be negative");
   }
-  const { DrainDeadline: _former, ...rest } = spec;
-  const drained: NodeSpec = { ...rest, Availability: "drain" };
+  const { DrainDeadline: _former, DrainIgnoresMinAvailable: _override, ...rest } = spec;
+  const drained: NodeSpec = {
+    ...rest,
+    Availability: "drain",
+    ...(IgnoreMinAvailable && { DrainIgnoresMinAvailable: true }),
+  };
   if (withinNs === undefined) return { kind: "update-node", nodeId, spec: drained };
   const DrainDeadline = formatTime(atMs + withinNs / NS_PER_MS);
   return { kind: "update-node", nodeId, spec: { ...drained, DrainDeadline } };

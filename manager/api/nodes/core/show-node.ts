@@ -15,7 +15,11 @@ export interface ManagerRaftStatus {
 /** @param seen.obstacle why a node that is ready has not replaced another one yet. */
 export function showNode(
   node: Node,
-  seen: { readonly status: ManagerRaftStatus | undefined; readonly obstacle: string | undefined },
+  seen: {
+    readonly status: ManagerRaftStatus | undefined;
+    readonly obstacle: string | undefined;
+    readonly drainWaits?: string[];
+  },
 ): ShownNode {
   const message = node.status.message || seen.obstacle;
   return {
@@ -34,6 +38,7 @@ export function showNode(
       State: node.status.state,
       ...(message ? { Message: message } : {}),
       Addr: node.status.address,
+      ...(seen.drainWaits?.length ? { DrainWaits: seen.drainWaits } : {}),
     },
     ...(seen.status === undefined ? {} : { ManagerStatus: showMember(seen.status) }),
   };

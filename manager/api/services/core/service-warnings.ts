@@ -15,6 +15,7 @@ import { portsOfSkepd } from "./check-endpoint.js";
 import { primaryWarnings } from "./check-primary.js";
 import { readinessWarnings } from "./check-readiness.js";
 import { scheduleWarnings } from "./check-schedule.js";
+import { minimumWarnings } from "./min-available.js";
 import { policyWarnings } from "./policy-warnings.js";
 import { volumeWarnings } from "./volume-warnings.js";
 
@@ -27,6 +28,7 @@ export function serviceWarnings(view: StoreView, id: ServiceId, before?: Service
     ...ignoredLabels(service, template),
     ...templateWarnings(template),
     ...portWarnings(view, service),
+    ...minimumWarnings(service),
     ...canaryWarnings(view, service),
     ...readinessWarnings(view, service, template),
     ...primaryWarnings(view, service, template),

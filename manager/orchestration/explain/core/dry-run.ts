@@ -66,8 +66,12 @@ export function dryRun(
     });
     if (reported) recorder.recordAgentReports();
     if (executed || allocated || placed || reported) continue;
-    const { wakeInMs } = plan;
-    if (wakeInMs === undefined) return { steps, outlook: outlookOf(simulation.view, serviceId) };
+    const { held = [], wakeInMs } = plan;
+    if (wakeInMs === undefined)
+      return {
+        steps,
+        outlook: held.length > 0 ? "waiting" : outlookOf(simulation.view, serviceId),
+      };
     if (simulation.elapsedMs + wakeInMs > HORIZON_MS) return { steps, outlook: "more" };
     simulation.advance(wakeInMs);
   }

@@ -20,6 +20,7 @@ import {
 } from "../../orchestrator/core/updater/update-settings.js";
 import { avoidanceSettings } from "../../scheduler/core/failure-log.js";
 import { formatDuration } from "./format-duration.js";
+import { describeHeldStops } from "./held-stops.js";
 import { hasFailed, rollbackCause, wasRolledBack } from "./last-failure.js";
 import type { SimulatedState } from "./simulated-state.js";
 import { taskName } from "./task-name.js";
@@ -31,6 +32,7 @@ export function serviceConditions(
   return [
     ...describeRollback(context),
     ...describeUpdate(context),
+    ...describeHeldStops(context),
     ...describeRebalance(context),
     ...describeNodes(context),
     ...describeAvoidedNodes(simulation, context),

@@ -24,11 +24,11 @@ export interface AffectedObjects {
 
 const NONE: AffectedObjects = { services: [], nodes: [] };
 
-/** @param isUpdating whether an update or a rebalance of the service is waiting for tasks to run */
+/** @param followsReadiness whether an update, a rebalance or a minimum may wait for tasks to be ready */
 export function affectedBy(
   event: StoreEvent,
   view: StoreView,
-  isUpdating: (serviceId: ServiceId) => boolean,
+  followsReadiness: (serviceId: ServiceId) => boolean,
 ): AffectedObjects {
   switch (event.type) {
     case "service": {
@@ -36,7 +36,7 @@ export function affectedBy(
       return service === undefined ? NONE : { services: [service.id], nodes: [] };
     }
     case "task":
-      return affectedByTask(event.before, event.after, view, isUpdating);
+      return affectedByTask(event.before, event.after, view, followsReadiness);
     case "node":
       return affectedByNode(event.before, event.after);
     case "cluster":
@@ -68,7 +68,7 @@ function affectedByTask(
   before: Task | undefined,
   after: Task | undefined,
   view: StoreView,
-  isUpdating: (serviceId: ServiceId) => boolean,
+  followsReadiness: (serviceId: ServiceId) => boolean,
 ): AffectedObjects {
   if (after === undefined) {
     // Deleting the last task of a removed service also deletes its revisions.
@@ -81,7 +81,7 @@ function affectedByTask(
       : before.desired !== after.desired ||
         (isTerminal(state) && !isTerminal(before.status.state)) ||
         (changesReadiness(before, after) &&
-          (isUpdating(after.serviceId) || hasPredecessor(after, view))) ||
+          (followsReadiness(after.serviceId) || hasPredecessor(after, view))) ||
         wasRefused(before, after, view) ||
         advancesStop(before, after, view) ||
         placedOnUnavailable(before, after, view);

@@ -7,6 +7,7 @@ import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import type { Task } from "../../../../shared/model/task.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Action } from "./action.js";
+import { admitStops } from "./admit-stops.js";
 import { tasksBeyondCapacity } from "./node-eligibility.js";
 import { moveAway } from "./repair-slot.js";
 import { type PlanTime, ServiceContext } from "./service-context.js";
@@ -26,23 +27,28 @@ export interface EvictionPlan {
 export function planEvictions(view: StoreView, nodeId: NodeId, time: PlanTime): EvictionPlan {
   const excess = tasksBeyondCapacity(view, nodeId);
   return {
-    evictions: excess.flatMap((task) => evict(task, view, time)),
+    evictions: [...new Set(excess.map(({ serviceId }) => serviceId))].flatMap((serviceId) => {
+      const service = view.service(serviceId);
+      if (service === undefined) return [];
+      const context = new ServiceContext(view, service, time, new Map());
+      const planned = excess
+        .filter((task) => task.serviceId === serviceId)
+        .flatMap((task) => evict(task, context));
+      return admitStops(planned, context).actions.map((action) => ({ serviceId, action }));
+    }),
     outcome: excess.length === 0 ? "fits" : "retry",
   };
 }
 
-function evict(task: Task, view: StoreView, time: PlanTime): Eviction[] {
-  const service = view.service(task.serviceId);
-  if (service === undefined) return [];
+function evict(task: Task, context: ServiceContext): readonly Action[] {
+  const { service, view } = context;
   const ofRun = tasksOfSlot(view, service.id, slotKey(task)).filter(({ run }) => run === task.run);
   const slot = slotOf(slotKey(task), ofRun);
   const newest = slot.active.at(-1);
   const isBeingReplaced = newest !== undefined && newest.id !== task.id;
-  const actions = isBeingReplaced
+  return isBeingReplaced
     ? stopIfReplacementIsStuck(task, newest)
-    : moveAway(task, slot, contextOf(task, new ServiceContext(view, service, time, new Map())))
-        .actions;
-  return actions.map((action) => ({ serviceId: service.id, action }));
+    : moveAway(task, slot, contextOf(task, context)).actions;
 }
 
 /**

@@ -9,6 +9,7 @@ import type { Task } from "../../../../shared/model/task.js";
 import { findRecord } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Action } from "./action.js";
+import { admitStops } from "./admit-stops.js";
 import { planCanarySlots } from "./canary-slots.js";
 import { planGlobalSlots } from "./global.js";
 import { planGlobalJobSlots, planReplicatedJobSlots } from "./job.js";
@@ -38,6 +39,8 @@ export const NO_TIMERS: ServiceTimers = { readySince: new Map(), settledTimes: N
 
 export interface ServicePlan {
   readonly actions: readonly Action[];
+  /** The actions that wait for the minimum of ready tasks. */
+  readonly held?: readonly Action[];
   /** Reconcile again after this time (ms). */
   readonly wakeInMs?: number;
   /** Reconcile again at this time of the wall clock, for a schedule. */
@@ -83,15 +86,18 @@ export function reconcileService(
       .filter((repair) => repair !== NO_REPAIR),
   );
   const wakes = [update, rebalance, ...repairs].flatMap(({ wakeInMs }) => wakeInMs ?? []);
+  const planned = [
+    ...groups.flatMap(({ plan }) => plan.actions),
+    ...update.actions,
+    ...rebalance.actions,
+    ...repairs.flatMap(({ actions }) => actions),
+    ...groups.flatMap(fillSlots),
+    ...deleted,
+  ];
+  const { actions, held } = admitStops(planned, context);
   return {
-    actions: [
-      ...groups.flatMap(({ plan }) => plan.actions),
-      ...update.actions,
-      ...rebalance.actions,
-      ...repairs.flatMap(({ actions }) => actions),
-      ...groups.flatMap(fillSlots),
-      ...deleted,
-    ],
+    actions,
+    held: [...held, ...(update.held ?? [])],
     ...(wakes.length === 0 ? {} : { wakeInMs: wakes.reduce((a, b) => Math.min(a, b)) }),
     timers: { readySince, settledTimes: update.settledTimes },
   };

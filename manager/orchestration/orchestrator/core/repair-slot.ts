@@ -82,7 +82,9 @@ function finishReplacement(
   if (!stillNeeded) return { actions: [stop(newest)] };
   const room = older.map((old) => makeRoom(old, newest, context));
   if (room.includes("stop")) return { actions: older.map(stop) };
-  const deadlinesMs = older.flatMap((old) => context.drainDeadlineInMs(old) ?? []);
+  const deadlinesMs = older
+    .flatMap((old) => context.drainDeadlineInMs(old) ?? [])
+    .filter((ms) => ms > 0);
   if (room.includes("check-again")) deadlinesMs.push(ROOM_WAIT_MS);
   return withWakeUp(deadlinesMs, repairTask(newest, slot, context));
 }
@@ -94,9 +96,11 @@ function hasCompletedUnchecked(task: Task, context: ServiceContext): boolean {
   return context.isCompleted(task) || readinessCheck(template, routePorts) === undefined;
 }
 
-/** The drain deadline has passed. */
+/** The drain deadline has passed. It does not apply to a task that its service cannot spare. */
 function isOverdue(task: Task, context: ServiceContext): boolean {
-  return (context.drainDeadlineInMs(task) ?? 1) <= 0;
+  return (
+    (context.drainDeadlineInMs(task) ?? 1) <= 0 && context.availability?.canSpare([task]) !== false
+  );
 }
 
 function withWakeUp(deadlinesMs: readonly number[], repair: Repair): Repair {

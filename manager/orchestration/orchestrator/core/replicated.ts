@@ -4,6 +4,7 @@
  */
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { isReady } from "../../../../shared/model/task.js";
+import { isOnDownNode } from "./node-eligibility.js";
 import type { ServiceContext } from "./service-context.js";
 import { compareSlots, isHeld, latestTask, type Slot } from "./slot.js";
 import { removeSlot, type SlotPlan, vacantNumbers } from "./slot-plan.js";
@@ -31,7 +32,7 @@ export function planReplicatedSlots(
 
 /**
  * Orders slots by priority to keep: running slots first, then those that are up to date (so that
- * promoted canaries stay), then those whose node has the fewest copies of the service (so that the
+ * promoted canaries stay), then the primary, then those whose node has the fewest copies of the service (so that the
  * remaining tasks stay balanced), then low numbers. Aborted canaries come last, even if they run: they
  * must not take the place of a task that is restarting.
  */
@@ -48,8 +49,10 @@ function byPriority(held: readonly Slot[], context: ServiceContext): Slot[] {
     const outdated = isOutdated(slot, context);
     const { revision = 0 } = latestTask(slot) ?? {};
     const takenBack = outdated && revision > restored ? revision : 0;
-    const serves = isRunning(slot) || isInterrupted(slot, context);
-    return { slot, takenBack, serves, grade: (serves ? 0 : 2) + Number(outdated), copy: 0 };
+    const serves =
+      (isRunning(slot) || isInterrupted(slot, context)) && !isLostMember(slot, context);
+    const grade = (serves ? 0 : 4) + (outdated ? 2 : 0) + Number(!context.hasPrimary(slot));
+    return { slot, takenBack, serves, grade, copy: 0 };
   });
   type Graded = (typeof graded)[number];
   const byGrade = (a: Graded, b: Graded): number => a.takenBack - b.takenBack || a.grade - b.grade;
@@ -63,6 +66,11 @@ function byPriority(held: readonly Slot[], context: ServiceContext): Slot[] {
   return graded
     .sort((a, b) => byGrade(a, b) || a.copy - b.copy || compareSlots(a.slot, b.slot))
     .map(({ slot }) => slot);
+}
+
+/** If such a slot stayed, the removal of a ready one would wait for the minimum. */
+function isLostMember({ active }: Slot, { availability, view }: ServiceContext): boolean {
+  return availability !== undefined && active.every((task) => isOnDownNode(view, task));
 }
 
 function isRunning(slot: Slot): boolean {

@@ -17,6 +17,7 @@ import type { TaskId } from "../../../../shared/model/ids.js";
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { drainDeadlineMs, type Node } from "../../../../shared/model/node.js";
 import { matchesPlatform, platformsOf } from "../../../../shared/model/platform.js";
+import { primaryOf } from "../../../../shared/model/primary.js";
 import { requestsLimitMs } from "../../../../shared/model/request-drain.js";
 import { compareRevisions, type RevisionDifference } from "../../../../shared/model/revision.js";
 import { isRouted } from "../../../../shared/model/route.js";
@@ -24,6 +25,7 @@ import { isGlobal, isJob, type Service } from "../../../../shared/model/service.
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Goal } from "./action.js";
+import { Availability } from "./availability.js";
 import { type NodeEligibility, nodeEligibility } from "./node-eligibility.js";
 import { backOffSettings } from "./orchestration-settings.js";
 import { decideRestart, type RestartBackOff, type RestartDecision } from "./restart.js";
@@ -56,6 +58,8 @@ export class ServiceContext {
   /** The difference of each revision from the current one. */
   readonly #differences = new Map<number, RevisionDifference>();
   readonly #isJob: boolean;
+  #availability: Availability | undefined;
+  #primary: { readonly task: Task | undefined } | undefined;
   #backOff: RestartBackOff | undefined;
   #holds: ReadonlyMap<TaskId, string> | undefined;
 
@@ -141,6 +145,19 @@ export class ServiceContext {
   /** The cluster's back-off, added to the delay of the service's restart policy. */
   get backOff(): RestartBackOff {
     return (this.#backOff ??= backOffSettings(this.view));
+  }
+
+  /** Undefined for a service without a minimum. It describes the state before the plan. */
+  get availability(): Availability | undefined {
+    return (this.#availability ??= Availability.of(this.view, this.service));
+  }
+
+  hasPrimary({ active }: Slot): boolean {
+    return active.some(
+      ({ id, status }) =>
+        status.role !== undefined &&
+        id === (this.#primary ??= { task: primaryOf(this.view, this.service.id) }).task?.id,
+    );
   }
 
   policyOf(task: Task): RestartPolicy {

@@ -7,7 +7,7 @@ import { type Task, waitsForHold } from "../../../../shared/model/task.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { findVolume } from "../../../volumes/core/read-volumes.js";
+import { allOperations, findVolume } from "../../../volumes/core/read-volumes.js";
 import { operationsWithStop } from "../../../volumes/core/stops.js";
 import { tasksOfVolume, volumesOfSlot } from "../../../volumes/core/volume-users.js";
 import { isOnDownNode } from "./node-eligibility.js";
@@ -56,7 +56,25 @@ export function holdsOfTasks(view: StoreView, serviceId: ServiceId): ReadonlyMap
   return holds;
 }
 
-function tasksOn(view: StoreView, keys: readonly string[]): readonly Task[] {
+/** The tasks of the service that operations are about to stop. `forced`: regardless of its minimum. */
+export function claimsOfTasks(
+  view: StoreView,
+  serviceId: ServiceId,
+): ReadonlyMap<TaskId, "admitted" | "forced"> {
+  const claims = new Map<TaskId, "admitted" | "forced">();
+  for (const operation of allOperations(view))
+    for (const task of tasksOn(view, operation.stop?.volumes ?? operation.claimed ?? []))
+      if (task.serviceId === serviceId)
+        claims.set(task.id, keepsMinimum(operation) ? "admitted" : "forced");
+  return claims;
+}
+
+/** A restore or a revert repairs data, which may be what keeps the other tasks from being ready. */
+export function keepsMinimum({ ignoresMinimum, operation }: VolumeOperation): boolean {
+  return ignoresMinimum !== true && (operation === "backup" || operation === "move");
+}
+
+export function tasksOn(view: StoreView, keys: readonly string[]): readonly Task[] {
   return keys
     .flatMap((key) => findVolume(view, key) ?? [])
     .flatMap((volume) => tasksOfVolume(view, volume));

@@ -13,6 +13,7 @@ export interface Source {
   readonly node: Node;
   /** `soon`: the task is still starting; it is moved once it runs. */
   readonly movable: "now" | "soon";
+  readonly isPrimary?: boolean;
 }
 
 export interface Move {
@@ -106,9 +107,10 @@ function pairsByGain(
   return pairs.sort((a, b) => compareGains(a.gain, b.gain));
 }
 
-/** The highest slot, which a scale-down would remove first. */
+/** The highest slot, which a scale-down would remove first. The primary moves only if no other can. */
 function lastMovable(sources: readonly Source[]): Source | undefined {
-  return sources.findLast(({ movable }) => movable === "now");
+  const others = sources.filter(({ isPrimary }) => isPrimary !== true);
+  return (others.length > 0 ? others : sources).findLast(({ movable }) => movable === "now");
 }
 
 function firstAccepted(nodes: readonly Node[], destinations: Destinations): Node | undefined {

@@ -207,7 +207,12 @@ class Rebalance {
       return undefined;
     }
     if (staysOnNode(this.#context.view, task)) return undefined;
-    return { slot, node, movable: task.status.state === "running" ? "now" : "soon" };
+    return {
+      slot,
+      node,
+      movable: task.status.state === "running" ? "now" : "soon",
+      isPrimary: this.#context.hasPrimary(slot),
+    };
   }
 
   #targets(by: RebalanceProgress["by"], avoided: ReadonlySet<NodeId>): readonly Node[] {

@@ -5,16 +5,16 @@
  * progress is stored in the tasks and on the service, so that a new leader can continue.
  */
 import type { TaskId } from "../../../../../shared/model/ids.js";
-import { isReady, type Task } from "../../../../../shared/model/task.js";
+import type { Task } from "../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../shared/model/task-state.js";
 import { missingFiles } from "../../../../store/core/missing-files.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY } from "../action.js";
 import { isOccupied } from "../repair-slot.js";
 import type { ServiceContext } from "../service-context.js";
-import { compareSlots, type Slot, type SlotKey } from "../slot.js";
-import { isStopped } from "../stop-slot.js";
+import type { Slot, SlotKey } from "../slot.js";
 import { evaluateUpdate, progressAfter, type UpdateDecision } from "./evaluate-update.js";
-import { firstSeenMs, isOutdated, type SlotProgress, slotProgress } from "./slot-progress.js";
+import { nextSlots, type SlotState } from "./next-slots.js";
+import { firstSeenMs, isOutdated, slotProgress } from "./slot-progress.js";
 import {
   isUpdateInProgress,
   isUpdatePaused,
@@ -29,6 +29,8 @@ export const NO_SETTLED_TIMES: SettledTimes = new Map();
 
 export interface UpdatePlan {
   readonly actions: readonly Action[];
+  /** Replacements that wait because the service is below its minimum. */
+  readonly held?: readonly Action[];
   /** Slots affected by `actions`: nothing else may change them in this plan. */
   readonly affectedSlots: ReadonlySet<SlotKey>;
   readonly settledTimes: SettledTimes;
@@ -40,11 +42,6 @@ const NOTHING: UpdatePlan = {
   affectedSlots: new Set(),
   settledTimes: NO_SETTLED_TIMES,
 };
-
-interface SlotState {
-  readonly slot: Slot;
-  readonly progress: SlotProgress;
-}
 
 /** @param slots the held slots that stay and may be updated */
 export function planUpdate(
@@ -138,22 +135,13 @@ function earliestWakeUp(
 
 function replaceNext({ states, context, rules, settledTimes }: UpdateInput): UpdatePlan {
   const { inProgress, wakeInMs } = slotsInProgress(states, rules);
-  const outdated = states
-    .filter(({ progress }) => progress.kind === "outdated")
-    .map(({ slot }) => slot);
-  const free = outdated.filter((slot) => !isStopped(slot, context));
-  // A slot that is stopped for its volumes is as unavailable as one that is being updated.
-  const unavailable = inProgress + outdated.length - free.length;
-  // A slot with two active tasks first stops the newer one (see `repairSlot`).
-  const chosen = free
-    .filter(({ active }) => active.length < 2)
-    .sort(stoppedFirst)
-    .slice(0, Math.max(0, rules.parallelism - unavailable));
+  const { held = [], slots: chosen, ...next } = nextSlots(states, inProgress, context, rules);
   return {
     actions: chosen.map((slot) => replaceTask(slot, context, rules)),
+    held: held.map((slot) => replaceTask(slot, context, rules)),
     affectedSlots: new Set(chosen.map((slot) => slot.key)),
     settledTimes,
-    ...earliestWakeUp(wakeInMs, undefined),
+    ...earliestWakeUp(wakeInMs, next.wakeInMs),
   };
 }
 
@@ -174,17 +162,6 @@ function slotsInProgress(
     wakeInMs = Math.min(delayMs - progress.agoMs, wakeInMs ?? delayMs);
   }
   return { inProgress, wakeInMs };
-}
-
-/** Slots that are not ready come first: replacing them costs no availability. */
-function stoppedFirst(a: Slot, b: Slot): number {
-  return Number(isSettled(a)) - Number(isSettled(b)) || compareSlots(a, b);
-}
-
-/** The slot's only task is ready, or its last one ended and must not be restarted. */
-function isSettled(slot: Slot): boolean {
-  if (slot.active.length === 0) return true;
-  return slot.active.length === 1 && slot.active.every(isReady);
 }
 
 function replaceTask(slot: Slot, context: ServiceContext, { order }: UpdateSettings): Action {

@@ -1,0 +1,86 @@
+// The minimum of ready tasks, from the flags and Compose files to what commands report.
+import { afterEach, beforeEach, expect, test } from "vitest";
+
+import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
+
+const CREATE = "service create --detach --no-resolve-image --name db";
+const UPDATE = "service update";
+const REASON = "service db needs 2 ready tasks, and has 2";
+
+let swarm: SimulatedSwarm;
+beforeEach(async () => {
+  swarm = await SimulatedSwarm.start();
+});
+afterEach(() => swarm[Symbol.asyncDispose]());
+
+async function run(line: string): Promise<string> {
+  const { stderr, stdout } = await swarm.skep(line);
+  await swarm.clock.advance(20_000);
+  return stdout + stderr;
+}
+
+async function images(): Promise<string> {
+  const running = (await swarm.tasks("db")).filter(({ Status }) => Status.State === "running");
+  return running.map(({ Spec }) => Spec.ContainerSpec?.Image?.slice(0, 2)).join();
+}
+
+test("a minimum that cannot hold is refused", async () => {
+  for (const [flags, text] of [
+    ["--min-available 2", "fewer replicas (1) than its minimum of ready tasks (2)"],
+    ["--label skep.min-available=50%", "must be a number of tasks"],
+    ["--min-available 1 --mode replicated-job", "the tasks of a job end"],
+  ] as const)
+    expect(await run(`${CREATE} ${flags} v1`)).toContain(text);
+});
+
+test("scaling below the minimum needs the override, and scaling up does not", async () => {
+  await run(`${CREATE} --replicas 3 --min-available 2 v1`);
+  expect(await run("service scale db=1")).toContain("--ignore-min-available db=1");
+  await run("service scale --ignore-min-available db=0");
+  expect(await images()).toBe("");
+  await run("service scale db=1");
+  expect(await images()).toBe("v1");
+});
+
+test("an update says why it waits, and the override releases only this one", async () => {
+  const flags =
+    "--replicas 2 --min-available 2 --update-order stop-first --rollback-order stop-first";
+  expect(await run(`${CREATE} ${flags} v1`)).toContain("leaves none to spare");
+  expect(await run("service plan update --force db")).toContain(REASON);
+  await run(`${UPDATE} --detach --no-resolve-image --image v2 db`);
+  for (const line of ["service explain db", "service inspect --pretty db"])
+    expect(await run(line)).toContain(
+      `${REASON}, so db.1 is not stopped yet (update to revision 2)`,
+    );
+  expect(await run(`${UPDATE} --ignore-min-available db`)).toContain("converged");
+  await run("service rollback --detach db");
+  expect(await images()).toBe("v2,v2");
+  expect((await swarm.skep(`${UPDATE} --ignore-min-available db`)).status).toBe(0);
+  expect(await images()).toBe("v1,v1");
+});
+
+test("a deployment says why it waits", async () => {
+  const deploy = "{ replicas: 2, update_config: { order: stop-first } }";
+  const file = (image: string): string =>
+    `services: { db: { image: ${image}, x-min-available: 2, deploy: ${deploy} } }`;
+  await swarm.deploy(file("v1"), "--detach=false");
+  const { status, stdout } = await swarm.deploy(file("v2"), "--detach=false --timeout 5s");
+  expect(status).not.toBe(0);
+  expect(stdout).toContain("service shop_db needs 2 ready tasks, and has 2");
+});
+
+test("a second drain waits, and its override ends with it", async () => {
+  await run(`${CREATE} --mode global --min-available 2 v1`);
+  await run("node update --availability drain n1");
+  for (let round = 0; round < 2; round++) {
+    await run("node update --availability drain n2");
+    expect(await run("node inspect --pretty n2")).toContain(REASON);
+    expect(await images()).toBe("v1,v1");
+    await swarm.api.post("/skep/v1/nodes/n2/drain", { IgnoreMinAvailable: true });
+    await run("node update --label-add a=b n2");
+    expect(await images()).toBe("v1");
+    await run("node update --availability active n2");
+  }
+  expect(await run("node rm --force n2")).toContain(REASON);
+  expect(await run("node rm --force --ignore-min-available n2")).toBe("n2\n");
+});

@@ -1,0 +1,20 @@
+/** Says what waits for a service's minimum of ready tasks. */
+import { NO_TIMERS, reconcileService } from "../../orchestrator/core/reconcile-service.js";
+import type { ServiceContext } from "../../orchestrator/core/service-context.js";
+import { actionReason } from "./action-reason.js";
+import { taskName } from "./task-name.js";
+
+/** An update without a limit on its parallelism may wait for thousands of tasks. */
+const SHOWN_MAX = 3;
+
+export function describeHeldStops(context: ServiceContext): string[] {
+  const { availability, service, time, view } = context;
+  if (availability === undefined) return [];
+  const { held = [] } = reconcileService(view, service.id, time, NO_TIMERS);
+  return held.slice(0, SHOWN_MAX).flatMap((action) => {
+    const task = "taskId" in action ? view.task(action.taskId) : undefined;
+    if (task === undefined) return [];
+    const reason = actionReason(action, context) || "an operation on its volumes";
+    return `${availability.describe()}, so ${taskName(view, task)} is not stopped yet (${reason})`;
+  });
+}

@@ -1,0 +1,89 @@
+/**
+ * Decides whether a service can spare ready tasks. Every voluntary stop is decided here, in the
+ * transaction that writes it, so two acts cannot both take the last spare task.
+ */
+import {
+  isAvailable,
+  mayBeAvailable,
+  minAvailable,
+} from "../../../../shared/model/availability.js";
+import { isCanary } from "../../../../shared/model/canary.js";
+import type { TaskId } from "../../../../shared/model/ids.js";
+import { type Service, serviceName } from "../../../../shared/model/service.js";
+import type { Task } from "../../../../shared/model/task.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { type SlotKey, slotKey } from "./slot.js";
+import { usesWrongCopy } from "./volume-node.js";
+import { claimsOfTasks } from "./volume-stops.js";
+
+export class Availability {
+  readonly minimum: number;
+  readonly #name: string;
+  /** The tasks that may be serving. All others can always be stopped. */
+  readonly #protected = new Set<TaskId>();
+  /** Those that are known to serve, and that no operation on volumes is about to stop. A slot counts once. */
+  readonly #counted = new Map<SlotKey, readonly TaskId[]>();
+
+  /** Undefined for a service without a minimum. */
+  static of(view: StoreView, service: Service | undefined): Availability | undefined {
+    return service && minAvailable(service.frame) > 0 ? new Availability(view, service) : undefined;
+  }
+
+  private constructor(view: StoreView, service: Service) {
+    this.minimum = minAvailable(service.frame);
+    this.#name = serviceName(service.frame);
+    const claims = claimsOfTasks(view, service.id);
+    for (const task of view.tasksOfService(service.id)) {
+      const node = task.nodeId && view.node(task.nodeId);
+      // Canaries may be aborted at any time, and writes to an outdated copy are lost.
+      if (!mayBeAvailable(task, node) || isCanary(service, task) || usesWrongCopy(view, task))
+        continue;
+      if (node?.spec.DrainIgnoresMinAvailable || claims.get(task.id) === "forced") continue;
+      this.#protected.add(task.id);
+      if (isAvailable(task, node) && !claims.has(task.id))
+        this.#counted.set(slotKey(task), [...this.#countedIn(slotKey(task)), task.id]);
+    }
+  }
+
+  get ready(): number {
+    return this.#counted.size;
+  }
+
+  protects({ id }: Task): boolean {
+    return this.#protected.has(id);
+  }
+
+  /** Whether these tasks may stop together. */
+  canSpare(tasks: readonly Task[]): boolean {
+    const ids = new Set(tasks.map(({ id }) => id));
+    const slots = new Set(tasks.filter((task) => this.protects(task)).map(slotKey));
+    const emptied = [...slots].filter((key) => this.#countedIn(key).every((id) => ids.has(id)));
+    const lost = emptied.filter((key) => this.#counted.has(key)).length;
+    return emptied.length === 0 || this.ready - lost >= this.minimum;
+  }
+
+  /** Later decisions treat the task as stopped. */
+  take(task: Task): void {
+    const others = this.#countedIn(slotKey(task)).filter((id) => id !== task.id);
+    if (others.length === 0) this.#counted.delete(slotKey(task));
+    else this.#counted.set(slotKey(task), others);
+  }
+
+  describe(): string {
+    const tasks = this.minimum === 1 ? "task" : "tasks";
+    return `service ${this.#name} needs ${this.minimum} ready ${tasks}, and has ${this.ready}`;
+  }
+
+  #countedIn(key: SlotKey): readonly TaskId[] {
+    return this.#counted.get(key) ?? [];
+  }
+}
+
+/** A sentence for each service that cannot spare its share of these tasks. */
+export function minimumObstacles(view: StoreView, tasks: readonly Task[]): string[] {
+  return [...new Set(tasks.map(({ serviceId }) => serviceId))]
+    .flatMap((id) => Availability.of(view, view.service(id)) ?? [])
+    .filter((availability) => !availability.canSpare(tasks))
+    .map((availability) => availability.describe())
+    .sort();
+}

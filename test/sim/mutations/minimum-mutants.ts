@@ -1,0 +1,42 @@
+/** Mutants that take a service below its minimum of ready tasks, or that wait although it has a spare one. */
+import type { Mutant } from "./mutant.js";
+
+const CORE = "manager/orchestration/orchestrator/core";
+
+export const MINIMUM_MUTANTS: readonly Mutant[] = [
+  {
+    name: "two stops take the same spare task",
+    file: `${CORE}/admit-stops.ts`,
+    find: "if (task) availability.take(task);",
+    replace: "",
+    caughtBy: "cluster simulation",
+  },
+  {
+    name: "the last spare task is never taken",
+    file: `${CORE}/availability.ts`,
+    find: "this.ready - lost >= this.minimum",
+    replace: "this.ready - lost > this.minimum",
+    caughtBy: "cluster simulation",
+  },
+  {
+    name: "a drain goes on waiting when a task becomes ready",
+    file: "manager/orchestration/orchestrator/orchestrator.ts",
+    find: "minAvailable(service.frame) > 0",
+    replace: "false",
+    caughtBy: "test/scenarios/min-available.txt",
+  },
+  {
+    name: "a move ignores the minimum",
+    file: `${CORE}/volume-stops.ts`,
+    find: ' || operation === "move"',
+    replace: "",
+    caughtBy: "test/sim/volumes/minimum.sim.test.ts",
+  },
+  {
+    name: "two operations claim the same spare task",
+    file: `${CORE}/volume-stops.ts`,
+    find: " ?? operation.claimed",
+    replace: "",
+    caughtBy: "test/sim/volumes/minimum.sim.test.ts",
+  },
+];

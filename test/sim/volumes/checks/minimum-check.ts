@@ -1,0 +1,19 @@
+/** Backups, moves, drains and updates keep the minimum of a service. Restores need not. */
+import { allOperations } from "../../../../manager/volumes/core/read-volumes.js";
+import { KEEPS_MINIMUM, stoppedBelowMinimum } from "../../cluster/minimum-check.js";
+import type { World } from "../world.js";
+
+export function checkMinimums(world: World): void {
+  world.cluster.store.watch(({ events }) => {
+    const { isRestoringState, view } = world;
+    if (isRestoringState) return;
+    for (const { serviceId, slot } of stoppedBelowMinimum(view, events)) {
+      const isExempt = allOperations(view).some(
+        ({ ignoresMinimum, operation, volumes }) =>
+          volumes.some((key) => key.startsWith(`${serviceId}-${slot}`)) &&
+          (ignoresMinimum === true || operation === "restore" || operation === "revert"),
+      );
+      if (!isExempt) world.report(KEEPS_MINIMUM, `${serviceId}.${slot} is stopped`);
+    }
+  });
+}
