@@ -10,6 +10,7 @@ import { commandInHost, type HostContext } from "./host-command.js";
 import type { DataFileSystem, HostSettings } from "./host-settings.js";
 import { LabError } from "./lab-error.js";
 import type { LabHost } from "./layout.js";
+import { pollUntil, type WaitOptions } from "./poll-until.js";
 import { runProgram } from "./run-program.js";
 
 const TOOLS = {
@@ -62,4 +63,26 @@ export async function mountDataDisk(
   }
   const command = ["sh", "-c", MOUNT, "sh", dataDisk, dockerData, skepData] as const;
   await runProgram(commandInHost(target, command), { signal });
+}
+
+/** @throws LabError `discardUnsynced` does not work with it. */
+export async function requireDiscardableDisk(data: DataFileSystem): Promise<void> {
+  if (data !== "ext4" && data !== "xfs")
+    throw new LabError("only a laboratory with --data ext4 or --data xfs can lose unsynced writes");
+  await provideDiskTools("xfs", () => undefined); // xfs_io serves both
+}
+
+/** Shuts the file system down without writing its cache or its journal. */
+export async function discardUnsynced(hostPid: number): Promise<void> {
+  await runProgram(["xfs_io", "-x", "-c", "shutdown", `/proc/${hostPid}/root/run/disk`]);
+}
+
+/** Until then, another mount would get the file system that was shut down. */
+export async function waitForUnmount(
+  { dataDisk, name }: LabHost,
+  wait: WaitOptions,
+): Promise<void> {
+  await pollUntil(`the disk of ${name} to be unmounted`, wait, async () =>
+    (await runProgram(["losetup", "--associated", dataDisk])) === "" ? "unmounted" : undefined,
+  );
 }

@@ -88,10 +88,10 @@ export async function killHosts(
   const found = marked(dir).filter(({ argv }) => host === undefined || argv.at(-1) === host);
   const pids = found.map(({ pid }) => pid);
   await pollUntil(`${host ?? "all hosts"} of ${dir} to exit`, wait, () => {
-    cgroups.thawAll(part);
     // The cgroups also contain processes that are about to enter a host.
     const left = [...pids, ...cgroups.pids(part)].filter((pid) => isAlive(pid));
     for (const pid of left) sendSignal(pid, "SIGKILL");
+    cgroups.thawAll(part); // only now, so that a frozen process takes no further step
     return left.length === 0 ? "ended" : undefined;
   });
 }

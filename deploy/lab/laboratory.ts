@@ -18,6 +18,7 @@ import { bootHost } from "./boot-host.js";
 import { LabCgroups } from "./cgroups.js";
 import { createLab } from "./create-lab.js";
 import { type DaemonName, HostDaemons } from "./daemons.js";
+import { discardUnsynced, requireDiscardableDisk, waitForUnmount } from "./data-disk.js";
 import { type Argv, commandInHost, type HostContext } from "./host-command.js";
 import { DEFAULT_SETTINGS, type HostSettings } from "./host-settings.js";
 import { findInitProcess, hasInitProcesses, killHosts } from "./init-processes.js";
@@ -27,7 +28,7 @@ import { takeLock } from "./lock.js";
 import { prepareMachine, requireRoot } from "./machine.js";
 import { disconnectHost, type LinkState, linkStates, setLink } from "./network.js";
 import { dismissWatcher, ownerId, watchOwner } from "./owner-watcher.js";
-import { listPartitions, setPartition } from "./partitions.js";
+import { type Direction, listPartitions, setPartition } from "./partitions.js";
 import type { WaitOptions } from "./poll-until.js";
 import { type LabRecord, readRecord, writeFirstRecord } from "./record.js";
 import { type ProgramResult, runForResult, SYSTEM_PATH } from "./run-program.js";
@@ -172,18 +173,18 @@ export class Laboratory implements AsyncDisposable {
    * hosts.
    * @throws LabError they are already disconnected, or a host is off.
    */
-  async cut(host: string, other?: string): Promise<void> {
+  async cut(host: string, other?: string, direction?: Direction): Promise<void> {
     if (other === undefined) await this.#changeLink(host, "cut");
-    else await this.#setPartition([host, other], "apart");
+    else await this.#setPartition([host, other], "apart", direction);
   }
 
   /**
    * Undoes `cut`.
    * @throws LabError they are connected.
    */
-  async mend(host: string, other?: string): Promise<void> {
+  async mend(host: string, other?: string, direction?: Direction): Promise<void> {
     if (other === undefined) await this.#changeLink(host, "up");
-    else await this.#setPartition([host, other], "together");
+    else await this.#setPartition([host, other], "together", direction);
   }
 
   /** Simulates a power failure: kills all processes of the host at once. Its disk is kept. */
@@ -194,6 +195,22 @@ export class Laboratory implements AsyncDisposable {
     // processes.
     await disconnectHost(this.#pidOf(SWITCH), host);
     await this.#killHost(part);
+  }
+
+  /**
+   * As `off`, for all these hosts at once, and their disks lose what was not synced.
+   * @throws LabError they have no disk of their own, or one is off.
+   */
+  async cutPower(hosts: readonly string[]): Promise<void> {
+    const [pids, wait] = [
+      hosts.map((host) => this.#pidOf(this.host(host).name)),
+      this.#waitOptions(),
+    ];
+    await requireDiscardableDisk(this.#record.data);
+    await Promise.all(hosts.map((host) => this.#cgroups.freeze(host, wait)));
+    await Promise.all(pids.map(discardUnsynced));
+    await Promise.all(hosts.map((host) => this.off(host)));
+    for (const host of hosts) await waitForUnmount(this.host(host), wait);
   }
 
   /**
@@ -320,16 +337,13 @@ export class Laboratory implements AsyncDisposable {
     await setLink(this.#pidOf(SWITCH), name, state);
   }
 
-  async #setPartition(pair: readonly [string, string], state: "apart" | "together"): Promise<void> {
-    const [one, other] = pair.map((name) => this.host(name).name) as [string, string];
-    if (one === other) throw new LabError(`${one} cannot be cut off from itself`);
-    const apart = (await this.partitions()).get(one)?.includes(other) === true;
-    if (apart === (state === "apart")) {
-      throw new LabError(
-        `${one} and ${other} are ${apart ? "already" : "not"} cut off from each other`,
-      );
-    }
-    await setPartition(this.#pidOf(SWITCH), [one, other], state);
+  async #setPartition(
+    [one, other]: readonly [string, string],
+    state: "apart" | "together",
+    direction: Direction = "both ways",
+  ): Promise<void> {
+    const pair = [this.host(one).name, this.host(other).name] as const;
+    await setPartition(this.#pidOf(SWITCH), pair, state, direction);
   }
 
   async #killHost(part: readonly [host: string]): Promise<void> {

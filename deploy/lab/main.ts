@@ -21,6 +21,7 @@ import {
 } from "./host-settings.js";
 import { LabError } from "./lab-error.js";
 import { Laboratory } from "./laboratory.js";
+import type { Direction } from "./partitions.js";
 import { exitStatusOf } from "./run-program.js";
 import { inspectLab } from "./status.js";
 
@@ -33,6 +34,10 @@ const SAME_SIGNAL_MS = 500;
 interface UpFlags extends HostSettings {
   readonly hosts: number;
   readonly managers: number;
+}
+
+interface CutFlags {
+  readonly oneWay?: true;
 }
 
 const program = new Command("npm run lab --")
@@ -121,22 +126,34 @@ program
   .description("disconnect a host from the network, or only from another host")
   .argument("<host>")
   .argument("[other]")
-  .action(async (host: string, other?: string) => {
-    await lab().cut(host, other);
-    say(`${host} is cut off${other === undefined ? "" : ` from ${other} only`}`);
+  .option("--one-way", "drop only what the host sends to the other")
+  .action(async (host: string, other: string | undefined, flags: CutFlags) => {
+    await lab().cut(host, other, directionOf(other, flags));
+    if (flags.oneWay) say(`the way from ${host} to ${other ?? ""} is cut`);
+    else say(`${host} is cut off${other === undefined ? "" : ` from ${other} only`}`);
   });
 program
   .command("mend")
   .description("undo cut")
   .argument("<host>")
   .argument("[other]")
-  .action(async (host: string, other?: string) => {
-    await lab().mend(host, other);
-    say(`${host} is connected${other === undefined ? "" : ` with ${other}`} again`);
+  .option("--one-way", "mend only the way from the host to the other")
+  .action(async (host: string, other: string | undefined, flags: CutFlags) => {
+    await lab().mend(host, other, directionOf(other, flags));
+    if (flags.oneWay) say(`the way from ${host} to ${other ?? ""} is open again`);
+    else say(`${host} is connected${other === undefined ? "" : ` with ${other}`} again`);
   });
 onHost("pause", "freeze all processes of a host", (host) => lab().pause(host), "paused");
 onHost("resume", "resume a paused host", (host) => lab().resume(host), "running again");
-onHost("off", "simulate a power failure; the disk is kept", (host) => lab().off(host), "off");
+program
+  .command("off")
+  .description("simulate a power failure; the disk is kept")
+  .argument("<host>")
+  .option("--lose-unsynced", "the disk loses what was not synced; needs up --data ext4 or xfs")
+  .action(async (host: string, { loseUnsynced }: { readonly loseUnsynced?: true }) => {
+    await (loseUnsynced ? lab().cutPower([host]) : lab().off(host));
+    say(`${host} is off`);
+  });
 onHost("on", "boot a host and start its daemons", (host) => lab().on(host), "on");
 program
   .command("kill")
@@ -211,6 +228,13 @@ async function exec(host: string, command: readonly string[]): Promise<void> {
       resolve(code ?? exitStatusOf(signal));
     });
   });
+}
+
+function directionOf(other: string | undefined, { oneWay }: CutFlags): Direction {
+  if (!oneWay) return "both ways";
+  if (other === undefined)
+    throw new LabError("--one-way needs two hosts: the sender, then the receiver");
+  return "one way";
 }
 
 function onHost(

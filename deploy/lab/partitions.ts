@@ -4,6 +4,7 @@
  * both hosts as healthy.
  */
 import { commandInNetworkOf } from "./host-command.js";
+import { LabError } from "./lab-error.js";
 import { runProgram } from "./run-program.js";
 
 /** Created by `up` in the switch's network namespace. */
@@ -16,18 +17,38 @@ table bridge lab {
   }
 }`;
 
+/** `one way`: only the frames that the first host sends to the second. */
+export type Direction = "both ways" | "one way";
+
+/** @throws LabError nothing would change. */
 export async function setPartition(
   switchPid: number,
   [one, other]: readonly [string, string],
   state: "apart" | "together",
+  direction: Direction,
 ): Promise<void> {
+  if (one === other) throw new LabError(`${one} cannot be cut off from itself`);
+  const blocked = await listPartitions(switchPid);
+  const paths = [{ from: one, to: other }];
+  if (direction === "both ways") paths.push({ from: other, to: one });
+  const changed = paths.filter(
+    ({ from, to }) => (blocked.get(from) ?? []).includes(to) !== (state === "apart"),
+  );
+  if (changed.length === 0) {
+    const present = state === "apart" ? "already" : "not";
+    throw new LabError(
+      direction === "one way"
+        ? `the way from ${one} to ${other} is ${present} cut`
+        : `${one} and ${other} are ${present} cut off from each other`,
+    );
+  }
   const verb = state === "apart" ? "add" : "delete";
-  const pairs = `{ "${one}" . "${other}", "${other}" . "${one}" }`;
-  const command = `${verb} element bridge lab apart ${pairs}`;
+  const pairs = changed.map(({ from, to }) => `"${from}" . "${to}"`).join(", ");
+  const command = `${verb} element bridge lab apart { ${pairs} }`;
   await runProgram(commandInNetworkOf(switchPid, ["nft", command]));
 }
 
-/** Blocked peers by host, sorted; read from the kernel. */
+/** Blocked receivers by sender, sorted; read from the kernel. */
 export async function listPartitions(
   switchPid: number,
 ): Promise<ReadonlyMap<string, readonly string[]>> {
