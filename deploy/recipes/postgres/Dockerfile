@@ -5,12 +5,13 @@ FROM debian:13-slim
 ARG PATCHED=2026-12-31
 RUN mkdir /etc/postgresql-common \
  && echo 'create_main_cluster = false' > /etc/postgresql-common/createcluster.conf \
+ && printf 'path-exclude=/usr/lib/*/%s*\n' libLLVM libz3 bitcode llvmjit > /etc/dpkg/dpkg.cfg.d/no-jit \
  && groupadd --gid 5432 postgres \
  && useradd --uid 5432 --gid postgres --home-dir /var/lib/postgresql postgres \
  && apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
       postgresql-17 'patroni=4.0.*' 'etcd-server=3.5.*' 'etcd-client=3.5.*' \
-      python3-etcd python3-psycopg2 wget jq \
+      python3-etcd python3-psycopg2 jq procps wget \
  && rm -rf /var/lib/apt/lists/* \
  && install --directory --owner postgres --group postgres /data
 

@@ -1,8 +1,11 @@
 # PostgreSQL that survives the loss of any one of three hosts. Skep's docs/postgres.md is its guide.
 # Connect to db:5432, as the user app to the database app, with the secret db_password.
 
+# Skep checks a task on its first network, in the order of their names.
+x-private-network: &private-network 0-${COMPOSE_PROJECT_NAME:?}_db-private
+
 x-member: &member
-  build: .
+  build: { context: ., x-reuse: true } # built again only when a file here has changed
   init: true
   x-min-available: 2
   deploy:
@@ -15,6 +18,8 @@ services:
   db:
     <<: *member
     hostname: "db-{{.Task.Slot}}"
+    environment:
+      DB_NETWORK: *private-network
     networks: [db-private, default]
     secrets: [db_password, db_admin_password]
     volumes: ["db-member:/data"]
@@ -36,8 +41,7 @@ services:
 networks:
   db-private: # etcd asks for no password: attach nothing else
     internal: true
-    # Checks and the members' names use a service's first network, in the order of their names.
-    name: 0-${COMPOSE_PROJECT_NAME:?}_db-private
+    name: *private-network
 
 volumes:
   db-member:
