@@ -1,7 +1,7 @@
 /** The port through which operations reach the repository. It decides nothing, and writes no record of a volume. */
 import type { NodeId } from "../../shared/model/ids.js";
 import type { Snapshots } from "./core/snapshots.js";
-import type { Download, Upload, Uploaded } from "./core/transfers.js";
+import type { Download, Overwrite, Upload, Uploaded } from "./core/transfers.js";
 
 export interface StorageJob {
   /** The calls of one operation follow each other, and share their helper services until `close`. */
@@ -24,6 +24,8 @@ export interface BackupStorage {
   upload(job: StorageJob, upload: Upload): Promise<Uploaded>;
   /** Restores the files, or loads the dumps, and syncs the disk. No container mounts the volumes afterwards. */
   download(job: StorageJob, downloads: readonly Download[]): Promise<void>;
+  /** Loads a dump in a running task, or makes the files of a share those of the backup. */
+  overwrite(job: StorageJob, overwrite: Overwrite): Promise<void>;
   /**
    * As `download`, and runs the policies' checks. For the state, it decrypts and reads the snapshot.
    * @returns by key, why a backup has failed its check; it throws if that could not be found out

@@ -1,12 +1,15 @@
 /** The repository of backups, through restic in short-lived services on the nodes. */
 import { childController } from "../../shared/async/signals.js";
+import type { Mount } from "../../shared/docker-api/mount.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { CLUSTER_BACKUP } from "../../shared/model/backup.js";
 import { canonicalText } from "../../shared/model/stable-hash.js";
 import type { BackupStorage, Download, StorageJob, Upload, Uploaded } from "./backup-storage.js";
 import { planStandIns } from "./core/policy-commands.js";
+import { shareProblem } from "./core/share-mount.js";
 import { CONTENT_PATHS, describeSnapshot, type Snapshots } from "./core/snapshots.js";
-import { writeDump } from "./dump.js";
+import type { Overwrite } from "./core/transfers.js";
+import { loadDump, writeDump } from "./dump.js";
 import { imagesOnlyOf } from "./image-snapshots.js";
 import { putRepository, readRepository } from "./repository.js";
 import type { Restic } from "./restic.js";
@@ -14,6 +17,8 @@ import { ResticHelpers, type ResticNeeds } from "./restic-helpers.js";
 import { runStandIn, type StandInCalls } from "./stand-ins.js";
 import { uploadState, verifyState } from "./state-snapshot.js";
 import type { StorageOptions, Work } from "./work.js";
+
+const RESTORE_FOLDER = "/restore";
 
 export class ResticStorage implements BackupStorage {
   readonly #options: StorageOptions;
@@ -43,12 +48,19 @@ export class ResticStorage implements BackupStorage {
     const { key, source } = upload;
     const volumes =
       source.content === "files"
-        ? [{ name: source.name, path: CONTENT_PATHS.files, access: "read" } as const]
+        ? [{ ...source, path: CONTENT_PATHS.files, access: "read" } as const]
         : [];
     return this.#withRestic(job, { key, volumes }, async (restic, work) => {
       await restic.open();
       if (source.content === "state") return await uploadState(work, restic, upload);
-      if (source.content === "dump") await writeDump(work, restic, key);
+      if (source.content === "dump") await writeDump(work, restic, upload, source.taskId);
+      if (source.content === "files" && source.share) {
+        await checkShare(restic, CONTENT_PATHS.files, source.share);
+        if (upload.mayBeEmpty !== true && !(await restic.hasFiles(CONTENT_PATHS.files)))
+          throw new FailedPreconditionError(
+            `the share has no files, and its last backup has: restore it, or accept that with \`skep backup run ${key}\``,
+          );
+      }
       return await restic.backUp(upload);
     });
   }
@@ -56,6 +68,23 @@ export class ResticStorage implements BackupStorage {
   download(job: StorageJob, downloads: readonly Download[]): Promise<void> {
     return this.#restore(job, downloads, "restore", (_key, error) => {
       throw error;
+    });
+  }
+
+  overwrite(job: StorageJob, { key, snapshot, target }: Overwrite): Promise<void> {
+    const path = RESTORE_FOLDER + CONTENT_PATHS.files;
+    const volumes =
+      target.content === "files" ? [{ ...target, path, access: "write" } as const] : [];
+    return this.#withRestic(job, { key, volumes }, async (restic, work) => {
+      await restic.open();
+      if (target.content === "dump") {
+        await restic.restore(snapshot);
+        await loadDump(work, restic, key, target.taskId);
+        return;
+      }
+      await checkShare(restic, path, target.share);
+      await restic.restore(snapshot, RESTORE_FOLDER, ["--sparse", "--delete"]);
+      await restic.sync([path]);
     });
   }
 
@@ -110,11 +139,13 @@ export class ResticStorage implements BackupStorage {
     if (state !== undefined)
       throw new FailedPreconditionError(`${describeSnapshot(state.snapshot)} is not of a volume`);
     const folderOf = (key: string): string =>
-      `/restore/${downloads.findIndex((one) => one.key === key)}`;
-    const volumes = downloads.map(
-      ({ into: name, key }) =>
-        ({ name, path: folderOf(key) + CONTENT_PATHS.files, access: "write" }) as const,
-    );
+      `${RESTORE_FOLDER}/${downloads.findIndex((one) => one.key === key)}`;
+    const volumes = downloads
+      .filter(({ into }) => into !== "")
+      .map(
+        ({ into: name, key }) =>
+          ({ name, path: folderOf(key) + CONTENT_PATHS.files, access: "write" }) as const,
+      );
     await this.#withRestic(job, { volumes }, async (restic, work) => {
       await restic.open();
       for (const { key, snapshot } of downloads) await restic.restore(snapshot, folderOf(key));
@@ -141,4 +172,9 @@ export class ResticStorage implements BackupStorage {
       ending.abort(new FailedPreconditionError("the operation has ended"));
     }
   }
+}
+
+async function checkShare(restic: Restic, path: string, share: Mount): Promise<void> {
+  const problem = shareProblem(await restic.mounts(), path, share);
+  if (problem !== undefined) throw new FailedPreconditionError(problem);
 }

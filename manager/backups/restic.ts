@@ -179,9 +179,9 @@ export class Restic {
   }
 
   /** Restores the snapshot's path below a folder of the container. The lock of a lost host must not prevent that. */
-  async restore(snapshot: Snapshot, folder = "/"): Promise<void> {
+  async restore(snapshot: Snapshot, folder = "/", flags = ["--sparse"]): Promise<void> {
     this.#work.onStep(`downloading ${describeSnapshot(snapshot)}`);
-    const restore = ["restore", "--quiet", "--sparse", `--target=${folder}`, snapshot.id];
+    const restore = ["restore", "--quiet", ...flags, `--target=${folder}`, snapshot.id];
     try {
       await this.#run(this.#command([...restore, "--retry-lock=5s"]));
     } catch (error) {
@@ -194,6 +194,19 @@ export class Restic {
   async sync(paths: readonly string[]): Promise<void> {
     const sync = { title: "syncing the disk", command: ["sync", "-f", ...paths] };
     await run(this.#work, this.#helper.container, sync);
+  }
+
+  /** The lines of the helper's `/proc/self/mountinfo`. */
+  mounts(): Promise<string> {
+    const read = { title: "reading the mounts", command: ["cat", "/proc/self/mountinfo"] };
+    return run(this.#work, this.#helper.container, read);
+  }
+
+  async hasFiles(path: string): Promise<boolean> {
+    const command = ["sh", "-c", 'find "$0" -type f | head -n 1', path];
+    return (
+      (await run(this.#work, this.#helper.container, { title: `reading ${path}`, command })) !== ""
+    );
   }
 
   readFile(path: string): AsyncIterable<Uint8Array> {

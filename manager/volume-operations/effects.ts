@@ -60,6 +60,9 @@ export async function carryOut(
     case "download":
       await storage.download(job, effect.downloads);
       return {};
+    case "overwrite":
+      await storage.overwrite(job, effect.overwrite);
+      return {};
     case "verify":
       return { failedChecks: await storage.verify(job, effect.downloads) };
     case "expired":

@@ -58,6 +58,6 @@ export function disconnectRepository(tx: Transaction): void {
   removeRepository(tx, "repository");
   putRepository(tx, { backups: withListing(repositoryFacts(tx.view).backups, []) });
   for (const volume of allVolumes(tx.view))
-    if (hasBackups(volume) || volume.backups.incomplete.length > 0)
+    if (hasBackups({ backups: volume.backups }) || volume.backups.incomplete.length > 0)
       putVolume(tx, { ...volume, backups: withListing(volume.backups, []) });
 }

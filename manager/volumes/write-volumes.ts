@@ -10,7 +10,7 @@ import type { Transaction } from "../store/store-access.js";
 export function putVolume(tx: Transaction, { key, ...facts }: Volume): void {
   const before = findRecord(tx.view, "volume", key);
   if (before === undefined) createRecord(tx, { kind: "volume", key, facts });
-  else updateRecord(tx, before, { policy: undefined, ...facts });
+  else updateRecord(tx, before, { policy: undefined, memberOf: undefined, ...facts });
   removeTakenOver(tx, key);
 }
 

@@ -80,6 +80,8 @@ export interface ShownSnapshot {
   readonly Bytes: number;
   /** The result of its last verification. */
   readonly Check?: "passed" | "failed";
+  /** It has the content that a restore has overwritten. */
+  readonly Kept?: true;
 }
 
 /** What an operation would do if it began now. */

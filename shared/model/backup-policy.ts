@@ -22,6 +22,8 @@ export interface BackupPolicy {
   /** Shell commands that write a consistent copy to their output, and read one from their input. */
   readonly dump?: string;
   readonly load?: string;
+  /** The tasks of the service replicate the data among their volumes. */
+  readonly replicated?: boolean;
   /** The services are stopped for a backup, for at most this time. */
   readonly stopMs?: number;
   /** A shell command that tests a restored copy. */
@@ -89,7 +91,17 @@ export function parseBackupPolicy(settings: BackupSettings): BackupPolicy {
     verify,
     ...others
   } = BACKUP.read(labels);
-  const { dump, load } = others;
+  const { dump, load, replicated = false } = others;
+  if (replicated && stop > 0)
+    refuse("replicated data is dumped while its members run, so it cannot be used with stop");
+  if (replicated && recoverAfterMs !== undefined)
+    refuse(
+      "a lost member of replicated data is refilled by the others, so it cannot be used with recover_after",
+    );
+  if (replicated && dump === undefined)
+    refuse(
+      "replicated needs dump and load, because the files of one member cannot restore the others",
+    );
   if (dump !== undefined && load === undefined)
     refuse("dump needs load, the command that reads the dump from its input in a restore");
   if (dump !== undefined && stop > 0)

@@ -8,6 +8,17 @@ import type { NodeId, ServiceId } from "./ids.js";
 /** Takes the place of a volume's name for the state of the cluster. No volume can have this name. */
 export const CLUSTER_BACKUP = "@cluster";
 
+/** Ends the key of the backups of replicated data, which belong to none of the members' volumes. */
+export const REPLICATED_SUFFIX = "@replicated";
+
+/** Begins the lineage of a backup of content that a restore has overwritten. */
+export const KEPT_LINEAGE = "kept-";
+
+/** Such a backup takes the place of a kept copy. It is alone in its lineage, so no other displaces it. */
+export function isKeptBackup({ lineage = "" }: { readonly lineage?: string }): boolean {
+  return lineage.startsWith(KEPT_LINEAGE);
+}
+
 /** As the engine requires. */
 export function isVolumeName(name: string): boolean {
   return /^[a-z\d][\w.-]{0,254}$/i.test(name);

@@ -2,7 +2,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 
 import { choice, Text, TextList } from "../docker-api/schema.js";
-import type { NodeId } from "../model/ids.js";
+import type { NodeId, TaskId } from "../model/ids.js";
 
 const REQUEST = {
   id: Text,
@@ -65,6 +65,19 @@ export const VolumeOperation = Type.Object({
   /** The number of leaders that have begun it. */
   attempts: Type.Optional(Type.Number()),
   parts: Type.Optional(Type.Array(Part)),
+  /** Present once an operation on replicated or shared data has begun. */
+  access: Type.Optional(
+    Type.Object({
+      /** The task that runs the dump and the load. */
+      taskId: Type.Optional(Type.Unsafe<TaskId>(Text)),
+      /** The tasks or nodes on which it has failed. */
+      failures: Type.Array(Type.Object({ id: Text, message: Text })),
+    }),
+  ),
+  /** A restore of replicated or shared data takes no backup of the present content. */
+  discardsCurrent: Type.Optional(Type.Boolean()),
+  /** Stored before such data is overwritten. `keptId` names the backup of the former content, and `done` is the result. */
+  overwrite: Type.Optional(Type.Object({ keptId: Type.Optional(Text), done: Type.Optional(Text) })),
   /** The time of a backup's snapshots. */
   momentMs: Type.Optional(Type.Number()),
   /** A backup has finished its uploads, and removes old backups of these volumes. */

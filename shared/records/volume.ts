@@ -52,6 +52,19 @@ export const VolumeCopy = Type.Object({
 });
 export type VolumeCopy = Static<typeof VolumeCopy>;
 
+/** What is known of replicated or shared data, since its first backup or restore. */
+export const DistributedContent = Type.Object({
+  /** That of its backups. */
+  lineage: Text,
+  /** The members' copies that have had it, or nodes that could mount the share. Without any, it may have started empty. */
+  holders: TextList,
+  /** A restore has begun to overwrite it, and was not seen to succeed. */
+  isUnfinished: Type.Optional(Type.Boolean()),
+  /** The id of the backup to which a revert returns. */
+  keptId: Type.Optional(Text),
+});
+export type DistributedContent = Static<typeof DistributedContent>;
+
 export const VolumeFacts = Type.Object({
   /** The name that tasks mount, with placeholders filled in. */
   name: Text,
@@ -68,8 +81,15 @@ export const VolumeFacts = Type.Object({
       settings: TextMap,
       /** The service that runs the policy's commands. It may have been removed. */
       serviceId: Type.Unsafe<ServiceId>(Text),
+      /** The content is not that of one copy. `source` is the name as the service's mount has it. */
+      distributed: Type.Optional(
+        Type.Object({ kind: choice("replicated", "shared"), source: Text }),
+      ),
     }),
   ),
+  /** The key of the record that has the backups of the replicated data in this volume. */
+  memberOf: Type.Optional(Text),
+  content: Type.Optional(DistributedContent),
   backups: BackupLog,
 });
 export type VolumeFacts = Static<typeof VolumeFacts>;

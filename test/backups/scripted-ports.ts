@@ -1,6 +1,6 @@
 /** Disks and a repository in memory. Each call is logged as a line, and a test can act during it. */
 import type { BackupStorage, StorageJob } from "../../manager/backups/backup-storage.js";
-import type { Download, Upload } from "../../manager/backups/core/transfers.js";
+import type { Download, Overwrite, Upload } from "../../manager/backups/core/transfers.js";
 import type { NodeVolumes, OrderContext } from "../../manager/node-access/volumes/node-volumes.js";
 import { abortable } from "../../shared/async/signals.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
@@ -20,6 +20,8 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
   disks: DiskVolume[] = [];
   /** Newest first. The text `bad` fails its check, and `unreadable` makes an upload incomplete. */
   stored: { key: string; text: string; isByOperator?: boolean; snapshot: Snapshot }[] = [];
+  /** The text of replicated or shared data. */
+  live = "old";
   readonly calls: string[] = [];
   onChange = (): void => undefined;
   readonly #hooks = new Map<string, () => unknown>();
@@ -76,11 +78,14 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
   }
 
   async upload(job: StorageJob, { atMs, isByOperator, key, lineage, source }: Upload) {
+    const isLive = "taskId" in source || "share" in source;
     await this.#use(
       job,
-      `upload ${source.content === "files" ? source.name : `${source.content} ${key}`}`,
+      isLive
+        ? `upload on ${job.nodeId}`
+        : `upload ${source.content === "files" ? source.name : `${source.content} ${key}`}`,
     );
-    const { text = "" } =
+    const { text = isLive ? this.live : "" } =
       this.find(job.nodeId, source.content === "files" ? source.name : key) ?? {};
     const id = String(++this.#uploads).padStart(8, "0");
     this.stored.unshift({
@@ -95,6 +100,12 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
   async download(job: StorageJob, downloads: readonly Download[]) {
     await this.#use(job, "download");
     for (const one of downloads) this.find(job.nodeId, one.into)!.text = this.#textOf(one);
+  }
+
+  async overwrite(job: StorageJob, overwrite: Overwrite) {
+    this.live = "partial";
+    await this.#use(job, `overwrite on ${job.nodeId}`);
+    this.live = this.#textOf(overwrite);
   }
 
   async verify(job: StorageJob, downloads: readonly Download[]) {
@@ -132,7 +143,7 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
     return this.stored.filter((one) => one.key === key);
   }
 
-  #textOf({ snapshot }: Download): string {
+  #textOf({ snapshot }: Download | Overwrite): string {
     return this.stored.find((one) => one.snapshot.id === snapshot.id)!.text;
   }
 

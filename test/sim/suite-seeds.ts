@@ -2,6 +2,7 @@
  * The seeds that each tier runs; `npm run sim` runs more. What a seed finds becomes a transcript or
  * a direct test with a mutant, because the run of a seed changes with the code.
  */
+import { FIRST_DISTRIBUTED_SEED } from "./volumes/workloads.js";
 import { FIRST_ADDRESS_JOB_SEED } from "./whole/address-job-check.js";
 import { FIRST_FLOATING_SEED } from "./whole/floating-addresses.js";
 import { FIRST_MINIMUM_SEED } from "./whole/minimums.js";
@@ -50,9 +51,13 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
 
 /** `npm test` runs the directed scenarios instead. */
 export const VOLUME_SEEDS: Omit<SuiteSeeds, "main"> = {
-  // Only the last one has a maintenance, and restores the state while the hosts keep their disks.
-  gate: [1, 2, 3, 4, 5, 36],
-  release: [...seedRange(1, 300), ...seedRange(FIRST_MINIMUM_SEED, 30)],
+  // Only 36 has a maintenance, and restores the state while the hosts keep their disks.
+  gate: [1, 2, 3, 4, 5, 36, ...seedRange(FIRST_DISTRIBUTED_SEED, 2)],
+  release: [
+    ...seedRange(1, 300),
+    ...seedRange(FIRST_MINIMUM_SEED, 30),
+    ...seedRange(FIRST_DISTRIBUTED_SEED, 60),
+  ],
 };
 
 /** Of deployments and rollbacks that compete for one stack. */

@@ -4,7 +4,7 @@ import type {
   EndedOperationStatus,
   ShownSnapshot,
 } from "../../../shared/docker-api/backups.js";
-import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import { CLUSTER_BACKUP, REPLICATED_SUFFIX } from "../../../shared/model/backup.js";
 import { AT_MOST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
@@ -39,7 +39,9 @@ export const listCommand = defineCommand({
     }
     const { Repository, Volumes } = await listBackups(client);
     const [wallMs, options] = [clock.wallMs(), { format, ids: "with-columns" } as const];
-    const status = Volumes.find(({ Name }) => Name === volume);
+    const status =
+      Volumes.find(({ Name }) => Name === volume) ??
+      Volumes.find(({ Name }) => Name === `${volume ?? ""}${REPLICATED_SUFFIX}`);
     if (volume === undefined) await printList(stdout, volumesAt(wallMs), Volumes, options);
     else if (status === undefined)
       throw new UsageError(`no backups of ${volume} are known (see 'skep backup ls --refresh')`);
@@ -95,7 +97,10 @@ function snapshotsAt(wallMs: number): ListView<ShownSnapshot> {
       ID: { header: "ID", of: ({ ID }) => ID.slice(0, ID_WIDTH) },
       Time: { header: "TIME", of: ({ Time }) => inSeconds(Time) },
       Age: { header: "AGE", of: ({ Time }) => humanDuration(wallMs - Date.parse(Time)) },
-      Content: { header: "CONTENT", of: ({ Content }) => Content },
+      Content: {
+        header: "CONTENT",
+        of: ({ Content, Kept }) => (Kept ? `${Content} (kept)` : Content),
+      },
       Size: { header: "SIZE", of: ({ Bytes }) => humanSize(Bytes) },
       Check: { header: "CHECK", of: ({ Check = "" }) => Check },
     },

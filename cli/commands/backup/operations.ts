@@ -67,9 +67,13 @@ export const restoreCommand = defineCommand({
   synopsis: "[OPTIONS] VOLUME [VOLUME...]",
   arguments: AT_LEAST_ONE_ARGUMENT,
   completion: namesOf("backup"),
-  flags: { ...CHOICE, yes: toggle("Do not ask for confirmation in a terminal", { short: "y" }) },
+  flags: {
+    ...CHOICE,
+    "discard-current": toggle("Overwrite replicated or shared data without backing it up first"),
+    yes: toggle("Do not ask for confirmation in a terminal", { short: "y" }),
+  },
   async run(context, { args, flags }) {
-    const choice = queryOf(context, flags);
+    const choice = { ...queryOf(context, flags), "discard-current": flags["discard-current"] };
     const groups = inGroups(args, (await listBackups(context.client)).Volumes);
     if (flags.id !== undefined && groups.length > 1)
       throw new UsageError("--id names one backup, and these volumes are not used together");
@@ -138,9 +142,10 @@ async function confirmRestore(
   const warnings = plans?.flatMap(({ Warnings }) => Warnings) ?? [];
   const names = (plans?.map(({ Volumes }) => Volumes) ?? groups).flat().join(", ");
   printWarnings(context, warnings);
-  const effect = plans
-    ? `This restores ${names}. What was written since the backup stays only in kept copies.`
-    : `What was written to ${names} since the backup will be lost.`;
+  const effect =
+    plans && choice["discard-current"] !== true
+      ? `This restores ${names}. What was written since the backup stays only in kept copies.`
+      : `What was written to ${names} since the backup will be lost.`;
   await confirm(context, `${effect} Continue?`, "nothing was restored");
   return warnings;
 }

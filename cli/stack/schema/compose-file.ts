@@ -85,6 +85,7 @@ const network = struct({
 
 const volume = struct({
   "x-backup": groupShape(BACKUP, { service: text }),
+  "x-shared": flag,
   name: text,
   driver: text,
   driver_opts: driverOptions,

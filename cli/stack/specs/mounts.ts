@@ -1,5 +1,6 @@
 /** The volumes of a service as mounts of its tasks. */
 import type { Mount } from "../../../shared/docker-api/mount.js";
+import { SHARED } from "../../../shared/model/settings/table/volumes.js";
 import { omitUndefined } from "../../omit-undefined.js";
 import { ComposeFileError } from "../core/problems.js";
 import type { ComposeVolume } from "../schema/compose-file.js";
@@ -69,7 +70,12 @@ function namedVolume(
 ): Mount {
   const definition = volumes?.get(source);
   if (definition === undefined) throw refusal(`${source} is not defined under volumes`);
-  const { name, driver, driver_opts: options, external } = definition;
+  const { name, driver, driver_opts: options, external, "x-shared": isShared } = definition;
+  if (isShared === true && (external === true || (driver ?? options) === undefined))
+    throw refusal(
+      `${source} has x-shared, so it needs the driver or the driver_opts with which each node mounts it, and cannot be external`,
+    );
+  const shared = isShared === undefined ? [] : [[SHARED.labels.shared, String(isShared)] as const];
   const own = omitUndefined({ NoCopy: volume?.nocopy, Subpath: volume?.subpath });
   if (external === true) return { Source: name ?? source, VolumeOptions: own };
   return {
@@ -78,7 +84,7 @@ function namedVolume(
       ...own,
       Labels: stackLabels(
         stack,
-        new Map([...(definition.labels ?? []), ...(volume?.labels ?? [])]),
+        new Map([...(definition.labels ?? []), ...(volume?.labels ?? []), ...shared]),
       ),
       ...(driver === undefined && options === undefined
         ? {}

@@ -7,13 +7,14 @@ import { BACKUP_SECRETS, putRepository } from "../../backups/repository.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type OperationRequest, previewOperation } from "../../volume-operations/core/request.js";
 import { disconnectRepository } from "../../volume-operations/requests.js";
+import { backupKeyOf } from "../../volumes/core/read-volumes.js";
 import { clientOf } from "../access/api-client.js";
 import { checkBackupTasks } from "../access/check-tasks.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { findNode } from "../core/find-object.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
-import { idempotent, pathId, queryList, queryText, readJson } from "../request-input.js";
+import { idempotent, pathId, queryFlag, queryList, queryText, readJson } from "../request-input.js";
 import { type RequestWithId, serve } from "../route-handler.js";
 import { begin, writeOnce } from "../volumes/operation-routes.js";
 import { showBackups } from "./core/show-backups.js";
@@ -78,13 +79,14 @@ export function serveBackups(app: FastifyInstance, context: ApiContext): void {
   });
 }
 
-/** `?with=VOLUME…&node=NODE&snapshot=ID&until=TIME` */
+/** `?with=VOLUME…&node=NODE&snapshot=ID&until=TIME&discard-current=1` */
 function readRequest(
   request: RequestWithId,
   view: StoreView,
   operation: "backup" | "restore" | "verify",
 ): OperationRequest {
-  const volumes = [pathId(request), ...queryList(request, "with")];
+  const named = [pathId(request), ...queryList(request, "with")];
+  const volumes = [...new Set(named.map((name) => backupKeyOf(view, name)))];
   if (operation === "backup")
     return {
       operation,
@@ -105,6 +107,7 @@ function readRequest(
   return {
     operation,
     volumes,
+    ...(queryFlag(request, "discard-current") && { discardsCurrent: true }),
     ...(node && { nodeId: node.id }),
     ...(snapshotId !== undefined && { snapshotId }),
     ...(untilMs !== undefined && { untilMs }),

@@ -14,6 +14,7 @@ import { beginOperation, cancelOperation } from "../../volume-operations/request
 import { write } from "../../volume-operations/write-step.js";
 import {
   allVolumes,
+  backupKeyOf,
   backupLogOf,
   operationOf,
   volumesNamed,
@@ -109,7 +110,13 @@ function begunBy(
 }
 
 function keysOf(view: StoreView, reference: string): string[] {
-  return [...new Set([reference, ...volumesNamed(view, reference).map(({ key }) => key)])];
+  return [
+    ...new Set([
+      reference,
+      backupKeyOf(view, reference),
+      ...volumesNamed(view, reference).map(({ key }) => key),
+    ]),
+  ];
 }
 
 /** `?to=NODE&node=NODE&stop=1&ignoreMinAvailable=1` */

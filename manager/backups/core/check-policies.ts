@@ -24,10 +24,12 @@ import { WARNINGS_MAX } from "../../../shared/model/settings/check-labels.js";
 import { givenText } from "../../../shared/model/settings/setting.js";
 import { BACKUP } from "../../../shared/model/settings/table/backup.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
+import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import { sourcesOf } from "../../volumes/core/mounts.js";
 import { operationOf, repositoryFacts } from "../../volumes/core/read-volumes.js";
+import { distributedProblem } from "./check-distributed.js";
 
 /** Each policy is compared with those of all other services, and is a record of the state. */
 const POLICIES_MAX = 256;
@@ -56,7 +58,7 @@ export function checkBackupPolicies(view: StoreView, service: Service, before?: 
   for (const [volume, settings] of policies) {
     try {
       const isNew = !backupSettingsOf(before?.frame.Labels).has(volume);
-      checkPolicy(view, service, { volume, settings, isMounted: mounted.has(volume), isNew });
+      checkPolicy(view, service, { volume, settings, isLocal: mounted.has(volume), isNew });
     } catch (cause) {
       if (!(cause instanceof InvalidArgumentError)) throw cause;
       throw new InvalidArgumentError(`invalid backup of volume "${volume}": ${cause.message}`, {
@@ -70,14 +72,14 @@ export function checkBackupPolicies(view: StoreView, service: Service, before?: 
 interface SentPolicy {
   readonly volume: string;
   readonly settings: BackupSettings;
-  readonly isMounted: boolean;
+  readonly isLocal: boolean;
   readonly isNew: boolean;
 }
 
 function checkPolicy(
   view: StoreView,
   service: Service,
-  { isMounted, isNew, settings, volume }: SentPolicy,
+  { isLocal, isNew, settings, volume }: SentPolicy,
 ): void {
   const refuse = (problem: string): never => {
     throw new InvalidArgumentError(problem);
@@ -87,8 +89,12 @@ function checkPolicy(
     refuse(
       "a volume with backups needs a plain name, with no placeholders but .Task.Slot, .Service.Name, .Node.ID and .Node.Hostname",
     );
-  const { check, load, recoverAfterMs } = parseBackupPolicy(settings);
-  if (!isMounted) refuse("the service mounts no such volume whose content is on its node");
+  const { check, load, recoverAfterMs, replicated } = parseBackupPolicy(settings);
+  if (!isLocal || replicated === true) {
+    const problem = distributedProblem(view, service, volume);
+    if (problem !== undefined) refuse(problem);
+    checkReadableByManagers(view, RECORDS_FORMAT);
+  }
   if ((isJob(service.frame) || isScheduled(service.frame)) && (load ?? check) !== undefined)
     refuse(
       "dump, load and check run in the container of a service that keeps running, and this is a job",

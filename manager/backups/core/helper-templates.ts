@@ -6,7 +6,7 @@ import type { RepositorySettings } from "../../../shared/model/backup.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { formatHash, stableHash } from "../../../shared/model/stable-hash.js";
 
-const REPOSITORY_FOLDER = "/repository";
+export const REPOSITORY_FOLDER = "/repository";
 
 /** When the helper is stopped, restic gets the time to remove its lock. That needs no manager. */
 const IDLE = `finish() {
@@ -37,6 +37,8 @@ export interface HelperVolume {
   readonly name: string;
   readonly path: string;
   readonly access: "read" | "write";
+  /** The service's mount of a shared volume, with whose options any node can create it. */
+  readonly share?: Mount | undefined;
 }
 
 /**
@@ -50,8 +52,9 @@ export function resticTemplate(
   volumes: readonly HelperVolume[],
 ): TaskSpec {
   const Mounts = repositoryMounts(settings);
-  for (const { access, name: Source, path: Target } of volumes) {
-    const VolumeOptions = { NoCopy: true, DriverConfig: MUST_EXIST };
+  for (const { access, name: Source, path: Target, share } of volumes) {
+    const { DriverConfig = MUST_EXIST, Labels } = share?.VolumeOptions ?? {};
+    const VolumeOptions = { NoCopy: true, DriverConfig, ...(Labels && { Labels }) };
     Mounts.push({ Type: "volume", Source, Target, ReadOnly: access === "read", VolumeOptions });
   }
   return {
@@ -71,6 +74,9 @@ export function resticTemplate(
     ...once(nodeId),
   };
 }
+
+/** Where servers put their sockets. Through a bind mount of one, a load would reach the real server. */
+const SOCKET_FOLDER = /^(?:\/tmp|(?:\/var)?\/run(?:\/(?!secrets)[\w-]+)?)\/?$/;
 
 export interface StandInCopy {
   /** As the service's mount has it. */
@@ -94,6 +100,8 @@ export function standInTemplate(
     if (mount.Type !== "volume" && mount.Source?.endsWith(".sock") === true) return [];
     const { ReadOnly: _, ...writable } = mount;
     if (mount.Type === "tmpfs") return mount;
+    if (mount.Type === "bind" && mount.ReadOnly !== true && SOCKET_FOLDER.test(mount.Target ?? ""))
+      return { Type: "volume", Target: mount.Target ?? "" };
     if (mount.Type !== "volume") return { ...mount, ReadOnly: true };
     const copy = copies.find(({ source }) => source === mount.Source);
     if (copy === undefined) return { Type: "volume", Target: mount.Target ?? "" };
@@ -105,6 +113,16 @@ export function standInTemplate(
     ...(Resources?.Limits && { Resources: { Limits: Resources.Limits } }),
     Networks: [{ Target: "none" }],
     ...once(nodeId),
+  };
+}
+
+/** A member of a replicated service learns from the variable that it must start without the others. */
+export function forVerification(template: TaskSpec): TaskSpec {
+  const { Env = [] } = template.ContainerSpec ?? {};
+  const others = Env.filter((one) => !one.startsWith("SKEP_VERIFICATION="));
+  return {
+    ...template,
+    ContainerSpec: { ...template.ContainerSpec, Env: [...others, "SKEP_VERIFICATION=1"] },
   };
 }
 

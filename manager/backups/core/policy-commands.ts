@@ -8,7 +8,7 @@ import type { StoreView } from "../../store/core/view.js";
 import { mountedName, sourcesOf } from "../../volumes/core/mounts.js";
 import { findVolume, policyOf } from "../../volumes/core/read-volumes.js";
 import { usersOf } from "../../volumes/core/volume-users.js";
-import { standInTemplate } from "./helper-templates.js";
+import { forVerification, standInTemplate } from "./helper-templates.js";
 import { describeSnapshot } from "./snapshots.js";
 import type { Download } from "./transfers.js";
 
@@ -81,10 +81,14 @@ export function planStandIns(
     const mounted = copies.flatMap(({ into: name, key }) => {
       const source = sourceOf(view, service, key, nodeId);
       const hasCommand = all.some((one) => one.key === key && one.service.id === service.id);
-      return source === undefined ? [] : { source, name, hasCommand };
+      return source === undefined || name === "" ? [] : { source, name, hasCommand };
     });
     const template = standInTemplate(templateOf(view, service), nodeId, mounted);
-    standIns.push({ service, template, commands: [command] });
+    standIns.push({
+      service,
+      template: purpose === "verify" ? forVerification(template) : template,
+      commands: [command],
+    });
   }
   return standIns;
 }
@@ -98,6 +102,7 @@ function sourceOf(
 ): string | undefined {
   const [volume, node] = [findVolume(view, key), view.node(nodeId)];
   if (volume === undefined || node === undefined) return undefined;
+  if (volume.policy?.distributed) return volume.policy.distributed.source;
   const { slot = 1 } = usersOf(view, volume).find((one) => one.service.id === service.id) ?? {};
   return sourcesOf(view, service).find(
     (source) => mountedName(source, { service, slot }, node) === volume.name,

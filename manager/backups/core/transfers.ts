@@ -1,13 +1,28 @@
 /** What goes to the repository, and what comes from it. */
+import type { Mount } from "../../../shared/docker-api/mount.js";
+import type { TaskId } from "../../../shared/model/ids.js";
 import type { Snapshot } from "../../../shared/records/backups.js";
+
+/** Replicated or shared data, as a task or a node reaches it. `share` is the mount of the service. */
+export type LiveData =
+  | { readonly content: "dump"; readonly taskId: TaskId }
+  | { readonly content: "files"; readonly name: string; readonly share: Mount };
+
+export interface Overwrite {
+  readonly key: string;
+  readonly snapshot: Snapshot;
+  readonly target: LiveData;
+}
 
 export interface Upload {
   /** The key of the volume, or `CLUSTER_BACKUP`. */
   readonly key: string;
   /** A dump is that of the volume's policy. The state includes the cluster's images. */
   readonly source:
-    | { readonly content: "files"; readonly name: string }
-    | { readonly content: "dump" | "state" };
+    | { readonly content: "files"; readonly name: string; readonly share?: Mount }
+    | { readonly content: "dump" | "state"; readonly taskId?: TaskId };
+  /** Otherwise an empty dump, or a share without files, is a failure. */
+  readonly mayBeEmpty?: boolean;
   /** The time of the snapshot, in whole seconds. */
   readonly atMs: number;
   readonly lineage: string;
@@ -25,6 +40,6 @@ export interface Uploaded {
 export interface Download {
   readonly key: string;
   readonly snapshot: Snapshot;
-  /** The name of an empty volume on the job's node. */
+  /** The name of an empty volume on the job's node. Empty if the verification needs none. */
   readonly into: string;
 }

@@ -47,7 +47,7 @@ export function planBackup(run: Run): Step {
 }
 
 function prepare(run: Run): Step {
-  const { atMs, operation, view } = run;
+  const { operation, view } = run;
   const stopped = operation.volumes.filter((key) => stopLimitOf(view, key) !== undefined);
   checkParts(run);
   const step =
@@ -56,12 +56,17 @@ function prepare(run: Run): Step {
     planParts(run, () => stopped.map((key) => ({ key }))) ??
     copyParts(run);
   if (step !== undefined) return step;
+  return change({ operation: { ...operation, momentMs: newMomentMs(run) } });
+}
+
+/** A whole second at which none of the volumes has a backup. */
+export function newMomentMs({ atMs, operation, view }: Run): number {
   const taken = new Set(
     operation.volumes.flatMap((key) => backupLogOf(view, key).snapshots.map((one) => one.atMs)),
   );
   let momentMs = atMs - (atMs % SECOND_MS);
   while (taken.has(momentMs)) momentMs += SECOND_MS;
-  return change({ operation: { ...operation, momentMs } });
+  return momentMs;
 }
 
 function copyWhileStopped(run: Run): Step | undefined {
@@ -79,7 +84,7 @@ function copyWhileStopped(run: Run): Step | undefined {
 }
 
 function upload(run: Run, key: string, atMs: number): Step | undefined {
-  const { nodeId, operation, results, view } = run;
+  const { nodeId, operation, results } = run;
   const name = `upload ${key}`;
   if (!results.has(name)) {
     // An operator can set the schedule that has taken this volume along.
@@ -92,10 +97,16 @@ function upload(run: Run, key: string, atMs: number): Step | undefined {
       upload: { key, atMs, isByOperator, ...contentOf(run, key) },
     });
   }
+  return rejectIncomplete(run, key, name);
+}
+
+/** @param name that of the upload's step */
+export function rejectIncomplete(run: Run, key: string, name: string): Step | undefined {
+  const { results, view } = run;
   const { uploaded } = results.get(name) ?? {};
   if (uploaded?.incomplete === undefined) return undefined;
   const log = backupLogOf(view, key);
-  return changeOnce(run, `reject ${key}`, () => ({
+  return changeOnce(run, `reject ${name}`, () => ({
     logs: [[key, { ...log, incomplete: [...log.incomplete, uploaded.id] }]],
   }));
 }

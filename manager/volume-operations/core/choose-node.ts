@@ -8,9 +8,15 @@ import type { VolumeOperation } from "../../../shared/records/volume-operation.j
 import type { StoreView } from "../../store/core/view.js";
 import { currentCopy } from "../../volumes/core/current-copy.js";
 import { isNumbered, parseSlot, taskMounts } from "../../volumes/core/mounts.js";
-import { operationOf, policyOf, volumesNamed } from "../../volumes/core/read-volumes.js";
+import {
+  findDistributed,
+  operationOf,
+  policyOf,
+  volumesNamed,
+} from "../../volumes/core/read-volumes.js";
 import { usersOf } from "../../volumes/core/volume-users.js";
 import { homeOf, reports, requireHome, tasksOfUser, volumeOf } from "./copies.js";
+import { eligibleNodes } from "./distributed/access.js";
 import { constraintObstacle, imageObstacle, isBoundFor, roomObstacle } from "./service-fit.js";
 import { fail } from "./step.js";
 
@@ -47,6 +53,9 @@ export function chooseNode(view: StoreView, intent: Intent): NodeId {
     );
     return firstFit(nodes, resticObstacle, "no node can run restic");
   }
+  const data = findDistributed(view, key);
+  if (data !== undefined && intent.nodeId === undefined)
+    return firstFit(eligibleNodes(view, data), orderObstacle, `no node can verify ${key}`);
   if (intent.operation === "backup") {
     const home = requireHome(view, volumeOf(view, key));
     const stops = intent.volumes.some((one) => stopLimitOf(view, one) !== undefined);

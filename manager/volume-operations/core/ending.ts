@@ -1,5 +1,5 @@
 /** The end of an operation: its record goes, and its result enters the history of each of its volumes. */
-import type { EndedOperation } from "../../../shared/records/volume-operation.js";
+import type { EndedOperation, VolumeOperation } from "../../../shared/records/volume-operation.js";
 import { backupLogOf, nodeOfCopy } from "../../volumes/core/read-volumes.js";
 import { findCopy } from "./copies.js";
 import { change, type ChangeStep, type Run } from "./step.js";
@@ -11,17 +11,33 @@ export function end(
   result: EndedOperation["result"],
   message: string | ((key: string) => string),
 ): ChangeStep {
-  const { by, committed, id, operation, startedAtMs, volumes } = run.operation;
+  const { by, id, operation, startedAtMs, volumes } = run.operation;
   const logs = volumes.map((key) => {
     const own = typeof message === "string" ? message : message(key);
     // Whatever ends it late, such as a cancellation, the user must learn that the volume is replaced.
-    const text = result === "failed" && committed ? describeUnfinished(run, own) : own;
+    const text = result === "failed" ? describeFailure(run, own) : own;
     const ended = { id, operation, by, startedAtMs, endedAtMs: run.atMs, result, message: text };
     const log = backupLogOf(run.view, key);
     const history = [ended, ...log.history];
     return [key, { ...log, history }] as const;
   });
   return change({ ended: run.operation, logs });
+}
+
+function describeFailure(run: Ending, problem: string): string {
+  const { committed, overwrite } = run.operation;
+  if (overwrite === undefined) return committed ? describeUnfinished(run, problem) : problem;
+  const state =
+    overwrite.done === undefined
+      ? `${problem}; the data may be partly restored`
+      : `${overwrite.done}, but ${problem}`;
+  return state + describeKept(run.operation);
+}
+
+/** The end of the result of an operation that has overwritten replicated or shared data. */
+export function describeKept({ overwrite: { keptId } = {}, volumes }: VolumeOperation): string {
+  if (keptId === undefined) return "";
+  return `; the former content is in backup ${keptId} (to return to it: \`skep volume revert --copy ${keptId} ${volumes.join()}\`)`;
 }
 
 /** For an operation that has replaced the current copies, and then met a problem. */

@@ -1,4 +1,5 @@
 /** Bounds what a record remembers, because it is written whole, and a group's records in one command. */
+import { isKeptBackup } from "../../../shared/model/backup.js";
 import type { BackupLog, Snapshot } from "../../../shared/records/backups.js";
 
 /** One command holds so many records of the full size. */
@@ -37,7 +38,8 @@ export function withSnapshots(
   const snapshots = all
     .filter((one, at) => at < limit || needed.has(one) || one.check === "failed")
     .slice(0, 2 * SNAPSHOTS_MAX);
-  return { ...log, snapshots, ...(snapshots[0] && { lastGoodMs: snapshots[0].atMs }) };
+  const last = snapshots.find((one) => !isKeptBackup(one));
+  return { ...log, snapshots, ...(last && { lastGoodMs: last.atMs }) };
 }
 
 /** One for each lineage. */

@@ -1,5 +1,6 @@
 /** Chooses the backups to read. Those that one operation took of a group have one time: they are a moment. */
 import { SECOND_MS } from "../../../shared/core/time.js";
+import { isKeptBackup } from "../../../shared/model/backup.js";
 import type { Snapshot } from "../../../shared/records/backups.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import { describeSnapshot } from "../../backups/core/snapshots.js";
@@ -33,7 +34,7 @@ export function chooseBackups(
   const { snapshotId, untilMs = Infinity, volumes, named = volumes } = intent;
   const members = volumes.flatMap((key) => {
     const volume = volumeOf(view, key);
-    const all = snapshotsOf(key);
+    const all = snapshotsOf(key).filter((one) => snapshotId !== undefined || !isKeptBackup(one));
     const own = snapshotId === undefined && untilMs === Infinity ? ofLineage(volume, all) : [];
     const id = key === firstKey(intent) ? snapshotId : undefined;
     // Times are shown in whole seconds, and one that was shown must select its backup.
@@ -106,6 +107,7 @@ export function backupWarnings(backups: readonly Backup[]): string[] {
 
 /** Those of the current copy's lineage, or without such a copy, of the newest backup's. */
 export function ofLineage(volume: Volume, snapshots: readonly Snapshot[]): readonly Snapshot[] {
-  const own = currentCopy(volume)?.lineage ?? snapshots[0]?.lineage ?? "";
+  const copy = volume.policy?.distributed ? undefined : currentCopy(volume);
+  const own = (copy ?? snapshots.find((one) => !isKeptBackup(one)))?.lineage ?? "";
   return snapshots.filter(({ lineage = "" }) => lineage === own);
 }

@@ -11,11 +11,15 @@ import { findRecord } from "../../records/core/read-records.js";
 import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { epochOf } from "../../store/core/epoch.js";
 import { isReadableByManagers } from "../../store/core/manager-formats.js";
-import { allOperations, policyOf } from "../../volumes/core/read-volumes.js";
+import { allOperations, findDistributed, policyOf } from "../../volumes/core/read-volumes.js";
 import { planBackup } from "./back-up.js";
-import { chooseNode } from "./choose-node.js";
+import { chooseNode, firstKey } from "./choose-node.js";
 import { planCopies } from "./clean-up.js";
 import { untilConnected } from "./copies.js";
+import { planAttempt } from "./distributed/attempt.js";
+import { planDistributedBackup } from "./distributed/back-up.js";
+import { planHolders } from "./distributed/content.js";
+import { planDistributedRestore } from "./distributed/restore.js";
 import { end } from "./ending.js";
 import { planFailback } from "./failback.js";
 import { planHandover } from "./handover.js";
@@ -36,6 +40,7 @@ const PLANS = {
   schedule: planSchedule,
   recovery: (now: Situation, key: string) => planRecovery(now, key) ?? planFailback(now, key),
   copies: planCopies,
+  holders: planHolders,
 };
 
 /** The id of an operation, or the key of a volume, follows the slash. */
@@ -73,9 +78,19 @@ function advance(now: Situation, operation: VolumeOperation): Step {
     fail("the cluster was restored, or lost its quorum, before the result was known");
   }
   if (committed && nodeId) return planHandover({ ...now, operation, nodeId }, committed);
-  if (nodeId === undefined || !now.results.has("begin")) return begin(now, operation);
+  if (!now.results.has("begin")) return begin(now, operation);
+  const limit = {
+    from: "begin",
+    limitMs: limitOf(now, operation),
+    what: `the ${operationNoun(kind)}`,
+  };
+  if (operation.access !== undefined) {
+    const plan = kind === "backup" ? planDistributedBackup : planDistributedRestore;
+    return within(now, limit, () => planAttempt(now, operation, plan));
+  }
+  if (nodeId === undefined) return begin(now, operation);
+  if (needsAccess(now, operation)) fail("its policy has changed");
   const run = { ...now, operation, nodeId };
-  const limit = { from: "begin", limitMs: limitOf(run), what: `the ${operationNoun(kind)}` };
   return within(run, limit, () => untilConnected(run, nodeId) ?? planKind(run));
 }
 
@@ -97,13 +112,19 @@ function planKind(run: Run): Step {
 
 /** A new leader first ends the former one's stop. A move goes on with what has been copied. */
 function begin(now: Situation, stored: VolumeOperation): Step {
+  // No task may start on data that is half overwritten.
+  if (stored.overwrite !== undefined) return { kind: "change", name: "begin" };
   const { claimed: _claimed, momentMs: _moment, parts, pruning: _pruning, stop, ...rest } = stored;
   const operation = { ...rest, ...(parts && stored.operation === "move" && { parts }) };
   if (stop !== undefined) return change({ operation: { ...operation, step: "interrupted" } });
   const { attempts = 0 } = operation;
   if (attempts >= ATTEMPTS_MAX)
     fail(`it was interrupted ${ATTEMPTS_MAX} times by a change of leader`);
-  const nodeId = chooseNode(now.view, operation);
+  const { nodeId: _node, ...unplaced } = operation;
+  const place =
+    stored.access !== undefined || needsAccess(now, operation)
+      ? { access: { failures: [] } }
+      : { nodeId: chooseNode(now.view, operation) };
   if (attempts === 0 && operation.operation === "backup") {
     const running = allOperations(now.view).filter(
       (one) => one.operation === "backup" && one.attempts,
@@ -113,12 +134,20 @@ function begin(now: Situation, stored: VolumeOperation): Step {
   return {
     kind: "change",
     name: "begin",
-    operation: { ...operation, nodeId, attempts: attempts + 1 },
+    operation: { ...unplaced, ...place, attempts: attempts + 1 },
   };
 }
 
-function limitOf({ operation, view }: Run): number {
-  if (!isBackupOperation(operation.operation)) return Infinity;
+/** Whether it reads or writes distributed data, which a verification does not. */
+function needsAccess({ view }: Situation, operation: VolumeOperation): boolean {
+  const kinds = ["backup", "restore", "revert"];
+  return (
+    kinds.includes(operation.operation) && findDistributed(view, firstKey(operation)) !== undefined
+  );
+}
+
+function limitOf({ view }: Situation, operation: VolumeOperation): number {
+  if (!isBackupOperation(operation.operation) && !operation.access) return Infinity;
   const limits = operation.volumes.flatMap((key) => policyOf(view, key)?.policy.timeoutMs ?? []);
   return limits.length === 0 ? DEFAULT_BACKUP_TIMEOUT_MS : Math.max(...limits);
 }

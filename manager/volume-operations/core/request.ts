@@ -15,14 +15,16 @@ import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import {
   backupLogOf,
+  findDistributed,
   findVolume,
   operationOf,
   policyOf,
   repositoryFacts,
 } from "../../volumes/core/read-volumes.js";
 import { groupOf } from "../../volumes/core/volume-group.js";
-import { chooseNode, type Intent } from "./choose-node.js";
+import { chooseNode, firstKey, type Intent } from "./choose-node.js";
 import { homeOf, volumeOf } from "./copies.js";
+import { checkDistributed, distributedWarnings } from "./distributed/request.js";
 import { isVolumeKey } from "./listing.js";
 import { type Backup, backupWarnings, chooseBackups } from "./moments.js";
 import {
@@ -37,6 +39,7 @@ import { fail, type Situation } from "./step.js";
 export interface OperationRequest extends Pick<
   VolumeOperation,
   | "copy"
+  | "discardsCurrent"
   | "ignoresMinimum"
   | "isByOperator"
   | "mayStop"
@@ -74,8 +77,16 @@ export function previewOperation(view: StoreView, request: OperationRequest): Pr
       `a ${operationNoun(running.operation)} of ${key} is running (${running.step}): wait for it, or end it with \`skep backup cancel ${key}\``,
     );
   }
-  if (kind === "backup" || volumes.includes(CLUSTER_BACKUP)) return { volumes, warnings: [] };
   const asked: Intent = { ...request, by: "user", named: [...request.volumes], volumes };
+  const data = findDistributed(view, firstKey(asked));
+  if (data !== undefined && kind !== "verify") {
+    const chosen = kind === "restore" ? (recordedBackups(view, asked) ?? []) : [];
+    return {
+      volumes,
+      warnings: [...backupWarnings(chosen), ...distributedWarnings(view, data, request)],
+    };
+  }
+  if (kind === "backup" || volumes.includes(CLUSTER_BACKUP)) return { volumes, warnings: [] };
   const kept = kind === "revert" ? keptSources(view, asked) : undefined;
   const nodeId = chooseNode(view, { ...asked, ...(kept && { nodeId: kept.nodeId }) });
   const intent = { ...asked, nodeId };
@@ -152,6 +163,7 @@ function checkRequest(view: StoreView, request: OperationRequest): void {
       throw new InvalidArgumentError(`${JSON.stringify(key)} is not the name of a volume`);
     if (!isBackupOperation(request.operation) && !findVolume(view, key))
       throw new NotFoundError("volume", key);
+    checkDistributed(view, key, request);
     if (operation === "backup" && policyOf(view, key) === undefined)
       fail(
         `volume ${key} has no backup policy: give it x-backup in the Compose file, or give its service the label skep.backup.${volumeOf(view, key).name}.schedule`,

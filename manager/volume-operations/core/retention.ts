@@ -1,6 +1,6 @@
 /** Removes old backups. That locks the repository, so the last backup to finish does it for all. */
 import { SECOND_MS } from "../../../shared/core/time.js";
-import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import { CLUSTER_BACKUP, isKeptBackup } from "../../../shared/model/backup.js";
 import type { Snapshot } from "../../../shared/records/backups.js";
 import {
   allOperations,
@@ -89,7 +89,9 @@ function removable(run: Run, key: string, expired: readonly string[]): readonly 
     newestMoment(usable.filter(({ length }) => length > 0)),
     ...[...verified, ...possiblyVerified(run, key)].map(({ atMs }) => atMs),
   ]);
-  const kept = new Set(snapshots.filter(({ atMs }) => moments.has(atMs)).map(({ id }) => id));
+  const kept = new Set(
+    snapshots.filter((one) => moments.has(one.atMs) || isKeptBackup(one)).map(({ id }) => id),
+  );
   return expired.filter((id) => !kept.has(id));
 }
 

@@ -60,6 +60,7 @@ export function isOverdue(log: BackupLog, { schedule }: BackupPolicy, atMs: numb
 export function policyInEffect(view: StoreView, key: string): OwnedPolicy | undefined {
   const volume = volumeOf(view, key);
   const isGivenUp =
+    volume.policy?.distributed === undefined &&
     volume.copies.every(({ role }) => role !== "current") &&
     volumesNamed(view, volume.name).length > 1 &&
     slotsOf(view, [volume]).every(({ slot }) => typeof slot !== "number" && !view.node(slot));

@@ -9,7 +9,7 @@ import type { BackupLog, RepositoryFacts } from "../../../shared/records/backups
 import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import type { Snapshots } from "../../backups/core/snapshots.js";
-import type { Download, Upload, Uploaded } from "../../backups/core/transfers.js";
+import type { Download, Overwrite, Upload, Uploaded } from "../../backups/core/transfers.js";
 import { formatDuration } from "../../orchestration/explain/core/format-duration.js";
 import type { StoreView } from "../../store/core/view.js";
 
@@ -62,6 +62,7 @@ export type Call =
   | { readonly kind: "set-up" | "list" }
   | { readonly kind: "upload"; readonly upload: Upload }
   | { readonly kind: "download" | "verify"; readonly downloads: readonly Download[] }
+  | { readonly kind: "overwrite"; readonly overwrite: Overwrite }
   | { readonly kind: "expired"; readonly key: string; readonly keep: readonly string[] }
   | { readonly kind: "forget"; readonly ids: readonly string[] };
 

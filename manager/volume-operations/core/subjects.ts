@@ -46,5 +46,5 @@ export function followsEveryCommit(subject: Subject): boolean {
 }
 
 function subjectsOfVolume(key: string): Subject[] {
-  return [`copies/${key}`, `recovery/${key}`, `schedule/${key}`];
+  return [`copies/${key}`, `holders/${key}`, `recovery/${key}`, `schedule/${key}`];
 }

@@ -1,5 +1,5 @@
 /** Verifies the backups that a restore would choose, by restoring them where they do no harm. */
-import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import { CLUSTER_BACKUP, REPLICATED_SUFFIX } from "../../../shared/model/backup.js";
 import type { Snapshot } from "../../../shared/records/backups.js";
 import { describeSnapshot } from "../../backups/core/snapshots.js";
 import { backupLogOf, policyOf } from "../../volumes/core/read-volumes.js";
@@ -17,7 +17,8 @@ export function planVerification(run: Run): Step {
   if (reading !== undefined) return reading;
   const choose = (): readonly Backup[] =>
     chooseBackups(view, operation, listedSnapshots(run, "list"));
-  if (firstKey(operation) !== CLUSTER_BACKUP)
+  // The dump of replicated data is loaded into anonymous volumes, which go with their container.
+  if (firstKey(operation) !== CLUSTER_BACKUP && !firstKey(operation).endsWith(REPLICATED_SUFFIX))
     return (
       planParts(run, choose) ?? downloadParts(run, "verify") ?? conclude(run, downloadsOf(run))
     );

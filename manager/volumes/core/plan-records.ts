@@ -28,7 +28,9 @@ export function planRecords(view: StoreView, name: string, atMs: number): Record
   const leftMs = ({ backups }: Volume): number =>
     (backups.history[0]?.endedAtMs ?? -Infinity) + HISTORY_MS - atMs;
   const empty = all.filter(
-    (volume) => !holdsSomething(view, volume) && (volume.policy === undefined || all.length > 1),
+    (volume) =>
+      !holdsSomething(view, volume) &&
+      (volume.policy === undefined || (all.length > 1 && !volume.policy.distributed)),
   );
   const removed = new Set(empty.filter((volume) => leftMs(volume) <= 0));
   return {
@@ -46,7 +48,7 @@ function holdsSomething(view: StoreView, volume: Volume): boolean {
   return (
     copies.some(({ nodeId }) => view.node(nodeId) !== undefined) ||
     mayHaveBackups(view, volume) ||
-    backups.incomplete.length > 0 ||
+    backups.snapshots.length + backups.incomplete.length > 0 ||
     operationOf(view, key) !== undefined ||
     (copies.length > 0 &&
       slots.some((slot) => isNumbered(slot) && userOfSlot(view, slot) !== undefined))

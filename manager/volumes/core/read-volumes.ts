@@ -1,5 +1,9 @@
 /** Reads the records of volumes, of their operations and of the repository. Volumes include the latest reports of nodes. */
-import { CLUSTER_BACKUP, type RepositorySettings } from "../../../shared/model/backup.js";
+import {
+  CLUSTER_BACKUP,
+  REPLICATED_SUFFIX,
+  type RepositorySettings,
+} from "../../../shared/model/backup.js";
 import { type BackupPolicy, parseBackupPolicy } from "../../../shared/model/backup-policy.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { Service } from "../../../shared/model/service.js";
@@ -62,6 +66,30 @@ export function policyOf(view: StoreView, key: string): OwnedPolicy | undefined 
   if (policy === undefined) return undefined;
   const service = view.service(policy.serviceId);
   return { policy: parseBackupPolicy(policy.settings), ...(service && { service }) };
+}
+
+export interface DistributedData {
+  readonly kind: "replicated" | "shared";
+  readonly volume: Volume;
+  readonly service: Service;
+  /** The name as the service's mount has it. */
+  readonly source: string;
+}
+
+/** Undefined unless the key is that of replicated or shared data with a policy. */
+export function findDistributed(view: StoreView, key: string): DistributedData | undefined {
+  const volume = findVolume(view, key);
+  if (volume?.policy?.distributed === undefined) return undefined;
+  const service = view.service(volume.policy.serviceId);
+  return service && { ...volume.policy.distributed, volume, service };
+}
+
+/** The key of the backups that a user means: any name of replicated data stands for the whole. */
+export function backupKeyOf(view: StoreView, reference: string): string {
+  const { backups = NO_BACKUPS, memberOf, policy } = findVolume(view, reference) ?? {};
+  const hasOwn = policy !== undefined || backups.snapshots.length > 0;
+  const whole = hasOwn ? undefined : findVolume(view, reference + REPLICATED_SUFFIX);
+  return memberOf ?? whole?.key ?? reference;
 }
 
 /** @throws InvalidArgumentError */

@@ -30,6 +30,8 @@ export interface VolumeInput {
   readonly reports: readonly Report[];
   /** Those that mount the name, without placeholders. */
   readonly services: readonly Service[];
+  /** The policy of the replicated or shared data that has the name as its key. */
+  readonly distributed?: Volume["policy"];
   /** The keys of the volumes that are in an operation, which alone changes their current copies. */
   readonly busy: ReadonlySet<string>;
 }
@@ -70,12 +72,13 @@ class Reconciliation {
   }
 
   run(): readonly Volume[] {
-    const { name, reports, services } = this.#input;
+    const { distributed, name, reports, services } = this.#input;
     const copies = [...this.#volumes.values()].flatMap((volume) => volume.copies);
     const { reportOfCopy, unknown } = matchReports(this.#view, copies, reports);
     for (const volume of this.#volumes.values()) this.#follow(volume, reportOfCopy);
     if (this.#volumes.size === 0 && services.some((one) => declaredPolicy(one, name) !== undefined))
       this.#create("");
+    if (distributed && !this.#volumes.has(name)) this.#create("");
     const strays = new Set(unknown);
     for (const report of unknown.toSorted((a, b) => this.#rank(b) - this.#rank(a)))
       if (this.#adoptBySlots(report)) strays.delete(report);
@@ -86,6 +89,7 @@ class Reconciliation {
     for (const [slot, { key }] of this.#ofSlot) slots.add(key, slot);
     return [...this.#volumes.values()]
       .map((volume) => this.#finish({ ...volume, slots: slots.get(volume.key).sort() }))
+      .map((one) => (distributed && one.key === name ? { ...one, policy: distributed } : one))
       .sort((a, b) => (a.key < b.key ? -1 : 1));
   }
 
@@ -189,12 +193,12 @@ class Reconciliation {
   }
 
   #adopt(volume: Draft, report: Report): void {
-    const { busy, isTakenOver, name } = this.#input;
+    const { busy, distributed, isTakenOver, name } = this.#input;
     const copy = { ...copyOfReport(report), ...(isTakenOver && { lineage: "" }) };
     if (report.name !== name) {
       // A node can report a scratch copy after its operation has failed.
       const current = currentCopy(volume);
-      const isSettled = current !== undefined && current.doubt === undefined;
+      const isSettled = current ? current.doubt === undefined : distributed !== undefined;
       if (isSettled && report.name === scratchName(name, copy.id)) copy.role = "scratch";
       volume.copies = [...volume.copies, copy];
       return;

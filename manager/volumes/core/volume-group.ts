@@ -12,6 +12,7 @@ import { usersOf, volumesOfUser } from "./volume-users.js";
 export function groupOf(view: StoreView, key: string): readonly Volume[] {
   const volume = findVolume(view, key);
   if (volume === undefined) return [];
+  if (volume.policy?.distributed) return [volume];
   const linked = view.index(LinkedVolumes).of(linksOf(view, volume));
   return linked.some((one) => one.key === key) ? linked : [...linked, volume].sort(byKey);
 }
@@ -48,7 +49,7 @@ function follow(view: StoreView, first: readonly Link[]): readonly Volume[] {
   const group = new Map<string, Volume>();
   for (const { volumes } of links.values()) {
     for (const other of volumes()) {
-      if (group.has(other.key)) continue;
+      if (group.has(other.key) || other.policy?.distributed) continue;
       group.set(other.key, other);
       for (const link of linksOf(view, other)) links.set(link.id, link);
     }

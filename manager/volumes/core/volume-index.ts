@@ -20,6 +20,7 @@ import type { StoreEvent } from "../../store/core/change.js";
 import { epochOf } from "../../store/core/epoch.js";
 import type { StateIndex } from "../../store/core/state-index.js";
 import type { StoreView } from "../../store/core/view.js";
+import { declaredSources, distributedPolicy } from "./distributed.js";
 import { Groups } from "./groups.js";
 import { hasPlaceholders, namesOfTask, parseSlot, sourcesOfName } from "./mounts.js";
 import { Namesakes } from "./namesakes.js";
@@ -41,6 +42,8 @@ export class VolumeIndex implements StateIndex {
   readonly #keysOfName = new Groups<string>();
   /** `SERVICE_ID/NUMBER` by the names that they mount, and all with placeholders under the empty name. */
   readonly #revisionsOfName = new Groups<string>();
+  /** The services with a policy for the name, whose data may be distributed. */
+  readonly #declarersOfName = new Groups<ServiceId>();
   readonly #keysOfNode = new Groups<string>();
   readonly #keysOfOwner = new Groups<string>();
   readonly #keysOfSlot = new Groups<string>();
@@ -57,6 +60,7 @@ export class VolumeIndex implements StateIndex {
     for (const node of view.nodes()) this.#editNode("add", node);
     for (const record of view.records()) this.#editRecord("add", record);
     for (const record of view.backups()) this.#editBackup("add", record);
+    for (const service of view.services()) this.#editService("add", service);
     for (const id of view.servicesWithTasks())
       for (const revision of view.revisions(id)) this.#editRevision("add", revision);
   }
@@ -75,6 +79,8 @@ export class VolumeIndex implements StateIndex {
     if (event.type === "record") edit(event, (how, one) => this.#editRecord(how, one));
     else if (event.type === "backup") edit(event, (how, one) => this.#editBackup(how, one));
     else if (event.type === "revision") edit(event, (how, one) => this.#editRevision(how, one));
+    else if (event.type === "service" && event.before?.frame !== event.after?.frame)
+      edit(event, (how, one) => this.#editService(how, one));
     else if (event.type === "node" && event.before?.description !== event.after?.description)
       edit(event, (how, one) => this.#editNode(how, one));
     if (this.#cache.size > 0)
@@ -88,6 +94,7 @@ export class VolumeIndex implements StateIndex {
       ...this.#nodesOfName.keys(),
       ...this.#keysOfName.keys(),
       ...this.#revisionsOfName.keys(),
+      ...this.#declarersOfName.keys(),
       ...earlier,
     ]);
     return [...names].filter((name) => name !== "" && name !== CLUSTER_BACKUP).sort();
@@ -109,6 +116,9 @@ export class VolumeIndex implements StateIndex {
       isTakenOver: earlier !== undefined,
       reports: this.#reports(name, stored),
       services,
+      distributed: this.declarersOf(name).flatMap(
+        (one) => distributedPolicy(view, one, name) ?? [],
+      )[0],
       busy: new Set(present.flatMap(({ volumes }) => volumes)),
     });
     const namesakes = new Namesakes(view, all);
@@ -141,6 +151,14 @@ export class VolumeIndex implements StateIndex {
     return this.#serviceIds([name])
       .flatMap((id) => this.#view.service(id) ?? [])
       .filter((service) => sourcesOfName(this.#view, name, service).includes(name));
+  }
+
+  /** Ordered by id. */
+  declarersOf(name: string): readonly Service[] {
+    return this.#declarersOfName
+      .get(name)
+      .sort()
+      .flatMap((id) => this.#view.service(id) ?? []);
   }
 
   /** The services of which any revision may mount one of the names. */
@@ -184,9 +202,10 @@ export class VolumeIndex implements StateIndex {
         event.before?.revision === event.after?.revision)
     )
       return [];
-    return both(event).flatMap(({ frame, id }) => [
-      ...this.#namesOfRevisions(this.#view.revisions(id)),
-      ...this.#keysOfOwner.get(frame.Name ?? "").map(nameOfKey),
+    return both(event).flatMap((service) => [
+      ...declaredSources(service).keys(),
+      ...this.#namesOfRevisions(this.#view.revisions(service.id)),
+      ...this.#keysOfOwner.get(service.frame.Name ?? "").map(nameOfKey),
     ]);
   }
 
@@ -235,6 +254,10 @@ export class VolumeIndex implements StateIndex {
   #editRevision(how: Edit, { number, serviceId, template }: Revision): void {
     for (const source of localVolumes(template))
       this.#revisionsOfName[how](hasPlaceholders(source) ? "" : source, `${serviceId}/${number}`);
+  }
+
+  #editService(how: Edit, service: Service): void {
+    for (const key of declaredSources(service).keys()) this.#declarersOfName[how](key, service.id);
   }
 
   #editBackup(how: Edit, record: BackupRecord): void {

@@ -3,6 +3,7 @@ import { backupPolicyOf, backupSettingsOf } from "../../../shared/model/backup-p
 import type { Service } from "../../../shared/model/service.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
+import { replicatedKey } from "./distributed.js";
 import { mountedName, sourcesOfName, userOfSlot } from "./mounts.js";
 import { currentNode, hasBackups } from "./volume-state.js";
 
@@ -12,9 +13,10 @@ type Policy = NonNullable<Volume["policy"]>;
 const validity = new WeakMap<Policy["settings"], boolean>();
 
 /** @param source the name as the service mounts it */
-export function declaredPolicy({ frame, id }: Service, source: string): Policy | undefined {
+export function declaredPolicy(service: Service, source: string): Policy | undefined {
+  const { frame, id } = service;
   const settings = backupSettingsOf(frame.Labels).get(source);
-  if (settings === undefined) return undefined;
+  if (settings === undefined || replicatedKey(service, source) !== undefined) return undefined;
   if (!validity.has(settings))
     validity.set(settings, backupPolicyOf(frame.Labels, source) !== undefined);
   return validity.get(settings) === true ? { settings, serviceId: id } : undefined;
@@ -23,11 +25,11 @@ export function declaredPolicy({ frame, id }: Service, source: string): Policy |
 /** @param services those that mount a volume of this name, without placeholders */
 export function withPolicy(
   view: StoreView,
-  { policy: former, ...volume }: Volume,
+  { memberOf: _, policy: former, ...volume }: Volume,
   services: readonly Service[],
 ): Volume {
   const node = currentNode(view, volume);
-  const mounts = volume.slots
+  const uses = volume.slots
     .flatMap((slot) => userOfSlot(view, slot) ?? [])
     .flatMap((user) =>
       sourcesOfName(view, volume.name, user.service)
@@ -35,8 +37,13 @@ export function withPolicy(
           (source) =>
             (mountedName(source, user, node) ?? (node ? "" : volume.name)) === volume.name,
         )
-        .map((source) => declaredPolicy(user.service, source)),
+        .map((source) => ({ service: user.service, source })),
     );
+  const [memberOf] = (
+    uses.length > 0 ? uses : services.map((service) => ({ service, source: volume.name }))
+  ).flatMap(({ service, source }) => replicatedKey(service, source) ?? []);
+  if (memberOf !== undefined) return { ...volume, memberOf };
+  const mounts = uses.map(({ service, source }) => declaredPolicy(service, source));
   const isMain = volume.key === volume.name || hasBackups(volume);
   // A dump runs in a task of the service that declares it, so it cannot cover the copies of other services.
   const ofName = services
@@ -48,6 +55,7 @@ export function withPolicy(
   const declared = own.length > 0 ? own : ofName;
   const survives =
     former !== undefined &&
+    former.distributed === undefined &&
     view.service(former.serviceId) === undefined &&
     mounts.length + services.length > 0;
   const policy =

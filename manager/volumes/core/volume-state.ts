@@ -1,5 +1,5 @@
 /** What a record says about the content of its volume. */
-import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import { CLUSTER_BACKUP, REPLICATED_SUFFIX } from "../../../shared/model/backup.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { BackupLog } from "../../../shared/records/backups.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
@@ -10,7 +10,9 @@ import { currentCopy } from "./current-copy.js";
 
 export const NO_BACKUPS: BackupLog = { snapshots: [], incomplete: [], history: [] };
 
+/** The record of replicated data is no namesake of its members' volumes, and no task can mount its name. */
 export function nameOfKey(key: string): string {
+  if (key.endsWith(REPLICATED_SUFFIX)) return key;
   return key.split("@", 1)[0] ?? key;
 }
 
@@ -19,7 +21,9 @@ export function emptyVolume(view: StoreView, key: string): Volume {
   return { key, name: nameOfKey(key), epoch: epochOf(view), ...facts };
 }
 
-export function hasBackups({ backups }: Pick<Volume, "backups">): boolean {
+/** Those from before a volume became a member do not count, because the other members refill it. */
+export function hasBackups({ backups, memberOf }: Pick<Volume, "backups" | "memberOf">): boolean {
+  if (memberOf !== undefined) return false;
   return backups.lastGoodMs !== undefined || backups.snapshots.length > 0;
 }
 

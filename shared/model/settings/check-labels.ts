@@ -17,6 +17,7 @@ export const WARNINGS_MAX = 10;
 const HOW_TO_LABEL: Partial<Record<LabelPlace, string>> = {
   service: "--label, or deploy.labels in a Compose file",
   container: "--container-label, or labels in a Compose file",
+  volume: "volume-label in --mount, or x-shared in a Compose file",
   cluster: "skep router update",
   node: "skep node update --label-add",
 };

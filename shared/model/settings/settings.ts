@@ -16,7 +16,7 @@ import { READY } from "./table/ready.js";
 import { ROUTE } from "./table/route.js";
 import { ROUTER } from "./table/router.js";
 import { CRONJOB, SCHEDULE } from "./table/schedule.js";
-import { VOLUMES } from "./table/volumes.js";
+import { SHARED, VOLUMES } from "./table/volumes.js";
 
 export const GROUPS: readonly Group[] = [
   ROUTE,
@@ -28,6 +28,7 @@ export const GROUPS: readonly Group[] = [
   AVAILABILITY,
   PUBLISH,
   VOLUMES,
+  SHARED,
   BACKUP,
   OPTION,
   ROUTER,

@@ -61,6 +61,8 @@ export interface Happenings {
   diskLost: [host: string, readonly Copy[]];
   downloaded: [Backup, operationId: string];
   verified: [Backup, operationId: string];
+  /** A restore begins to overwrite this content of replicated or shared data. */
+  overwriting: [Backup, former: Content, operationId: string];
   forgotten: [Backup];
   /** Only an operation of a user has a request. */
   began: [VolumeOperation, OperationRequest | undefined];

@@ -53,6 +53,15 @@ export const REQUESTS: Events = {
   update: ({ random, user, world }) => user.forceUpdate(pick(random, world.view.services()).id),
 };
 
+export const DISTRIBUTED_REQUESTS: Events = {
+  ...REQUESTS,
+  restore: request("restore", hasBackups),
+  "restore by id": request("restore", hasBackups, ({ backups }, { random }) => ({
+    snapshotId: pick(random, backups.snapshots).id,
+  })),
+  revert: request("revert", ({ content }) => content?.keptId !== undefined),
+};
+
 export const OUTAGES: Events = {
   ...Object.fromEntries(
     [

@@ -6,11 +6,18 @@ import { pick } from "../pick.js";
 import type { Violation } from "../whole/check-context.js";
 import { consensusPlanOf } from "../whole/consensus-plan.js";
 import { hasMinimums } from "../whole/minimums.js";
-import { DISASTERS, type Events, NODE_CHANGES, OUTAGES, REQUESTS } from "./random-events.js";
+import {
+  DISASTERS,
+  DISTRIBUTED_REQUESTS,
+  type Events,
+  NODE_CHANGES,
+  OUTAGES,
+  REQUESTS,
+} from "./random-events.js";
 import { closeScene, openScene, type Scene } from "./scene.js";
 import { trace } from "./trace.js";
 import type { VolumeHost } from "./volume-host.js";
-import { type WorkloadName, WORKLOADS } from "./workloads.js";
+import { FIRST_DISTRIBUTED_SEED, type WorkloadName, workloadOf, WORKLOADS } from "./workloads.js";
 import { World } from "./world.js";
 
 export interface RunReport {
@@ -35,6 +42,7 @@ const PAUSE_MS_MAX = 5_000;
 export async function runSeed(seed: number, { only, print }: RunOptions = {}): Promise<RunReport> {
   const random = seededRandom(`volumes ${seed}/plan`);
   const hasDisasters = seed % 3 === 0;
+  const isDistributed = seed >= FIRST_DISTRIBUTED_SEED && !hasMinimums(seed);
   const raft = hasDisasters ? undefined : consensusPlanOf(seed)?.settings;
   const world = new World({
     seed: `volumes ${seed}`,
@@ -44,7 +52,9 @@ export async function runSeed(seed: number, { only, print }: RunOptions = {}): P
   });
   if (print !== undefined) trace(world, print);
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
-    (name) => (name === "quorum") === hasMinimums(seed),
+    (name) =>
+      (name === "quorum") === hasMinimums(seed) &&
+      (workloadOf(name).distributed !== undefined) === isDistributed,
   );
   const scene = await openScene(world, [
     ...new Set([names[seed % names.length]!, pick(random, names)]),
@@ -57,7 +67,12 @@ export async function runSeed(seed: number, { only, print }: RunOptions = {}): P
     ...(seed % 3 !== 1 && NODE_CHANGES),
     ...(hasDisasters && DISASTERS),
   };
-  await runEvents(scene, faults, random, only);
+  await runEvents(
+    scene,
+    { faults, requests: isDistributed ? DISTRIBUTED_REQUESTS : REQUESTS },
+    random,
+    only,
+  );
   await closeScene(scene);
   const { cluster, ended, violation } = world;
   const completed = ended
@@ -78,7 +93,7 @@ export function replayOf(seed: number): string {
 /** All faults are repaired when it returns. */
 async function runEvents(
   scene: Scene,
-  faults: Events,
+  { faults, requests }: Record<"faults" | "requests", Events>,
   plan: Random,
   only: RunOptions["only"],
 ): Promise<void> {
@@ -88,7 +103,7 @@ async function runEvents(
     const random = plan.fork(`event ${number}`);
     await world.advance(random.below(PAUSE_MS_MAX));
     if (world.violation !== undefined || only?.includes(number) === false) continue;
-    const [name, happen] = pick(random, Object.entries(random.below(5) < 3 ? REQUESTS : faults));
+    const [name, happen] = pick(random, Object.entries(random.below(5) < 3 ? requests : faults));
     const host = pickHost(scene, random);
     const repairWithin = (ms: number, repair: () => void): void => {
       const once = (): void => {

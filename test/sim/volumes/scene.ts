@@ -4,6 +4,7 @@ import { Administrator } from "./administrator.js";
 import { followAdvice, workloadsNeedingUser } from "./advice.js";
 import { CurrentCopies } from "./checks/current-copies.js";
 import { leftovers, servicesThatWait } from "./checks/deviations.js";
+import { checkDistributed } from "./checks/distributed-check.js";
 import { checkMinimums } from "./checks/minimum-check.js";
 import { checkMoments } from "./checks/moment-check.js";
 import { checkOutcomes } from "./checks/outcome-check.js";
@@ -34,6 +35,7 @@ export async function openScene(world: World, workloads: readonly WorkloadName[]
   checkRetention(world);
   checkRecoveries(world, current);
   checkOutcomes(world, current);
+  for (const name of workloads) checkDistributed(world, name);
   new StopCheck(world);
   const needingUser = workloadsNeedingUser(world);
   const user = new Administrator(world);

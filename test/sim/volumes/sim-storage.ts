@@ -8,6 +8,7 @@ import type {
   Upload,
   Uploaded,
 } from "../../../manager/backups/backup-storage.js";
+import type { Overwrite } from "../../../manager/backups/core/transfers.js";
 import { putRepository, readRepository } from "../../../manager/backups/repository.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { newId } from "../../../shared/model/ids.js";
@@ -21,6 +22,8 @@ export interface SimRepository {
   backups: readonly Backup[];
   /** That of the backups that are taken now. */
   quality: Backup["quality"];
+  /** Replicated and shared data, by the key of its backups. */
+  readonly live: Map<string, Content>;
   /** The operations that have a helper service. */
   readonly open: Set<string>;
   readonly events: EventEmitter<Happenings>;
@@ -61,7 +64,8 @@ export class SimStorage implements BackupStorage {
     const { atMs, key, lineage, source } = upload;
     const id = newId(this.#term.random).slice(0, 8);
     return this.#run(job, `upload ${id} ${JSON.stringify(upload)}`, async (call) => {
-      const content = read(call, upload);
+      checkTaskRuns(call, source);
+      const content = this.#repository.live.get(key) ?? read(call, upload);
       this.#uploads++;
       await call.transfer().finally(() => this.#uploads--);
       const { backups, quality } = this.#repository;
@@ -80,6 +84,20 @@ export class SimStorage implements BackupStorage {
   async download(job: StorageJob, downloads: readonly Download[]): Promise<void> {
     for (const backup of await this.#fetch(job, downloads))
       this.#repository.events.emit("downloaded", backup, job.operationId);
+  }
+
+  async overwrite(job: StorageJob, { key, snapshot, target }: Overwrite): Promise<void> {
+    const { events, live } = this.#repository;
+    const [backup] = await this.#fetch(job, [{ key, snapshot, into: "" }]);
+    await this.#run(job, `overwrite ${key}`, async (call) => {
+      checkTaskRuns(call, target);
+      events.emit("overwriting", backup!, live.get(key)!, job.operationId);
+      live.set(key, { root: `partial ${job.operationId}`, writes: [] });
+      await call.transfer();
+      checkTaskRuns(call, target);
+      live.set(key, { ...backup!.content, chosenBy: job.operationId });
+      events.emit("downloaded", backup!, job.operationId);
+    });
   }
 
   async verify(
@@ -132,7 +150,7 @@ export class SimStorage implements BackupStorage {
         await call.transfer();
         const backup = this.#repository.backups.find((one) => one.snapshot.id === snapshot.id);
         if (backup === undefined) throw new FailedPreconditionError(`no snapshot ${snapshot.id}`);
-        if (snapshot.content !== "state")
+        if (into !== "")
           call.host.overwrite(mounted(call, into), {
             ...backup.content,
             chosenBy: job.operationId,
@@ -159,6 +177,11 @@ export class SimStorage implements BackupStorage {
     await this.#calls.waitForNode(job.nodeId, job.signal);
     return await this.#calls.run(job.nodeId, what, job.signal, work);
   }
+}
+
+function checkTaskRuns({ host }: Call, source: Upload["source"]): void {
+  if ("taskId" in source && !host.running().some(({ taskId }) => taskId === source.taskId))
+    throw new FailedPreconditionError("the task has ended");
 }
 
 function read(call: Call, { key, source }: Upload): Content {

@@ -3,7 +3,11 @@ import type { EventEmitter } from "node:events";
 
 import type { ReportedVolumes } from "../../../shared/docker-api/node-spec.js";
 import { newId, type TaskId } from "../../../shared/model/ids.js";
-import { VOLUME_RESTORED_LABEL, VOLUME_SLOT_LABEL } from "../../../shared/model/local-volumes.js";
+import {
+  localVolumes,
+  VOLUME_RESTORED_LABEL,
+  VOLUME_SLOT_LABEL,
+} from "../../../shared/model/local-volumes.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
@@ -133,8 +137,8 @@ export class VolumeHost {
     const { serviceName: service, template } = run.template;
     const mounts = template.ContainerSpec?.Mounts ?? [];
     const labels = run.slot === 0 ? {} : { [VOLUME_SLOT_LABEL]: `${service}.${run.slot}` };
-    const copies = mounts
-      .map(({ Source = "" }) => Source.replace("{{.Task.Slot}}", String(run.slot)))
+    const copies = localVolumes(template)
+      .map((source) => source.replace("{{.Task.Slot}}", String(run.slot)))
       .map((name) => this.find(name) ?? this.create(name, newId(this.#context.random), labels));
     this.#containers.set(run.taskId, {
       taskId: run.taskId,

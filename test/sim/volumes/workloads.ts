@@ -6,7 +6,12 @@ export interface Workload {
   readonly services: readonly ServiceSpec[];
   /** What has volumes of its own. Absent: all tasks share them. */
   readonly owner?: "slot" | "host";
+  /** The key of its backups, if its data is replicated or shared. */
+  readonly distributed?: string;
 }
+
+/** The seeds from this one have the workloads with replicated and shared data. */
+export const FIRST_DISTRIBUTED_SEED = 100_000;
 
 export const STOP_LIMIT_MS = 12_000;
 export const RECOVER_AFTER_MS = 10_000;
@@ -17,8 +22,16 @@ const LIVE: Policy = { schedule: "@every 60s", keep: "1", check: "check" };
 const RECOVERED: Policy = { ...LIVE, recover_after: `${RECOVER_AFTER_MS}ms` };
 const STOPPED: Policy = { ...RECOVERED, keep: "2", stop: `${STOP_LIMIT_MS}ms` };
 const DUMPED: Policy = { ...RECOVERED, dump: "dump", load: "load", verify: "@every 100s" };
+const REPLICATED: Policy = {
+  ...LIVE,
+  replicated: "true",
+  dump: "dump",
+  load: "load",
+  verify: "@every 100s",
+};
 const NONE: Policy = {};
 
+const NFS = { VolumeOptions: { DriverConfig: { Options: { type: "nfs", device: ":/share" } } } };
 const TWO: ServiceSpec = { Mode: { Replicated: { Replicas: 2 } } };
 const TWO_OF_THREE: ServiceSpec = {
   Mode: { Replicated: { Replicas: 3 } },
@@ -59,6 +72,24 @@ export const WORKLOADS = {
     owner: "slot",
     services: [service("quorum", { "quorum-{{.Task.Slot}}": STOPPED }, TWO_OF_THREE)],
   },
+  members: {
+    owner: "slot",
+    distributed: "members@replicated",
+    services: [service("members", { members: REPLICATED }, APART)],
+  },
+  slots: {
+    owner: "slot",
+    distributed: "slots@replicated",
+    services: [service("slots", { "slots-{{.Task.Slot}}": REPLICATED }, TWO)],
+  },
+  share: {
+    distributed: "share",
+    services: [
+      service("share", { share: LIVE }, TWO),
+      service("share-agent", { share: NONE }, { Mode: { Global: {} } }),
+      service("share-sweep", { share: NONE }, SCHEDULED),
+    ],
+  },
 } as const satisfies Record<string, Workload>;
 
 export type WorkloadName = keyof typeof WORKLOADS;
@@ -88,7 +119,14 @@ function service(
   );
   const ReadOnly = Name.endsWith("-reader");
   const Mounts = Object.keys(volumes).map(
-    (Source, i) => ({ Type: "volume", Source, Target: `/${i}`, ReadOnly }) as const,
+    (Source, i) =>
+      ({
+        Type: "volume",
+        Source,
+        Target: `/${i}`,
+        ReadOnly,
+        ...(Source === "share" && NFS),
+      }) as const,
   );
   const Image = (more.Mode?.ReplicatedJob ?? more.Mode?.GlobalJob) === undefined ? "server" : "job";
   return {

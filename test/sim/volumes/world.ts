@@ -32,6 +32,7 @@ export class World {
   readonly repository: SimRepository = {
     backups: [],
     quality: "good",
+    live: new Map(),
     open: new Set(),
     events: this.events,
   };

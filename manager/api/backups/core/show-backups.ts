@@ -9,6 +9,7 @@ import { operationNoun } from "../../../../shared/model/operation-noun.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import type { BackupLog } from "../../../../shared/records/backups.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { contentDoubt } from "../../../volume-operations/core/distributed/content.js";
 import { recoveryOf } from "../../../volume-operations/core/recovery.js";
 import {
   isOverdue,
@@ -18,6 +19,7 @@ import {
 import {
   allVolumes,
   backupLogOf,
+  findDistributed,
   operationOf,
   policyOf,
   repositoryFacts,
@@ -60,6 +62,8 @@ function showStatus(view: StoreView, key: string, atMs: number): BackupStatus {
   const recovery =
     hasRepository && policy?.recoverAfterMs !== undefined ? recoveryOf(view, key) : undefined;
   const running = runningOn(view, key);
+  const data = running ? undefined : findDistributed(view, key);
+  const doubt = data && contentDoubt(view, data);
   return {
     Name: key,
     ...(key !== CLUSTER_BACKUP && { Group: groupOf(view, key).map((member) => member.key) }),
@@ -72,7 +76,8 @@ function showStatus(view: StoreView, key: string, atMs: number): BackupStatus {
     Problems: [
       ...(policy && !hasRepository ? [NO_REPOSITORY] : []),
       ...(Overdue ? ["the backup is overdue"] : []),
-      ...failuresOf(log),
+      ...(doubt === undefined ? [] : [doubt]),
+      ...failuresOf(log).filter((failure) => doubt === undefined || !failure.endsWith(doubt)),
       ...(recovery?.kind === "waits" ? [`a recovery cannot begin: ${recovery.reason}`] : []),
     ],
     ...(running && { Running: showRunning(running) }),

@@ -12,6 +12,7 @@ import {
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { hasFailed } from "../../../../shared/model/release.js";
 import { isJob, serviceName } from "../../../../shared/model/service.js";
+import { sharedVolumes } from "../../../../shared/model/shared-volumes.js";
 import { releasesOf } from "../../../releases/core/read-releases.js";
 import { servicesOf } from "../../../releases/core/stack-content.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -38,8 +39,7 @@ export function specsToRestore(
       Name === spec.Name || !volume.includes(".Service.Name");
     const declares = (one: ServiceFrame): boolean =>
       shares(one) && backupSettingsOf(one.Labels).has(volume);
-    const mounts = (one: ServiceSpec): boolean =>
-      shares(one) && localVolumes(one.TaskTemplate ?? {}).includes(volume);
+    const mounts = (one: ServiceSpec): boolean => shares(one) && volumesOf(one).includes(volume);
     const newest = states.findLast((one) => one.specs.some(one.isWhole ? mounts : declares));
     const owners = new Map(
       newest?.specs
@@ -53,7 +53,11 @@ export function specsToRestore(
     const next = users.find(declares) ?? users.find((one) => !isJob(one)) ?? users[0];
     return withPolicy(spec, volume, next?.Name === spec.Name ? [...owners.values()][0] : {});
   };
-  return specs.map((spec) => localVolumes(spec.TaskTemplate ?? {}).reduce(withPresentPolicy, spec));
+  return specs.map((spec) => volumesOf(spec).reduce(withPresentPolicy, spec));
+}
+
+function volumesOf({ TaskTemplate = {} }: ServiceSpec): readonly string[] {
+  return [...localVolumes(TaskTemplate), ...sharedVolumes(TaskTemplate)];
 }
 
 function withPolicy(spec: ServiceSpec, volume: string, settings: BackupSettings = {}): ServiceSpec {

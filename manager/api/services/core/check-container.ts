@@ -17,6 +17,7 @@ import { containerOptions, targetAndOptions } from "../../../../shared/model/con
 import { parseImageReference } from "../../../../shared/model/image-reference.js";
 import { checkResolverNames } from "../../../../shared/model/resolver-names.js";
 import { labelsProblem } from "../../../../shared/model/settings/check-labels.js";
+import { sharedLabelProblem } from "../../../../shared/model/shared-volumes.js";
 
 /** The engine's own minimum for the durations of a health check. */
 const HEALTH_TIME_MIN_NS = NS_PER_MS;
@@ -25,7 +26,9 @@ const HEALTH_TIME_MIN_NS = NS_PER_MS;
 export function checkContainer(container: ContainerSpec): void {
   checkImage(container.Image ?? "");
   checkEnvironment(container.Env ?? []);
-  const problem = labelsProblem("container", container.Labels);
+  const problem =
+    labelsProblem("container", container.Labels) ??
+    container.Mounts?.map(sharedLabelProblem).find(Boolean);
   if (problem !== undefined) throw new InvalidArgumentError(problem);
   const { selinux = [], tmpfs = [] } = containerOptions(container);
   checkRelabelled(container.Mounts ?? [], selinux);

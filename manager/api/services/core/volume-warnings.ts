@@ -21,6 +21,7 @@ import type { Volume } from "../../../../shared/records/volume.js";
 import { volumePeers } from "../../../orchestration/orchestrator/core/shared-volumes.js";
 import { volumePlace } from "../../../orchestration/orchestrator/core/volume-node.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { replicatedKey } from "../../../volumes/core/distributed.js";
 import { mountedName } from "../../../volumes/core/mounts.js";
 import { volumesNamed } from "../../../volumes/core/read-volumes.js";
 import { currentNode } from "../../../volumes/core/volume-state.js";
@@ -45,7 +46,7 @@ export function volumeWarnings(view: StoreView, id: ServiceId): string[] {
           `with the order start-first, the old and the new task write to ${quoted(written)} at the same time, which can corrupt a database. Use stop-first for updates and rollbacks, or mount it read-only.`,
         ]),
     ...(apart.length === 0 ? replicaWarnings(view, service, template) : []),
-    ...canaryWarnings(service),
+    ...canaryWarnings(service, template),
     ...optionWarnings(view, service, template),
   ];
   return [...own.map((text) => `${name}: ${text}`), ...apart];
@@ -55,7 +56,9 @@ export function volumeWarnings(view: StoreView, id: ServiceId): string[] {
 function replicaWarnings(view: StoreView, service: Service, template: TaskSpec): string[] {
   const { Labels, Mode } = service.frame;
   const { Env = [], Hostname = "" } = template.ContainerSpec ?? {};
-  const names = localVolumes(template).filter((name) => !name.includes("{{"));
+  const names = localVolumes(template).filter(
+    (name) => !name.includes("{{") && !replicatedKey(service, name),
+  );
   if (names.length === 0 || (Mode?.Replicated?.Replicas ?? 0) <= 1) return [];
   const isMeant =
     Labels?.[VOLUMES_STAY_LABEL] !== undefined ||
@@ -67,8 +70,10 @@ function replicaWarnings(view: StoreView, service: Service, template: TaskSpec):
 }
 
 /** A canary has a slot of its own, and its promotion removes another. */
-function canaryWarnings({ frame }: Service): string[] {
-  const saved = [...backupSettingsOf(frame.Labels).keys()];
+function canaryWarnings({ frame }: Service, template: TaskSpec): string[] {
+  const saved = [...new Set(localVolumes(template))].filter((name) =>
+    backupSettingsOf(frame.Labels).has(name),
+  );
   if (saved.length === 0 || canarySettings(frame).count === 0) return [];
   return [
     `a promoted canary may start without the content of ${quoted(saved)}, which stays on its host. If the content matters, update without canaries.`,

@@ -7,6 +7,7 @@ import {
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { OperationRequest } from "../../../volume-operations/core/request.js";
+import { backupKeyOf, findDistributed } from "../../../volumes/core/read-volumes.js";
 import { findNode } from "../../core/find-object.js";
 import { type CopyChoice, matchingCopies, onlyCopy, preferCurrent } from "./choose-copy.js";
 
@@ -36,6 +37,10 @@ export function copyToRevertTo(
   view: StoreView,
   choice: CopyChoice,
 ): Pick<OperationRequest, "copy" | "volumes"> {
+  // The copy of a single member is chosen by its node.
+  const { volume } = findDistributed(view, backupKeyOf(view, choice.volume)) ?? {};
+  if (volume !== undefined && choice.node === undefined)
+    return { volumes: [volume.key], ...(choice.copy !== undefined && { copy: choice.copy }) };
   const all = matchingCopies(view, choice);
   const kept = all.filter(({ Role }) => Role === "kept");
   const keys = new Set(kept.map(keyOf));

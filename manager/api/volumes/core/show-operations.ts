@@ -6,7 +6,7 @@ import type {
   ShownSnapshot,
 } from "../../../../shared/docker-api/backups.js";
 import { NotFoundError } from "../../../../shared/errors/cluster-error.js";
-import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
+import { CLUSTER_BACKUP, isKeptBackup } from "../../../../shared/model/backup.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
 import type {
   EndedOperation,
@@ -72,13 +72,15 @@ export function showEnded({
   return { ...showStart(start), EndedAt: formatTime(endedAtMs), Result: result, Message: message };
 }
 
-export function showSnapshot({ atMs, bytes, check, content, id }: Snapshot): ShownSnapshot {
+export function showSnapshot(snapshot: Snapshot): ShownSnapshot {
+  const { atMs, bytes, check, content, id } = snapshot;
   return {
     ID: id,
     Time: formatTime(atMs),
     Content: content,
     Bytes: bytes,
     ...(check && { Check: check }),
+    ...(isKeptBackup(snapshot) && { Kept: true }),
   };
 }
 

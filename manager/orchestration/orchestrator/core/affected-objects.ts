@@ -9,6 +9,7 @@ import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import { listRecords, recordChange } from "../../../records/core/read-records.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { servicesOnShare } from "../../../volumes/core/distributed.js";
 import { VolumeIndex } from "../../../volumes/core/volume-index.js";
 import { isRefused } from "./make-room.js";
 import { affectsEligibility } from "./node-eligibility.js";
@@ -104,7 +105,14 @@ function affectedByRecord(event: StoreEvent, view: StoreView): AffectedObjects {
   const record = recordChange(event);
   if (record?.kind === "one-off") return { services: [record.key as ServiceId], nodes: [] };
   const index = view.index(VolumeIndex);
-  return { services: index.possibleUsers(index.namesAffectedBy(event)), nodes: [] };
+  const onShares = [record?.before, record?.after]
+    .flatMap((one) => (one?.kind === "volume-operation" && one.facts.access ? one.facts : []))
+    .flatMap(({ stop }) => stop?.volumes ?? [])
+    .flatMap((name) => servicesOnShare(view, name).map(({ id }) => id));
+  return {
+    services: [...index.possibleUsers(index.namesAffectedBy(event)), ...onShares],
+    nodes: [],
+  };
 }
 
 /** The task replaces another start-first, which can now be stopped. */

@@ -26,14 +26,14 @@ export function volumePlace(
   slot: SlotKey,
   revision: number,
 ): VolumePlace {
+  const stopped = stopReason(view, service, slot, revision);
+  if (stopped !== undefined) return { wait: { for: "backup", reason: stopped } };
   if (isOneOff(service.frame)) {
     const template = view.revision(service.id, revision)?.template ?? {};
     const known = oneOffPlace(view, service);
     return known === ANYWHERE ? placeOfPeers(view, { service, slot: 1, template }) : known;
   }
   if (sourcesOf(view, service, revision).length === 0) return ANYWHERE;
-  const stopped = stopReason(view, service, slot, revision);
-  if (stopped !== undefined) return { wait: { for: "backup", reason: stopped } };
   const place = new SlotPlacement(view, { service, slot }, revision).decide();
   // In a global service the node is the slot.
   if (typeof slot !== "number") return place.wait === undefined ? ANYWHERE : place;

@@ -1,13 +1,16 @@
 /** Which tasks the operations on volumes have stopped. */
+import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { isBackupHelper } from "../../../../shared/model/backup.js";
 import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import type { Service } from "../../../../shared/model/service.js";
+import { sharedVolumes } from "../../../../shared/model/shared-volumes.js";
 import { type Task, waitsForHold } from "../../../../shared/model/task.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { allOperations, findVolume } from "../../../volumes/core/read-volumes.js";
+import { tasksOnShare } from "../../../volumes/core/distributed.js";
+import { allOperations, findDistributed, findVolume } from "../../../volumes/core/read-volumes.js";
 import { operationsWithStop } from "../../../volumes/core/stops.js";
 import { tasksOfVolume, volumesOfSlot } from "../../../volumes/core/volume-users.js";
 import { isOnDownNode } from "./node-eligibility.js";
@@ -21,8 +24,11 @@ export function stopReason(
   revision: number,
 ): string | undefined {
   const template = view.revision(service.id, revision)?.template ?? {};
-  if (localVolumes(template).length === 0 || isBackupHelper(service.frame)) return undefined;
-  return describeStopped(view, () => volumesOfSlot(view, service, slot, revision));
+  if (!canBeStopped(template) || isBackupHelper(service.frame)) return undefined;
+  return describeStopped(view, () => [
+    ...volumesOfSlot(view, service, slot, revision),
+    ...sharedVolumes(template).flatMap((name) => findDistributed(view, name)?.volume ?? []),
+  ]);
 }
 
 /** @param volumes called only while an operation has a stop */
@@ -48,12 +54,15 @@ export function haveStopped(view: StoreView, { stop }: VolumeOperation): boolean
 /** The id of the hold for each task of the service that is placed on a stopped volume. */
 export function holdsOfTasks(view: StoreView, serviceId: ServiceId): ReadonlyMap<TaskId, string> {
   const holds = new Map<TaskId, string>();
-  if (view.revisions(serviceId).every(({ template }) => localVolumes(template).length === 0))
-    return holds;
+  if (view.revisions(serviceId).every(({ template }) => !canBeStopped(template))) return holds;
   for (const { stop } of operationsWithStop(view))
     for (const task of tasksOn(view, stop.volumes))
       if (task.serviceId === serviceId) holds.set(task.id, stop.holdId);
   return holds;
+}
+
+function canBeStopped(template: TaskSpec): boolean {
+  return localVolumes(template).length + sharedVolumes(template).length > 0;
 }
 
 /** The tasks of the service that operations are about to stop. `forced`: regardless of its minimum. */
@@ -77,5 +86,7 @@ export function keepsMinimum({ ignoresMinimum, operation }: VolumeOperation): bo
 export function tasksOn(view: StoreView, keys: readonly string[]): readonly Task[] {
   return keys
     .flatMap((key) => findVolume(view, key) ?? [])
-    .flatMap((volume) => tasksOfVolume(view, volume));
+    .flatMap((volume) =>
+      volume.policy?.distributed ? tasksOnShare(view, volume.name) : tasksOfVolume(view, volume),
+    );
 }

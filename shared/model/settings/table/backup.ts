@@ -1,7 +1,7 @@
 /** The settings of a volume's backup policy. */
 import { HOUR_MS, MINUTE_MS } from "../../../core/time.js";
 import { group, VOLUME } from "../setting.js";
-import { anyText, durationUpTo, type Syntax } from "../syntax.js";
+import { anyText, BOOLEAN, durationUpTo, type Syntax } from "../syntax.js";
 import { CRON, TIME_ZONE } from "./schedule.js";
 
 export const DEFAULT_KEEP = "10 last, 7 daily, 4 weekly, 12 monthly";
@@ -61,6 +61,12 @@ export const BACKUP = group(
     },
     dump: { summary: "Writes a consistent copy to its output", syntax: COMMAND, role: "operator" },
     load: { summary: "Reads such a copy from its input", syntax: COMMAND, role: "operator" },
+    replicated: {
+      summary:
+        "The service's tasks replicate the data, so one dump stands for all of their volumes",
+      syntax: BOOLEAN,
+      role: "admin",
+    },
     stop: { summary: "Stop the services for a copy", syntax: STOP_LIMIT, role: "operator" },
     check: { summary: "Tests a restored copy", syntax: COMMAND, role: "operator" },
     verify: { summary: "When the last backup is verified", syntax: CRON, role: "operator" },

@@ -1,4 +1,4 @@
-/** The settings that apply to all volumes of a service. */
+/** The settings that apply to all volumes of a service, and that of a single volume. */
 import { group } from "../setting.js";
 import type { Syntax } from "../syntax.js";
 
@@ -23,6 +23,25 @@ export const VOLUMES = group(
       summary: "Keep tasks on the node that has their volumes",
       syntax: TRUE_OR_FALSE,
       default: "true",
+      role: "operator",
+    },
+  },
+);
+
+export const SHARED = group(
+  {
+    title: "Shared volumes",
+    page: "backups.md",
+    place: "volume",
+    labelPrefix: "skep.shared",
+    main: "shared",
+    unknown: "ignored",
+    worksInDocker: true,
+  },
+  {
+    shared: {
+      summary: "Every node sees the same files in this volume (x-shared in a Compose file)",
+      syntax: TRUE_OR_FALSE,
       role: "operator",
     },
   },

@@ -41,6 +41,7 @@ export function checkOutcomes(world: World, current: CurrentCopies): void {
     const attempt = attempts.get(operation.id);
     if (attempt === undefined || result !== "completed") return;
     for (const key of attempt.request?.volumes ?? operation.volumes) {
+      if (world.repository.live.has(key) && operation.operation !== "verify") continue;
       if (key !== CLUSTER_BACKUP && !hasHappened(world, operation, key, attempt))
         world.report(
           "what is reported has happened",

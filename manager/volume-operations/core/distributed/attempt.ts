@@ -1,0 +1,96 @@
+/** One attempt of an operation on distributed data, through one task or node. If it fails, the next one is tried. */
+import { MINUTE_MS } from "../../../../shared/core/time.js";
+import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
+import { nodeHostname } from "../../../../shared/model/node.js";
+import { serviceName } from "../../../../shared/model/service.js";
+import { shouldRun } from "../../../../shared/model/task-state.js";
+import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import {
+  type DistributedData,
+  findDistributed,
+  policyOf,
+} from "../../../volumes/core/read-volumes.js";
+import { firstKey, resticObstacle } from "../choose-node.js";
+import { untilConnected } from "../copies.js";
+import { change, fail, type Run, type Situation, type Step, waitUpTo } from "../step.js";
+import {
+  type Access,
+  checkTasksUseShare,
+  describeNoMember,
+  eligibleNodes,
+  readyMembers,
+  writingMembers,
+} from "./access.js";
+
+/** Each can take as long as a whole dump, and the cause may be the same everywhere. */
+const FAILURES_MAX = 3;
+/** Enough for a failover, or for members that have just started. */
+const ACCESS_LIMIT_MS = 2 * MINUTE_MS;
+
+export interface Attempt extends Run {
+  readonly data: DistributedData;
+}
+
+/** The name of a step. An attempt does not use the results of an earlier one. */
+export function stepName({ operation }: Run, name: string): string {
+  return `${name} ${operation.access?.failures.length ?? 0}`;
+}
+
+/** @throws FailedPreconditionError */
+export function planAttempt(
+  now: Situation,
+  operation: VolumeOperation,
+  plan: (attempt: Attempt) => Step,
+): Step {
+  const { access, nodeId } = operation;
+  const data = findDistributed(now.view, firstKey(operation)) ?? fail("its policy was removed");
+  if (data.kind === "shared") checkTasksUseShare(now.view, data.source);
+  if (access === undefined || nodeId === undefined) return chooseAccess(now, operation, data);
+  return plan({ ...now, operation, nodeId, data });
+}
+
+/** Plans steps that change no data, so that another task or node can repeat them. */
+export function orElsewhere(attempt: Attempt, plan: () => Step | undefined): Step | undefined {
+  const { nodeId, operation, view } = attempt;
+  try {
+    return untilConnected(attempt, nodeId) ?? plan();
+  } catch (error) {
+    if (!(error instanceof FailedPreconditionError)) throw error;
+    const { access, momentMs: _moment, nodeId: _node, ...rest } = operation;
+    const node = view.node(nodeId);
+    const place = `node ${node ? nodeHostname(node) : nodeId}`;
+    const message = error.message.includes(place) ? error.message : `on ${place}: ${error.message}`;
+    const failures = [...(access?.failures ?? []), { id: access?.taskId ?? nodeId, message }];
+    return change({ operation: { ...rest, access: { failures } } });
+  }
+}
+
+function chooseAccess(now: Situation, operation: VolumeOperation, data: DistributedData): Step {
+  const { view } = now;
+  const { failures = [] } = operation.access ?? {};
+  const hasDump = policyOf(view, data.volume.key)?.policy.dump !== undefined;
+  const members = operation.operation === "backup" ? readyMembers : writingMembers;
+  const all: readonly Access[] = hasDump
+    ? members(view, data)
+    : eligibleNodes(view, data).map((node) => ({ node }));
+  const next = all.find(
+    ({ node, task }) =>
+      !resticObstacle(node) && failures.every(({ id }) => id !== (task ?? node).id),
+  );
+  if (next !== undefined && failures.length < FAILURES_MAX) {
+    const access = { failures, ...(next.task && { taskId: next.task.id }) };
+    return change({ operation: { ...operation, access, nodeId: next.node.id } });
+  }
+  const causes = failures.map(({ message }) => message);
+  if (all.length > 0)
+    fail([...causes, ...all.flatMap(({ node }) => resticObstacle(node) ?? [])].join("; "));
+  const lack = hasDump
+    ? describeNoMember(view, data)
+    : `no ready node satisfies the constraints of service ${serviceName(data.service.frame)}`;
+  const mayCome =
+    !hasDump || view.tasksOfService(data.service.id).some(({ desired }) => shouldRun(desired));
+  return (
+    waitUpTo(now, "access", mayCome ? ACCESS_LIMIT_MS : 0, `waiting: ${lack}`) ??
+    fail([...causes, lack].join("; "))
+  );
+}

@@ -1,0 +1,95 @@
+/** Backs up replicated or shared data once, whichever task or node reads it. */
+import { isDown } from "../../../../shared/model/node.js";
+import type { LiveData, Upload } from "../../../backups/core/transfers.js";
+import { mountOf } from "../../../volumes/core/distributed.js";
+import { newMomentMs, rejectIncomplete } from "../back-up.js";
+import { end } from "../ending.js";
+import { listRepository } from "../listing.js";
+import { claimPruning, prune, pruningProblem } from "../retention.js";
+import { change, changeOnce, fail, perform, type Step } from "../step.js";
+import { type Attempt, orElsewhere, stepName } from "./attempt.js";
+import { contentDoubt, lastBackup, presentContent } from "./content.js";
+
+export function planDistributedBackup(attempt: Attempt): Step {
+  const { data, operation } = attempt;
+  const { content, key } = data.volume;
+  if (operation.pruning !== undefined) return finish(attempt, operation.pruning);
+  const wasEmpty = (lastBackup(data)?.bytes ?? 0) === 0;
+  const isDump = operation.access?.taskId !== undefined;
+  const mayBeEmpty = !isDump && (operation.by === "user" || wasEmpty);
+  return (
+    acceptContent(attempt) ??
+    orElsewhere(
+      attempt,
+      () =>
+        store(attempt, { lineage: content?.lineage ?? "", mayBeEmpty }) ??
+        listRepository(attempt, stepName(attempt, "stored")),
+    ) ??
+    claimPruning(attempt, [key])
+  );
+}
+
+/** Undefined once the present content is in the repository. @throws FailedPreconditionError */
+export function store(
+  attempt: Attempt,
+  options: Pick<Upload, "lineage" | "mayBeEmpty">,
+): Step | undefined {
+  const { data, nodeId, operation, results } = attempt;
+  const { isByOperator = false, momentMs: atMs } = operation;
+  if (atMs === undefined)
+    return change({ operation: { ...operation, momentMs: newMomentMs(attempt) } });
+  const [{ key }, name] = [data.volume, stepName(attempt, "upload")];
+  const upload = { ...options, key, atMs, isByOperator, source: liveSource(attempt) };
+  const step =
+    perform(attempt, name, { kind: "upload", nodeId, upload }) ??
+    rejectIncomplete(attempt, key, name);
+  const { incomplete } = results.get(name)?.uploaded ?? {};
+  return step ?? (incomplete === undefined ? undefined : fail(incomplete));
+}
+
+export function storedId(attempt: Attempt): string | undefined {
+  return attempt.results.get(stepName(attempt, "upload"))?.uploaded?.id;
+}
+
+export function liveSource({ data, operation, view }: Attempt): LiveData {
+  const { taskId } = operation.access ?? {};
+  if (taskId !== undefined) return { content: "dump", taskId };
+  const share = mountOf(view, data.service, data.source) ?? fail("its policy was removed");
+  return { content: "files", name: data.source, share };
+}
+
+/** Only a user's backup accepts content that is in doubt. It begins a lineage, so the earlier backups stay. */
+function acceptContent(attempt: Attempt): Step | undefined {
+  const { data, operation, results, view } = attempt;
+  const name = stepName(attempt, "accept");
+  if (results.has(name)) return undefined;
+  // A restored state may be older than the first backup.
+  const listing = data.volume.content
+    ? undefined
+    : orElsewhere(attempt, () => listRepository(attempt, stepName(attempt, "list")));
+  return (
+    listing ??
+    changeOnce(attempt, name, () => {
+      const doubt = contentDoubt(view, data);
+      if (doubt !== undefined && operation.by !== "user") fail(doubt);
+      const { isUnfinished, ...content } = presentContent(view, data, operation.id);
+      const lineage = isUnfinished === true ? operation.id : content.lineage;
+      return { volumes: [{ ...data.volume, content: { ...content, lineage } }] };
+    })
+  );
+}
+
+function finish(attempt: Attempt, pruning: readonly string[]): Step {
+  const node = attempt.view.node(attempt.nodeId);
+  const problem = node && !isDown(node) ? pruningProblem(attempt) : "the node is lost";
+  const { failures = [] } = attempt.operation.access ?? {};
+  const notes = [
+    `backup ${storedId(attempt) ?? ""} is stored`,
+    ...failures.map(({ message }) => `an earlier attempt has failed: ${message}`),
+    ...(problem === undefined ? [] : [`old backups stay until the next one: ${problem}`]),
+  ];
+  return (
+    (problem === undefined ? prune(attempt, pruning) : undefined) ??
+    end(attempt, "completed", notes.join("; "))
+  );
+}

@@ -1,0 +1,82 @@
+/**
+ * Whether distributed data still continues its backups. Its tasks start empty when all hosts are lost, and
+ * a scheduled backup of that must not become the one that a restore chooses.
+ */
+import { isKeptBackup } from "../../../../shared/model/backup.js";
+import type { Snapshot } from "../../../../shared/records/backups.js";
+import type { DistributedContent } from "../../../../shared/records/volume.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { mountedName, sourcesOf } from "../../../volumes/core/mounts.js";
+import {
+  type DistributedData,
+  findDistributed,
+  namesakesOf,
+} from "../../../volumes/core/read-volumes.js";
+import { change, type Situation, type Step } from "../step.js";
+import { eligibleNodes, readyMembers } from "./access.js";
+
+/** One that survives is enough, and a share can have thousands of nodes. */
+const HOLDERS_MAX = 32;
+
+/** A member that is ready beside a holder has the data too, so hosts can be replaced one by one. */
+export function planHolders({ view }: Situation, key: string): Step | undefined {
+  const data = findDistributed(view, key);
+  const content = data?.volume.content;
+  if (data === undefined || content === undefined) return undefined;
+  const present = presentHolders(view, data);
+  const isKnown = (holder: string): boolean => content.holders.includes(holder);
+  if (present.some(isKnown) && !present.every(isKnown)) {
+    const holders = [...new Set([...present, ...content.holders])].slice(0, HOLDERS_MAX);
+    return change({ volumes: [{ ...data.volume, content: { ...content, holders } }] });
+  }
+  // Changes of nodes reach every subject, and those of tasks only one that waits.
+  return data.kind === "replicated" ? { kind: "wait", name: "members" } : undefined;
+}
+
+/** The content as it is now. @param lineage for content that does not continue the recorded one */
+export function presentContent(
+  view: StoreView,
+  data: DistributedData,
+  lineage: string,
+): DistributedContent {
+  const { content } = data.volume;
+  return content && isContinued(view, data)
+    ? content
+    : { lineage, holders: presentHolders(view, data) };
+}
+
+/** Why a user must choose between the present content and the backups; undefined if there is no doubt. */
+export function contentDoubt(view: StoreView, data: DistributedData): string | undefined {
+  const { content, key } = data.volume;
+  const choice = `restore it with \`skep backup restore ${key}\`, or accept its content with \`skep backup run ${key}\``;
+  if (content?.isUnfinished === true) return `its last restore is unfinished: ${choice}`;
+  if (!lastBackup(data) || presentHolders(view, data).length === 0 || isContinued(view, data))
+    return undefined;
+  return `it may have started empty since its last backup: ${choice}`;
+}
+
+export function lastBackup({ volume }: DistributedData): Snapshot | undefined {
+  return volume.backups.snapshots.find((one) => !isKeptBackup(one));
+}
+
+function isContinued(view: StoreView, data: DistributedData): boolean {
+  return presentHolders(view, data).some((one) => data.volume.content?.holders.includes(one));
+}
+
+function presentHolders(view: StoreView, data: DistributedData): string[] {
+  const { kind, service, source } = data;
+  if (kind === "shared")
+    return eligibleNodes(view, data)
+      .map(({ id }) => id)
+      .sort()
+      .slice(0, HOLDERS_MAX);
+  const isLocal = sourcesOf(view, service).includes(source);
+  return readyMembers(view, data)
+    .flatMap(({ node, task: { slot } }) => {
+      if (!isLocal) return node.id;
+      const name = mountedName(source, { service, slot }, node) ?? "";
+      const { copy } = namesakesOf(view, name).byNode.get(node.id) ?? {};
+      return copy ? copy.lineage || copy.id : [];
+    })
+    .slice(0, HOLDERS_MAX);
+}

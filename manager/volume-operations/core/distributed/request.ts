@@ -1,0 +1,93 @@
+/** What is particular to a user's request about replicated or shared data. */
+import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import {
+  isBackupHelper,
+  isKeptBackup,
+  NO_REPOSITORY,
+  REPLICATED_SUFFIX,
+} from "../../../../shared/model/backup.js";
+import { serviceName } from "../../../../shared/model/service.js";
+import { isSharedMount } from "../../../../shared/model/shared-volumes.js";
+import type { Snapshot } from "../../../../shared/records/backups.js";
+import type { Volume } from "../../../../shared/records/volume.js";
+import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { mountOf } from "../../../volumes/core/distributed.js";
+import {
+  type DistributedData,
+  findDistributed,
+  policyOf,
+  repositoryFacts,
+} from "../../../volumes/core/read-volumes.js";
+import { fail } from "../step.js";
+import { contentDoubt } from "./content.js";
+
+type Request = Pick<VolumeOperation, "copy" | "discardsCurrent" | "nodeId" | "operation">;
+
+/** @throws FailedPreconditionError, InvalidArgumentError */
+export function checkDistributed(view: StoreView, key: string, request: Request): void {
+  const { copy, discardsCurrent, nodeId, operation } = request;
+  const data = findDistributed(view, key);
+  if (data !== undefined) {
+    if (nodeId !== undefined && operation !== "verify")
+      throw new InvalidArgumentError(
+        `the data of ${key} is ${data.kind}, and cannot be put on one node`,
+      );
+    if (operation !== "revert") return;
+    if (repositoryFacts(view).settings === undefined) fail(NO_REPOSITORY);
+    keptBackup(data.volume, copy);
+    return;
+  }
+  if (key.endsWith(REPLICATED_SUFFIX))
+    fail(
+      `no service has a policy for ${key}: deploy the service first, because its tasks run the dump and the load`,
+    );
+  if (operation !== "restore") return;
+  // The restore would create a local volume, which hides the share on its node.
+  const user = view
+    .services()
+    .find((one) => !isBackupHelper(one.frame) && isSharedMount(mountOf(view, one, key) ?? {}));
+  if (user !== undefined)
+    fail(
+      `service ${serviceName(user.frame)} mounts ${key} from shared storage: give the volume a backup policy first`,
+    );
+  if (discardsCurrent === true)
+    throw new InvalidArgumentError(
+      `--discard-current is for replicated and shared data: the present copy of ${key} is always kept`,
+    );
+}
+
+export function distributedWarnings(
+  view: StoreView,
+  data: DistributedData,
+  request: Request,
+): string[] {
+  const { key } = data.volume;
+  if (request.operation === "backup")
+    return contentDoubt(view, data) === undefined
+      ? []
+      : [
+          `${key} may be empty or partly restored, and this becomes its newest backup; the earlier ones stay`,
+        ];
+  if (request.discardsCurrent === true)
+    return [`the present content of ${key} is overwritten without a backup`];
+  if (policyOf(view, key)?.policy.dump === undefined) return [];
+  return [
+    `service ${serviceName(data.service.frame)} keeps running, and what its clients write during the ${request.operation} may be lost`,
+  ];
+}
+
+/** The backup to which a revert returns. @param id its beginning @throws FailedPreconditionError */
+export function keptBackup(
+  { backups, content, key }: Volume,
+  id = content?.keptId,
+  snapshots: readonly Snapshot[] = backups.snapshots,
+): Snapshot {
+  const [kept, other] = snapshots.filter((one) => isKeptBackup(one) && one.id.startsWith(id ?? ""));
+  const list = `\`skep backup ls ${key}\``;
+  if (kept === undefined)
+    fail(`${key} has no kept backup${id === undefined ? "" : ` ${id}`}: see ${list}`);
+  if (other !== undefined)
+    fail(`${key} has several kept backups: choose one of ${list} with --copy`);
+  return kept;
+}

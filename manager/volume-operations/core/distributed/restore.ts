@@ -1,0 +1,186 @@
+/**
+ * A restore or a revert of replicated or shared data. No copy can take its place, so it is overwritten where
+ * it is, after a backup of the present content. That this has begun is stored first.
+ */
+import { MINUTE_MS } from "../../../../shared/core/time.js";
+import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
+import { isKeptBackup, KEPT_LINEAGE, REPLICATED_SUFFIX } from "../../../../shared/model/backup.js";
+import { isJob, serviceName } from "../../../../shared/model/service.js";
+import { shouldRun } from "../../../../shared/model/task-state.js";
+import type { Snapshot } from "../../../../shared/records/backups.js";
+import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import { describeSnapshot } from "../../../backups/core/snapshots.js";
+import { haveStopped } from "../../../orchestration/orchestrator/core/volume-stops.js";
+import { mountOf, servicesOnShare } from "../../../volumes/core/distributed.js";
+import { untilConnected } from "../copies.js";
+import { describeKept, end } from "../ending.js";
+import { listedSnapshots, listRepository } from "../listing.js";
+import { backupWarnings, chooseBackups } from "../moments.js";
+import { change, fail, perform, type Step, waitUpTo } from "../step.js";
+import { holdIdOf, released } from "../stop.js";
+import { readyMembers, writingMembers } from "./access.js";
+import { type Attempt, orElsewhere, stepName } from "./attempt.js";
+import { liveSource, store, storedId } from "./back-up.js";
+import { presentContent } from "./content.js";
+import { keptBackup } from "./request.js";
+
+/** Beyond the grace period of any service. */
+const STOP_LIMIT_MS = 15 * MINUTE_MS;
+const START_LIMIT_MS = 10 * MINUTE_MS;
+
+type Overwrite = NonNullable<VolumeOperation["overwrite"]>;
+
+export function planDistributedRestore(attempt: Attempt): Step {
+  const { overwrite } = attempt.operation;
+  if (overwrite?.done !== undefined)
+    return (
+      untilStarted(attempt) ??
+      end(attempt, "completed", overwrite.done + describeKept(attempt.operation))
+    );
+  if (overwrite !== undefined) return write(attempt, overwrite);
+  const listing = orElsewhere(attempt, () => listRepository(attempt, stepName(attempt, "list")));
+  if (listing !== undefined) return listing;
+  const { operation } = attempt;
+  const snapshot = chooseBackup(attempt);
+  // A later attempt must not choose the backup that this one is about to take.
+  if (operation.snapshotId !== snapshot.id)
+    return change({ operation: { ...operation, snapshotId: snapshot.id } });
+  return (
+    untilStopped(attempt) ??
+    orElsewhere(attempt, () => keepPresent(attempt)) ??
+    beginWriting(attempt, snapshot)
+  );
+}
+
+/** An id can also name a dump from the time before the volume was replicated. */
+function chooseBackup(attempt: Attempt): Snapshot {
+  const { data, operation, view } = attempt;
+  const { key } = data.volume;
+  const keys =
+    operation.snapshotId === undefined ? [key] : [key, key.replace(REPLICATED_SUFFIX, "")];
+  const all = [...new Set(keys)].flatMap(listedSnapshots(attempt, stepName(attempt, "list")));
+  const snapshot =
+    operation.operation === "revert"
+      ? keptBackup(data.volume, operation.snapshotId ?? operation.copy, all)
+      : (chooseBackups(view, operation, () => all)[0]?.snapshot ??
+        fail(`the repository has no backup of ${key}`));
+  if (snapshot.content === liveSource(attempt).content) return snapshot;
+  const mismatch =
+    snapshot.content === "dump"
+      ? "is a dump, and the policy has none"
+      : "has files, and the policy has a dump";
+  return fail(`${describeSnapshot(snapshot)} ${mismatch}`);
+}
+
+/** The nodes get no hold, which would start the tasks at its limit, on files that are half restored. */
+function untilStopped(attempt: Attempt): Step | undefined {
+  const { operation, results, view } = attempt;
+  if (operation.access?.taskId !== undefined || results.has("stopped")) return undefined;
+  if (operation.stop === undefined) {
+    const stop = { holdId: holdIdOf(operation), volumes: operation.volumes };
+    return change({ operation: { ...operation, stop, step: "stopping the services" } });
+  }
+  if (haveStopped(view, operation)) return { kind: "change", name: "stopped" };
+  return waitUpTo(attempt, "stop", STOP_LIMIT_MS) ?? fail("the services have not stopped");
+}
+
+function keepPresent(attempt: Attempt): Step | undefined {
+  const { discardsCurrent, id, momentMs = 0 } = attempt.operation;
+  if (!mayWrite(attempt)) fail("the task is no longer ready, or no longer the primary");
+  if (discardsCurrent === true) return undefined;
+  try {
+    return (
+      store(attempt, { lineage: `${KEPT_LINEAGE}${id}-${momentMs}`, mayBeEmpty: true }) ??
+      listRepository(attempt, stepName(attempt, "stored"))
+    );
+  } catch (error) {
+    if (!(error instanceof FailedPreconditionError)) throw error;
+    return fail(
+      `the present content could not be backed up, and stays (\`skep backup restore --discard-current\` gives it up): ${error.message}`,
+    );
+  }
+}
+
+/** Until an overwrite succeeds, a revert goes on meaning the last content that was whole. */
+function beginWriting(attempt: Attempt, snapshot: Snapshot): Step {
+  const { data, operation, view } = attempt;
+  const { momentMs: _, ...rest } = operation;
+  const id = storedId(attempt);
+  const kept = id === undefined ? {} : { keptId: id };
+  const content = presentContent(
+    view,
+    data,
+    isKeptBackup(snapshot) ? operation.id : (snapshot.lineage ?? ""),
+  );
+  const isWhole = content.isUnfinished !== true && operation.operation === "restore";
+  return {
+    kind: "change",
+    name: "overwrite",
+    operation: { ...rest, overwrite: kept },
+    volumes: [
+      { ...data.volume, content: { ...content, ...(isWhole && kept), isUnfinished: true } },
+    ],
+  };
+}
+
+/** Files can be restored twice. A load may add to the data, and that of a former leader may still run. */
+function write(attempt: Attempt, overwrite: Overwrite): Step {
+  const { data, nodeId, operation, results, view } = attempt;
+  const { key } = data.volume;
+  const target = liveSource(attempt);
+  if (target.content === "dump" && !results.has("overwrite"))
+    fail("the leader changed during the load, whose result is unknown");
+  const listing =
+    untilConnected(attempt, nodeId) ?? listRepository(attempt, stepName(attempt, "list"));
+  if (listing !== undefined) return listing;
+  const snapshot = chooseBackup(attempt);
+  const writing = perform(attempt, "write", {
+    kind: "overwrite",
+    nodeId,
+    overwrite: { key, snapshot, target },
+  });
+  if (writing !== undefined) return writing;
+  // A load can keep a task too busy for its checks.
+  if (!mayWrite(attempt))
+    return (
+      waitUpTo(attempt, "role", MINUTE_MS) ??
+      fail(
+        "the task that loaded the dump is no longer ready or no longer the primary, so the others may lack it",
+      )
+    );
+  const { isUnfinished: _, ...content } = presentContent(view, data, operation.id);
+  const warnings = backupWarnings([{ key, snapshot }]).map((one) => `; warning: ${one}`);
+  const done = `${describeSnapshot(snapshot)} is restored${warnings.join("")}`;
+  return change({
+    operation: { ...released(operation), overwrite: { ...overwrite, done } },
+    volumes: [
+      {
+        ...data.volume,
+        content: { ...content, ...(operation.operation === "revert" && overwrite) },
+      },
+    ],
+  });
+}
+
+function mayWrite({ data, operation, view }: Attempt): boolean {
+  const { taskId } = operation.access ?? {};
+  return taskId === undefined || writingMembers(view, data).some(({ task }) => task.id === taskId);
+}
+
+function untilStarted(attempt: Attempt): Step | undefined {
+  const { data, operation, view } = attempt;
+  const stopped = operation.access?.taskId === undefined ? servicesOnShare(view, data.source) : [];
+  const waiting = stopped.find(
+    (service) =>
+      !isJob(service.frame) &&
+      service.schedule === undefined &&
+      mountOf(view, service, data.source) !== undefined &&
+      view.tasksOfService(service.id).some(({ desired }) => shouldRun(desired)) &&
+      readyMembers(view, { ...data, service }).length === 0,
+  );
+  return (
+    waiting &&
+    (waitUpTo(attempt, "start", START_LIMIT_MS, "starting the services") ??
+      fail(`service ${serviceName(waiting.frame)} has no ready task`))
+  );
+}

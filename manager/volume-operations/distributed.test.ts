@@ -1,0 +1,282 @@
+/** Backups, restores and verifications of replicated and shared data, through the keeper. */
+import { describe, expect, test } from "vitest";
+
+import type { Mount } from "../../shared/docker-api/mount.js";
+import type { BackupSettings } from "../../shared/model/backup-policy.js";
+import type { NodeId, ServiceId } from "../../shared/model/ids.js";
+import { PRIMARY } from "../../shared/model/settings/table/primary.js";
+import { N1, N2, OperationWorld } from "../../test/backups/operation-world.js";
+import { labelsOf, volumeMount } from "../../test/backups/policy-store.js";
+import { sampleService, sampleTask } from "../../test/samples/objects.js";
+import { showBackups } from "../api/backups/core/show-backups.js";
+import { checkBackupPolicies } from "../backups/core/check-policies.js";
+import { backupKeyOf } from "../volumes/core/read-volumes.js";
+
+const APP = "app" as ServiceId;
+const KEY = "a@replicated";
+const GROUP = { volumes: [KEY] };
+const REPLICATED = { replicated: "true", dump: "dump", load: "load", keep: "all" };
+const HOURLY = { ...REPLICATED, schedule: "@hourly" };
+const withOptions = (Options: Record<string, string>): Mount => ({
+  ...volumeMount("a"),
+  VolumeOptions: { DriverConfig: { Options } },
+});
+const NFS = withOptions({ type: "nfs", device: ":/a" });
+
+/** The service `app` has a task on each node, and that on n2 is its primary. */
+async function start(policy: BackupSettings, mount = volumeMount("a")): Promise<OperationWorld> {
+  const world = await OperationWorld.start({});
+  const ContainerSpec = { Mounts: [mount], Labels: { [PRIMARY.labels.cmd]: "true" } };
+  const { revision, service } = sampleService({ id: APP, name: APP, template: { ContainerSpec } });
+  const frame = {
+    ...service.frame,
+    Mode: { Replicated: { Replicas: 2 } },
+    Labels: labelsOf({ [mount.Source!]: policy }),
+  };
+  const tasks = [N1, N2].map((node, at) =>
+    sampleTask({ id: node, service: APP, node, slot: at + 1 }),
+  );
+  for (const { nodeId, slot } of mount.VolumeOptions ? [] : tasks) {
+    const name = mount.Source!.replace("{{.Task.Slot}}", String(slot));
+    world.ports.disks.push({
+      node: nodeId!,
+      id: `id${slot}`,
+      name,
+      text: "",
+      labels: { "skep.slot": `app.${slot}` },
+    });
+  }
+  await world.apply(
+    { kind: "remove-service", serviceId: "db" as ServiceId },
+    { kind: "create-service", service: { ...service, frame }, revision },
+    ...tasks.map((task) => ({ kind: "create-task", task }) as const),
+  );
+  await world.pass(1);
+  await promote(world, N2);
+  return world;
+}
+
+/** It has a backup of `old`, and the content `new`. */
+async function withBackup(policy: BackupSettings, mount?: Mount): Promise<OperationWorld> {
+  const world = await start(policy, mount);
+  await world.run("backup", { volumes: [backupKeyOf(world.view, "a")] });
+  world.ports.live = "new";
+  return world;
+}
+
+async function promote(world: OperationWorld, primary?: NodeId): Promise<void> {
+  for (const { id: taskId, nodeId, status } of world.view.tasksInState("running")) {
+    const role = { claim: nodeId === primary ? "primary" : "standby" } as const;
+    await world.apply({ kind: "observe-task", taskId, status: { ...status, role } });
+  }
+}
+
+async function emptyDisks(world: OperationWorld, ...nodes: string[]): Promise<void> {
+  const { ports } = world;
+  ports.disks = ports.disks.map((one) =>
+    nodes.includes(one.node) ? { ...one, id: `new${one.id}` } : one,
+  );
+  ports.onChange();
+  await world.pass(10);
+}
+
+const stored = ({ ports }: OperationWorld) => ports.stored.map(({ text }) => text);
+const transfers = ({ ports }: OperationWorld) =>
+  ports.calls.filter((call) => /^(?:upload|overwrite)/.test(call));
+const listed = ({ clock, view }: OperationWorld) =>
+  showBackups(view, clock.wallMs())
+    .Volumes.slice(1)
+    .map(({ Name, Problems }) => [Name, ...Problems].join(": "));
+const andHang = (act: () => unknown) => () => new Promise(() => void act());
+
+describe("replicated data", () => {
+  test.each([
+    ["a", "a@app.2"],
+    ["a-{{.Task.Slot}}", "a-2"],
+  ])("in %s has one schedule, history and retention", async (source, member) => {
+    const world = await start({ ...HOURLY, keep: "2" }, volumeMount(source));
+    await world.pass(3_600);
+    await promote(world, N1);
+    await world.pass(7_200);
+    expect(transfers(world)).toEqual(["upload on n2", "upload on n1", "upload on n1"]);
+    expect(stored(world)).toHaveLength(2);
+    expect(listed(world)).toEqual([KEY]);
+    expect(["a", member].map((name) => backupKeyOf(world.view, name))).toEqual([KEY, KEY]);
+  });
+
+  test("is dumped by another member if the first is lost midway", async () => {
+    const world = await start(REPLICATED);
+    world.ports.during(
+      "upload on n2",
+      andHang(() => world.setState(N2, "down")),
+    );
+    expect(await world.run("backup", GROUP)).toMatch(
+      /^completed: backup 00000001 is stored.*is down$/,
+    );
+    expect(transfers(world)).toEqual(["upload on n2", "upload on n1"]);
+  });
+
+  test("is restored through the primary, and reverted even after later backups", async () => {
+    const world = await withBackup({ ...REPLICATED, keep: "1" });
+    expect(await world.run("restore", GROUP)).toMatch(
+      /^completed: backup 00000001 .* --copy 00000002 a@replicated/,
+    );
+    expect(transfers(world)).toEqual(["upload on n2", "overwrite on n2"]);
+    await world.run("backup", GROUP);
+    expect(stored(world)).toEqual(["old", "new"]);
+    for (const text of ["new", "old"]) {
+      await world.run("revert", GROUP);
+      expect(world.ports.live).toBe(text);
+    }
+  });
+
+  test("is not overwritten without a backup of it, unless the user gives it up", async () => {
+    const world = await withBackup(REPLICATED);
+    world.ports.refuse("upload");
+    expect(await world.run("restore", GROUP)).toMatch(/^failed: .*--discard-current/);
+    expect(world.ports.live).toBe("new");
+    await world.run("restore", { ...GROUP, discardsCurrent: true });
+    expect(transfers(world)).toEqual(["overwrite on n2"]);
+  });
+
+  test("is not loaded in a standby", async () => {
+    const world = await withBackup(REPLICATED);
+    await promote(world);
+    expect(await world.run("restore", GROUP)).toContain(
+      "waiting: service app has no ready primary",
+    );
+    world.ports.during("upload on n2", () => promote(world, N1));
+    await promote(world, N2);
+    await world.pass(10);
+    expect(transfers(world)).toEqual(["upload on n2", "upload on n1", "overwrite on n1"]);
+  });
+
+  test.each<[string, (world: OperationWorld) => () => unknown]>([
+    ["the leader changed", (world) => andHang(() => world.elect())],
+    ["no longer the primary", (world) => () => promote(world, N1)],
+    ["is down", (world) => andHang(() => world.setState(N2, "down"))],
+  ])("has a load that fails, and is not repeated: %s", async (cause, fault) => {
+    const world = await withBackup(HOURLY);
+    world.ports.during("overwrite", fault(world));
+    await world.run("restore", GROUP);
+    await world.pass(60);
+    expect(world.result(KEY)).toMatch(new RegExp(`^failed: .*${cause}.*partly restored.*00000002`));
+    await world.pass(3_600);
+    expect(transfers(world)).toEqual(["upload on n2", "overwrite on n2"]);
+    expect(listed(world).join()).toContain("its last restore is unfinished");
+    await promote(world, N1);
+    await world.run("restore", GROUP);
+    expect(world.ports.live).toBe("old");
+    await world.run("revert", GROUP);
+    expect(world.ports.live).toBe("new");
+  });
+
+  test("keeps its lineage while its members are replaced one by one", async () => {
+    const world = await withBackup(HOURLY);
+    for (const node of [N1, N2]) await emptyDisks(world, node);
+    await world.pass(3_600);
+    expect(stored(world)).toEqual(["new", "old"]);
+    expect(new Set(world.ports.stored.map(({ snapshot }) => snapshot.lineage)).size).toBe(1);
+  });
+
+  test.each([
+    ["restore", true],
+    ["backup", false],
+  ] as const)(
+    "that has started empty has no scheduled backup until a user's %s",
+    async (operation, isContinued) => {
+      const world = await withBackup(HOURLY);
+      await emptyDisks(world, N1, N2);
+      await world.pass(3_600);
+      expect(stored(world)).toEqual(["old"]);
+      expect(listed(world).join()).toContain("may have started empty");
+      await world.run(operation, GROUP);
+      await world.pass(3_600);
+      expect(listed(world)).toEqual([KEY]);
+      const lineages = world.ports.stored.map(({ snapshot }) => snapshot.lineage);
+      expect(lineages[0] === lineages.at(-1)).toBe(isContinued);
+    },
+  );
+
+  test("takes over from a single volume, whose dumps it can load and whose loss holds no task", async () => {
+    const world = await OperationWorld.start({ a: { dump: "dump", load: "load" } });
+    await world.run("backup");
+    await world.setPolicies({ a: REPLICATED });
+    expect(await world.run("restore", { ...GROUP, snapshotId: "00000001" })).toMatch(/^completed/);
+    await world.apply({ kind: "remove-node", nodeId: N1 });
+    await world.pass(30);
+    expect(world.running).toEqual(["db on n2"]);
+  });
+});
+
+describe("a shared volume", () => {
+  const POLICY = { schedule: "@hourly", keep: "all" };
+
+  test("is backed up once, by a node that can read it", async () => {
+    const world = await start(POLICY, NFS);
+    world.ports.refuse("upload on n1", "it is not mounted");
+    await world.pass(3_600);
+    expect(stored(world)).toEqual(["old"]);
+    expect(listed(world)).toEqual(["a"]);
+    expect(world.result()).toMatch(/^completed.*it is not mounted/);
+  });
+
+  test("is restored while its tasks are stopped, also across a change of leader", async () => {
+    const world = await withBackup(POLICY, NFS);
+    const running: string[] = [];
+    world.ports.during("upload", () => running.push(...world.running));
+    world.ports.hang("overwrite");
+    await world.run("restore");
+    await world.setAvailability(N2, "drain");
+    await world.pass(30);
+    world.ports.during("overwrite", () => running.push(...world.running));
+    world.elect();
+    await world.pass(30);
+    expect(running).toEqual([]);
+    expect(world.result()).toMatch(/^completed/);
+    expect([world.ports.live, ...stored(world)]).toEqual(["old", "new", "old"]);
+    expect(world.running).toEqual(["app on n1", "app on n1"]);
+  });
+
+  test("is verified on a scratch volume", async () => {
+    const world = await withBackup(POLICY, NFS);
+    expect(await world.run("verify")).toMatch(/^completed/);
+    expect(world.ports.calls).toEqual([
+      "list",
+      "create a.scratch on n1",
+      "verify",
+      "discard a.scratch on n1",
+    ]);
+  });
+
+  test("is not backed up while a task uses a local volume of its name", async () => {
+    const world = await start(POLICY, NFS);
+    world.ports.disks.push({ node: N2, id: "local", name: "a", text: "", labels: {} });
+    world.ports.onChange();
+    expect(await world.run("backup")).toMatch(
+      /^failed: .* use a local volume a in place of the share/,
+    );
+  });
+
+  test("is not restored without a policy, or on one node", async () => {
+    await expect((await start({}, NFS)).begin("restore")).rejects.toThrow(
+      "give the volume a backup policy",
+    );
+    await expect((await start(POLICY, NFS)).begin("restore", { nodeId: N1 })).rejects.toThrow(
+      "cannot be put on one node",
+    );
+  });
+});
+
+test.each<[string, BackupSettings, Mount?]>([
+  ["replicated needs dump and load", { replicated: "true" }],
+  ["while its members run", { ...REPLICATED, stop: "true" }],
+  ["refilled by the others", { ...REPLICATED, recover_after: "1m" }],
+  ["cannot be used with stop", { stop: "true" }, NFS],
+  ["not lost with a node", { recover_after: "1m" }, NFS],
+  ["x-shared: true", { keep: "1" }, withOptions({ o: "bind", device: "/a" })],
+  ["without placeholders", { keep: "1" }, withOptions({ type: "nfs", device: ":/{{.Task.Slot}}" })],
+])("a policy is refused: %s", async (message, policy, mount) => {
+  const { view } = await start(policy, mount);
+  expect(() => checkBackupPolicies(view, view.service(APP)!)).toThrow(message);
+});
