@@ -1,0 +1,166 @@
+/** The kinds of faults of the trial, the riskiest first. */
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { LabCgroups } from "../../../deploy/lab/cgroups.js";
+import type { Laboratory } from "../../../deploy/lab/laboratory.js";
+import { labName } from "../../../deploy/lab/layout.js";
+import { runProgram } from "../../../deploy/lab/run-program.js";
+import { processes, sendSignal } from "../../../deploy/provision/processes.mjs";
+import type { Random } from "../../../shared/ports/random.js";
+import type { RunningDatabase } from "../running-database.js";
+import { waitFor } from "./wait-for.js";
+import type { Writers } from "./writers.js";
+
+export interface Scene {
+  readonly lab: Laboratory;
+  readonly database: RunningDatabase;
+  readonly writers: Writers;
+  readonly random: Random;
+  /** The host that is hit. */
+  readonly target: string;
+  /** The hosts of the other members. A partial fault spares the second. */
+  readonly others: readonly [string, string];
+}
+
+type Repair = () => unknown;
+
+export interface Fault {
+  readonly name: string;
+  /**
+   * `host`: the other two are whole, so their writers must resume while it lasts. `link`: no host is
+   * clearly at fault, so some writers may have to wait for the repair.
+   */
+  readonly breaks: "host" | "link" | "all";
+  inject(scene: Scene): Promise<Repair>;
+}
+
+const BLOCK_SKEP = `table inet trial {
+  chain input {
+    type filter hook input priority -10
+    iifname eth0 meta l4proto { tcp, udp } th dport 2377 drop
+    iifname eth0 meta l4proto { tcp, udp } th sport 2377 drop
+  }
+}`;
+
+/** etcd's JSON has the id in decimal, and the command takes it in hexadecimal. */
+const REVOKE_LEASE = `
+  lease=$(etcdctl get /service/db/leader --write-out=json | jq -e '.kvs[0].lease') &&
+    etcdctl lease revoke "$(printf %x "$lease")"
+`;
+
+export const CUT: Fault = {
+  name: "cut",
+  breaks: "host",
+  async inject({ lab, target }) {
+    await lab.cut(target);
+    return () => lab.mend(target);
+  },
+};
+
+export const FAULTS: readonly Fault[] = [
+  {
+    name: "false verdict on a primary that keeps one standby",
+    breaks: "link",
+    inject: splitStandbys,
+  },
+  { name: "false verdict by a cut of Skep's port", breaks: "host", inject: blockSkep },
+  { name: "power cut", breaks: "host", inject: ({ lab, target }) => cutPower(lab, [target]) },
+  CUT,
+  {
+    name: "power cut of all hosts",
+    breaks: "all",
+    inject: ({ lab, others, target }) => cutPower(lab, [target, ...others]),
+  },
+  {
+    name: "pause",
+    breaks: "host",
+    async inject({ lab, target }) {
+      await lab.pause(target);
+      return () => lab.resume(target);
+    },
+  },
+  {
+    name: "partial cut",
+    breaks: "link",
+    async inject({ lab, others: [other], target }) {
+      await lab.cut(target, other);
+      return () => lab.mend(target, other);
+    },
+  },
+  {
+    name: "one-way cut of what is received",
+    breaks: "host",
+    inject: ({ lab, others, target }) => cutWays(lab, others, [target]),
+  },
+  {
+    name: "one-way cut of what is sent",
+    breaks: "host",
+    inject: ({ lab, others, target }) => cutWays(lab, [target], others),
+  },
+  {
+    name: "false verdict with a partial cut",
+    breaks: "link",
+    async inject(scene) {
+      const mend = await cutWays(scene.lab, [scene.target], [scene.others[0]]);
+      const unblock = await blockSkep(scene);
+      return () => Promise.all([mend(), unblock()]);
+    },
+  },
+];
+
+async function cutPower(lab: Laboratory, hosts: readonly string[]): Promise<Repair> {
+  await lab.cutPower(hosts);
+  return () => Promise.all(hosts.map((host) => lab.on(host)));
+}
+
+async function cutWays(
+  lab: Laboratory,
+  senders: readonly string[],
+  receivers: readonly string[],
+): Promise<Repair> {
+  const ways = senders.flatMap((from) => receivers.map((to) => [from, to] as const));
+  await Promise.all(ways.map((way) => lab.cut(...way, "one way")));
+  return () => Promise.all(ways.map((way) => lab.mend(...way, "one way")));
+}
+
+/** Skep gives up a host whose tasks still reach all others. Its writers never learn of it. */
+async function blockSkep({ database, lab, target }: Scene): Promise<Repair> {
+  const nft = (command: string): Promise<string> =>
+    runProgram(lab.commandFor(target, ["nft", command]));
+  await nft(BLOCK_SKEP);
+  await waitFor(`Skep gives up ${target}`, async () =>
+    (await database.members()).every(({ host }) => host !== target),
+  );
+  return () => nft("delete table inet trial");
+}
+
+/**
+ * The worst moment for a wrong verdict. The standbys have the same position when they compare
+ * themselves, so the one that is cut off may win. The primary does not notice, because its Patroni
+ * hangs, and then gets further commits acknowledged by the other standby.
+ */
+async function splitStandbys(scene: Scene): Promise<Repair> {
+  const { database, lab, others, random, target, writers } = scene;
+  using _held = writers.hold();
+  await sleep(500);
+  await lab.cut(target, others[0]);
+  const patroni = patroniOn(scene);
+  for (const pid of patroni) sendSignal(pid, "SIGSTOP");
+  await waitFor("the leader's lease is revoked", async () => {
+    const docker = (...words: string[]): Promise<string> =>
+      runProgram(["docker", `--host=unix://${lab.host(others[1]).dockerSocket}`, ...words]);
+    const etcd = await docker("ps", "--quiet", `--filter=name=${database.stack}_db-etcd`);
+    return (await docker("exec", etcd.trim(), "bash", "-c", REVOKE_LEASE)).includes("revoked");
+  });
+  await sleep(random.below(1_500));
+  return () => {
+    for (const pid of patroni) sendSignal(pid, "SIGCONT");
+    return lab.mend(target, others[0]);
+  };
+}
+
+/** Pids on this machine. During an update there may be none. */
+function patroniOn({ lab, target }: Scene): number[] {
+  const ofHost = processes(new LabCgroups(labName(lab.dir)).pids([target]));
+  return ofHost.filter(({ argv }) => argv.includes("/usr/bin/patroni")).map(({ pid }) => pid);
+}

@@ -1,0 +1,163 @@
+/** Injects faults into a running PostgreSQL recipe while all hosts write, and judges each one. */
+import { setTimeout as sleep } from "node:timers/promises";
+
+import type { Laboratory } from "../../../deploy/lab/laboratory.js";
+import type { Service } from "../../../shared/docker-api/service-spec.js";
+import { requestApi } from "../../setup/api-client.js";
+import { RunningDatabase } from "../running-database.js";
+import type { Scene } from "./faults.js";
+import { lostRows, silentWriters, worstGapMs } from "./judge.js";
+import { describePlan, planFault, type PlannedFault } from "./plan.js";
+import { POLL_MS, waitFor } from "./wait-for.js";
+import { startWriters } from "./writers.js";
+
+export interface TrialOptions {
+  readonly stack: string;
+  /** How many, or the faults themselves. */
+  readonly faults: number | readonly PlannedFault[];
+  /** The three hosts, which are managers and have `data: "ext4"`. Default: those that are on. */
+  readonly hosts?: readonly string[];
+  readonly seed?: string;
+  /** The number of the first fault. */
+  readonly first?: number;
+}
+
+interface Trial extends Pick<Scene, "lab" | "database" | "writers"> {
+  readonly hosts: readonly string[];
+}
+
+/** Time for Skep's verdict and a promotion, also if the fault has not stopped any writer yet. */
+const LASTS_MIN_MS = 8_000;
+/** More than Patroni's lease. */
+const AMBIGUOUS_MAX_MS = 25_000;
+
+/**
+ * Prints a line for each fault.
+ * @throws at the first fault after which a row is lost, or a member or a writer does not return
+ */
+export async function runTrial(lab: Laboratory, options: TrialOptions): Promise<void> {
+  const { faults, first = 1, seed = "1", stack } = options;
+  const hosts = options.hosts ?? lab.hosts.map(({ name }) => name).filter((name) => lab.isOn(name));
+  if (hosts.length !== 3) throw new Error(`a trial needs three hosts, not ${hosts.join(", ")}`);
+  const database = new RunningDatabase(lab, { stack, manager: hosts[0]! });
+  await using writers = await startWriters(lab.dir, database);
+  const trial = { lab, database, writers, hosts };
+  await recover(trial);
+  // The engine does not sync the images that it stores. A real host has had them for longer.
+  for (const host of hosts)
+    await lab.exec(host, ["sync", "--file-system", lab.host(host).dockerData]);
+  const plans =
+    typeof faults === "number"
+      ? Array.from({ length: faults }, (_, i) => planFault(seed, first + i))
+      : faults;
+  for (const plan of plans) {
+    try {
+      console.log(`${describePlan(plan)}: ${await runFault(trial, plan)}`);
+    } catch (cause) {
+      throw new Error(`seed ${seed}, ${describePlan(plan)}: ${String(cause)}`, { cause });
+    }
+  }
+}
+
+/** @returns what was seen */
+async function runFault(trial: Trial, plan: PlannedFault): Promise<string> {
+  const { database, writers } = trial;
+  const scene = await aim(trial, plan);
+  await beginUpdate(trial, plan);
+  const beganMs = Date.now();
+  const repair = await plan.fault.inject(scene);
+  await endure(scene, plan);
+  const repairedMs = Date.now();
+  await repair();
+  const update = await finishUpdate(trial, plan);
+  await recover(trial);
+
+  const record = writers.record();
+  const lost = lostRows(record, (await database.sql("select name from trial")).split("\n"));
+  if (lost.length > 0)
+    throw new Error(`${lost.length} acknowledged rows are lost, such as ${lost[0]}`);
+  const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
+  return [
+    `${scene.target} at ${new Date(beganMs).toISOString().slice(11, 19)} for ${seconds(repairedMs - beganMs)}`,
+    `gap ${seconds(worstGapMs(record, beganMs))}`,
+    `whole ${seconds(Date.now() - repairedMs)} later`,
+    ...(update === undefined ? [] : [`update ${update}`]),
+    `primary on ${(await database.primary()).host}`,
+    `all ${record.length} rows kept`,
+  ].join(", ");
+}
+
+async function aim(trial: Trial, { aim: role, random }: PlannedFault): Promise<Scene> {
+  const { database, hosts } = trial;
+  const apartFrom = (host: string): [string, string] => {
+    const [one, other] = hosts.filter((name) => name !== host) as [string, string];
+    return random.below(2) === 0 ? [one, other] : [other, one];
+  };
+  const { host } = await database.primary();
+  const target = role === "primary" ? host : apartFrom(host)[0];
+  const others = apartFrom(target);
+  database.manager = others[1];
+  return { ...trial, random, target, others };
+}
+
+async function beginUpdate({ database }: Trial, { random, update }: PlannedFault): Promise<void> {
+  if (update === undefined) return;
+  const tasks = async (): Promise<string[]> =>
+    (await database.members(update.service)).map(({ task }) => task.ID);
+  const before = await tasks();
+  await database.skep(
+    "service",
+    "update",
+    "--detach",
+    "--force",
+    `${database.stack}_${update.service}`,
+  );
+  await waitFor(`the update reaches member ${update.members}`, async () => {
+    const present = await tasks();
+    return before.filter((id) => !present.includes(id)).length >= update.members;
+  });
+  await sleep(random.below(3_000));
+}
+
+/** @returns its last state. It pauses by design if the fault has ended one of its new tasks. */
+async function finishUpdate(
+  { database, lab }: Trial,
+  { update }: PlannedFault,
+): Promise<string | undefined> {
+  if (update === undefined) return undefined;
+  const path = `/services/${database.stack}_${update.service}`;
+  let state: string | undefined;
+  await waitFor("the update ends", async () => {
+    const service = await requestApi<Service>(lab.host(database.manager).skepSocket, { path });
+    state = service.UpdateStatus?.State;
+    return state === "completed" || state === "paused";
+  });
+  return state;
+}
+
+/** Resolves when it is time for the repair. */
+async function endure(
+  { others, writers }: Scene,
+  { briefMs, fault, update }: PlannedFault,
+): Promise<void> {
+  if (fault.breaks === "all") return;
+  const untilMs = Date.now() + AMBIGUOUS_MAX_MS;
+  await sleep(briefMs ?? LASTS_MIN_MS);
+  if (briefMs !== undefined) return;
+  const sinceMs = Date.now();
+  const haveResumed = (): boolean => silentWriters(writers.record(), others, sinceMs).length === 0;
+  // An update has taken a second member away.
+  if (fault.breaks === "host" && update === undefined)
+    await waitFor(`the writers of ${others.join(" and ")} resume during the fault`, haveResumed);
+  else while (!haveResumed() && Date.now() < untilMs) await sleep(POLL_MS);
+}
+
+async function recover({ database, hosts, writers }: Trial): Promise<void> {
+  await database.whole();
+  const sinceMs = Date.now();
+  await waitFor("all writers resume", () => {
+    const silent = silentWriters(writers.record(), hosts, sinceMs);
+    if (silent.length > 0) throw new Error(`no acknowledgement for ${silent.join(", ")}`);
+    return true;
+  });
+}

@@ -1,0 +1,51 @@
+/** The PostgreSQL recipe, with Skep's verdict, under seeded faults. docs/testing.md describes the trial. */
+import { beforeAll, expect, test } from "vitest";
+
+import { useOwnLab } from "../../e2e/cluster/labs.js";
+import { RunningDatabase } from "../../postgres/running-database.js";
+import { CUT } from "../../postgres/trial/faults.js";
+import { planFault } from "../../postgres/trial/plan.js";
+import { runTrial } from "../../postgres/trial/run-trial.js";
+import { patienceMs } from "../../setup/patience.js";
+import { describeWithLab } from "../../setup/requirements.js";
+
+const STEP_TIMEOUT_MS = patienceMs(900_000);
+
+const seed = process.env["SKEP_TRIAL_SEED"] ?? "1";
+const range = process.env["SKEP_TRIAL_FAULTS"] ?? "1-50";
+const [first = 0, last = first] = range.split("-").map(Number);
+if (!/^[1-9]\d*(-\d+)?$/.test(range) || last < first)
+  throw new Error(`SKEP_TRIAL_FAULTS must be a number or a range such as 11-20, not "${range}"`);
+
+describeWithLab("PostgreSQL with writers on all hosts", () => {
+  const cluster = useOwnLab({ hosts: 3, managers: 3, data: "ext4" });
+  let database: RunningDatabase;
+
+  beforeAll(async () => {
+    database = await RunningDatabase.start(cluster.lab, { env: { DB_FAST_FAILOVER: "true" } });
+  }, STEP_TIMEOUT_MS);
+
+  test(
+    "loses rows with asynchronous commit",
+    { timeout: STEP_TIMEOUT_MS },
+    async ({ onTestFinished }) => {
+      await database.sql("alter role app set synchronous_commit = local");
+      onTestFinished(async () => {
+        await database.sql("alter role app reset synchronous_commit");
+      });
+      const faults = [{ ...planFault(seed, 1), fault: CUT }];
+      await expect(runTrial(cluster.lab, { stack: database.stack, faults })).rejects.toThrow(
+        /\d+ acknowledged rows are lost/,
+      );
+    },
+  );
+
+  // Each wait of the trial has its own limit.
+  test(
+    `loses no row, and returns by itself (seed ${seed}, faults ${range})`,
+    { timeout: 0 },
+    async () => {
+      await runTrial(cluster.lab, { stack: database.stack, faults: last - first + 1, first, seed });
+    },
+  );
+});
