@@ -12,6 +12,8 @@ interface PackOptions {
   /** By the name in the archive. `descend` leaves out the entry itself, but not what a folder contains. */
   readonly select?: (name: string) => "pack" | "skip" | "descend";
   readonly owner?: Pick<TarEntry, "gid" | "uid">;
+  /** Keeps only what Git does: no times, and of a mode whether the owner may execute. */
+  readonly isPortable?: boolean;
 }
 
 /**
@@ -38,13 +40,14 @@ async function* packEntry(
   if (selection === "skip") return;
   const found = await (links === "follow" ? stat(path) : lstat(path));
   if (selection === "descend" && !found.isDirectory()) return;
-  const { mode, mtimeMs, size } = found;
+  const { size } = found;
+  const { mode, mtimeMs } = options.isPortable ? { mode: found.mode & 0o100, mtimeMs: 0 } : found;
   const { gid, uid } = options.owner ?? found;
   const common = { gid, uid, mode: mode & 0o7777, mtime: mtimeMs / 1000, target: "", size: 0 };
   if (found.isDirectory()) {
     if (selection === "pack")
       yield encodeHeader({ ...common, kind: "directory", path: `${name}/` });
-    for (const child of await readdir(path))
+    for (const child of (await readdir(path)).sort())
       yield* packEntry(join(path, child), `${name}/${child}`, "keep", options);
   } else if (found.isSymbolicLink()) {
     const target = await readlink(path);

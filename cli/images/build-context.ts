@@ -101,6 +101,7 @@ function rulesIfValid(path: string): IgnoreRules | undefined {
 export async function* packContext(
   context: string,
   { dockerfile, rules }: BuildFiles,
+  { isPortable = false } = {},
 ): AsyncIterable<Buffer> {
   const { text } = readIfPresent(resolve(context, IGNORE_FILE));
   // The engine takes both files out of the context if the second one names them, and applies no other rule.
@@ -117,7 +118,7 @@ export async function* packContext(
     return rules.hasExceptions ? "descend" : "skip";
   };
   try {
-    yield* packFiles(context, ".", "follow", { select, owner: { uid: 0, gid: 0 } });
+    yield* packFiles(context, ".", "follow", { select, isPortable, owner: { uid: 0, gid: 0 } });
   } catch (error) {
     throw explained(error, "the context");
   }

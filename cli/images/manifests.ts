@@ -37,6 +37,7 @@ export async function putIndex(
   client: Client,
   name: string,
   digests: ReadonlyMap<string, string>,
+  annotations?: Readonly<Record<string, string>>,
 ): Promise<string> {
   const [repository = ""] = name.split(":");
   const manifests = [];
@@ -58,5 +59,5 @@ export async function putIndex(
     manifests.push(...(pushed.manifests ?? [own]));
   }
   const mediaType = "application/vnd.oci.image.index.v1+json";
-  return await putManifest(client, name, { mediaType, manifests });
+  return await putManifest(client, name, { mediaType, manifests, annotations });
 }

@@ -56,6 +56,7 @@ export interface ImageManifest {
   readonly mediaType: string;
   /** Only an index has them. */
   readonly manifests?: readonly object[];
+  readonly annotations?: Readonly<Record<string, string>>;
 }
 
 /** A line of the answer to a pull, a push or a build. */

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 import { expect, test } from "vitest";
@@ -8,6 +8,7 @@ import { BadValueError } from "../../errors.js";
 import { loadProject } from "../project.js";
 import { buildSteps } from "./build-steps.js";
 import { planBuilds } from "./plan-builds.js";
+import { sourcesDigest } from "./reuse.js";
 
 async function plan(files: Record<string, string | Buffer>, only?: string[]) {
   const folder = await temporaryFolder();
@@ -175,4 +176,32 @@ test.each([
   const rules = { ".dockerignore": all, "Dockerfile.dockerignore": own };
   const [step] = await stepsOf({ web: { build: "." } }, { ...files, ...rules });
   expect(step?.warnings.flatMap((one) => /excludes \((.*)\)/.exec(one)?.[1] ?? [])).toEqual(paths);
+});
+
+test("the sources of a reused image are what a checkout has, and the build's settings", async () => {
+  const project = (build: string) => ({
+    "compose.yaml": `services: { db: { build: { x-reuse: true, ${build} } } }`,
+  });
+  const digestOf = async (
+    files: Record<string, string>,
+    mode = 0o644,
+    ofNodes = ["linux/amd64"],
+  ) => {
+    const usual = { ...project(""), ".dockerignore": "compose.yaml\nnotes", start: "1" };
+    const { builds, folder } = await plan({ ...usual, ...files });
+    chmodSync(join(folder, "start"), mode);
+    utimesSync(join(folder, "start"), mode, mode);
+    return sourcesDigest(buildSteps(builds, { ofNodes, ofBuilder: "linux/amd64" }));
+  };
+  const first = await digestOf({});
+  expect(await digestOf({ notes: "ignored" }, 0o664)).toBe(first);
+  expect([
+    await digestOf({ start: "2" }),
+    await digestOf({ Dockerfile: "FROM debian" }),
+    await digestOf(project("args: [A=1]")),
+    await digestOf({}, 0o755),
+    await digestOf({}, 0o644, ["linux/amd64", "linux/arm64"]),
+  ]).not.toContain(first);
+  for (const build of ["context: https://example.test/db.git", "additional_contexts: { a: b }"])
+    await expect(digestOf(project(build))).rejects.toThrow("not all in one local folder");
 });

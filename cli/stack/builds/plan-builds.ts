@@ -20,6 +20,8 @@ export interface PlannedBuild {
   /** Empty for those of the cluster's nodes. */
   readonly platforms: readonly string[];
   readonly request: BuildSettings;
+  /** `x-reuse` */
+  readonly isReusable: boolean;
   /** `additional_contexts` */
   readonly contexts: Readonly<Record<string, string>>;
   /** The other build that its Dockerfile means by this name of an image or a context. @throws ComposeFileError */
@@ -139,6 +141,7 @@ function planBuild(project: Project, key: string, service: ComposeService): Sett
     service: key,
     name: imageName(project, key, service),
     platforms: typeof platform === "string" ? [platform] : (build.platforms ?? []),
+    isReusable: build["x-reuse"] === true,
     contexts: Object.fromEntries(build.additional_contexts ?? []),
     request: {
       ...{ context, dockerfile, inline, target: build.target, network: build.network },

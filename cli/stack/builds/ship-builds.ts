@@ -11,8 +11,9 @@ import { buildOnNode } from "../../images/build-on-node.js";
 import { putIndex } from "../../images/manifests.js";
 import { pushImage, requireImageStore } from "../../images/push-image.js";
 import { createDisplay, NO_DISPLAY } from "../../output/progress/display.js";
-import { type BuildStep, buildSteps, isSameBuild } from "./build-steps.js";
+import { type BuildStep, buildSteps, isSameBuild, type Platforms } from "./build-steps.js";
 import type { PlannedBuild } from "./plan-builds.js";
+import { reusableImage, SOURCES, sourcesDigest } from "./reuse.js";
 
 /** The image that services get, by the name that they have so far. */
 export type BuiltImages = ReadonlyMap<string, string>;
@@ -27,10 +28,45 @@ export interface ShipOptions {
 export async function shipBuilds(
   context: CommandContext,
   builds: readonly PlannedBuild[],
-  { isQuiet, node }: ShipOptions,
+  options: ShipOptions,
 ): Promise<BuiltImages> {
   const { client, stdout } = context;
   await requireImageStore(client);
+  const digests = new Map<string, string>();
+  const annotations = new Map<string, Record<string, string>>();
+  for (const build of builds.filter(({ isReusable }) => isReusable)) {
+    const sources = await sourcesDigest(buildSteps([build], await platformsFor(context)));
+    annotations.set(build.name, { [SOURCES]: sources });
+    const digest = await reusableImage(client, build.name, sources);
+    if (digest === undefined) continue;
+    printLine(stdout, `Keeping the image of ${build.service}, whose sources have not changed`);
+    digests.set(build.name, digest);
+  }
+  const needed = builds.filter(({ name }) => !digests.has(name));
+  for (const [name, pushed] of await buildAndPush(context, needed, options)) {
+    const [only = ""] = pushed.values();
+    const needsIndex = pushed.size !== 1 || annotations.has(name);
+    digests.set(
+      name,
+      needsIndex ? await putIndex(client, name, pushed, annotations.get(name)) : only,
+    );
+  }
+  return new Map(
+    [...digests].map(([name, digest]) => [
+      `${STORE_HOST}/${name}`,
+      `${STORE_HOST}/${name}@${digest}`,
+    ]),
+  );
+}
+
+/** @returns the digests, by the name of the image and by platform */
+async function buildAndPush(
+  context: CommandContext,
+  builds: readonly PlannedBuild[],
+  { isQuiet, node }: ShipOptions,
+): Promise<Map<string, Map<string, string>>> {
+  if (builds.length === 0) return new Map();
+  const { client, stdout } = context;
   const builder = node === undefined ? await findBuilder(context) : "classic";
   const steps = await stepsFor(context, builds);
   if (builder === "classic") requireClassic(steps, node);
@@ -58,13 +94,7 @@ export async function shipBuilds(
     const digest = await pushImage(context, { image, name, node, display });
     pushed.get(planned.name)?.set(request.platform, digest);
   }
-  const images = new Map<string, string>();
-  for (const [name, digests] of pushed) {
-    const [only = ""] = digests.values();
-    const digest = digests.size === 1 ? only : await putIndex(client, name, digests);
-    images.set(`${STORE_HOST}/${name}`, `${STORE_HOST}/${name}@${digest}`);
-  }
-  return images;
+  return pushed;
 }
 
 /** For a plan, which builds nothing: the images of the last push. A new one gets a name that needs no lookup. */
@@ -92,14 +122,18 @@ export async function lastBuilds(
 
 /** Prints their warnings. @throws ClusterError */
 async function stepsFor(
-  { client, stderr }: CommandContext,
+  context: CommandContext,
   builds: readonly PlannedBuild[],
 ): Promise<BuildStep[]> {
-  const ofNodes = platformsOf(await client.request("GET /nodes"));
-  const steps = buildSteps(builds, { ofNodes, ofBuilder: platformOf(machine()) });
+  const steps = buildSteps(builds, await platformsFor(context));
   for (const warning of new Set(steps.flatMap(({ warnings }) => warnings)))
-    printLine(stderr, `WARNING: ${warning}`);
+    printLine(context.stderr, `WARNING: ${warning}`);
   return steps;
+}
+
+async function platformsFor({ client }: CommandContext): Promise<Platforms> {
+  const ofNodes = platformsOf(await client.request("GET /nodes"));
+  return { ofNodes, ofBuilder: platformOf(machine()) };
 }
 
 /** @param architecture as the kernel names it */

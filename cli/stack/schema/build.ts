@@ -56,6 +56,7 @@ const fields = struct({
   tags: texts,
   target: text,
   ulimits: ignored("the builder has its own", anything),
+  "x-reuse": flag,
 });
 
 export type ComposeBuild = ValueOf<typeof fields>;
