@@ -7,7 +7,7 @@ log: { loggers: { patroni.__main__: WARNING } } # otherwise a line every second
 # Read once, when the database is created. Later, change `dcs` with `patronictl edit-config`.
 bootstrap:
   initdb: [data-checksums, { encoding: UTF8 }]
-  post_bootstrap: psql --file=/etc/db/setup.sql
+  post_bootstrap: psql --file=/etc/db/setup.sql --set=database=app
   dcs:
     ttl: 20 # the least that Patroni accepts
     loop_wait: 1
