@@ -22,7 +22,7 @@ export const REPLICA_FLAGS = { ...PROJECT_FLAGS, index: INDEX_FLAG } satisfies F
 
 /**
  * The ids of the tasks that `web` or `web.2` means in the current project. Without one of the flags, a
- * service or a container whose full name that is takes precedence.
+ * service or a container whose full name that is takes precedence. A primary comes first.
  * @returns undefined if the reference means something else
  * @throws UsageError
  */
@@ -38,7 +38,8 @@ export async function projectTasks(
     [service] = selectNamed(stack, [...services, ...oneOffs], [name]);
   } else service = await impliedService(context, name, reference);
   const index = slot === undefined ? flags.index : Number(slot);
-  return service && (await replicasOf(context.client, service, index)).map(({ ID }) => ID);
+  const tasks = service && (await replicasOf(context.client, service, index));
+  return tasks?.toSorted((a, b) => Number(isPrimary(b)) - Number(isPrimary(a))).map(({ ID }) => ID);
 }
 
 async function impliedService(
@@ -110,14 +111,14 @@ export async function replicasOf(
 /**
  * A container of the daemon's own host counts before a service of the same name.
  * @returns what the routes for containers understand
- * @throws UsageError the service has no running task, or several
+ * @throws UsageError the service has no running task, or several and no primary
  */
 export async function containerReference(client: Client, reference: string): Promise<string> {
   const tasks = await runningTasks(client, reference);
   if (tasks === undefined) return reference;
   const local = client.request("GET /containers/:id/json", { id: reference });
   if ((await unless("refused", local)) !== undefined) return reference;
-  const [only, ...others] = tasks;
+  const [only, ...others] = tasks.some(isPrimary) ? tasks.filter(isPrimary) : tasks;
   if (only === undefined) throw new UsageError(`service ${reference} has no running task`);
   if (others.length === 0) return only.ID;
   const names = tasks.map(({ ID, Slot }) => (Slot === undefined ? ID : `${reference}.${Slot}`));
@@ -150,6 +151,10 @@ export async function startedTasks(client: Client, { ID }: Service): Promise<Tas
 
 function isRunning({ Status }: Task): boolean {
   return Status.State === "running";
+}
+
+function isPrimary({ Status }: Task): boolean {
+  return Status.Role === "primary";
 }
 
 async function serviceNamed(client: Client, name: string): Promise<Service | undefined> {

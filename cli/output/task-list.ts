@@ -112,7 +112,8 @@ function taskView({ wallMs, full, indent }: TaskViewOptions): ListView<TaskRow> 
         of: ({ task: { Status: status } }) => {
           if (status.NodeDown === true) return "Lost";
           const ageMs = wallMs - Date.parse(status.Timestamp);
-          return `${capitalized(status.State)} ${humanDuration(ageMs).toLowerCase()} ago`;
+          const role = status.Role === undefined ? "" : ` (${status.Role})`;
+          return `${capitalized(status.State)} ${humanDuration(ageMs).toLowerCase()} ago${role}`;
         },
       },
       Error: {

@@ -33,6 +33,8 @@ export function serviceHealth(service: ServiceSummary): Health {
   if (Desired === 0) return { tone: "off", text: Mode === "job" ? "done" : "no tasks" };
   if (Mode === "job")
     return Running > 0 ? { tone: "good", text: "running" } : { tone: "busy", text: "incomplete" };
+  if (Running > 0 && service.Primaries === "none") return { tone: "bad", text: "no primary" };
+  if (service.Primaries === "several") return { tone: "bad", text: "several primaries" };
   if (Running >= Desired) return { tone: "good", text: "healthy" };
   return Running === 0 ? { tone: "bad", text: "down" } : { tone: "busy", text: "degraded" };
 }
@@ -52,8 +54,11 @@ export function taskHealth(task: TaskSummary, node: NodeSummary | undefined): He
   if (hasEnded(task)) return { tone: "off", text };
   if (node?.State === "down") return { tone: "bad", text: "lost" };
   if (!shouldRun(task.DesiredState as DesiredState)) return { tone: "off", text: "stopping" };
-  if (task.NotReady !== undefined) return { tone: "busy", text: "not ready" };
-  return { tone: text === "running" ? "good" : "busy", text };
+  const { NotReady, Role } = task;
+  if (Role === "superseded" || Role === "unresponsive") return { tone: "bad", text: Role };
+  if (NotReady !== undefined)
+    return { tone: "busy", text: Role ? `${Role}, not ready` : "not ready" };
+  return { tone: text === "running" ? "good" : "busy", text: Role ?? text };
 }
 
 export function hasEnded({ EndedAtMs }: TaskSummary): boolean {

@@ -10,6 +10,7 @@ import type { EventSource } from "../monitoring/events/event-log.js";
 import type { StoreReader } from "../store/store-access.js";
 import { type Notification, notificationOf } from "./core/notification.js";
 import { CHECK_PERIOD_MS, CHECKED_FOR_MS, stalledDeployment } from "./core/stalled-deployment.js";
+import { PrimaryAlarms } from "./primary-alarms.js";
 
 /** The limit of this log, and of the queue of each webhook. It also limits the size of a request. */
 export const NOTIFICATIONS_MAX = 1_000;
@@ -22,15 +23,20 @@ export class NotificationLog {
   /** By id, oldest first. */
   readonly #entries = new Map<string, LoggedNotification>();
   readonly #checks = new Map<ServiceId, Timer>();
+  readonly #primaries: PrimaryAlarms;
   /** Set while this manager leads. */
   onAdded: ((entry: LoggedNotification) => void) | undefined;
 
   constructor(events: EventSource, store: StoreReader, clock: Clock) {
     this.#store = store;
     this.#clock = clock;
+    this.#primaries = new PrimaryAlarms(store, clock, (alarm) => this.#add(alarm));
     events.follow({
       onEvents: (batch) => batch.forEach((event) => this.#observe(event)),
-      onEnd: () => this.#checks.forEach((timer) => timer.cancel()),
+      onEnd: () => {
+        this.#checks.forEach((timer) => timer.cancel());
+        this.#primaries.stop();
+      },
     });
   }
 
@@ -47,6 +53,7 @@ export class NotificationLog {
 
   #observe(event: ClusterEvent): void {
     this.#add(notificationOf(event, this.#store.committed));
+    this.#primaries.observe(event);
     if (event.type === "service") this.#checkLater(event.id as ServiceId, event.atMs);
   }
 

@@ -72,6 +72,8 @@ export type EndpointResource = Static<typeof EndpointResource>;
 export const NetworkServiceInfo = struct({
   VIP: Text,
   VirtualIPs: TextList,
+  /** Extension: the name and the addresses that lead only to the primary. */
+  Primary: struct({ Alias: Text, VirtualIPs: TextList }),
   /** Extension: the other names of the service on this network. */
   Aliases: TextList,
   Ports: TextList,

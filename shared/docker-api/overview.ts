@@ -28,6 +28,8 @@ export interface ServiceSummary {
   readonly Volumes: readonly VolumeSummary[];
   readonly Revision: number;
   readonly Mode: "replicated" | "global" | "job";
+  /** How many tasks claim to be its primary, if it has such a check. */
+  readonly Primaries?: "none" | "one" | "several";
   /** Tasks are counted as in `service ls`, but a job that is complete desires none. */
   readonly Running: number;
   readonly Desired: number;
@@ -66,6 +68,8 @@ export interface TaskSummary {
   readonly Error?: string;
   /** The reason, if it fails its readiness check. */
   readonly NotReady?: string;
+  /** As in the status of a task. */
+  readonly Role?: string;
   readonly CreatedAtMs: number;
   readonly StartedAtMs?: number;
   readonly EndedAtMs?: number;

@@ -13,6 +13,8 @@ export const WEBHOOK_EVENTS = [
   "backup.failed",
   "certificate.expiring",
   "volume.changed",
+  "primary.changed",
+  "primary.failed",
 ] as const;
 export type WebhookEvent = (typeof WEBHOOK_EVENTS)[number];
 

@@ -97,10 +97,15 @@ export class SimulatedEngine implements Engine {
     return period && ageMs - period.fromMs;
   }
 
+  /** What a container answers at `/primary`. */
+  isPrimary: (taskId: TaskId) => boolean = () => false;
+
   readonly prober =
     ({ taskId }: ProbedTask): Prober =>
-    async (_probe, _timeoutMs, signal) => {
+    async (probe, _timeoutMs, signal) => {
       await this.#answer(signal);
+      if (probe.kind === "http" && probe.path === "/primary")
+        return this.isPrimary(taskId) ? undefined : { reason: "http-status", detail: "standby" };
       if (this.unreadyForMs(taskId) !== undefined)
         return { reason: "command", detail: "simulated" };
       this.everReady.add(taskId);

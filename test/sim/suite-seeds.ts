@@ -8,6 +8,7 @@ import { FIRST_FLOATING_SEED } from "./whole/floating-addresses.js";
 import { FIRST_MINIMUM_SEED } from "./whole/minimums.js";
 import { FIRST_SMALL_NETWORK_SEED } from "./whole/networks.js";
 import { FIRST_ONE_OFF_SEED } from "./whole/one-off-clients.js";
+import { FIRST_PRIMARY_SEED } from "./whole/primaries.js";
 import { FIRST_ROUTE_SEED } from "./whole/routes.js";
 import { FIRST_CANARY_SEED } from "./whole/user-requests.js";
 
@@ -33,6 +34,7 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
     ...seedRange(FIRST_SMALL_NETWORK_SEED, 5),
     ...seedRange(FIRST_CANARY_SEED, 5),
     ...seedRange(FIRST_ROUTE_SEED, 5),
+    ...seedRange(FIRST_PRIMARY_SEED, 2),
     ...seedRange(FIRST_ONE_OFF_SEED, 3),
     ...seedRange(FIRST_ADDRESS_JOB_SEED, 1),
     ...seedRange(FIRST_MINIMUM_SEED, 3),
@@ -42,6 +44,7 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
     ...seedRange(FIRST_SMALL_NETWORK_SEED, 50),
     ...seedRange(FIRST_CANARY_SEED, 50),
     ...seedRange(FIRST_ROUTE_SEED, 50),
+    ...seedRange(FIRST_PRIMARY_SEED, 30),
     ...seedRange(FIRST_FLOATING_SEED, 20),
     ...seedRange(FIRST_ONE_OFF_SEED, 50),
     ...seedRange(FIRST_ADDRESS_JOB_SEED, 50),

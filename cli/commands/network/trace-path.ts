@@ -65,8 +65,15 @@ function targetInService(
   const vips = info.VirtualIPs ?? (info.VIP ?? "").split(" ").filter((vip) => vip !== "");
   const own = [service, ...(info.Aliases ?? [])].map((one) => one.toLowerCase());
   const vip = vips.find((one) => one === name) ?? (own.includes(name) ? vips[0] : undefined);
-  const stopsIn = (family: string): TaskEndpoint[] =>
-    (info.Tasks ?? []).map((task) => stopOf(task, (address) => isIpv6(address) === isIpv6(family)));
+  const stopsIn = (family: string, tasks = info.Tasks ?? []): TaskEndpoint[] =>
+    tasks.map((task) => stopOf(task, (address) => isIpv6(address) === isIpv6(family)));
+  const { Alias, VirtualIPs = [] } = info.Primary ?? {};
+  const ofPrimary = VirtualIPs.find((one) => one === vip || one === name || Alias === name);
+  if (ofPrimary !== undefined) {
+    const description = `${ofPrimary} is the virtual address of the primary of ${service} on ${network.name}`;
+    const primary = info.Tasks?.filter(({ Info }) => Info?.["Role"] === "primary");
+    return { network, description, vip: ofPrimary, endpoints: stopsIn(ofPrimary, primary) };
+  }
   if (vip !== undefined) {
     const description = `${vip} is the virtual address of service ${service} on ${network.name}`;
     return { network, description, vip, endpoints: stopsIn(vip) };

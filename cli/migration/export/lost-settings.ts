@@ -8,6 +8,7 @@ import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { backupSettingsOf } from "../../../shared/model/backup-policy.js";
 import { comparableSpec } from "../../../shared/model/comparable-spec.js";
 import { containerOptions } from "../../../shared/model/container-options.js";
+import { hasPrimaryCheck } from "../../../shared/model/primary.js";
 import { hasReadinessSettings } from "../../../shared/model/readiness.js";
 import { ROUTE_LABEL, routesOf, routeUrl } from "../../../shared/model/route.js";
 import { SETTINGS } from "../../../shared/model/settings/settings.js";
@@ -63,6 +64,7 @@ function unapplied(spec: ServiceSpec): string[] {
     ),
     ...routesOf(spec).map((route) => `route ${routeUrl(route)}`),
     ...(hasReadinessSettings(TaskTemplate ?? {}) ? ["readiness check"] : []),
+    ...(hasPrimaryCheck(TaskTemplate) ? ["primary check"] : []),
     ...others,
     ...[...backupSettingsOf(Labels).keys()].map((volume) => `backups of ${volume}`),
   ];

@@ -5,6 +5,7 @@
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { Task, TaskState } from "../../../shared/docker-api/task.js";
 import type { RestartPolicy } from "../../../shared/docker-api/task-spec.js";
+import { awaitedPrimary } from "../../output/progress/core/awaited-primary.js";
 import {
   checkConvergence,
   type Convergence,
@@ -237,7 +238,9 @@ function metConditions(observation: Observation): Condition[] {
   const hasEnded = isJob ? isComplete : haveReached(observation, ["complete"]);
   return [
     ...(hasStarted ? (["service_started"] as const) : []),
-    ...(isComplete ? (["service_healthy"] as const) : []),
+    ...(isComplete && awaitedPrimary(observation) === undefined
+      ? (["service_healthy"] as const)
+      : []),
     ...(hasEnded ? (["service_completed_successfully"] as const) : []),
   ];
 }
@@ -254,8 +257,9 @@ function haveReached({ service, tasks }: Observation, states: readonly TaskState
 function progressText(observation: Observation): string {
   const { rows, complete } = countTasks(observation, "forward");
   const count = rows[0]?.text.trim() ?? "";
+  if (complete) return joined(count, awaitedPrimary(observation) ?? "");
   const wait = waitRows(observation.service)[0]?.text ?? "";
-  return complete ? count : joined(joined(count, errorOf(observation) ?? ""), wait);
+  return joined(joined(count, errorOf(observation) ?? ""), wait);
 }
 
 function joined(text: string, error: string): string {

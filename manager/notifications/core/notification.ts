@@ -57,6 +57,13 @@ export function notificationOf(source: ClusterEvent, view: StoreView): Notificat
       return of("route.failed", `${routesOf(source)} failed${because}`);
     case "route recovered":
       return of("route.recovered", `${routesOf(source)} recovered`);
+    case "task primary": {
+      const { node = "", service = "" } = attributes;
+      return {
+        ...of("primary.changed", `The primary of ${service} is now on ${node}`),
+        name: service,
+      };
+    }
     case "task failed":
       return lastAttemptOfJob(view.task(id as TaskId), view);
     case "job failed": {

@@ -190,7 +190,10 @@ function checkNew({ nowMs, tasks: known, view }: CheckContext, task: Task): stri
   );
   const holders =
     tasks.filter(({ task: { addresses } }) => isOn(addresses)).length +
-    view.services().filter(({ endpoint }) => isOn(endpoint?.vips)).length;
+    view
+      .services()
+      .flatMap(({ endpoint }) => [endpoint?.vips, endpoint?.primaryVips])
+      .filter(isOn).length;
   // Each node has an address on the network, or may need one.
   const nodes = view.nodes().length;
   const madeMs = known.get(id)?.createdMs ?? 0;

@@ -97,7 +97,7 @@ export class NetworkStateCheck implements Check {
   #checkBackends({ name }: SimWorker, network: OverlayNetwork): void {
     const { view } = this.#context;
     if (network.kind === "ingress") return;
-    for (const { serviceId, backends } of network.services) {
+    for (const { serviceId, backends, primaryOf } of network.services) {
       const tasks = view.tasksOfService(serviceId);
       const living = tasks.filter(({ status }) => !isTerminal(status.state));
       const held = new Set(living.flatMap((task) => addressesOn(network, task)));
@@ -107,7 +107,7 @@ export class NetworkStateCheck implements Check {
         // The address of a task that has ended may belong to another one.
         const isReused = !living.includes(task) && own.some((address) => held.has(address));
         if (own.length === 0 || isReused) continue;
-        const isNamed = own.some((address) => backends.includes(address));
+        const isNamed = own.some((address) => (primaryOf?.members ?? backends).includes(address));
         if (isNamed === this.#serves(task)) continue;
         const detail = `on ${name}, ${task.id} (${task.desired}/${task.status.state}) is ${isNamed ? "" : "not "}behind its service on ${network.name}`;
         this.#context.reportViolation("names resolve to running tasks", detail);

@@ -29,6 +29,7 @@ import { MINIMUM_REQUESTS } from "./minimums.js";
 import { networkRequests } from "./networks.js";
 import { oneOffClients } from "./one-off-clients.js";
 import type { Plan, PlannedEvent } from "./plan.js";
+import { hasPrimaries, PRIMARY_REQUESTS, PrimaryCheck } from "./primaries.js";
 import { RouteHealthCheck, routeMonitor } from "./route-health-check.js";
 import { hasRoutes, ROUTE_REQUESTS } from "./routes.js";
 import {
@@ -113,6 +114,7 @@ class Run {
       ...ofRoutes,
       ...ofJob,
       ...(hasFloating(plan.seed) ? [floatingCheck(this.#context)] : []),
+      ...(hasPrimaries(plan.seed) ? [new PrimaryCheck(this.#context, plan.seed)] : []),
       ...oneOffClients(this.#context, plan),
     ];
     cluster.store.watch(({ events }) => this.#committed(events));
@@ -254,6 +256,7 @@ class Run {
       CANARY_REQUESTS[kind] ??
       MINIMUM_REQUESTS[kind] ??
       ROUTE_REQUESTS[kind] ??
+      PRIMARY_REQUESTS[kind] ??
       FLOATING_REQUESTS[kind];
     if (request !== undefined) this.#request(request, `${number} ${kind}`);
     if (fault === undefined) return;

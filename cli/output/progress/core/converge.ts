@@ -7,6 +7,7 @@ import type { Service, UpdateStatus } from "../../../../shared/docker-api/servic
 import type { Task } from "../../../../shared/docker-api/task.js";
 import { repairTimeMs } from "../../../../shared/model/readiness.js";
 import { nextRunText, utcTime } from "../../../../shared/model/schedule-text.js";
+import { awaitedPrimary } from "./awaited-primary.js";
 import { countTasks, type Observation, unreadyTasks } from "./count-tasks.js";
 import { type ProgressRow, reasonText } from "./rows.js";
 
@@ -88,12 +89,14 @@ export function checkConvergence(
   if (state === "paused") return failed(`service update paused: ${message}`, shownRows, before);
   if (state === "rollback_paused")
     return failed(`service rollback paused: ${message}`, shownRows, before);
+  const awaited = awaitedPrimary(observation);
   // Managers report completion after their own monitor period: a task that fails later is not part
   // of the update.
   if (
     state === "completed" &&
     !complete &&
     unready.length === 0 &&
+    awaited === undefined &&
     before.completeSinceMs === undefined
   ) {
     return { rows: shownRows, verdict: { kind: "converged" }, next: before };
@@ -103,6 +106,7 @@ export function checkConvergence(
   if (hold !== undefined && hasEndedSlot(observation))
     return failed(`a canary has ended and is not restarted; ${hold}`, shownRows, before);
   if (!complete) return incomplete(shownRows, before);
+  if (awaited !== undefined) return withoutPrimary(awaited, shownRows, before);
   // A global job without tasks has no eligible node, or has only just been created.
   const isEmpty = service.Spec.Mode?.GlobalJob !== undefined && observation.tasks.length === 0;
   if (service.JobStatus !== undefined && !isEmpty) return jobComplete(shownRows, before);
@@ -187,6 +191,18 @@ function incomplete(rows: readonly ProgressRow[], before: Convergence): Converge
     rows: failedOnce ? [...rows, { id: "verify", text: "Detected task failure" }] : rows,
     verdict: { kind: "waiting", untilMs: undefined },
     next: { ...before, failedOnce, completeSinceMs: undefined },
+  };
+}
+
+function withoutPrimary(
+  text: string,
+  rows: readonly ProgressRow[],
+  next: Convergence,
+): ConvergenceCheck {
+  return {
+    rows: [...rows, { id: "verify", text }],
+    verdict: { kind: "waiting", untilMs: undefined },
+    next,
   };
 }
 

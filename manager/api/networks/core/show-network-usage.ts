@@ -8,6 +8,8 @@ import {
 } from "../../../../shared/model/network.js";
 import { nodeHostname, underlayAddress } from "../../../../shared/model/node.js";
 import { portKey } from "../../../../shared/model/port-key.js";
+import { roleOf } from "../../../../shared/model/primary.js";
+import { primaryAlias } from "../../../../shared/model/primary-alias.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
@@ -44,7 +46,7 @@ function peersOn(view: StoreView, id: NetworkId): PeerInfo[] {
 /** @returns undefined if neither the service nor any of its tasks has an address on the network. */
 function serviceOn(
   view: StoreView,
-  { id, endpoint }: Service,
+  { id, endpoint, frame, revision }: Service,
   network: Network,
 ): NetworkServiceInfo | undefined {
   const vips = addressesOn(endpoint?.vips, network.id);
@@ -57,11 +59,15 @@ function serviceOn(
     );
   if (VIP === "" && tasks.length === 0) return undefined;
   const aliases = aliasesOn(view, id, network.id);
+  const alias = primaryAlias(frame, view.revision(id, revision)?.template);
+  const ofPrimary = alias?.kind === "own" ? vips : addressesOn(endpoint?.primaryVips, network.id);
   const published = isIngress(network) ? (endpoint?.ports ?? []) : [];
   return {
     VIP,
     ...(aliases.length > 0 && { Aliases: [...aliases] }),
     ...(vips.length > 1 && { VirtualIPs: [...vips] }),
+    ...(alias &&
+      ofPrimary.length > 0 && { Primary: { Alias: alias.name, VirtualIPs: [...ofPrimary] } }),
     Ports: published.map(
       ({ TargetPort: target = 0, PublishedPort, Protocol }) =>
         `Target: ${target}, Publish: ${portKey(PublishedPort, Protocol)}`,
@@ -78,6 +84,7 @@ function shownTask(
 ): NonNullable<NetworkServiceInfo["Tasks"]>[number] {
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
   const addresses = addressesOn(task.addresses, id);
+  const Role = roleOf(view, task);
   const hostname = hostnameOf(view, task);
   return {
     Name: taskName(view, task),
@@ -88,6 +95,7 @@ function shownTask(
       Host: node?.description?.Hostname ?? "",
       State: isOnDownNode(view, task) ? "lost" : task.status.state,
       ...(hostname !== undefined && { Hostname: hostname }),
+      ...(Role && { Role }),
     },
   };
 }

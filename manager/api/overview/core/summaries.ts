@@ -14,6 +14,7 @@ import {
   nodeHostname,
 } from "../../../../shared/model/node.js";
 import { portRanges } from "../../../../shared/model/port-ranges.js";
+import { roleOf } from "../../../../shared/model/primary.js";
 import {
   isGlobal,
   isJob,
@@ -24,6 +25,7 @@ import {
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
+import { describePrimary } from "../../../orchestration/explain/core/describe-primary.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import { countTasks } from "../../../orchestration/orchestrator/core/count-tasks.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -47,6 +49,7 @@ export function summarizeService(view: StoreView, service: Service): ServiceSumm
   const { Configs = [], Image = "", Labels = {}, Mounts = [], Secrets = [] } = container ?? {};
   const { CompletedTasks, DesiredTasks, RunningTasks } = countTasks(view, service);
   const Schedule = showSchedule(service, () => view.tasksOfService(id));
+  const primary = describePrimary(view, service);
   const job = Schedule ? undefined : frame.Mode?.ReplicatedJob;
   return {
     ID: id,
@@ -61,6 +64,7 @@ export function summarizeService(view: StoreView, service: Service): ServiceSumm
     ),
     Revision: revision,
     Mode: Schedule || isJob(frame) ? "job" : isGlobal(service) ? "global" : "replicated",
+    ...(primary && { Primaries: primary.claims }),
     Running: RunningTasks,
     Desired:
       job === undefined
@@ -80,6 +84,7 @@ export function summarizeService(view: StoreView, service: Service): ServiceSumm
 
 export function summarizeTask(view: StoreView, task: Task): TaskSummary {
   const { nodeId = "", ranAtMs, status } = task;
+  const Role = roleOf(view, task);
   return {
     ID: task.id,
     Name: taskName(view, task),
@@ -90,6 +95,7 @@ export function summarizeTask(view: StoreView, task: Task): TaskSummary {
     DesiredState: task.desired,
     ...(status.error !== undefined && { Error: status.error }),
     ...(status.notReady && { NotReady: status.notReady.reason }),
+    ...(Role && { Role }),
     CreatedAtMs: task.createdAtMs,
     ...(ranAtMs !== undefined && { StartedAtMs: ranAtMs }),
     ...(isTerminal(status.state) && { EndedAtMs: status.atMs }),

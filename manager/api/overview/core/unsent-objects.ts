@@ -4,6 +4,7 @@
  */
 import type { OverviewUpdate } from "../../../../shared/docker-api/overview.js";
 import type { NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
+import { hasPrimaryCheck } from "../../../../shared/model/primary.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { summarizeNode, summarizeService, summarizeTask } from "./summaries.js";
@@ -42,6 +43,10 @@ export class UnsentObjects {
       for (const { serviceId } of view.tasksOfNode(id)) this.#services.add(serviceId);
     const nodes = takeFrom(this.#nodes, (id) => view.node(id));
     const services = takeFrom(this.#services, (id) => view.service(id));
+    // The role of a task also depends on the other tasks and on their nodes.
+    for (const { id, revision } of services.found)
+      if (hasPrimaryCheck(view.revision(id, revision)?.template))
+        for (const task of view.tasksOfService(id)) this.#tasks.add(task.id);
     const tasks = takeFrom(this.#tasks, (id) => view.task(id), TASKS_PER_UPDATE);
     return {
       Nodes: nodes.found.map(summarizeNode),

@@ -7,17 +7,20 @@
  * - `empty-volume`: placed on a node that does not have its `volumes` yet, so they begin empty.
  * - `started`, and if the service defines a health check also `healthy`; later `unhealthy`, `healthy`.
  * - `not-ready`, with `reason` and `error`, and `ready` when that has ended.
+ * - `primary`, `superseded`, `standby`, `unresponsive`: its primary check has another result.
  * - `failed`, `completed`, `stopped` (as ordered), `orphaned` (its node was lost).
  * - `exec`, `copy`, `kill`, `restart`: what a user did to its container, with the client in `by`.
  */
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
+import { claimants, roleOf } from "../../../../shared/model/primary.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import type { ObservedState } from "../../../../shared/model/task-state.js";
 import { creationReason, previousTask } from "../../../orchestration/explain/core/task-timeline.js";
 import { volumeNamesOn } from "../../../orchestration/scheduler/core/slot-volumes.js";
 import { NO_SLOT } from "../../../store/core/slot-index.js";
+import { taskName } from "../../../store/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Attributes, Change, ClusterEvent, EventContext } from "./cluster-event.js";
 
@@ -48,6 +51,7 @@ export function taskEvents(
     ...volumeOutcomes(before, after, service, view),
     ...runOutcomes(before, after, view),
     ...readinessOutcomes(before, after),
+    ...roleOutcomes(before, after, view),
   ];
   return outcomes.map((outcome) => taskEvent(after, outcome, context, after.updatedAtMs));
 }
@@ -157,6 +161,17 @@ function readinessOutcomes(before: Task | undefined, { status }: Task): readonly
   if (notReady !== undefined)
     return [{ action: "not-ready", attributes: { reason: notReady.reason, error } }];
   return state === "running" && container?.isUnhealthy !== true ? [{ action: "ready" }] : [];
+}
+
+function roleOutcomes(before: Task | undefined, after: Task, view: StoreView): readonly Outcome[] {
+  const { claim, detail } = after.status.role ?? {};
+  const action = claim === before?.status.role?.claim ? undefined : roleOf(view, after);
+  if (action === undefined) return [];
+  if (claim !== "primary") return [{ action, attributes: { reason: detail ?? "" } }];
+  const rivals = claimants(view, after.serviceId).flatMap((task) =>
+    task.id === after.id ? [] : taskName(view, task),
+  );
+  return [{ action, ...(rivals.length > 0 && { attributes: { rivals: rivals.join(",") } }) }];
 }
 
 /** Managers do not know the health checks of images. */

@@ -19,6 +19,7 @@ import {
   isUpdatePaused,
 } from "../../orchestrator/core/updater/update-settings.js";
 import { avoidanceSettings } from "../../scheduler/core/failure-log.js";
+import { describePrimary } from "./describe-primary.js";
 import { formatDuration } from "./format-duration.js";
 import { describeHeldStops } from "./held-stops.js";
 import { hasFailed, rollbackCause, wasRolledBack } from "./last-failure.js";
@@ -29,7 +30,9 @@ export function serviceConditions(
   simulation: SimulatedState,
   context: ServiceContext,
 ): readonly string[] {
+  const primary = describePrimary(context.view, context.service);
   return [
+    ...(primary ? [primary.text] : []),
     ...describeRollback(context),
     ...describeUpdate(context),
     ...describeHeldStops(context),

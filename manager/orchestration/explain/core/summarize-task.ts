@@ -1,5 +1,6 @@
 /** Summarizes the state of a task and what it is waiting for, as a phrase that follows its name. */
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { roleOf } from "../../../../shared/model/primary.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { LeaderObservations } from "../../orchestrator/core/leader-observations.js";
@@ -19,7 +20,9 @@ export function summarizeTask(
 ): string {
   const { error = "", notReady, state: observed } = task.status;
   if (isTerminal(observed)) return summarizeEnded(task, context);
-  const state = notReady === undefined ? observed : `${observed}; ${error}`;
+  const state = [observed, roleOf(context.view, task), notReady && error]
+    .filter(Boolean)
+    .join("; ");
   const node = task.nodeId === undefined ? undefined : context.view.node(task.nodeId);
   if (!isPlaced(task)) return summarizeUnplaced(task);
   if (node === undefined) return "its node was removed from the cluster";
