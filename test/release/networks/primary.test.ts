@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 
 import type { Task } from "../../../shared/docker-api/task.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
-import type { Container } from "../../e2e/cluster/test-cluster.js";
+import type { Container, Host } from "../../e2e/cluster/test-cluster.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { describeWithLab } from "../../setup/requirements.js";
 
@@ -30,28 +30,17 @@ describeWithLab("the name of a primary", () => {
   }
 
   /** Opens a connection on which the client never sends. @returns whether it is still established */
-  async function listen(client: Container, to: string): Promise<() => Promise<boolean>> {
+  async function listen(client: Container | Host, to: string): Promise<() => Promise<boolean>> {
+    const ss = ["ss", "-Htn", "state", "established", "( dport = :7 or dport = :7007 )"] as const;
+    const isHost = typeof client === "string";
     const ports = async () => {
-      const filter = "( dport = :7 or dport = :7007 )";
-      const text = await cluster.runInNetworkOf(client, [
-        "ss",
-        "-Htn",
-        "state",
-        "established",
-        filter,
-      ]);
+      const text = await (isHost ? cluster.run(client, ss) : cluster.runInNetworkOf(client, ss));
       return text.split("\n").flatMap((line) => line.split(/\s+/)[2] ?? []);
     };
     const before = await ports();
-    await cluster.run(client.host, [
-      "docker",
-      "exec",
-      "-d",
-      client.id,
-      "sh",
-      "-c",
-      `sleep 3600 | nc ${to}`,
-    ]);
+    const start = isHost ? "run -d --network=host skep/busybox:1" : `exec -d ${client.id}`;
+    const engine = cluster.engineOn(isHost ? client : client.host);
+    await engine.output([...start.split(" "), "sh", "-c", `sleep 3600 | nc ${to}`]);
     let own = "";
     await eventuallyPasses(async () => {
       own = (await ports()).find((port) => !before.includes(port)) ?? "";
@@ -97,10 +86,7 @@ describeWithLab("the name of a primary", () => {
 
   test("keeps its connections while skepd restarts, and loses only those at a promotion", async () => {
     const aliased = await Promise.all(clients.map((client) => listen(client, "db 7")));
-    aliased.push(
-      await listen(member("host3"), "db 7"),
-      await listen(member("host3"), "192.168.77.1 7007"),
-    );
+    aliased.push(await listen(member("host3"), "db 7"), await listen("host3", "192.168.77.1 7007"));
     const direct = await listen(member("host3"), "db-host2 7");
     await cluster.lab.kill("host2", "skepd");
     await cluster.lab.start("host2", "skepd");

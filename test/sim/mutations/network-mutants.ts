@@ -16,6 +16,12 @@ const BUGS: readonly Bug[] = [
     "const addresses = all.find((one) => one.networkId === networkId)?.addresses ?? [];",
     "const addresses = all[0]?.addresses ?? [];",
   ],
+  [
+    "the alias stays with a former primary",
+    "shared/model/primary.ts",
+    "rankOf(b) - rankOf(a)",
+    "rankOf(a) - rankOf(b)",
+  ],
 ];
 
 export const NETWORK_MUTANTS: readonly Mutant[] = BUGS.map(([name, file, find, replace]) => {

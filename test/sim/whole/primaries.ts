@@ -14,7 +14,7 @@ import type { Check, CheckContext } from "./check-context.js";
 import { workingSpec } from "./specs.js";
 import { servicesOfUsers, update, type UserRequest } from "./user-requests.js";
 
-export const FIRST_PRIMARY_SEED = 400_000;
+export const FIRST_PRIMARY_SEED = 800_000;
 const SEEDS = 100_000;
 const TERM_MS = 5_000;
 /** The interval of the check, a report, and the new network state. */
