@@ -1,8 +1,8 @@
-# bin/db-start adds the member's name, addresses and passwords.
+# bin/db-patroni adds the member's name, addresses and passwords.
 scope: db
 etcd3: { hosts: ["db-etcd-1:2379", "db-etcd-2:2379", "db-etcd-3:2379"] }
 watchdog: { mode: "off" }
-log: { loggers: { patroni.__main__: WARNING } } # otherwise a line every second
+log: { level: WARNING } # INFO explains each decision, with a line every second
 
 # Read once, when the database is created. Later, change `dcs` with `patronictl edit-config`.
 bootstrap:
