@@ -1,4 +1,5 @@
 /** The frame of all pages, and the page for the address. */
+import { Verdicts } from "./parts/verdicts.js";
 import type { VNode } from "preact";
 import { useEffect } from "preact/hooks";
 
@@ -64,6 +65,7 @@ function pageFor(
         <>
           <h1>{name}</h1>
           <ServiceList services={services} />
+          <Verdicts stack={name} />
         </>
       );
     }

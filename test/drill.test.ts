@@ -1,83 +1,43 @@
 // `skep drill` against the real API, and the refusals of an isolation. `test/release/drill` has live drills.
-import { createServer, type RequestListener } from "node:http";
-import { duplexPair } from "node:stream";
+import type { RequestListener } from "node:http";
 
 import { Type } from "@sinclair/typebox";
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { planRouter } from "../manager/routes/router-service.js";
-import { findVolume } from "../manager/volumes/core/read-volumes.js";
-import { putRepository, putVolume } from "../manager/volumes/write-volumes.js";
-import { HOUR_MS } from "../shared/core/time.js";
 import { Loss } from "../shared/docker-api/drill.js";
 import { checkShape } from "../shared/docker-api/validate.js";
-import type { NodeId, ServiceId } from "../shared/model/ids.js";
+import type { ServiceId } from "../shared/model/ids.js";
 import { systemClock } from "../shared/ports/system-clock.js";
-import { STATE_FORMAT } from "../shared/rpc/state-format.js";
 import { Isolator } from "../worker/isolation/isolator.js";
-import { ApiFixture, TASK_TEMPLATE } from "./setup/api-fixture.js";
+import type { ApiFixture } from "./setup/api-fixture.js";
 import { testLogger } from "./setup/bug-watch.js";
+import { DrillFixture, idOf, mounting } from "./setup/drill-fixture.js";
 import { runSkep } from "./setup/run-skep.js";
 
 let api: ApiFixture;
-let agent: RequestListener;
-/** These come after the random id of the manager. */
-const idOf = (name: string) => name.padStart(25, "z") as NodeId;
+let cluster: DrillFixture;
 const skep = (...words: string[]) => runSkep(["drill", ...words], api);
 const isolate = (node: string, seconds = 5) =>
   api.post(`/skep/v1/nodes/${node}/isolate`, { Duration: seconds * 1e9 });
 
 beforeEach(async () => {
-  const open = () => {
-    const [near, far] = duplexPair();
-    createServer(agent).emit("connection", far);
-    return Promise.resolve(near);
-  };
-  agent = (_request, response) => response.end("{}");
-  api = await ApiFixture.start({ tunnels: { open } });
-  for (const [at, name] of ["a1", "a2", "b1"].entries()) {
-    const nodeId = await api.addNode(name, { Labels: { zone: name.charAt(0) } }, idOf(name));
-    const { description, status } = api.store.committed.node(nodeId)!;
-    await api.store.update((tx) =>
-      tx.apply({
-        kind: "observe-node",
-        nodeId,
-        status: { ...status, address: `192.0.2.${at}` },
-        description: {
-          ...description,
-          Release: { StateFormat: STATE_FORMAT },
-          Engine: { Plugins: [{ Type: "Network", Name: "overlay" }] },
-          Volumes: name === "b1" ? { data: "db.1", old: "" } : {},
-          VolumeDetails: name === "b1" ? { data: { ID: "1" }, old: { ID: "2" } } : {},
-        },
-      }),
-    );
-    const names = { memberId: name, nodeId, hostname: name, address: name };
-    api.members.push({ ...names, role: "follower", reachability: "reachable" });
-  }
-  const Mounts = [{ Type: "volume", Source: "data", Target: "/data" }];
+  cluster = await DrillFixture.start();
+  ({ api } = cluster);
+  await cluster.setVolumes("b1", { data: "db.1", old: "" });
   const Placement = { Constraints: ["node.labels.zone==a"] };
   await run("web", ["a1", "a2"], { Placement });
   await run("api", ["a1"], { Resources: { Reservations: { NanoCPUs: 1e9 } } });
   await run("big", ["a2"], { Placement, Resources: { Reservations: { NanoCPUs: 2e9 } } });
-  await run("db", ["b1"], { ContainerSpec: { ...TASK_TEMPLATE.ContainerSpec, Mounts } });
+  await run("db", ["b1"], mounting("volume", "data"));
 });
 
 afterEach(async () => {
   await api[Symbol.asyncDispose]();
 });
 
-async function run(name: string, hosts: readonly string[], template: object): Promise<void> {
-  const Mode = { Replicated: { Replicas: hosts.length } };
-  await api.create(name, {
-    Labels: { "skep.route": `${name}.test:80` },
-    Mode,
-    TaskTemplate: { ...TASK_TEMPLATE, ...template },
-  });
-  const status = { state: "running", atMs: 0, message: "" } as const;
-  for (const [at, host] of hosts.entries())
-    await api.addTask(name, { slot: at + 1, nodeId: idOf(host), status });
-}
+const run = (name: string, hosts: readonly string[], template: object) =>
+  cluster.run(name, hosts, template, { "skep.route": `${name}.test:80` });
 
 test("it says for each node what happens, and changes nothing", async () => {
   const hash = api.store.stateHash();
@@ -85,34 +45,35 @@ test("it says for each node what happens, and changes nothing", async () => {
     {
       "status": 1,
       "stderr": "",
-      "stdout": "If a1 is lost, everything survives:
-      the managers keep their quorum: 2 of 3 left, 2 needed
-      api.1 moves to b1
-      web.1 moves to a2
-      route https://api.test is interrupted: all tasks of api must start elsewhere
+      "stdout": "If a1 is lost: returns after about 7 s
+      api returns after about 7 s: it starts on b1 (3 s to notice, 4 s to start)
+      api.1 moves to b1, web.1 moves to a2
 
-    If a2 is lost, NOT everything survives:
-      the managers keep their quorum: 2 of 3 left, 2 needed
-      web.2 moves to a1
+    If a2 is lost: stays down
+      big stays down: big.1 finds no node
       big.1 waits: no suitable node (1 node not available for new tasks; missing network plugin on 1 node; scheduling constraints not satisfied on 1 node; insufficient resources on 1 node)
         a1 lacks 1 CPU
         b1 lacks label zone=a (it has zone=b)
         manager1 lacks network plugin overlay; lacks label zone=a
-      service big has no task left
-      route https://big.test is lost: no task of big is left
+      web.2 moves to a1
+      lost routes: https://big.test
 
-    If b1 is lost, NOT everything survives:
-      the managers keep their quorum: 2 of 3 left, 2 needed
-      db.1 waits for its host: volume "data" is on node b1, which is down
-      service db has no task left
-      volume data on b1 is lost (used by db.1); it has no backup
-      volume old on b1 is lost (not in use); it has no backup
-      route https://db.test is lost: no task of db is left
+    If b1 is lost: stays down
+      db stays down: db.1 waits for b1, which has its volume data (no backup)
+      lost routes: https://db.test
+      lost volumes that are not in use: old
 
-    If manager1 is lost, everything survives:
-      the managers keep their quorum: 3 of 3 left, 2 needed
+    If manager1 is lost: survives
 
-    Not everything survives the loss of a2, or of b1. Nothing was changed.
+    Remedies:
+      big: add a host that fits, or relax its placement or reservations (docs/services.md)
+      db: replicate the data: \`skep add postgres\` for PostgreSQL (docs/postgres.md), or a bucket or a share for files (docs/uploads.md); or let it return from a backup with recover_after (docs/backups.md)
+      api: if its program allows it, give it at least 2 replicas on different hosts
+
+    STACK        WITHOUT   VERDICT
+    (no stack)   a2, b1    stays down
+
+    Overall: stays down. The drill fails for a2, b1. Nothing was changed.
     ",
     }
   `);
@@ -129,8 +90,12 @@ test("the nodes of a zone are lost together, and the others alone", async () => 
     "zone=a: a1,a2",
     "zone=b: b1",
   ]);
-  expect((await skep("--label=zone=a")).stdout).toMatchInlineSnapshot(`
-    "If zone=a (a1, a2) is lost, NOT everything survives:
+  expect((await skep("--label=zone=a", "--verbose")).stdout).toMatchInlineSnapshot(`
+    "If zone=a (a1, a2) is lost: stays down
+      api stays down: api.1 is lost, and the managers cannot replace it without a quorum
+      big stays down: big.1 is lost, and the managers cannot replace it without a quorum
+      the quorum stays down: 1 of 3 managers left, 2 needed
+      web stays down: web.1 is lost, and the managers cannot replace it without a quorum
       the managers lose their quorum: 1 of 3 left, 2 needed
       api.1 is not replaced: the managers cannot replace it without a quorum
       big.1 is not replaced: the managers cannot replace it without a quorum
@@ -143,7 +108,13 @@ test("the nodes of a zone are lost together, and the others alone", async () => 
       route https://big.test is lost: no task of big is left
       route https://web.test is lost: no task of web is left
 
-    Not everything survives the loss of zone=a. Nothing was changed.
+    Remedies:
+      api, big, the quorum, web: have at least three managers, of which most are left after a loss: \`skep node promote NODE\` (docs/operations.md#managers)
+
+    STACK        WITHOUT   VERDICT
+    (no stack)   zone=a    stays down
+
+    Overall: stays down. The drill fails for zone=a. Nothing was changed.
     "
   `);
 });
@@ -156,7 +127,7 @@ test("routes are lost with the last router", async () => {
   await api.addTask("skep-router", { slot: 0, nodeId: api.managerId, status });
   expect(await skep("manager1")).toMatchObject({
     status: 1,
-    stdout: expect.stringContaining("route https://web.test is lost: no router is left"),
+    stdout: expect.stringMatching(/skep-router stays down[^]*lost routes: .*web\.test/),
   });
 });
 
@@ -166,29 +137,21 @@ async function backUp(Labels: object, Constraints: readonly string[] = []): Prom
   const TaskTemplate = { ...(Spec["TaskTemplate"] as object), Placement: { Constraints } };
   const spec = { ...Spec, Labels: { ...(Spec["Labels"] as object), ...Labels }, TaskTemplate };
   expect((await api.post(`/services/db/update?version=${Version.Index}`, spec)).status).toBe(200);
-  await api.store.update((tx) => {
-    const { atMs, view } = tx;
-    const settings = { repository: "/backups", image: "restic", schedule: "", keep: "all" };
-    const lastGoodMs = atMs - 3 * HOUR_MS;
-    const volume = findVolume(view, "data")!;
-    const { lineage } = volume.copies[0]!;
-    const snapshots = [
-      { id: "a1b2c3d4", lineage, atMs: lastGoodMs, content: "files" as const, bytes: 1 },
-    ];
-    putRepository(tx, { settings, backups: volume.backups });
-    putVolume(tx, { ...volume, backups: { ...volume.backups, snapshots, lastGoodMs } });
-  });
+  await cluster.backUp();
 }
 
 const RECOVERS = { "skep.backup.data.recover_after": "2m" };
 
 test.each([
   [{}, [], 1, /db\.1 waits for its host[^]*its last backup is 3 hours old\n/],
-  [RECOVERS, [], 0, /starts on a1 from a backup[^]*a1 after 2 minutes[^]*db\.test is interrupted/],
+  [RECOVERS, [], 1, /starts on a1 from a backup[^]*a1 after 2 minutes[^]*db\.test is interrupted/],
   [RECOVERS, ["node.hostname==b1"], 1, /recovery would fail: no node can take the volume data/],
 ])("a volume with a backup, %j and the constraints %j", async (labels, rules, status, text) => {
   await backUp(labels, rules);
-  expect(await skep("b1")).toMatchObject({ status, stdout: expect.stringMatching(text) });
+  expect(await skep("b1", "--verbose")).toMatchObject({
+    status,
+    stdout: expect.stringMatching(text),
+  });
 });
 
 test.each([
@@ -249,16 +212,16 @@ test.each<[string, RequestListener]>([
   ["its release of Skep has no drills", (_request, response) => response.writeHead(403).end()],
   ["a live drill needs Docker, root", (...both) => new Isolator(withoutNetwork).handle(...both)],
 ])("a refusal of the agent leaves the next drill free: %s", async (reason, refusing) => {
-  const accepting = agent;
-  agent = refusing;
+  const accepting = cluster.agent;
+  cluster.agent = refusing;
   expect((await skep("--live", "--yes", "a1")).stderr).toContain(`cannot isolate a1: ${reason}`);
   expect((await isolate("a1")).text).toContain(reason);
-  agent = accepting;
+  cluster.agent = accepting;
   expect((await isolate("b1")).status).toBe(204);
 });
 
 test("no second isolation follows one whose agent has not answered", async () => {
-  agent = ({ socket }) => socket.end();
+  cluster.agent = ({ socket }) => socket.end();
   expect((await isolate("a1")).text).toContain("may be isolated");
   expect((await isolate("b1")).text).toContain("the drill of a1 lasts");
 });

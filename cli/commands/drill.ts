@@ -1,8 +1,7 @@
 /** `skep drill`: what happens if a host is lost. */
-import type { Loss } from "../../shared/docker-api/drill.js";
 import { ANY_ARGUMENTS, defineCommand } from "../command.js";
 import { runLiveDrill } from "../drill/live-drill.js";
-import { lossPage, summaryLine } from "../drill/loss-page.js";
+import { predictionPage } from "../drill/loss-page.js";
 import { predictLosses } from "../drill/predict-losses.js";
 import { BadValueError, CommandStatusError, UsageError } from "../errors.js";
 import { positiveDuration } from "../flags/amounts.js";
@@ -14,6 +13,7 @@ const PORT_MAX = 65_535;
 
 const LIVE_FLAGS = {
   duration: positiveDuration("With --live: how long the node is isolated (default 30s)"),
+  "ignore-min-available": toggle("With --live: go on although a service falls below its minimum"),
   "keep-port": repeatable(
     "port",
     "With --live: a TCP port of the host that stays open, besides 22",
@@ -27,16 +27,13 @@ const LIVE_FLAGS = {
 } satisfies FlagSet;
 
 const FLAGS = {
-  format: single(
-    "string",
-    "Format of the prediction: 'text' (the default) or 'json'",
-    parseFormat,
-    {
-      completion: words("text", "json"),
-    },
-  ),
+  format: single("string", "Format of the result: 'text' (the default) or 'json'", parseFormat, {
+    completion: words("text", "json"),
+  }),
   label: text("Lose all nodes with the same value of this node label together (KEY or KEY=VALUE)"),
   live: toggle("Really isolate the node, measure what happens, and write a report"),
+  strict: toggle("Exit with 1 unless the verdict is that everything survives"),
+  verbose: toggle("Also list what happens to each task, volume and route"),
   ...LIVE_FLAGS,
 } satisfies FlagSet;
 
@@ -48,25 +45,24 @@ export const drillCommand = defineCommand({
   completion: namesOf("node"),
   flags: FLAGS,
   async run(context, { args, flags }) {
-    const { format, label, live, ...liveFlags } = flags;
+    const { format, label, live, strict, verbose, ...liveFlags } = flags;
     if (live === true) {
       const [node, ...others] = args;
       if (node === undefined || others.length > 0 || label !== undefined)
         throw new UsageError("a live drill isolates exactly one node: skep drill --live NODE");
-      if (format !== undefined) throw new UsageError("--format cannot be combined with --live");
-      await runLiveDrill(context, node, liveFlags);
+      await runLiveDrill(context, node, flags);
       return;
     }
     const [stray] = Object.keys(liveFlags);
     if (stray !== undefined) throw new UsageError(`--${stray} needs --live`);
     const losses = await predictLosses(context.client, { node: args, label });
-    const page = (loss: Loss): string => lossPage(loss, context.clock.wallMs());
     context.stdout.write(
       format === "json"
         ? `${JSON.stringify(losses, undefined, 4)}\n`
-        : [...losses.map(page), summaryLine(losses)].join("\n"),
+        : predictionPage(losses, { wallMs: context.clock.wallMs(), verbose }),
     );
-    if (losses.some(({ Survives }) => !Survives)) throw new CommandStatusError(1);
+    if (losses.some(({ Survives, Verdict }) => !Survives || (strict && Verdict !== "survives")))
+      throw new CommandStatusError(1);
   },
 });
 

@@ -1,13 +1,19 @@
 /** Measures a live drill from outside: requests to the URLs, and what a manager says of the node's tasks. */
 import { pause } from "../../shared/async/signals.js";
-import type { Loss } from "../../shared/docker-api/drill.js";
+import type { JudgedLoss } from "../../shared/docker-api/drill.js";
 import type { Node } from "../../shared/docker-api/node-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Client } from "../daemon/client.js";
 import { unless } from "../optional-answer.js";
 import type { Incident, RequestOutcome, Sample } from "../report/core/recording.js";
-import type { DrillRecord, Replacement } from "./core/drill-results.js";
+import {
+  type DrillRecord,
+  type DrillUrl,
+  probedUrls,
+  type Replacement,
+  type ServiceState,
+} from "./core/drill-results.js";
 import type { Probe } from "./probe-url.js";
 
 /** Each URL gets 10 requests a second, and all of them together 50 at most. */
@@ -21,8 +27,9 @@ export interface DrillSubject {
   readonly clock: Clock;
   readonly nodes: readonly Node[];
   readonly node: Node;
-  readonly loss: Loss;
-  readonly urls: readonly string[];
+  readonly loss: JudgedLoss;
+  readonly jobIds: ReadonlySet<string>;
+  readonly urls: readonly DrillUrl[];
   readonly probe: Probe;
   readonly print: (line: string) => void;
 }
@@ -37,6 +44,7 @@ export class DrillObserver {
   readonly #readsAtMs: number[] = [];
   readonly #samples: Sample[] = [];
   readonly #replacements = new Map<string, Replacement>();
+  readonly #states = new Map<string, ServiceState[]>();
   /** The tasks from before the isolation. */
   #formerIds: ReadonlySet<string> | undefined;
   #downAtMs: number | undefined;
@@ -55,8 +63,8 @@ export class DrillObserver {
     ]);
   }
 
-  record(isolation: Incident, untilMs: number): DrillRecord {
-    const { loss, urls } = this.#subject;
+  record(isolation: Incident, untilMs: number): Omit<DrillRecord, "isInterrupted"> {
+    const { jobIds, loss, urls } = this.#subject;
     return {
       run: {
         system: "Skep",
@@ -69,7 +77,9 @@ export class DrillObserver {
       },
       isolation,
       urls,
-      tasks: loss.Tasks,
+      loss,
+      jobIds,
+      states: this.#states,
       replacements: this.#replacements,
       downAtMs: this.#downAtMs,
       returnedAtMs: this.returnedAtMs,
@@ -77,7 +87,8 @@ export class DrillObserver {
   }
 
   async #sendRequests(signal: AbortSignal): Promise<void> {
-    const { clock, probe, urls } = this.#subject;
+    const { clock, probe } = this.#subject;
+    const urls = probedUrls(this.#subject.urls);
     const send = async (target: string): Promise<void> => {
       const sentAtMs = clock.nowMs();
       const isAnswered = (await probe(target)) === undefined;
@@ -144,14 +155,34 @@ export class DrillObserver {
       NodeID === node.ID && atMs >= fromMs && atMs < untilMs;
     const running = tasks.filter((task) => task.Status.State === "running" && !isCut(task));
     this.#samples.push({ atMs, running: running.map(({ ID }) => ID), readyHosts: [] });
+    for (const id of service) this.#noteState(id, running, atMs);
     const former = (this.#formerIds ??= new Set(tasks.map(({ ID }) => ID)));
     for (const { ID, Name = "", NodeID, Status } of tasks) {
       const hasRun = Status.State === "running" || Status.State === "complete";
-      const name = Name.slice(0, Name.lastIndexOf("."));
+      const name = withoutId(Name);
       if (!hasRun || former.has(ID) || NodeID === node.ID || this.#replacements.has(name)) continue;
       const host = nodes.find((one) => one.ID === NodeID)?.Description.Hostname ?? "";
       this.#replacements.set(name, { host, atMs });
       print(`${name} runs on ${host}`);
     }
   }
+
+  #noteState(serviceId: string, running: readonly Task[], atMs: number): void {
+    const own = running.filter(
+      ({ DesiredState, ServiceID, Status }) =>
+        ServiceID === serviceId && DesiredState === "running" && !Status.NodeDown,
+    );
+    const ready = own.filter(({ Status }) => Status.NotReady === undefined).length;
+    const name = own.find(({ Status }) => Status.Role === "primary")?.Name;
+    const primary = name && withoutId(name);
+    const states = this.#states.get(serviceId) ?? [];
+    if (primary !== undefined && primary !== states.at(-1)?.primary)
+      this.#subject.print(`${primary} is the primary`);
+    states.push({ atMs, ready, primary });
+    this.#states.set(serviceId, states);
+  }
+}
+
+function withoutId(taskName: string): string {
+  return taskName.slice(0, taskName.lastIndexOf("."));
 }

@@ -2,13 +2,19 @@
  * A live drill: checks, asks, has a manager isolate the node, measures, and writes the report. The
  * isolation does not depend on this process.
  */
+import { isScheduled } from "../../shared/model/schedule.js";
+import { isJob } from "../../shared/model/service.js";
+import { failsDrill, findingText, verdictText } from "../../shared/model/verdict.js";
+import { chooseUrls } from "./choose-urls.js";
+import { judgeRun } from "./core/judge-run.js";
+import { block, remedyLines, stackName } from "./verdict-text.js";
 import { accessSync, constants, statSync, writeFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { dirname, resolve } from "node:path";
 
 import { childController, pause } from "../../shared/async/signals.js";
 import { MINUTE_MS, NS_PER_MS, SECOND_MS, SECOND_NS } from "../../shared/core/time.js";
-import type { IsolationRequest } from "../../shared/docker-api/drill.js";
+import type { IsolationRequest, Verdicts } from "../../shared/docker-api/drill.js";
 import type { Node } from "../../shared/docker-api/node-spec.js";
 import { assert } from "../../shared/errors/assert.js";
 import { ISOLATION_DELAY_MS, ISOLATION_TABLE, SSH_PORT } from "../../shared/model/isolation.js";
@@ -19,15 +25,13 @@ import { anyManager } from "../daemon/any-manager.js";
 import { Client, type RequestOptions } from "../daemon/client.js";
 import { chosenContext, overridingAddress } from "../daemon/contexts.js";
 import { PartialFailureError, UsageError } from "../errors.js";
-import { listRoutes } from "../operations/routes.js";
 import { renderTable } from "../output/table.js";
 import type { Incident } from "../report/core/recording.js";
 import { reportPage } from "../report/core/report.js";
-import { drillProblems, type DrillRecord, drillTables } from "./core/drill-results.js";
+import { type DrillRecord, drillTables, probedUrls } from "./core/drill-results.js";
 import { DrillObserver, type DrillSubject } from "./drill-observer.js";
 import { lossPage } from "./loss-page.js";
 import { earlierRelease, predictLosses } from "./predict-losses.js";
-import { urlProbe } from "./probe-url.js";
 
 const DEFAULT_DURATION_NS = 30 * SECOND_NS;
 /** A host that has failed several times must stay connected for up to a minute before it is ready. */
@@ -39,13 +43,17 @@ const WAIT_STEP_MS = 100;
 export interface LiveFlags {
   /** In nanoseconds. */
   readonly duration?: number;
+  readonly format?: string;
+  readonly "ignore-min-available"?: boolean;
   readonly "keep-port"?: number[];
   readonly report?: string;
+  readonly strict?: boolean;
   readonly url?: readonly string[];
+  readonly verbose?: boolean;
   readonly yes?: boolean;
 }
 
-/** @throws PartialFailureError something has not survived */
+/** @throws PartialFailureError a finding fails the drill */
 export async function runLiveDrill(
   context: CommandContext,
   reference: string,
@@ -56,33 +64,69 @@ export async function runLiveDrill(
   const [loss] = await predictLosses(client, { node: node.ID });
   assert(loss !== undefined, "one node has one loss");
   const { duration: Duration = DEFAULT_DURATION_NS, "keep-port": KeepPorts = [] } = flags;
-  const body: IsolationRequest = { Duration, KeepPorts };
+  const body: IsolationRequest = {
+    Duration,
+    KeepPorts,
+    ...(flags["ignore-min-available"] && { IgnoreMinAvailable: true }),
+  };
   await client.request("POST /skep/v1/nodes/:id/isolate/plan", { id: reference, body });
   const nodes = await client.request("GET /nodes");
   const observing = await otherManager(context, node, nodes);
   try {
     const path = reportPath(flags.report ?? `skep-drill-${loss.Name.replaceAll("/", "-")}.html`);
-    const probes = await chooseProbes(context, flags.url);
-    stdout.write(`${lossPage(loss, clock.wallMs())}\n`);
-    await confirmDrill(context, loss.Name, body, probes.urls, flags);
+    const services = await client.request("GET /services");
+    const probes = await chooseUrls(context, services, flags.url);
+    const jobIds = new Set(
+      services.flatMap(({ ID, Spec }) => (isJob(Spec) || isScheduled(Spec) ? ID : [])),
+    );
+    // With JSON, the standard output has nothing else.
+    const telling = flags.format === "json" ? { ...context, stdout: context.stderr } : context;
+    telling.stdout.write(`${lossPage(loss, { wallMs: clock.wallMs(), verbose: flags.verbose })}\n`);
+    await confirmDrill(telling, loss.Name, body, probedUrls(probes.urls), flags);
     const date = new Date(clock.wallMs()).toISOString().slice(0, 16).replace("T", " ");
-    const subject = { ...probes, client: observing, clock, loss, node, nodes };
+    const subject = { ...probes, client: observing, clock, jobIds, loss, node, nodes };
     // The audit log shows the node as it is named in the path.
-    const record = await isolate(context, subject, { id: reference, body });
-    const problems = interrupted.aborted ? ["The drill was interrupted."] : drillProblems(record);
-    const tables = drillTables(record);
-    const verdict = problems.join(" ") || "Everything has survived.";
-    const setting = `${loss.Name} was isolated for ${Duration / SECOND_NS} s on ${date} UTC. ${verdict}`;
-    for (const table of tables) stdout.write(`\n${renderTable(table)}`);
-    const title = `Skep: drill of ${loss.Name}`;
-    writeReport(path, reportPage({ title, setting, tables }, [record.run]));
-    printLine(stdout, `\nReport: ${path}`);
+    const record = await isolate(telling, subject, { id: reference, body });
+    const setting = `${loss.Name} was isolated for ${Duration / SECOND_NS} s on ${date} UTC.`;
+    const verdicts = report(telling, record, setting, path);
+    const result = { Name: loss.Name, ...verdicts, Report: path, Prediction: loss };
+    if (flags.format === "json") printLine(stdout, JSON.stringify(result, undefined, 4));
     interrupted.throwIfAborted();
-    if (problems.length > 0) throw new PartialFailureError(problems.map(printable));
-    printLine(stdout, verdict);
+    const failures = verdicts.Findings.filter((one) =>
+      flags.strict ? one.Verdict !== "survives" : failsDrill(one),
+    );
+    if (failures.length > 0)
+      throw new PartialFailureError(failures.map(findingText).map(printable));
   } finally {
     observing.close();
   }
+}
+
+function report(
+  { stdout }: CommandContext,
+  record: DrillRecord,
+  setting: string,
+  path: string,
+): Verdicts {
+  const [verdicts, tables, { host }] = [judgeRun(record), drillTables(record), record.isolation];
+  const { Findings, Stacks } = verdicts;
+  const lists = [
+    {
+      heading: `When ${host} was lost: ${verdictText(verdicts)}`,
+      items: Findings.map(findingText),
+    },
+    { heading: "Remedies:", items: remedyLines(Findings) },
+    {
+      heading: "Stacks:",
+      items: Stacks.map((one) => `${stackName(one.Name)}: ${verdictText(one)}`),
+    },
+  ].filter(({ items }) => items.length > 0);
+  for (const table of tables) stdout.write(`\n${renderTable(table)}`);
+  for (const { heading, items } of lists) stdout.write(`\n${block(heading, items)}`);
+  const title = `Skep: drill of ${host}`;
+  writeReport(path, reportPage({ title, setting, lists, tables }, [record.run]));
+  printLine(stdout, `\nReport: ${path}`);
+  return verdicts;
 }
 
 /** After Ctrl-C it returns what was measured until then. */
@@ -124,7 +168,7 @@ async function isolate(
     play().finally(() => done.abort()),
     observer.run(done.signal),
   ]);
-  return observer.record(...played);
+  return { ...observer.record(...played), isInterrupted: interrupted.aborted };
 }
 
 /**
@@ -155,26 +199,6 @@ async function otherManager(
   throw new UsageError(
     `this command talks to ${name}, which will know nothing of the cluster while it is isolated: choose ${names.join(" or ")} with --host`,
   );
-}
-
-/** @throws UsageError a URL that the user has named fails already */
-async function chooseProbes(
-  { client, stderr }: CommandContext,
-  given: readonly string[] | undefined,
-): Promise<Pick<DrillSubject, "probe" | "urls">> {
-  const { LocalRoot, Routes } = await listRoutes(client);
-  const probe = urlProbe(LocalRoot);
-  const all = [
-    ...new Set(given ?? Routes.map(({ URL }) => URL).filter((url) => !url.includes("*"))),
-  ];
-  const failures = await Promise.all(all.map(probe));
-  for (const [at, failure] of failures.entries()) {
-    if (failure === undefined) continue;
-    const problem = printable(`${all[at] ?? ""} fails before the drill: ${failure}`);
-    if (given !== undefined) throw new UsageError(problem);
-    printLine(stderr, `WARNING: ${problem}. It is not probed.`);
-  }
-  return { probe, urls: all.filter((_, at) => failures[at] === undefined) };
 }
 
 async function confirmDrill(

@@ -1,32 +1,85 @@
 /** The prediction of a drill as text. */
 import { NS_PER_MS } from "../../shared/core/time.js";
-import type { Loss, LostTask, LostVolume } from "../../shared/docker-api/drill.js";
-import { printable } from "../../shared/printable-text.js";
+import type { JudgedLoss, Loss, LostTask, LostVolume } from "../../shared/docker-api/drill.js";
+import {
+  findingText,
+  someOf,
+  stackVerdicts,
+  verdictText,
+  worstOf,
+} from "../../shared/model/verdict.js";
+import { renderTable } from "../output/table.js";
+import { block, paragraphs, remedyBlock, stackName } from "./verdict-text.js";
 import { humanDuration } from "../output/human.js";
 import { waitingLines } from "../output/plan-page.js";
 
 /** `--format json` has all of them. */
 const MOVES_SHOWN = 20;
 
-export function lossPage(loss: Loss, wallMs: number): string {
-  const { Addresses = [], Name, Nodes, Routes, Services, Survives, Tasks, Volumes, Waiting } = loss;
+export interface PageOptions {
+  readonly wallMs: number;
+  readonly verbose?: boolean | undefined;
+}
+
+/** Each loss with its findings, then each remedy once, and the verdict of each stack. */
+export function predictionPage(losses: readonly JudgedLoss[], options: PageOptions): string {
+  const stacks = stackVerdicts(losses).map((stack) => [
+    stackName(stack.Name),
+    stack.Losses.length > 1 && stack.Losses.length === losses.length
+      ? "any of these"
+      : someOf(stack.Losses),
+    verdictText(stack),
+  ]);
+  const failed = losses.flatMap(({ Name, Survives }) => (Survives ? [] : Name));
+  const failure = failed.length === 0 ? "" : ` The drill fails for ${someOf(failed)}.`;
+  return paragraphs([
+    ...losses.map((loss) => lossPage(loss, options)),
+    remedyBlock(losses.flatMap(({ Findings }) => Findings)),
+    stacks.length === 0 ? "" : renderTable([["STACK", "WITHOUT", "VERDICT"], ...stacks]),
+    block(`Overall: ${verdictText(worstOf(losses))}.${failure} Nothing was changed.`, []),
+  ]);
+}
+
+export function lossPage(loss: JudgedLoss, { verbose = false, wallMs }: PageOptions): string {
+  const { Findings, Name, Nodes } = loss;
   const hosts = Nodes.length === 1 && Nodes[0] === Name ? "" : ` (${Nodes.join(", ")})`;
+  // The details are all that a manager of an earlier release has.
+  const isDetailed = verbose || Findings.some(({ Cause }) => Cause === "not-tried");
+  return block(`If ${Name}${hosts} is lost: ${verdictText(loss)}`, [
+    ...Findings.map(findingText),
+    ...(isDetailed ? allDetails(loss, wallMs) : mainDetails(loss)),
+  ]);
+}
+
+function mainDetails(loss: JudgedLoss): string[] {
+  const { Findings, Routes, Tasks, Volumes } = loss;
+  const moves = Tasks.filter(({ Outcome }) => Outcome === "moves").map(
+    (task) => `${task.Name} ${describeOutcome(task)}`,
+  );
+  const lacksRoom = Findings.some(({ Cause }) => Cause === "placement" || Cause === "not-replaced");
+  const unused = Volumes.flatMap((volume) => (volume.Tasks.length === 0 ? volume.Name : []));
+  const lost = Routes.flatMap(({ Outcome, URL }) => (Outcome === "lost" ? URL : []));
+  return [
+    ...(lacksRoom ? waitsOf(loss) : []),
+    ...(moves.length > 0 ? [someOf(moves)] : []),
+    ...(lost.length > 0 ? [`lost routes: ${someOf(lost)}`] : []),
+    ...(unused.length > 0 ? [`lost volumes that are not in use: ${someOf(unused)}`] : []),
+  ];
+}
+
+function allDetails(loss: Loss, wallMs: number): string[] {
+  const { Addresses = [], Routes, Services, Tasks, Volumes, Waiting } = loss;
   const withOutcome = (...outcomes: LostTask["Outcome"][]): LostTask[] =>
     Tasks.filter(({ Outcome }) => outcomes.includes(Outcome));
   const harmless = withOutcome("moves", "ends");
   const hidden = harmless.length - MOVES_SHOWN;
   const explained = new Set(Waiting.flatMap(({ Names }) => Names));
-  const lines = [
+  return [
     quorumLine(loss),
     ...harmless.slice(0, MOVES_SHOWN).map((task) => `${task.Name} ${describeOutcome(task)}`),
     ...(hidden > 0 ? [`and ${hidden} more that move or end with their node`] : []),
     ...withOutcome("recovers").map((task) => `${task.Name} ${describeOutcome(task)}`),
-    ...Waiting.flatMap(({ Nearest = [], ...waiting }) =>
-      waitingLines(
-        { ...waiting, Nearest: Nearest.filter(({ Node }) => !Nodes.includes(Node)) },
-        "waits",
-      ),
-    ),
+    ...waitsOf(loss),
     ...withOutcome("waits", "stays", "stops")
       .filter((task) => !explained.has(task.Name))
       .map((task) => `${task.Name} ${describeOutcome(task)}: ${task.Reason ?? ""}`),
@@ -40,15 +93,15 @@ export function lossPage(loss: Loss, wallMs: number): string {
         `address ${Address} ${Outcome === "lost" ? "is lost" : "fails over"}: ${Reason}`,
     ),
   ];
-  const heading = `If ${Name}${hosts} is lost, ${Survives ? "everything survives" : "NOT everything survives"}:`;
-  return [heading, ...lines.map((line) => `  ${line}`)].map((l) => `${printable(l)}\n`).join("");
 }
 
-export function summaryLine(losses: readonly Loss[]): string {
-  const fatal = losses.filter(({ Survives }) => !Survives).map(({ Name }) => printable(Name));
-  return fatal.length === 0
-    ? "Everything survives. Nothing was changed.\n"
-    : `Not everything survives the loss of ${fatal.join(", or of ")}. Nothing was changed.\n`;
+function waitsOf({ Nodes, Waiting }: Loss): string[] {
+  return Waiting.flatMap(({ Nearest = [], ...waiting }) =>
+    waitingLines(
+      { ...waiting, Nearest: Nearest.filter(({ Node }) => !Nodes.includes(Node)) },
+      "waits",
+    ),
+  );
 }
 
 function describeOutcome({ Outcome, To = "" }: LostTask): string {

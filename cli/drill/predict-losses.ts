@@ -1,12 +1,13 @@
 /** Asks a manager what the loss of nodes would do. */
-import type { Loss } from "../../shared/docker-api/drill.js";
+import { unchecked, verdictsOf } from "../../shared/model/verdict.js";
+import type { Finding, JudgedLoss, Loss } from "../../shared/docker-api/drill.js";
 import type { Query } from "../../shared/docker-api/route-request.js";
 import type { Client } from "../daemon/client.js";
 import { DaemonResponseError, UsageError } from "../errors.js";
 import { compareNaturally } from "../output/human.js";
 
 /** @returns them in the order of their names, as are their services and tasks */
-export async function predictLosses(client: Client, query: Query): Promise<Loss[]> {
+export async function predictLosses(client: Client, query: Query): Promise<JudgedLoss[]> {
   const losses = await client
     .request("GET /skep/v1/drill", { query })
     .catch(earlierRelease("this manager"));
@@ -14,11 +15,23 @@ export async function predictLosses(client: Client, query: Query): Promise<Loss[
     compareNaturally(a.Name, b.Name);
   return losses
     .map((loss) => ({
-      ...loss,
+      ...withVerdicts(loss),
       Services: loss.Services.toSorted(byName),
       Tasks: loss.Tasks.toSorted(byName),
     }))
     .sort(byName);
+}
+
+/** What a manager of an earlier release says of survival may be wrong either way. */
+function withVerdicts(loss: Loss): JudgedLoss {
+  const { Findings, Stacks, Verdict } = loss;
+  if (Findings && Stacks && Verdict) return { ...loss, Findings, Stacks, Verdict };
+  const finding: Finding = {
+    Subject: "the cluster",
+    Stacks: [],
+    ...unchecked("not-tried", "this manager has no verdicts yet", "run `skep cluster upgrade`"),
+  };
+  return { ...loss, ...verdictsOf([finding], []) };
 }
 
 /** A missing node has the same status as a missing route. */

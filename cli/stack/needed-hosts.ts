@@ -1,5 +1,6 @@
 /** Says which hosts a stack cannot do without, from the prediction of a drill. */
-import type { Loss } from "../../shared/docker-api/drill.js";
+import { someOf, verdictText, worstOf } from "../../shared/model/verdict.js";
+import type { Finding, JudgedLoss, Loss } from "../../shared/docker-api/drill.js";
 import type { RouteList } from "../../shared/docker-api/routes.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { isScheduled } from "../../shared/model/schedule.js";
@@ -38,14 +39,35 @@ export async function neededHostsLine(
   if (node.length > HOSTS_MAX)
     return `Stack ${stack} runs on ${node.length} hosts; \`skep drill\` says which it cannot do without`;
   const services = specs.flatMap((spec) => (isJob(spec) || isScheduled(spec) ? [] : spec.Name));
-  const needed = (await predictLosses(client, { node })).flatMap((loss) => {
+  const losses = await predictLosses(client, { node });
+  const needed = losses.flatMap((loss) => {
     const lost = lostServices(loss).filter((name) => services.includes(name));
     if (routers.length === 1 && routers[0]?.Hostname === loss.Name) lost.push("the only router");
     else if (routes !== undefined) lost.push(...lostAddresses(loss));
     return lost.length === 0 ? [] : `${loss.Name} (${lost.join(", ")})`;
   });
-  if (needed.length === 0) return `Stack ${stack} can do without any one host`;
+  if (needed.length === 0) return printable(`Stack ${stack} ${outlook(losses, services)}`);
   return printable(`Stack ${stack} cannot do without ${needed.join(" or ")}; see \`skep drill\``);
+}
+
+function outlook(losses: readonly JudgedLoss[], services: readonly (string | undefined)[]): string {
+  const findings = losses
+    .flatMap(({ Findings }) => Findings)
+    .filter(({ Cause, Subject }) => services.includes(Subject) && Cause !== "quorum");
+  const doubts = findings.flatMap(({ Subject, Verdict }) =>
+    Verdict === "unchecked" ? Subject : [],
+  );
+  if (doubts.length > 0)
+    return `is unchecked for the loss of a host (${someOf([...new Set(doubts)])}); see \`skep drill\``;
+  const worst = worstOf(findings);
+  const managers = losses.flatMap(({ Managers, Name }) =>
+    Managers.Left < Managers.Needed ? Name : [],
+  );
+  return [
+    "can do without any one host",
+    worst.Verdict === "returns" ? `: it ${verdictText(worst)}` : "",
+    managers.length > 0 ? `, but the managers' quorum needs ${someOf(managers)}` : "",
+  ].join("");
 }
 
 function lostAddresses({ Addresses = [] }: Loss): string[] {
@@ -55,9 +77,13 @@ function lostAddresses({ Addresses = [] }: Loss): string[] {
 }
 
 /** A start from a backup takes time and loses writes, so it does not count. */
-function lostServices({ Services, Tasks }: Loss): string[] {
+function lostServices({ Findings, Services, Tasks }: JudgedLoss): string[] {
   const recovered = (service: string): number =>
     Tasks.filter(({ Name, Outcome }) => Outcome === "recovers" && Name.startsWith(`${service}.`))
       .length;
-  return Services.flatMap(({ After, Name }) => (After > recovered(Name) ? [] : Name));
+  const isLoss = ({ Cause, Verdict }: Finding): boolean =>
+    Verdict === "stays-down" && Cause !== "dependency";
+  // A manager of an earlier release has only the counts.
+  const empty = Services.flatMap(({ After, Name }) => (After > recovered(Name) ? [] : Name));
+  return [...new Set([...empty, ...Findings.filter(isLoss).map(({ Subject }) => Subject)])];
 }

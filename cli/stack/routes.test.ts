@@ -118,7 +118,7 @@ test("`skep deploy` starts first once all managers are upgraded, which replaces 
 });
 
 test.each([
-  ["!= manager1", "can do without any one host"],
+  ["!= manager1", "is unchecked for the loss of a host (shop_web); see `skep drill`"],
   ["== n2", "cannot do without n2 (shop_web); see `skep drill`"],
   ["== manager1", "cannot do without manager1 (shop_web); see `skep drill`"],
 ])("`skep deploy` ends with the hosts that a task on a node %s needs", async (where, line) => {
@@ -129,6 +129,14 @@ test.each([
     "--quiet",
   );
   expect(stdout).toContain(`Stack shop ${line}\n`);
+});
+
+test("`skep deploy` says if only the managers need a host", async () => {
+  const names = { memberId: "1", nodeId: swarm.api.managerId, hostname: "manager1", address: "" };
+  swarm.api.members.push({ ...names, role: "leader", reachability: "reachable" });
+  expect(await skepDeploy(web("deploy: { mode: global }"), "--quiet")).toContain(
+    "Stack shop can do without any one host, but the managers' quorum needs manager1\n",
+  );
 });
 
 test("an export has the routes and asks for their secrets", async () => {

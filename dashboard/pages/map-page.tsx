@@ -1,4 +1,5 @@
 /** The first page: every node with its tasks, and the services that need attention. */
+import { Verdicts } from "../parts/verdicts.js";
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 
@@ -61,6 +62,7 @@ export function MapPage({ cluster }: ClusterProps): VNode {
           </section>
         )}
       </div>
+      <Verdicts />
       <Routes />
       <Volumes />
       <Backups />

@@ -28,7 +28,7 @@ import type {
 import type { ClusterUsage, UsagePoint } from "./cluster-usage.js";
 import type { Config, ConfigSpec } from "./config.js";
 import type { ProbeResponse } from "./container-routes.js";
-import type { IsolationRequest, Loss } from "./drill.js";
+import type { IsolationRequest, Loss, StackSurvey } from "./drill.js";
 import type {
   ContainerInspect,
   ContainerSummary,
@@ -151,6 +151,7 @@ export interface ServedRoutes {
   "POST /skep/v1/nodes/:id/isolate": { body: IsolationRequest; response: undefined };
   "POST /skep/v1/nodes/:id/isolate/plan": { body: IsolationRequest; response: undefined };
   "GET /skep/v1/drill": { response: readonly Loss[] };
+  "GET /skep/v1/drill/stacks": { response: StackSurvey };
 
   "GET /services": { response: readonly Service[] };
   "GET /services/:id": { response: Service };

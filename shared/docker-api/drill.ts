@@ -52,25 +52,98 @@ export type LostAddress = Static<typeof LostAddress>;
 export const Quorum = reply({ Total: Int64, Left: Int64, Needed: Int64 }, {});
 export type Quorum = Static<typeof Quorum>;
 
+const Verdict = choice("survives", "returns", "stays-down", "unchecked");
+export type Verdict = Static<typeof Verdict>;
+
+/** Only the verdict `returns` has these. */
+const OUTAGE = {
+  After: Nanoseconds,
+  /** `After` lacks a part that the cluster has never measured. */
+  TakesLonger: Flag,
+  /** The writes of this time before the loss are gone. */
+  LostWrites: Nanoseconds,
+  /** A task starts without the content of its volume. */
+  LosesVolume: Flag,
+  /** It sums up findings of which some are unchecked, so the outcome may be worse. */
+  PartlyUnchecked: Flag,
+};
+
+const Judgement = reply({ Verdict }, OUTAGE);
+export type Judgement = Static<typeof Judgement>;
+
+const Finding = reply(
+  {
+    /** The name of a service, a URL, or words such as `DNS`. */
+    Subject: Text,
+    /** The stacks in whose verdicts it counts. */
+    Stacks: TextList,
+    Verdict,
+    Cause: choice(
+      ...(["minimum", "no-minimum", "primary", "not-ready", "dependency"] as const),
+      ...(["restart", "not-replaced", "placement", "restart-policy", "image"] as const),
+      ...(["volume", "recovery", "bind-mount", "share"] as const),
+      ...(["quorum", "address", "dns", "requests", "node", "not-tried"] as const),
+    ),
+    Reason: Text,
+  },
+  /** Only what survives has no remedy. */
+  { ...OUTAGE, Remedy: Text },
+);
+export type Finding = Static<typeof Finding>;
+
+const VERDICTS = {
+  /** The worst among the findings. */
+  Verdict,
+  /** The empty name stands for the services outside of stacks. */
+  Stacks: Type.Array(reply({ Name: Text, Verdict }, OUTAGE)),
+  /** The worst is first. A service that simply goes on has none. */
+  Findings: Type.Array(Finding),
+};
+const Verdicts = reply(VERDICTS, OUTAGE);
+export type Verdicts = Static<typeof Verdicts>;
+
 /** `GET /skep/v1/drill` answers with a list of these. */
 export const Loss = reply(
   {
     /** A hostname, or a label such as `zone=east`. */
     Name: Text,
     Nodes: TextList,
+    /** The exit status is 0. `Verdict` may still be `returns` or `unchecked`. */
     Survives: Flag,
     Managers: Quorum,
     /** The services of `Tasks`, each with the number of its tasks on intact nodes. */
-    Services: Type.Array(reply({ ID: Text, Name: Text, Before: Int64, After: Int64 }, {})),
+    Services: Type.Array(
+      reply(
+        { ID: Text, Name: Text, Before: Int64, After: Int64 },
+        { Stack: Text, MinAvailable: Int64 },
+      ),
+    ),
     Tasks: Type.Array(LostTask),
     /** Why each node refuses the tasks that wait. */
     Waiting: Type.Array(WaitingTasks),
     Volumes: Type.Array(LostVolume),
     Routes: Type.Array(LostRoute),
   },
-  { Addresses: Type.Array(LostAddress) },
+  /** Managers of earlier releases send none of these. */
+  { Addresses: Type.Array(LostAddress), ...VERDICTS, ...OUTAGE },
 );
 export type Loss = Static<typeof Loss>;
+export type JudgedLoss = Loss & Verdicts;
+
+export interface StackVerdict extends Judgement {
+  readonly Name: string;
+  /** The names of the losses with this verdict, which is the worst. */
+  readonly Losses: readonly string[];
+}
+
+/** `GET /skep/v1/drill/stacks`: what the loss of any one node would do, as predicted at the time `At`. */
+export interface StackSurvey {
+  readonly At: string;
+  readonly Stacks: (StackVerdict & {
+    readonly Findings: readonly (Finding & { readonly Loss: string })[];
+    readonly MoreFindings: number;
+  })[];
+}
 
 /** The path at which a manager asks an agent, with the body of the user's request. */
 export const NODE_ISOLATION_PATH = "/skep/v1/isolation";
@@ -80,6 +153,7 @@ export const IsolationRequest = reply(
   {
     /** TCP ports of the host that stay open, besides 22. */
     KeepPorts: Type.Array(Type.Integer({ minimum: 1, maximum: 65_535 }), { maxItems: 16 }),
+    IgnoreMinAvailable: Flag,
   },
 );
 export type IsolationRequest = Static<typeof IsolationRequest>;

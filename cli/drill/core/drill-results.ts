@@ -1,5 +1,5 @@
-/** The tables and the verdict of a live drill. */
-import type { LostTask } from "../../../shared/docker-api/drill.js";
+/** What a live drill has recorded, and its tables. */
+import type { JudgedLoss, LostTask } from "../../../shared/docker-api/drill.js";
 import {
   failed,
   type Figure,
@@ -11,8 +11,20 @@ import {
 } from "../../report/core/figure-table.js";
 import type { Incident, Recording } from "../../report/core/recording.js";
 
-/** One answer could be luck, where only some requests reach the isolated host. */
-const LAST_REQUESTS = 5;
+export interface DrillUrl {
+  readonly url: string;
+  /** Absent if it is no route. */
+  readonly stack?: string;
+  /** Why it is not probed. */
+  readonly obstacle?: string;
+}
+
+/** The tasks of the isolated host do not count. */
+export interface ServiceState {
+  readonly atMs: number;
+  readonly ready: number;
+  readonly primary: string | undefined;
+}
 
 export interface Replacement {
   readonly host: string;
@@ -22,9 +34,14 @@ export interface Replacement {
 export interface DrillRecord {
   readonly run: Recording;
   readonly isolation: Incident;
-  readonly urls: readonly string[];
-  /** The tasks of the node, as predicted. */
-  readonly tasks: readonly LostTask[];
+  readonly isInterrupted: boolean;
+  readonly urls: readonly DrillUrl[];
+  /** The prediction. */
+  readonly loss: JudgedLoss;
+  /** The services whose tasks may end by themselves. */
+  readonly jobIds: ReadonlySet<string>;
+  /** By the id of each service of the node, oldest first. */
+  readonly states: ReadonlyMap<string, readonly ServiceState[]>;
   /** By the name of the task: where and when it was first seen running on another node. */
   readonly replacements: ReadonlyMap<string, Replacement>;
   /** When the node was first seen down. */
@@ -42,32 +59,20 @@ export function drillTables(record: DrillRecord): readonly Table[] {
   return tables.filter(({ length }) => length > 1);
 }
 
-/** What has not survived, in sentences. */
-export function drillProblems(record: DrillRecord): readonly string[] {
-  const { downAtMs, isolation, returnedAtMs, tasks, urls } = record;
-  const { host } = isolation;
-  return [
-    ...(downAtMs === undefined ? [`The managers did not mark ${host} as down.`] : []),
-    ...urls
-      .filter((url) => !hasRecovered(record, url))
-      .map((url) => `${url} still failed at the end of the isolation.`),
-    ...tasks
-      .filter((task) => isExpected(task) && replacedInMs(record, task) === Infinity)
-      .map(({ Name }) => `${Name} did not run on another node.`),
-    ...(returnedAtMs === undefined ? [`${host} is not ready again; see skep node ls.`] : []),
-  ];
+export function probedUrls(urls: readonly DrillUrl[]): string[] {
+  return urls.flatMap(({ obstacle, url }) => (obstacle === undefined ? url : []));
 }
 
 function figuresOf(record: DrillRecord): readonly Figure[] {
-  const { downAtMs = Infinity, isolation, returnedAtMs, tasks, urls } = record;
-  const moving = tasks.filter(({ Outcome }) => Outcome === "moves");
+  const { downAtMs = Infinity, isolation, loss, returnedAtMs, urls } = record;
+  const moving = loss.Tasks.filter(({ Outcome }) => Outcome === "moves");
   const movedMs = moving.reduce((ms, task) => Math.max(ms, replacedInMs(record, task)), 0);
   const requests: readonly Figure[] = [
     ["requests", "count", (run) => run.requests.length],
     ["failed requests", "count", (run) => failed(run).length],
   ];
   return [
-    ...(urls.length > 0 ? requests : []),
+    ...(probedUrls(urls).length > 0 ? requests : []),
     ["longest gap in the managers' answers", "time", (run) => longestGap(run, run.calls.atMs)],
     ["until the node was down", "time", () => downAtMs - isolation.atMs],
     [
@@ -80,7 +85,7 @@ function figuresOf(record: DrillRecord): readonly Figure[] {
 }
 
 function urlTable({ run, urls }: DrillRecord): Table {
-  const rows = urls.map((url) => {
+  const rows = probedUrls(urls).map((url) => {
     const own = { ...run, requests: run.requests.filter(({ target }) => target === url) };
     const counts = [own.requests.length, failed(own).length].map(String);
     return [url, ...counts, formatFigure(requestGapMs(own), "time")];
@@ -89,7 +94,7 @@ function urlTable({ run, urls }: DrillRecord): Table {
 }
 
 function taskTable(record: DrillRecord): Table {
-  const rows = record.tasks.filter(isExpected).map((task) => {
+  const rows = record.loss.Tasks.filter(isExpected).map((task) => {
     const afterMs = replacedInMs(record, task);
     const seen =
       afterMs === Infinity
@@ -106,14 +111,7 @@ function isExpected({ Outcome }: LostTask): boolean {
 }
 
 /** Infinity if it was not replaced while the node was isolated. */
-function replacedInMs({ isolation, replacements }: DrillRecord, { Name }: LostTask): number {
+export function replacedInMs({ isolation, replacements }: DrillRecord, { Name }: LostTask): number {
   const { atMs = Infinity } = replacements.get(Name) ?? {};
   return atMs <= isolation.untilMs ? atMs - isolation.atMs : Infinity;
-}
-
-function hasRecovered({ isolation, run }: DrillRecord, url: string): boolean {
-  return run.requests
-    .filter(({ endedAtMs, target }) => target === url && endedAtMs < isolation.untilMs)
-    .slice(-LAST_REQUESTS)
-    .every(({ isAnswered }) => isAnswered);
 }

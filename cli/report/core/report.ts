@@ -8,7 +8,7 @@ const BARS_MAX = 140;
 const BAR_STEP_MS = 200;
 const STYLE = `:root { color-scheme: light dark; font: 15px/1.45 system-ui, sans-serif }
 body { max-width: 1180px; margin: 20px auto; padding: 0 16px }
-table + table { margin-top: 24px } td:first-child { overflow-wrap: anywhere }
+table + table { margin-top: 24px } td:first-child, li { overflow-wrap: anywhere }
 table { border-collapse: collapse } td, th { padding: 3px 0 3px 28px; border-bottom: 1px solid #8884; text-align: right }
 tr > :first-child { padding-left: 0; text-align: left }
 .run { display: flex; flex-wrap: wrap; gap: 0 40px } section { flex: 1 1 380px; max-width: 760px }
@@ -17,11 +17,12 @@ svg { overflow: visible } text { fill: currentColor; font-size: 12px } ul { padd
 export interface ReportText {
   readonly title: string;
   readonly setting: string;
+  readonly lists?: readonly { readonly heading: string; readonly items: readonly string[] }[];
   readonly tables: readonly Table[];
 }
 
 export function reportPage(
-  { setting, tables, title }: ReportText,
+  { lists = [], setting, tables, title }: ReportText,
   runs: readonly Recording[],
 ): string {
   const systems = [...new Set(runs.map(({ system }) => system))].map((name) =>
@@ -35,9 +36,13 @@ export function reportPage(
       .map((run) => section(run, length > 1 ? `, run ${index + 1}` : "", spanMs));
     return `<div class="run">${sections.join("")}</div>`;
   });
+  const texts = lists.map(
+    ({ heading, items }) =>
+      `${tag("h2", heading)}<ul>${items.map((item) => tag("li", item)).join("")}</ul>`,
+  );
   return `<!doctype html><html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">
 ${tag("title", title)}<style>${STYLE}</style>
-<main>${tag("h1", title)}${tag("p", setting)}
+<main>${tag("h1", title)}${tag("p", setting)}${texts.join("\n")}
 ${tables.map(table).join("\n")}
 ${timelines.join("\n")}</main></html>
 `;

@@ -5,14 +5,9 @@
 import { type IncomingMessage, request as httpRequest } from "node:http";
 import { text } from "node:stream/consumers";
 
-import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { FastifyInstance } from "fastify";
 
-import { Limiter } from "../../../shared/async/limiter.js";
-import {
-  IsolationRequest,
-  type Loss,
-  NODE_ISOLATION_PATH,
-} from "../../../shared/docker-api/drill.js";
+import { IsolationRequest, NODE_ISOLATION_PATH } from "../../../shared/docker-api/drill.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import { writerFor } from "../access/client-writer.js";
@@ -20,21 +15,23 @@ import { type ApiContext, readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
 import { findNode } from "../core/find-object.js";
 import { disconnection, pathId, queryList, queryText, readJson } from "../request-input.js";
-import { SerializedJson, serve } from "../route-handler.js";
-import { runInSlices, type Steps } from "../run-in-slices.js";
+import { serve } from "../route-handler.js";
 import { cancelIsolation, planIsolation } from "./core/plan-isolation.js";
-import { predictLosses } from "./core/predict-loss.js";
+import { Predictor } from "./predictor.js";
 
 /** The agent only runs `nft`, and a follower waits little longer for a forwarded request. */
 const AGENT_TIMEOUT_MS = 4_000;
 
 export function serveDrill(app: FastifyInstance, context: ApiContext): void {
-  // Each prediction has its own indexes of the state.
-  const oneAtATime = new Limiter(1);
+  const predictor = new Predictor(context);
   serve(app, "GET /skep/v1/drill", async (request, reply) => {
-    const signal = disconnection(reply);
-    return await oneAtATime.run(() => predict(request, context, signal), signal);
+    const selection = { nodes: queryList(request, "node"), label: queryText(request, "label") };
+    return await predictor.losses(selection, disconnection(reply));
   });
+
+  serve(app, "GET /skep/v1/drill/stacks", (_request, reply) =>
+    predictor.survey(disconnection(reply)),
+  );
 
   serve(app, "POST /skep/v1/nodes/:id/isolate/plan", async (request, reply) => {
     const sent = readJson(request, IsolationRequest);
@@ -68,32 +65,6 @@ export function serveDrill(app: FastifyInstance, context: ApiContext): void {
   });
 }
 
-async function predict(
-  request: FastifyRequest,
-  context: ApiContext,
-  signal: AbortSignal,
-): Promise<SerializedJson<Loss[]>> {
-  const { clock } = context;
-  const steps = await readCommitted(context, (view, manager) =>
-    predictLosses(view, {
-      nodes: queryList(request, "node"),
-      label: queryText(request, "label"),
-      members: manager.raftStatus().members,
-      time: { nowMs: clock.nowMs(), atMs: clock.wallMs() },
-    }),
-  );
-  return await runInSlices(serialize(steps), clock, signal);
-}
-
-function* serialize(steps: Iterable<Loss | undefined>): Steps<SerializedJson<Loss[]>> {
-  const parts: Buffer[] = [];
-  for (const loss of steps) {
-    if (loss) parts.push(Buffer.from((parts.length > 0 ? "," : "") + JSON.stringify(loss)));
-    yield;
-  }
-  return new SerializedJson(Buffer.concat([Buffer.from("["), ...parts, Buffer.from("]")]));
-}
-
 /**
  * @returns an error if the node is certainly not isolated
  * @throws UnavailableError it may be
@@ -102,7 +73,7 @@ async function askAgent(
   { tunnels }: ApiManager,
   node: Node,
   suffix: "" | "/plan",
-  body: IsolationRequest,
+  { IgnoreMinAvailable: _forManagers, ...body }: IsolationRequest,
 ): Promise<Error | undefined> {
   const name = nodeHostname(node);
   const refusal = (reason: string): Error =>

@@ -132,8 +132,8 @@ test("an address with two holders is failing, and other settings can still chang
 });
 
 test.each([
-  ["10.1.0.50", 0, "address 10.1.0.50 fails over: another node takes it"],
-  ["10.3.0.50", 1, "address 10.3.0.50 is lost: no other node can hold it"],
+  ["10.1.0.50", 0, "address 10.1.0.50 survives: another node takes it"],
+  ["10.3.0.50", 1, "address 10.3.0.50 stays down: no other node can hold it"],
 ])("a drill of the holder of %s ends with %i", async (address, status, line) => {
   const names = { memberId: "1", nodeId: api.managerId, hostname: "manager1", address: "" };
   api.members.push({ ...names, role: "leader", reachability: "reachable" });

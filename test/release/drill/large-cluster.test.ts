@@ -48,5 +48,8 @@ test("100,000 tasks on 1,000 nodes", { timeout: 300_000 }, async () => {
   expect(first, "the id of the service").toBeTypeOf("string");
   const moves = losses.flatMap(({ Tasks }) => Tasks).filter(({ Outcome }) => Outcome === "moves");
   expect(moves).toHaveLength((LOST * SERVICES * REPLICAS) / NODES);
+  expect((await api.get("/skep/v1/drill/stacks")).json).toMatchObject({
+    Stacks: [{ Verdict: "unchecked", Losses: [`${NODES + 1} more hosts`] }],
+  });
   expectLatency(pauseMs, 400, "the longest pause of the event loop");
 });

@@ -87,7 +87,7 @@ describeIf("a live drill", condaObstacle(CADDY), () => {
       expect(await sh("host2", "nft list tables")).not.toContain("skep_drill");
     });
 
-    test("the leader is isolated, and everything survives as predicted", LONG, async () => {
+    test("the leader is isolated, and its task moves as predicted", LONG, async () => {
       const leader = await cluster.leaderAmong(HOSTS);
       const [from, third] = others(leader);
       cluster.manager = from;
@@ -123,7 +123,7 @@ describeIf("a live drill", condaObstacle(CADDY), () => {
         const page = await browser.newPage();
         await page.setContent(readFileSync(report(), "utf8"));
         expect(await page.locator("main").innerText()).toMatch(
-          /Everything has survived[^]*shop\.test[^]*web\.\d[^]*\(the leader\) is isolated/,
+          /was lost: (survives|returns after about \d+ s)\n[^]*shop\.test[^]*web\.\d[^]*\(the leader\) is isolated/,
         );
         await reviewPage(page, "drill");
       });
@@ -177,7 +177,9 @@ describeIf("a live drill", condaObstacle(CADDY), () => {
       const [, pid] = await drill.waitForOutput(/pid (\d+)[^]*host1 is down/);
       await sh("host2", `kill -INT ${pid!}`);
       expect((await drill.finished).stdout).toMatch(/ends by itself in \d+ s[^]*Report: /);
-      expect(readFileSync(report(), "utf8")).toContain("The drill was interrupted.");
+      expect(readFileSync(report(), "utf8")).toContain(
+        "the drill is unchecked: it was interrupted",
+      );
       await cluster.converged();
     });
 
@@ -197,12 +199,12 @@ describeIf("a live drill", condaObstacle(CADDY), () => {
         "host2",
         "--duration=10s",
       ]);
-      expect(stdout).toContain("route https://shop.test/db is lost");
-      expect(stdout).toContain("volume data on host2 is lost (used by db.1)");
+      expect(stdout).toContain("lost routes: https://shop.test/db");
+      expect(stdout).toContain("db.1 waits for host2, which has its volume data (no backup)");
       expect({ code, stderr }).toEqual({
         code: 1,
         stderr:
-          "https://shop.test/db still failed at the end of the isolation.\ndb.1 did not run on another node.\n",
+          "db stays down: db.1 did not run on another node\nhttps://shop.test/db stays down: it still failed at the end of the isolation\n",
       });
       await cluster.converged();
     });

@@ -2,6 +2,9 @@
  * The prediction of `skep drill` against what the real loops and agents do when the hosts are cut off,
  * in random clusters. The outcome is read from the engines.
  */
+import { MIN_AVAILABLE_LABEL, minAvailable } from "../../../shared/model/availability.js";
+import { isJob, serviceName } from "../../../shared/model/service.js";
+import { worstOf } from "../../../shared/model/verdict.js";
 import { expect, test } from "vitest";
 
 import { predictLosses } from "../../../manager/api/drill/core/predict-loss.js";
@@ -12,7 +15,7 @@ import {
 import { taskName } from "../../../manager/orchestration/explain/core/task-name.js";
 import type { Change } from "../../../manager/store/core/change.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
-import type { Loss } from "../../../shared/docker-api/drill.js";
+import type { JudgedLoss, Loss } from "../../../shared/docker-api/drill.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
 import { VOLUMES_STAY_LABEL } from "../../../shared/model/local-volumes.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
@@ -36,6 +39,7 @@ const RAFT = {
   linkQuality: GOOD_LINK,
 };
 
+const VERDICTS = ["survives", "returns", "stays-down", "unchecked"];
 const seen = new Set<string>();
 
 test.each(Array.from({ length: SEEDS }, (_, seed) => seed))(
@@ -77,6 +81,7 @@ test.each(Array.from({ length: SEEDS }, (_, seed) => seed))(
         loss.Waiting.flatMap(({ Names, Reason }) => Names.map((n) => [n, Reason])),
       ),
     );
+    checkVerdicts(cluster, loss, before);
     expect(cluster.failures).toEqual([]);
     for (const { Outcome } of loss.Tasks) seen.add(Outcome);
     if (loss.Nodes.length > 1 && hasQuorum) seen.add("zone");
@@ -87,17 +92,49 @@ test.each(Array.from({ length: SEEDS }, (_, seed) => seed))(
 
 test("these seeds have every outcome", () => {
   expect(seen).toEqual(
-    new Set(["moves", "waits", "stays", "stops", "ends", "zone", "no quorum", "leader"]),
+    new Set([
+      "moves",
+      "waits",
+      "stays",
+      "stops",
+      "ends",
+      "zone",
+      "no quorum",
+      "leader",
+      ...VERDICTS,
+    ]),
   );
 });
 
-function predict({ managers, nowMs, view, clock }: SimCluster, label?: string): Loss[] {
+/** Compares each verdict with the tasks that have run throughout, and with those that run in the end. */
+function checkVerdicts(cluster: SimCluster, loss: JudgedLoss, before: Map<string, string>): void {
+  const kept = [...before].filter(([, host]) => !loss.Nodes.includes(host));
+  const after = [...running(cluster, loss.Nodes)];
+  for (const { frame } of cluster.view.services().filter((one) => !isJob(one.frame))) {
+    const name = serviceName(frame);
+    const count = (tasks: typeof kept) => tasks.filter(([n]) => n.startsWith(`${name}.`)).length;
+    const needed = Math.max(1, minAvailable(frame));
+    if (count([...before]) < needed) continue;
+    const { Verdict } = worstOf(loss.Findings.filter(({ Subject }) => Subject === name));
+    if (count(kept) >= needed) expect(["survives", "unchecked"], name).toContain(Verdict);
+    else expect(Verdict, name).toBe(count(after) < needed ? "stays-down" : "returns");
+    seen.add(Verdict);
+  }
+}
+
+function predict(
+  { managers, nowMs, view, clock, workers }: SimCluster,
+  label?: string,
+): JudgedLoss[] {
   const members = managers.map(({ host }) => {
     const names = { memberId: host, nodeId: host, hostname: host, address: host };
     return { ...names, role: "follower", reachability: "reachable" } as const;
   });
   const time = { nowMs, atMs: clock.wallMs() };
-  return [...predictLosses(view, { nodes: [], label, members, time })].flatMap((one) => one ?? []);
+  const images = new Map([["plain", { Having: workers.map(({ name }) => name), Lacking: [] }]]);
+  return [...predictLosses(view, { nodes: [], images, label, members, time })].flatMap(
+    (one) => one ?? [],
+  );
 }
 
 /** The host of each task that an engine runs, by the name of the task. */
@@ -168,13 +205,17 @@ function randomService({ view }: SimCluster, name: string, random: Random, atMs:
     random.below(4) === 0
       ? [{ Type: "volume" as const, Source: `${name}-{{.Task.Slot}}`, Target: "/data" }]
       : [];
+  const hasMinimum = /[246]/.test(name) && (drawn.Mode?.Replicated?.Replicas ?? 0) > 1;
   const spec = completeServiceSpec({
     ...drawn,
     // Two services may have drawn the same port of the ingress network.
     EndpointSpec: {
       Ports: drawn.EndpointSpec?.Ports?.filter(({ PublishMode }) => PublishMode === "host") ?? [],
     },
-    Labels: { [VOLUMES_STAY_LABEL]: String(random.below(4) > 0) },
+    Labels: {
+      [VOLUMES_STAY_LABEL]: String(random.below(4) > 0),
+      ...(hasMinimum && { [MIN_AVAILABLE_LABEL]: "2" }),
+    },
     TaskTemplate: { ...drawn.TaskTemplate, ContainerSpec: { Image: "plain", Mounts } },
   });
   return planServiceCreate(view, newId<ServiceId>(random), splitSpec(spec), { atMs });

@@ -36,6 +36,7 @@ const ROUTE_ROLES: RouteRoles = {
   "GET /skep/v1/client-certs": "viewer",
   "GET /skep/v1/webhooks": "viewer",
   "GET /skep/v1/drill": "viewer",
+  "GET /skep/v1/drill/stacks": "viewer",
   "GET /nodes": "viewer",
   "GET /nodes/:id": "viewer",
 

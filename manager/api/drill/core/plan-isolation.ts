@@ -2,6 +2,7 @@
  * Decides whether a node may be isolated. A label of the node has the end of its isolation, so that
  * every leader refuses a second one until then, and nothing must be cleaned up after a crash.
  */
+import { minimumObstacles } from "../../../orchestration/orchestrator/core/availability.js";
 import { MINUTE_MS, NS_PER_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import type { IsolationRequest } from "../../../../shared/docker-api/drill.js";
 import type { RaftMemberReport } from "../../../../shared/docker-api/raft-report.js";
@@ -33,7 +34,7 @@ export interface IsolationFacts {
 export function planIsolation(
   view: StoreView,
   node: Node,
-  { Duration }: IsolationRequest,
+  { Duration, IgnoreMinAvailable = false }: IsolationRequest,
   { atMs, members }: IsolationFacts,
 ): Change {
   const durationMs = Duration / NS_PER_MS;
@@ -45,7 +46,8 @@ export function planIsolation(
   const obstacle =
     otherDrill(view, atMs) ??
     obstacleOf(view, node, members) ??
-    earlyRecovery(view, node, durationMs);
+    earlyRecovery(view, node, durationMs) ??
+    (IgnoreMinAvailable ? undefined : belowMinimum(view, node));
   if (obstacle !== undefined)
     throw new FailedPreconditionError(`cannot isolate ${nodeHostname(node)}: ${obstacle}`);
   const until = formatTime(atMs + ISOLATION_DELAY_MS + durationMs + MARGIN_MS);
@@ -83,6 +85,12 @@ function obstacleOf(
       ({ id, status }) => id !== node.id && status.state !== "down" && status.address === address,
     );
   return twin && `${nodeHostname(twin)} has the same address, and may be cut off with it`;
+}
+
+function belowMinimum(view: StoreView, node: Node): string | undefined {
+  const obstacles = minimumObstacles(view, view.tasksOfNode(node.id));
+  if (obstacles.length === 0) return undefined;
+  return `${obstacles.join("; ")}, including those of this node. Use --ignore-min-available to accept the outage`;
 }
 
 /** A recovery gives up all that was written since the last backup, which no drill may cause. */

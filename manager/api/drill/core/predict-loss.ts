@@ -1,5 +1,11 @@
 /** What the loss of a node or a zone would do to tasks, volumes, routes and the quorum. */
+import { minAvailable } from "../../../../shared/model/availability.js";
+import { failsDrill } from "../../../../shared/model/verdict.js";
+import { judgeLoss } from "./judge-loss.js";
+import type { Scene } from "./scene.js";
+import { gatherFacts, isDrilled, type ServiceFacts, stacksOf } from "./service-facts.js";
 import type {
+  JudgedLoss,
   Loss,
   LostRoute,
   LostTask,
@@ -9,14 +15,11 @@ import type {
 import type { RaftMemberReport } from "../../../../shared/docker-api/raft-report.js";
 import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
-import { isBackupHelper } from "../../../../shared/model/backup.js";
-import { isDnsChallenge } from "../../../../shared/model/dns-challenge.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
-import { isOneOff } from "../../../../shared/model/one-off.js";
 import { quorumOf } from "../../../../shared/model/quorum.js";
 import { routeUrl } from "../../../../shared/model/route.js";
-import { isGlobal, isJob, serviceName } from "../../../../shared/model/service.js";
+import { isGlobal, serviceName } from "../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import { markDown, replaceLostTasks } from "../../../orchestration/explain/core/dry-run-loss.js";
@@ -44,6 +47,8 @@ export interface DrillRequest {
   /** `KEY` or `KEY=VALUE`: the nodes with the same value of this label are lost together. */
   readonly label?: string | undefined;
   readonly members: readonly RaftMemberReport[];
+  /** What the engines have answered about the `doubtfulImages`. */
+  readonly images: Scene["images"];
   readonly time: PlanTime;
 }
 
@@ -60,13 +65,14 @@ interface Zone {
 export function* predictLosses(
   view: StoreView,
   request: DrillRequest,
-): Generator<Loss | undefined> {
+): Generator<JudgedLoss | undefined> {
   const zones = selectZones(view, request);
   const state = yield* copyState(view);
   const volumes = listVolumes(state).filter(({ Role }) => Role !== "scratch");
+  const facts = yield* gatherFacts(state);
   for (const zone of zones) {
     const copies = volumes.filter(({ NodeID }) => zone.nodes.some(({ id }) => id === NodeID));
-    yield yield* predictLoss(state, zone, copies, request);
+    yield yield* predictLoss(state, zone, { copies, facts }, request);
   }
 }
 
@@ -100,16 +106,15 @@ function selectZones(view: StoreView, { label, nodes: references }: DrillRequest
 function* predictLoss(
   before: Tables,
   { name: Name, nodes }: Zone,
-  copies: readonly ClusterVolume[],
-  { members, time }: DrillRequest,
-): Generator<undefined, Loss> {
+  { copies, facts }: { copies: readonly ClusterVolume[]; facts: readonly ServiceFacts[] },
+  { images, members, time }: DrillRequest,
+): Generator<undefined, JudgedLoss> {
   const Managers = quorumWithout(members, nodes);
   const hasQuorum = Managers.Left >= Managers.Needed;
   const lost = nodes.flatMap(({ id }) => before.tasksOfNode(id)).filter(isActive);
-  // The helpers of a backup fail with their operation, which is tried again.
   const services = [
     ...new Set(lost.flatMap(({ serviceId }) => before.service(serviceId) ?? [])),
-  ].filter(({ frame }) => !isBackupHelper(frame) && !isOneOff(frame) && !isDnsChallenge(frame));
+  ].filter(isDrilled);
   const simulation = new SimulatedState(new Head(before), time);
   const { view: after } = simulation;
   markDown(simulation, nodes);
@@ -120,8 +125,10 @@ function* predictLoss(
     yield;
   }
   const [Services, Tasks, Waiting]: [Loss["Services"], LostTask[], Loss["Waiting"]] = [[], [], []];
-  let Survives = hasQuorum;
-  for (const { frame, id } of services) {
+  const fates = new Map<ServiceId, readonly LostTask[]>();
+  for (const service of services) {
+    const { frame, id } = service;
+    const [[Stack], MinAvailable] = [stacksOf(service), minAvailable(frame)];
     const own = lost.filter(({ serviceId }) => serviceId === id);
     const tasks = own.map((task) => fate(after, task, Volumes));
     const named = (outcome: LostTask["Outcome"]): ReadonlySet<string> =>
@@ -133,22 +140,25 @@ function* predictLoss(
       Name: serviceName(frame),
       Before: intactTasks(before, id).length,
       After,
+      ...(Stack !== undefined && { Stack }),
+      ...(MinAvailable > 0 && { MinAvailable }),
     });
     for (const task of tasks) Tasks.push(task);
     for (const group of waiting.size > 0 ? waitingTasks(simulation, id) : []) {
       const names = group.names.filter((one) => waiting.has(one));
       if (names.length > 0) Waiting.push(showWaiting(after, { ...group, names }));
     }
-    Survives &&=
-      (After > 0 || isJob(frame)) &&
-      tasks.every(({ Outcome, To }) => To !== undefined || Outcome === "ends");
+    fates.set(id, tasks);
     yield;
   }
   const Routes = lostRoutes(before, after, new Map(Services.map(({ After, ID }) => [ID, After])));
   const Addresses = lostAddresses(before, nodes, { hasQuorum });
-  Survives &&= [...Routes, ...Addresses].every(({ Outcome }) => Outcome !== "lost");
+  const scene = { before, after, atMs: time.atMs, hasQuorum, nodes, copies, tasks: fates, images };
+  const verdicts = yield* judgeLoss(scene, facts, { Addresses, Managers });
+  const Survives = !verdicts.Findings.some(failsDrill);
   const Nodes = nodes.map(nodeHostname).sort();
-  return { Name, Nodes, Survives, Managers, Services, Tasks, Waiting, Volumes, Routes, Addresses };
+  const details = { Managers, Services, Tasks, Waiting, Volumes, Routes, Addresses };
+  return { Name, Nodes, Survives, ...verdicts, ...details };
 }
 
 /** @param task as it was before the loss */

@@ -1,0 +1,188 @@
+/** The verdicts of a live drill: what it has measured, and what it could not. */
+import type { Finding, Loss, Verdicts } from "../../../shared/docker-api/drill.js";
+import {
+  type Observation,
+  returnsAfter,
+  roughDuration,
+  someOf,
+  staysDown,
+  unchecked,
+  verdictsOf,
+} from "../../../shared/model/verdict.js";
+import {
+  type DrillRecord,
+  type DrillUrl,
+  replacedInMs,
+  type ServiceState,
+} from "./drill-results.js";
+
+/** One answer could be luck, where only some requests reach the isolated host. */
+const LAST_REQUESTS = 5;
+/** Running tasks and answered requests do not disprove these predictions. */
+const UNMEASURED: readonly Finding["Cause"][] = [
+  "bind-mount",
+  "no-minimum",
+  "not-ready",
+  "not-tried",
+  "recovery",
+  "share",
+];
+
+type LostService = Loss["Services"][number];
+
+export function judgeRun(record: DrillRecord): Verdicts {
+  const { isInterrupted, loss, urls } = record;
+  const stacks = loss.Stacks.map(({ Name }) => Name);
+  if (isInterrupted) {
+    const early = unchecked("not-tried", "it was interrupted", "run it again");
+    return verdictsOf([{ Subject: "the drill", Stacks: stacks, ...early }], stacks);
+  }
+  const findings = [
+    ...judgeNode(record, stacks),
+    ...urls.map((one) => ({
+      Subject: one.url,
+      Stacks: stacksOf(record, one),
+      ...judgeUrl(record, one),
+    })),
+    ...unprobed(record, stacks),
+    ...loss.Services.flatMap((service) => {
+      const seen = judgeService(record, service);
+      return seen ? { Subject: service.Name, Stacks: [service.Stack ?? []].flat(), ...seen } : [];
+    }),
+    ...loss.Findings.filter(
+      ({ Cause, Verdict }) =>
+        UNMEASURED.includes(Cause) || (Cause === "volume" && Verdict !== "stays-down"),
+    ).map((finding) => ({ ...finding, Reason: `by the prediction, ${finding.Reason}` })),
+  ];
+  return verdictsOf(findings, stacks);
+}
+
+function judgeNode(
+  { downAtMs, isolation, returnedAtMs }: DrillRecord,
+  Stacks: string[],
+): Finding[] {
+  const Subject = isolation.host;
+  const findings: Finding[] = [];
+  if (downAtMs === undefined) {
+    const reason = "the managers did not mark it as down";
+    findings.push({ Subject, Stacks, ...unchecked("node", reason, "use a longer --duration") });
+  }
+  if (returnedAtMs === undefined) {
+    const remedy = "see `skep node ls`, and the log of its skepd";
+    findings.push({ Subject, Stacks: [], ...staysDown("node", "it is not ready again", remedy) });
+  }
+  return findings;
+}
+
+function judgeUrl({ isolation, run }: DrillRecord, { obstacle, url }: DrillUrl): Observation {
+  const all = run.requests
+    .filter(({ target }) => target === url)
+    .sort((a, b) => a.sentAtMs - b.sentAtMs);
+  const during = all.filter(
+    ({ endedAtMs }) => endedAtMs >= isolation.atMs && endedAtMs < isolation.untilMs,
+  );
+  if (during.length === 0) {
+    const reason = `it was not probed, because ${obstacle ?? "there are too many URLs"}`;
+    return unchecked("requests", reason, "name a URL that answers on this machine with --url");
+  }
+  const failed = all.filter(({ isAnswered }) => !isAnswered);
+  if (failed.length === 0)
+    return {
+      Verdict: "survives",
+      Cause: "requests",
+      Reason: `all ${all.length} requests were answered`,
+    };
+  const Remedy =
+    "apply the remedies of its services, and lead its name only to hosts that are up (docs/routes.md#when-a-host-is-lost)";
+  const last = during.toSorted((a, b) => a.endedAtMs - b.endedAtMs).slice(-LAST_REQUESTS);
+  if (!last.every(({ isAnswered }) => isAnswered))
+    return staysDown("requests", "it still failed at the end of the isolation", Remedy);
+  // The host's return may cause failures of its own.
+  const outages = [true, false].map((isEarly) => {
+    const own = failed.filter(({ sentAtMs }) => sentAtMs < isolation.untilMs === isEarly);
+    return (own.at(-1)?.endedAtMs ?? 0) - (own[0]?.sentAtMs ?? 0);
+  });
+  const Reason = `${failed.length} of ${all.length} requests failed`;
+  return { ...returnsAfter(Math.max(...outages)), Cause: "requests", Reason, Remedy };
+}
+
+/** A URL that is no route may belong to any stack that has lost a task. */
+function stacksOf(record: DrillRecord, { stack }: DrillUrl): string[] {
+  return stack === undefined ? affectedStacks(record) : [stack];
+}
+
+function affectedStacks({ loss }: DrillRecord): string[] {
+  return [...new Set(loss.Services.flatMap(({ Stack }) => Stack ?? []))];
+}
+
+function unprobed(record: DrillRecord, stacks: string[]): Finding[] {
+  const { loss, urls } = record;
+  const finding = unchecked("requests", "no URL of it was probed", "name one with --url");
+  if (urls.length === 0) return [{ Subject: "the cluster", Stacks: stacks, ...finding }];
+  const probed = new Set(urls.flatMap((url) => stacksOf(record, url)));
+  return [...new Set([...affectedStacks(record), ...loss.Findings.flatMap(({ Stacks }) => Stacks)])]
+    .filter((stack) => !probed.has(stack))
+    .map((stack) => ({
+      Subject: stack ? `stack ${stack}` : "what is in no stack",
+      Stacks: [stack],
+      ...finding,
+    }));
+}
+
+function judgeService(
+  record: DrillRecord,
+  { ID, MinAvailable, Name }: LostService,
+): Observation | undefined {
+  const { isolation, loss, states } = record;
+  const tasks = loss.Tasks.filter((task) => task.Name.startsWith(`${Name}.`));
+  // A drill ends before any recovery begins.
+  if (MinAvailable === undefined && tasks.some(({ Outcome }) => Outcome === "recovers"))
+    return undefined;
+  const explain = `see \`skep service ps ${Name}\` and \`skep logs ${Name}\``;
+  const predicted = loss.Findings.find(({ Subject }) => Subject === Name);
+  const Remedy = (predicted?.Cause === "dependency" ? undefined : predicted?.Remedy) ?? explain;
+  const all = states.get(ID) ?? [];
+  const during = all.filter(({ atMs }) => atMs >= isolation.atMs && atMs < isolation.untilMs);
+  const [last, needed] = [during.at(-1), MinAvailable ?? 1];
+  if (last === undefined)
+    return unchecked("node", "no manager has reported its tasks", "use a longer --duration");
+  const count = `it had ${last.ready} ready at the end of the isolation`;
+  const missing = tasks.filter(
+    (task) => task.Outcome !== "ends" && replacedInMs(record, task) === Infinity,
+  );
+  const absence = `${someOf(missing.map((task) => task.Name))} did not run on another node`;
+  if (record.jobIds.has(ID))
+    return missing.length === 0 ? undefined : staysDown("not-replaced", absence, Remedy);
+  if (last.ready < needed)
+    return staysDown(
+      "minimum",
+      missing.length > 0 ? absence : `${count}, and needs ${needed}`,
+      Remedy,
+    );
+  const former = all[0]?.primary;
+  if (former !== undefined && last.primary === undefined)
+    return staysDown("primary", `no task took the role of the primary ${former}`, explain);
+  const afterMs = (isAway: (state: ServiceState) => boolean): number =>
+    (during[during.findLastIndex(isAway) + 1] ?? last).atMs - isolation.atMs;
+  if (missing.some(({ Outcome }) => (MinAvailable ? Outcome === "moves" : Outcome !== "stays")))
+    return unchecked("not-replaced", `${count}, but ${absence}`, Remedy);
+  if (during.some(({ ready }) => ready < needed)) {
+    const Reason = `it had ${needed === 1 ? "no ready task" : `fewer than ${needed} ready tasks`} until then`;
+    return {
+      ...returnsAfter(afterMs(({ ready }) => ready < needed)),
+      Cause: "restart",
+      Reason,
+      Remedy,
+    };
+  }
+  if (last.primary !== undefined && last.primary !== former) {
+    const time = roughDuration(afterMs(({ primary }) => primary !== last.primary));
+    return {
+      Verdict: "survives",
+      Cause: "primary",
+      Reason: `${last.primary} became the primary after ${time}`,
+    };
+  }
+  if (MinAvailable === undefined) return undefined;
+  return { Verdict: "survives", Cause: "minimum", Reason: `${count}, and needs ${needed}` };
+}

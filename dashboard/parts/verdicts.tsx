@@ -1,0 +1,93 @@
+/** What the loss of a host would do to the stacks, as `skep drill` predicts it. */
+import type { VNode } from "preact";
+
+import type { Judgement, StackSurvey } from "../../shared/docker-api/drill.js";
+import { someOf, verdictText, worstFirst } from "../../shared/model/verdict.js";
+import { jsonOf } from "../api/requests.js";
+import { usePolled } from "../api/use-api.js";
+import { formatTime } from "./format.js";
+import { stackLink } from "./service-list.js";
+import { Problem, Status } from "./status.js";
+import { Table } from "./table.js";
+
+const PERIOD_MS = 10_000;
+const TONES = { survives: "good", returns: "busy", "stays-down": "bad", unchecked: "off" } as const;
+
+type Stack = StackSurvey["Stacks"][number];
+
+/** @param stack only this one, with its findings unfolded */
+export function Verdicts({ stack }: { readonly stack?: string }): VNode | null {
+  const { error, value } = usePolled(jsonOf("GET /skep/v1/drill/stacks"), PERIOD_MS);
+  const rows = value?.Stacks.filter(({ Name }) => Name === (stack ?? Name)).sort(worstFirst) ?? [];
+  const [first] = rows;
+  if (value === undefined || first === undefined) return null;
+  return (
+    <section class="verdicts">
+      <h2>If a host is lost</h2>
+      <Problem text={error} />
+      {stack === undefined ? (
+        <Table
+          label="verdicts"
+          rows={rows.map((row) => ({ ...row, ID: row.Name }))}
+          columns={{
+            Stack: ({ Name }) => (Name === "" ? "Not in a stack" : stackLink(Name)),
+            Verdict: folded,
+          }}
+        />
+      ) : (
+        <div class="card">
+          {headline(first)}
+          {findings(first)}
+        </div>
+      )}
+      <p class="muted">
+        The prediction of <code>skep drill</code> at {formatTime(Date.parse(value.At))}.
+      </p>
+    </section>
+  );
+}
+
+function folded(stack: Stack): VNode {
+  if (stack.Findings.length === 0) return headline(stack);
+  return (
+    <details>
+      <summary>{headline(stack)}</summary>
+      {findings(stack)}
+    </details>
+  );
+}
+
+function headline(stack: Stack): VNode {
+  return (
+    <>
+      {verdict(stack)} without{" "}
+      {stack.Verdict === "survives" ? "any one host" : someOf(stack.Losses)}
+    </>
+  );
+}
+
+function findings({ Findings, MoreFindings }: Stack): VNode {
+  const alike = Map.groupBy(Findings, ({ Reason, Subject }) => `${Subject} ${Reason}`);
+  return (
+    <ul>
+      {[...alike.values()].map((all) =>
+        all.slice(0, 1).map((finding) => (
+          <li>
+            <b>{finding.Subject}</b> {verdict(finding)} without{" "}
+            {someOf(all.map(({ Loss }) => Loss))}: {withCode(finding.Reason)}
+            {finding.Remedy && <div class="muted">Remedy: {withCode(finding.Remedy)}</div>}
+          </li>
+        )),
+      )}
+      {MoreFindings > 0 && <li>and {MoreFindings} more</li>}
+    </ul>
+  );
+}
+
+function verdict(judgement: Judgement): VNode {
+  return <Status text={verdictText(judgement)} tone={TONES[judgement.Verdict]} />;
+}
+
+function withCode(text: string): (VNode | string)[] {
+  return text.split("`").map((part, at) => (at % 2 === 0 ? part : <code>{part}</code>));
+}

@@ -1,0 +1,51 @@
+// The verdicts of the stacks in Chromium.
+import { expect, onTestFinished, test } from "vitest";
+
+import { MIN_AVAILABLE_LABEL } from "../../../shared/model/availability.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
+import { chromiumObstacle, launchChromium } from "../../browser/chromium.js";
+import { DESKTOP, reviewPage } from "../../browser/review-page.js";
+import { DrillFixture, HOSTS, mounting } from "../../setup/drill-fixture.js";
+import { describeIf } from "../../setup/requirements.js";
+import { runSkep } from "../../setup/run-skep.js";
+import { once } from "node:events";
+import { PassThrough } from "node:stream";
+
+describeIf("the dashboard", chromiumObstacle(), () => {
+  test("shows the verdict of each stack, with its findings", { timeout: 180_000 }, async () => {
+    const cluster = await DrillFixture.start();
+    await using api = cluster.api;
+    await cluster.runMembers({ [STACK_LABEL]: "shop", [MIN_AVAILABLE_LABEL]: "2" });
+    await cluster.setVolumes("b1", { data: "db.3", posts: "blog_db.1" });
+    await cluster.run("blog_db", ["b1"], mounting("volume", "posts"), { [STACK_LABEL]: "blog" });
+    await cluster.run("blog_web", HOSTS, mounting("bind", "/srv/uploads"), {
+      [STACK_LABEL]: "blog",
+    });
+    await cluster.run("cache", ["a1"]);
+
+    const [stdio, ended] = [new PassThrough(), new AbortController()];
+    const options = { socketPath: api.socketPath, stdio, interrupted: ended.signal };
+    const command = runSkep(["dashboard", "--no-open"], options);
+    onTestFinished(async () => {
+      ended.abort();
+      await command;
+    });
+    const [url] = /http:\S+dashboard/.exec(String(await once(stdio, "data")))!;
+    await using browser = await launchChromium();
+    const page = await browser.newPage({ viewport: DESKTOP });
+    await page.goto(url);
+    const table = page.getByRole("group", { name: "verdicts" });
+    expect((await table.innerText()).replace(/\s+/g, " ")).toContain(
+      "blog stays down without b1 Not in a stack returns after about 7 s without a1 shop survives",
+    );
+    await table.locator("summary").first().click();
+    expect(await table.innerText()).toContain("skep add postgres");
+    await reviewPage(page, "verdicts");
+
+    await table.getByRole("link", { name: "blog" }).click();
+    expect(await page.innerText(".verdicts .card")).toContain(
+      "blog_web unchecked without a1, a2, b1",
+    );
+    await reviewPage(page, "stack-verdict");
+  });
+});
