@@ -15,6 +15,12 @@ export interface TopLevelCommand {
 export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
   {
     kind: "command",
+    name: "add",
+    summary: "Add a PostgreSQL that survives the loss of a host to the project",
+    load: async () => (await import("./commands/add.js")).addCommand,
+  },
+  {
+    kind: "command",
     name: "audit",
     summary: "Show who changed what, when and from where",
     load: async () => (await import("./commands/audit.js")).auditCommand,

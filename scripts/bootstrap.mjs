@@ -25,7 +25,11 @@ const BUILD_INPUTS = [
   "scripts/bundle.mjs",
   "scripts/bundled-libraries.mjs",
   "deploy/config/skepd.yaml",
-  ...readdirSync(join(ROOT, "deploy", "debian")).map((name) => join("deploy", "debian", name)),
+  ...["deploy/debian", "deploy/recipes"].flatMap((folder) =>
+    readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" })
+      .map((name) => join(folder, name))
+      .filter((path) => statSync(join(ROOT, path)).isFile()),
+  ),
   ...PROTO_FILES,
 ];
 

@@ -48,6 +48,7 @@ if (existsSync(join(ROOT, "dashboard")))
   await buildDashboard(join(OUTPUT, "dashboard"), [libraries.collector()]);
 writeFileSync(join(OUTPUT, "LICENSES.txt"), libraries.licenses());
 writeFileSync(join(OUTPUT, "sbom.cdx.json"), libraries.billOfMaterials());
+cpSync(join(ROOT, "deploy", "recipes"), join(OUTPUT, "recipes"), { recursive: true });
 // `skep cluster` makes the package for hosts from these and the bundle itself.
 cpSync(join(ROOT, "deploy", "debian"), join(OUTPUT, "system"), { recursive: true });
 cpSync(join(ROOT, "deploy", "config", "skepd.yaml"), join(OUTPUT, "system", "skepd.yaml"));

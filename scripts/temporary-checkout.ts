@@ -26,6 +26,7 @@ const TOOLING = [
   ".oxlintrc.json",
   "deploy/config/skepd.yaml",
   "deploy/debian",
+  "deploy/recipes",
   "package-lock.json",
   "package.json",
   "proto",

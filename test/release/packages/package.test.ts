@@ -1,10 +1,12 @@
 // The npm package: installed in the documented ways, and used by an ordinary user.
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { checked, NpmPackage, startSkepd } from "../../e2e/npm-package.js";
+import { ProjectFolder } from "../../project-folder.js";
 
 let npmPackage: NpmPackage;
 
@@ -41,6 +43,11 @@ const INSTALLED_WITHIN = { timeout: 600_000 };
 test.each(INSTALLATIONS)("a user runs a service after %s", INSTALLED_WITHIN, async (_, install) => {
   const programs = install();
   expect(spawnSync(join(programs, "skep-aws"), ["--help"]).status).toBe(0);
+  using project = new ProjectFolder({ "compose.yaml": "services: {}" });
+  const options = { cwd: project.path, encoding: "utf8" } as const;
+  checked(spawnSync(join(programs, "skep"), ["add", "postgres"], options), "skep add");
+  const recipe = fileURLToPath(new URL("../../../deploy/recipes/postgres", import.meta.url));
+  checked(spawnSync("diff", ["-r", recipe, "postgres"], options), "diff");
   await using skepd = await startSkepd(programs);
   skepd.skep("swarm", "init");
   skepd.skep("service", "create", "--name", "sleeper", "--replicas", "3", "busybox", "sleep", "99");

@@ -1,0 +1,61 @@
+/** Finds where a recipe goes in a project, and what is in its way. */
+import { join, resolve } from "node:path";
+
+import type { CommandContext } from "../context.js";
+import { Problems } from "../stack/core/problems.js";
+import { entryOf, type YamlNode } from "../stack/core/yaml-tree.js";
+import { type FileChoice, findFiles } from "../stack/find-files.js";
+import { FileLoader } from "../stack/load-files.js";
+import { ProjectFiles } from "../stack/project-files.js";
+
+interface Survey {
+  /** The first Compose file, which may not exist yet. */
+  readonly file: string;
+  readonly folder: string;
+  readonly isIncluded: boolean;
+  /** Such as `service db`. */
+  readonly taken: readonly string[];
+}
+
+/**
+ * The project need not be complete: its variables may be unset, and it may depend on the recipe already.
+ * @param entry the recipe's Compose file, relative both to the project and to `recipes`
+ * @throws ComposeFileError, BadValueError
+ */
+export function surveyProject(
+  context: Pick<CommandContext, "readText">,
+  choice: FileChoice,
+  entry: string,
+  recipes: string,
+): Survey {
+  const problems = new Problems();
+  const found = findFiles(choice, new ProjectFiles((path) => context.readText(path), problems));
+  const { folder, paths } = found;
+  const [original, copy] = [join(recipes, entry), join(folder, entry)];
+  const read = new Set<string>();
+  const files = new ProjectFiles((path) => {
+    read.add(resolve(path));
+    return context.readText(resolve(path) === copy ? original : path);
+  }, problems);
+  const options = { files, problems, keepsVariables: true, activeProfiles: () => [] };
+  const loader = new FileLoader({ ...options, dialect: "compose" });
+  const documents = paths.flatMap((path) => files.documents(path));
+  const own =
+    paths.length === 0 ? [] : namesIn(loader.load({ ...found, documents, includedBy: [] }));
+  const isIncluded = read.has(copy);
+  const needed = isIncluded ? [] : files.documents(original).flatMap(namesIn);
+  const taken = needed.filter((name) => own.includes(name));
+  return { file: paths[0] ?? join(folder, "compose.yaml"), folder, isIncluded, taken };
+}
+
+/** The default network is meant to be shared, and a project's own secret replaces a generated one. */
+function namesIn(root: YamlNode): string[] {
+  return ["service", "volume", "network", "config"]
+    .flatMap((kind) => {
+      const section = entryOf(root, `${kind}s`);
+      return section?.kind === "map"
+        ? [...section.entries.keys()].map((key) => `${kind} ${key}`)
+        : [];
+    })
+    .filter((name) => name !== "network default");
+}
