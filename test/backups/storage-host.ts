@@ -15,7 +15,7 @@ import { sshdCommand } from "./sshd-command.js";
 export const MINIO = { name: "minio", packages: ["minio-server"] };
 
 /** With credentials and a region, restic asks no metadata address for them. */
-const CREDENTIALS = {
+export const CREDENTIALS = {
   AWS_ACCESS_KEY_ID: "skep",
   AWS_SECRET_ACCESS_KEY: "a secret key",
   AWS_DEFAULT_REGION: "us-east-1",

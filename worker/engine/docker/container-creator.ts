@@ -12,6 +12,7 @@ import type { PulledImages } from "../../disk/pulled-images.js";
 import type { ClusterImages } from "../../images/cluster-images.js";
 import type { TaskObservation } from "../core/observation.js";
 import type { EngineIdentity, TaskRun } from "../engine.js";
+import { checkShares } from "./check-shares.js";
 import type { ContainerConfig } from "./container-config.js";
 import { taskOf } from "./container-labels.js";
 import { type ContainerInspect, observationOf } from "./container-state.js";
@@ -59,6 +60,7 @@ export class ContainerCreator {
     config: ContainerConfig,
     signal: AbortSignal,
   ): Promise<TaskObservation> {
+    await checkShares(dockerodeOf(this.#client, signal), config);
     const request = { ...imageRequestOf(run.template), auths: run.registryAuths ?? [] };
     const failure = await this.images.refresh(request, signal);
     await this.#pulledImages?.used(request.image);
