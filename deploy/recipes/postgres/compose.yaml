@@ -36,7 +36,7 @@ services:
       DB_FAST_FAILOVER: ${DB_FAST_FAILOVER:-true}
     networks: [db-private]
     volumes: ["db-etcd-member:/data"]
-    x-ready: { path: /health, port: 2379, interval: 2s, retries: 2 }
+    x-ready: { path: /health, port: 2379, interval: 2s, retries: 2, deadline: 1h }
 
 networks:
   db-private: # etcd asks for no password: attach nothing else

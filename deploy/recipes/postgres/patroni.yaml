@@ -29,7 +29,7 @@ postgresql:
   pre_promote: db-fence
   use_pg_rewind: true
   remove_data_directory_on_rewind_failure: true
-  basebackup: { checkpoint: fast }
+  basebackup: [no-slot, { checkpoint: fast }] # with a slot, half a clone would acknowledge commits
   bin_name: { pg_basebackup: guarded-pg_basebackup, pg_rewind: guarded-pg_rewind }
   pg_hba:
     - local all all trust
