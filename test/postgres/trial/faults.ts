@@ -141,6 +141,7 @@ async function blockSkep({ database, lab, target }: Scene): Promise<Repair> {
  */
 async function splitStandbys(scene: Scene): Promise<Repair> {
   const { database, lab, others, random, target, writers } = scene;
+  await waitFor(`Patroni runs on ${target}`, () => patroniOn(scene).length > 0);
   using _held = writers.hold();
   await sleep(500);
   await lab.cut(target, others[0]);
@@ -159,8 +160,8 @@ async function splitStandbys(scene: Scene): Promise<Repair> {
   };
 }
 
-/** Pids on this machine. During an update there may be none. */
+/** Pids on this machine. */
 function patroniOn({ lab, target }: Scene): number[] {
   const ofHost = processes(new LabCgroups(labName(lab.dir)).pids([target]));
-  return ofHost.filter(({ argv }) => argv.includes("/usr/bin/patroni")).map(({ pid }) => pid);
+  return ofHost.filter(({ argv }) => argv[1]?.endsWith("patroni")).map(({ pid }) => pid);
 }

@@ -21,6 +21,8 @@ const CONCURRENCY = 2;
 const OPEN_LIMIT_MS = 60_000;
 /** Delay before a failed namespace is tried again, doubled each time. */
 const RETRY = { firstMs: 500, limitMs: 60_000 };
+/** An attempt opens up to four, and all attempts fail where the kernel refuses the rules. */
+const SOCKETS_MAX = 16;
 
 export interface TaskSocketsOptions {
   readonly server: DnsServer;
@@ -102,7 +104,8 @@ export class TaskSockets {
     const opened: TaskSocket[] = [];
     listener.state = "opening";
     this.#opening++;
-    yieldProcessor(child);
+    // On a busy host, a process with a low priority may never finish in time.
+    if (listener.failures === 0) yieldProcessor(child);
     child.on("message", (_protocol, handle) => {
       if (handle === undefined) return;
       opened.push(handle as TaskSocket);
@@ -147,8 +150,11 @@ export class TaskSockets {
     if (this.#listeners.get(client.process.pid) !== listener) closeAll(opened);
   }
 
+  /** The attempt may have redirected the task's queries before it failed, so its sockets stay. */
   #retryLater(listener: TaskListener, opened: readonly TaskSocket[]): void {
-    closeAll(opened);
+    const hasEnded = this.#listeners.get(listener.client.process.pid) !== listener;
+    if (hasEnded || listener.sockets.length >= SOCKETS_MAX) closeAll(opened);
+    else listener.sockets = [...listener.sockets, ...opened];
     listener.state = "failed";
     const delayMs = backOffMs(RETRY, ++listener.failures);
     this.#options.clock.after(delayMs, () => {
