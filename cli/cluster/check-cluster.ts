@@ -10,7 +10,8 @@ import { floatingProblems } from "../operations/routes.js";
 import { type Certificate, certificateProblems, nodeProblem } from "./core/cluster-health.js";
 import { groupProblems, snapProblems, systemProblems } from "./core/host-facts.js";
 import { nodeOf } from "./core/plan-set-up.js";
-import { type Fleet, get, type Host, messageOf } from "./fleet.js";
+import { type Fleet, get, type Host } from "./fleet.js";
+import { messageOf } from "./progress.js";
 import type { Installer } from "./installer.js";
 import {
   canBeProbed,

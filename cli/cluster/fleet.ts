@@ -11,16 +11,14 @@ import {
   FailedPreconditionError,
   UnavailableError,
 } from "../../shared/errors/cluster-error.js";
-import type { CommandContext } from "../context.js";
 import { type Client, type RequestArguments, withOptions } from "../daemon/client.js";
 import { PartialFailureError, SshError } from "../errors.js";
-import { createDisplay, type ProgressDisplay } from "../output/progress/display.js";
 import { type HostFacts, parseFacts } from "./core/host-facts.js";
 import type { SeenCluster, SeenHost } from "./core/plan-set-up.js";
 import { INSPECT } from "./host-scripts.js";
+import { messageOf, Progress } from "./progress.js";
 import { type AskPassword, SshHost } from "./ssh-host.js";
 
-const POLL_MS = 250;
 /** A manager without a leader answers after 5 s, and one that waits for its leader after 20 s. */
 const REQUEST_LIMIT_MS = 30 * SECOND_MS;
 /** A join that an interrupted command has begun ends within this time. */
@@ -38,19 +36,11 @@ export interface ClusterState extends SeenCluster {
   readonly swarm: Swarm;
 }
 
-export class Fleet implements Disposable {
+export class Fleet extends Progress implements Disposable {
   hosts: readonly Host[] = [];
   /** Why a host could not be reached, by its address. */
   readonly unreachable = new Map<string, string>();
-  readonly context: CommandContext;
   readonly #opened: SshHost[] = [];
-  readonly #rows = new Map<string, string>();
-  readonly #display: ProgressDisplay;
-
-  constructor(context: CommandContext) {
-    this.context = context;
-    this.#display = createDisplay(context.stdout);
-  }
 
   /** Changes nothing on the hosts. @throws FailedPreconditionError a user cannot become root */
   async open(addresses: readonly string[], askPassword: AskPassword): Promise<void> {
@@ -103,44 +93,11 @@ export class Fleet implements Disposable {
     throw failures[0] ?? new FailedPreconditionError("no manager of the cluster can be reached");
   }
 
-  /**
-   * @param obstacle says what is still missing; its ClusterError counts as such a reason
-   * @throws FailedPreconditionError with the last reason, once the time is over
-   */
-  async waitUntil(
-    { label, limitMs }: { readonly label: string; readonly limitMs: number },
-    obstacle: () => Promise<string | undefined>,
-  ): Promise<void> {
-    const { clock, interrupted } = this.context;
-    const endMs = clock.nowMs() + limitMs;
-    for (;;) {
-      const reason = await obstacle().catch(messageOf);
-      if (reason === undefined) return;
-      if (clock.nowMs() >= endMs)
-        throw new FailedPreconditionError(
-          `${label}: gave up after ${limitMs / SECOND_MS} s: ${reason}`,
-        );
-      await clock.sleep(POLL_MS, interrupted);
-    }
-  }
-
   /** Works on all at once. One that fails does not cut the others short. @throws PartialFailureError */
   async forEach<T>(all: readonly T[], work: (one: T) => Promise<void>): Promise<void> {
     const results = await Promise.all(all.map((one) => work(one).then(() => undefined, messageOf)));
     const failures = results.filter((result) => typeof result === "string");
     if (failures.length > 0) throw new PartialFailureError([...new Set(failures)]);
-  }
-
-  show(label: string, text: string): void {
-    this.#rows.set(label, text);
-    this.#display.show([...this.#rows].map(([id, shown]) => ({ id, text: shown })));
-  }
-
-  /** Prints below the lines of progress, which then begin again. */
-  print(...lines: readonly string[]): void {
-    this.#display.leave();
-    this.#rows.clear();
-    this.context.stdout.write(lines.map((line) => `${line}\n`).join(""));
   }
 
   [Symbol.dispose](): void {
@@ -201,12 +158,6 @@ export async function get<R extends JsonRoute>(
     if (error !== signal.reason) throw error;
     throw new UnavailableError(`${client.address} does not answer`, { cause: error });
   }
-}
-
-/** For `catch`: an expected failure becomes its message. */
-export function messageOf(error: unknown): string {
-  if (error instanceof ClusterError) return error.message;
-  throw error;
 }
 
 /** @throws PartialFailureError unless there are none */

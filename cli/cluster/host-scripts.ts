@@ -1,4 +1,5 @@
 /** The scripts for `sh` that run on hosts, as root. Each of them can be repeated. */
+import { shellWord } from "../../shared/core/shell-word.js";
 import { COMPLETIONS, PROGRAMS } from "./package/host-package.js";
 
 /** An installation goes on when its connection breaks, and the next command waits for its end. */
@@ -189,3 +190,24 @@ export const UNINSTALL = uninterrupted(`case $(status_of skep) in
     systemctl daemon-reload ;;
   *) apt_get purge skep ;;
 esac`);
+
+export const BOOT_ID_FILE = "/proc/sys/kernel/random/boot_id";
+export const READ_BOOT_ID = `cat ${BOOT_ID_FILE}`;
+export const COMMAND_LOG = "/var/log/skep-reboot.log";
+
+/** A prompt reads the end of the input. A daemon that the command starts must not inherit the lock. */
+export function runUserCommand(command: string): string {
+  return uninterrupted(`install -m 600 /dev/null ${COMMAND_LOG}
+sh -ec ${shellWord(command)} >${COMMAND_LOG} 2>&1 9>&- || {
+  echo "the command has failed with the status $?:"
+  tail -n 10 ${COMMAND_LOG}
+  exit 1
+}`);
+}
+
+/** Ends only this boot. It prints nothing but a refusal; the shutdown may kill `systemctl` itself. */
+export function reboot(bootId: string): string {
+  return `[ "$(${READ_BOOT_ID})" = ${shellWord(bootId)} ] || exit 0
+output=$(systemctl reboot 2>&1) || [ $? -gt 128 ] ||
+  [ "$(systemctl is-system-running)" = stopping ] || echo "\${output:-systemctl has failed}"`;
+}

@@ -2,46 +2,30 @@
  * `cluster remove`: drains, demotes and removes nodes, and uninstalls Skep from their hosts. The context
  * forgets the hosts last, so a command that was interrupted is continued by the same one.
  */
-import { MINUTE_MS, NS_PER_MS } from "../../shared/core/time.js";
-import type { Node } from "../../shared/docker-api/node-spec.js";
-import { routerSettings } from "../../shared/model/settings/table/router.js";
-import { isTerminal, type ObservedState } from "../../shared/model/task-state.js";
-import type { Client } from "../daemon/client.js";
+import type { DrainPlan } from "../../shared/docker-api/maintenance.js";
 import { type Context, requireWritableContexts, storeContext } from "../daemon/contexts.js";
-import { parseSshAddress } from "../daemon/endpoint.js";
-import { PartialFailureError, UsageError } from "../errors.js";
-import { managersWarning, volumeLosses } from "./core/cluster-health.js";
-import { type Fleet, get, type Host, refuseFor } from "./fleet.js";
+import { PartialFailureError } from "../errors.js";
+import { managersWarning, serviceProblem, volumeLosses } from "./core/cluster-health.js";
+import { describeDrain } from "./core/describe-drain.js";
+import { Drain, type DrainOptions, NO_PLAN } from "./drain/drain.js";
+import { type Fleet, type Host, refuseFor } from "./fleet.js";
 import { UNINSTALL } from "./host-scripts.js";
+import { Managers } from "./managers.js";
+import { isOutside, type NamedHost, resolveHost, withRejoined } from "./named-hosts.js";
 import { deleteNode, demoteNode } from "./remove-node.js";
-import { findCluster, type FoundCluster, nameOf } from "./running-cluster.js";
-
-/** After the deadline of a drain, tasks still get their grace period. */
-const STOP_LIMIT_MS = 2 * MINUTE_MS;
+import { findCluster } from "./running-cluster.js";
 
 const NO_MANAGER_LEFT =
   "no manager would be left that this command can reach: promote another node first, with skep node promote";
 
-export interface RemoveOptions {
+export interface RemoveOptions extends DrainOptions {
   readonly known: Context;
   /** Each is the name of a node, or the SSH address of its host. */
   readonly references: readonly string[];
   readonly force: boolean;
   readonly discardVolumes: boolean;
-  readonly deadlineMs: number;
   /** Shows the plan. @returns whether to carry it out */
   readonly accept: (plan: readonly string[]) => Promise<boolean>;
-}
-
-interface Leaving {
-  readonly name: string;
-  readonly nodeId: string;
-  /** Undefined if an earlier command has removed it already. */
-  readonly node: Node | undefined;
-  /** Undefined if it cannot be reached, or is in another cluster by now. */
-  readonly host: Host | undefined;
-  /** Why there is no `host`. */
-  readonly obstacle: string;
 }
 
 /** What is left of the cluster: the managers that stay, or nothing if all its nodes leave. */
@@ -52,31 +36,49 @@ export async function removeHosts(fleet: Fleet, options: RemoveOptions): Promise
   const found = hasEnded ? undefined : await findCluster(fleet, options.known.clusterId);
   const known = withRejoined(options.known, fleet, found);
   const leaving = options.references
-    .map((reference) => resolve(reference, fleet, known, found))
+    .map((reference) => resolveHost(reference, fleet, known, found))
     .filter((one, index, all) => all.findIndex(({ nodeId }) => nodeId === one.nodeId) === index)
     .toSorted((a, b) => Number(isManager(a)) - Number(isManager(b)));
   const ids = leaving.map(({ nodeId }) => nodeId);
   const rest: Rest = found?.cluster.nodes.some(({ ID }) => !ids.includes(ID))
     ? found.managers.filter(({ nodeId = "" }) => !ids.includes(nodeId))
     : "nothing";
-  const checkVolumes = async (): Promise<string[]> =>
-    found === undefined || options.discardVolumes ? [] : await volumeProblems(fleet, found, ids);
+  const asked = rest !== "nothing" && rest.length > 0 ? rest : (found?.managers ?? []);
+  const managers = new Managers(
+    fleet.context,
+    asked.map(({ ssh }) => ssh.client),
+  );
+  const nodes = rest === "nothing" ? [] : leaving.flatMap(({ node }) => node ?? []);
+  const drain = new Drain(fleet, managers, nodes, { ...options, isPlanOptional: true });
+  const plan = nodes.length === 0 ? NO_PLAN : await drain.plan();
+  const checkVolumes = async (planned: DrainPlan): Promise<string[]> =>
+    found === undefined || options.discardVolumes
+      ? []
+      : await volumeProblems(managers, ids, planned);
   refuseFor([
     ...(options.force || hasEnded ? [] : needsForce(leaving, rest)),
     ...(rest.length === 0 ? [NO_MANAGER_LEFT] : []),
-    ...(await checkVolumes()),
+    ...plan.Obstacles,
+    ...(await checkVolumes(plan)),
   ]);
   const before = found?.cluster.nodes.filter(({ Spec }) => Spec.Role === "manager").length ?? 0;
   const after = before - leaving.filter(isManager).length;
-  const warnings =
-    after === before || after === 0 ? [] : managersWarning(after, Math.min(before, 3));
-  if (!(await options.accept([...leaving.map((one) => describe(one, rest)), ...warnings]))) return;
+  const lines = [
+    ...leaving.map((one) => describe(one, rest)),
+    ...describeDrain(plan),
+    ...plan.Members.map(
+      ({ Key }) =>
+        `WARNING: the volume ${Key} is given up. Its task starts empty on another node, and must get its data from the other replicas`,
+    ),
+    ...(after === before || after === 0 ? [] : managersWarning(after, Math.min(before, 3))),
+  ];
+  if (!(await options.accept(lines))) return;
 
   await requireWritableContexts(fleet.context.env);
-  if (rest !== "nothing") {
-    await drain(fleet, rest, leaving, options.deadlineMs);
-    // A task may have created a volume since.
-    const problems = await checkVolumes();
+  if (nodes.length > 0) {
+    await drain.empty(plan);
+    // A task may have created a volume since, or another replica may have failed.
+    const problems = await checkVolumes({ ...(await drain.plan()), Moves: [] });
     if (problems.length > 0)
       throw new PartialFailureError([
         ...problems,
@@ -84,12 +86,21 @@ export async function removeHosts(fleet: Fleet, options: RemoveOptions): Promise
       ]);
   }
   for (const one of leaving) await leave(fleet, rest, one);
+  await uninstall(fleet, known, leaving);
+  if (plan.Members.length > 0) await waitForMembers(fleet, managers, plan, options);
+}
+
+async function uninstall(
+  fleet: Fleet,
+  known: Context,
+  leaving: readonly NamedHost[],
+): Promise<void> {
   for (const { host, name } of leaving) {
     if (host !== undefined) fleet.show(name, "uninstalling Skep");
     await host?.ssh.run(UNINSTALL);
     fleet.show(name, "removed");
   }
-  const hosts = known.hosts.filter(({ nodeId }) => !ids.includes(nodeId));
+  const hosts = known.hosts.filter(({ nodeId }) => leaving.every((one) => one.nodeId !== nodeId));
   await storeContext(
     fleet.context.env,
     known.name,
@@ -97,71 +108,11 @@ export async function removeHosts(fleet: Fleet, options: RemoveOptions): Promise
   );
 }
 
-/** A host that has left and joined again by hand has another node than the context says. */
-function withRejoined(known: Context, fleet: Fleet, found: FoundCluster | undefined): Context {
-  const isNode = (id: string): boolean => found?.cluster.nodes.some(({ ID }) => ID === id) === true;
-  const hosts = known.hosts.map((entry) => {
-    const { nodeId = "" } = fleet.hosts.find(({ ssh }) => ssh.address === entry.address) ?? {};
-    return isNode(nodeId) && !isNode(entry.nodeId) ? { ...entry, nodeId } : entry;
-  });
-  return { ...known, hosts };
-}
-
-/** Whether it is certain that the host is in no cluster. */
-function isOutside({ facts, nodeId, trouble }: Host): boolean {
-  const isEmpty = nodeId === undefined && !facts.hasState && facts.skep !== "foreign";
-  return trouble === undefined && (nodeId === "" || isEmpty);
-}
-
-function isManager({ node }: Leaving): boolean {
+function isManager({ node }: NamedHost): boolean {
   return node?.Spec.Role === "manager";
 }
 
-/** @throws UsageError */
-function resolve(
-  reference: string,
-  fleet: Fleet,
-  known: Context,
-  found: FoundCluster | undefined,
-): Leaving {
-  const nodes = found?.cluster.nodes ?? [];
-  const byLogin = known.hosts.find(({ address, name }) =>
-    [name, address, address.replace("ssh://", ""), parseSshAddress(address).host].includes(
-      reference,
-    ),
-  );
-  const exact = nodes.filter((one) =>
-    byLogin === undefined
-      ? [nameOf(one), one.Status.Addr].includes(reference)
-      : one.ID === byLogin.nodeId,
-  );
-  const mayBeId = byLogin === undefined && exact.length === 0 && reference !== "";
-  const named = mayBeId ? nodes.filter(({ ID }) => ID.startsWith(reference)) : exact;
-  const entry = byLogin ?? known.hosts.find(({ nodeId }) => nodeId === named[0]?.ID);
-  const [node] = named;
-  const nodeId = entry?.nodeId ?? node?.ID;
-  if (nodeId === undefined || named.length > 1)
-    throw new UsageError(
-      `"${reference}" ${nodeId === undefined ? "is no host" : "names several nodes"} of the cluster ${known.name} (see 'skep context ls' and 'skep node ls')`,
-    );
-  const host = fleet.hosts.find(({ ssh }) => ssh.address === entry?.address);
-  const isOwn = host !== undefined && (host.nodeId === nodeId || isOutside(host));
-  return {
-    name: node === undefined ? (entry?.name ?? "") : nameOf(node),
-    nodeId,
-    node,
-    host: isOwn ? host : undefined,
-    obstacle: fleet.unreachable.get(entry?.address ?? "") ?? obstacleOf(host),
-  };
-}
-
-function obstacleOf(host: Host | undefined): string {
-  if (host === undefined) return "the context has no SSH address of it";
-  const { ssh, trouble } = host;
-  return `${ssh.label} ${trouble === undefined ? "is in another cluster" : `has a skepd that needs attention: ${trouble}`}`;
-}
-
-function needsForce(leaving: readonly Leaving[], rest: Rest): string[] {
+function needsForce(leaving: readonly NamedHost[], rest: Rest): string[] {
   if (rest === "nothing")
     return [
       "these are all hosts of the cluster: --force removes them, with all services and secrets",
@@ -175,15 +126,19 @@ function needsForce(leaving: readonly Leaving[], rest: Rest): string[] {
 }
 
 async function volumeProblems(
-  fleet: Fleet,
-  { managers }: FoundCluster,
+  managers: Managers,
   ids: readonly string[],
+  { Members, Moves }: DrainPlan,
 ): Promise<string[]> {
-  const all = await fleet.onManager(managers, (client) => get(client, "GET /skep/v1/volumes"));
-  return volumeLosses(ids, all);
+  const safe = [...Members.map(({ Key }) => Key), ...Moves.flatMap(({ Keys }) => Keys)];
+  const all = await managers.request("GET /skep/v1/volumes");
+  return volumeLosses(
+    ids,
+    all.filter(({ Key = "", Role }) => Role !== "current" || !safe.includes(Key)),
+  );
 }
 
-function describe({ host, name, node }: Leaving, rest: Rest): string {
+function describe({ host, name, node }: NamedHost, rest: Rest): string {
   const isLast = rest === "nothing";
   const steps = [
     node !== undefined && node.Status.State !== "down" && !isLast && "drain",
@@ -194,43 +149,35 @@ function describe({ host, name, node }: Leaving, rest: Rest): string {
   return `${name}: ${steps.filter(Boolean).join(", ")}`;
 }
 
-/** All are drained first, so that no task moves to a host that leaves next. */
-async function drain(
+/** Afterwards the next host can be removed. A replica that no node takes waits for `cluster add`. */
+async function waitForMembers(
   fleet: Fleet,
-  managers: readonly Host[],
-  leaving: readonly Leaving[],
-  deadlineMs: number,
+  managers: Managers,
+  { Members }: DrainPlan,
+  { limitMs }: RemoveOptions,
 ): Promise<void> {
-  const running = leaving.filter(({ node }) => node !== undefined && node.Status.State !== "down");
-  const body = { Within: deadlineMs * NS_PER_MS };
-  for (const { name, nodeId } of running) {
-    fleet.show(name, "draining");
-    await fleet.onManager(managers, (client) =>
-      client.request("POST /skep/v1/nodes/:id/drain", { id: nodeId, body }),
-    );
+  for (const id of new Set(Members.flatMap(({ ServiceIDs }) => ServiceIDs))) {
+    const { Name: label = id } = (await managers.request("GET /services/:id", { id })).Spec;
+    const filters = JSON.stringify({ service: [id], "desired-state": ["running"] });
+    await fleet.waitUntil({ label, limitMs, step: "replacing its task" }, async () => {
+      const services = await managers.request("GET /services", { query: { status: true } });
+      const tasks = await managers.request("GET /tasks", { query: { filters } });
+      const refusal = tasks.find(({ NodeID, Status }) => !NodeID && Status.Err)?.Status.Err;
+      const problem = serviceProblem(services.filter(({ ID }) => ID === id));
+      if (refusal === undefined && problem !== undefined) return problem;
+      fleet.show(
+        label,
+        refusal === undefined ? "ready" : `a task waits for a new host: ${refusal}`,
+      );
+      return undefined;
+    });
   }
-  const { Spec } = await fleet.onManager(managers, (client) => client.request("GET /swarm"));
-  const limitMs = Math.max(deadlineMs, routerSettings(Spec).drainDelay) + STOP_LIMIT_MS;
-  await fleet.forEach(running, ({ name, nodeId }) =>
-    fleet.waitUntil({ label: name, limitMs }, async () => {
-      const left = await fleet.onManager(managers, (client) => countTasks(client, nodeId));
-      return left === 0 ? undefined : `${left} of its tasks have not ended`;
-    }),
-  );
-}
-
-async function countTasks(client: Client, nodeId: string): Promise<number> {
-  const node = await get(client, "GET /nodes/:id", { id: nodeId });
-  if (node.Status.State === "down") return 0;
-  const filters = JSON.stringify({ node: [nodeId] });
-  const tasks = await get(client, "GET /tasks", { query: { filters } });
-  return tasks.filter(({ Status }) => !isTerminal(Status.State as ObservedState)).length;
 }
 
 async function leave(
   fleet: Fleet,
   managers: Rest,
-  { host, name, node, nodeId }: Leaving,
+  { host, name, node, nodeId }: NamedHost,
 ): Promise<void> {
   const isListed = managers !== "nothing" && node !== undefined;
   if (isListed && node.Spec.Role === "manager") fleet.show(name, "demoting");

@@ -11,6 +11,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 
 import { abortable } from "../../shared/async/signals.js";
+import { SECOND_MS } from "../../shared/core/time.js";
 import { FailedPreconditionError, UnavailableError } from "../../shared/errors/cluster-error.js";
 import { ChannelSocket } from "../daemon/channel.js";
 import { API_VERSION, Client } from "../daemon/client.js";
@@ -23,6 +24,8 @@ import {
   startSsh,
 } from "../daemon/ssh-process.js";
 
+/** A longer timer of Node.js fires at once. */
+const TIMER_MAX_MS = 2 ** 31 - 1;
 const GREETING = "skep-connected";
 /** Its messages are read. With `-k`, a recent `sudo` does not count, so each one behaves alike. */
 const SUDO = "env LC_ALL=C sudo -k";
@@ -51,6 +54,8 @@ export class SshHost {
   readonly #signal: AbortSignal;
   readonly #folder = mkdtempSync(join(tmpdir(), "skep-"));
   readonly #running = new Set<SshProcess>();
+  #login: SshProcess | undefined;
+  #logins = 0;
   #sudo = { command: "", input: "" };
 
   /** @throws UsageError the address is invalid */
@@ -65,10 +70,20 @@ export class SshHost {
     this.client = new Client({ endpoint, apiVersion: API_VERSION, signal });
   }
 
-  /** `ssh` may ask at the terminal, so hosts log in one after the other. @throws UnavailableError */
+  get isLoggedIn(): boolean {
+    return this.#login !== undefined && this.#running.has(this.#login);
+  }
+
+  /**
+   * Replaces an earlier login. `ssh` may ask at the terminal, so hosts log in one after the other.
+   * @throws UnavailableError
+   */
   async logIn(): Promise<void> {
+    this.#logOut();
+    this.#logins += 1;
     const master = ["-o", "ControlMaster=yes", "-o", "ControlPersist=no"];
-    const { child, failure } = this.#ssh(master, `sh -c 'echo ${GREETING}; cat >/dev/null'`);
+    this.#login = this.#ssh(master, `sh -c 'echo ${GREETING}; cat >/dev/null'`);
+    const { child, failure } = this.#login;
     const output = once(child.stdout, "data").then(([chunk]) => ({ text: String(chunk) }));
     const first = await abortable(Promise.race([output, failure]), this.#signal);
     if (typeof first !== "object")
@@ -110,6 +125,19 @@ export class SshHost {
     throw new FailedPreconditionError(`${this.label}: ${message || "the connection was closed"}`);
   }
 
+  /** As `run`. After the limit it throws, and leaves the script running. */
+  async runWithin(limitMs: number, script: string): Promise<string> {
+    const signal = AbortSignal.timeout(Math.min(Math.ceil(limitMs), TIMER_MAX_MS));
+    try {
+      return await abortable(this.run(script), signal);
+    } catch (cause) {
+      if (cause !== signal.reason) throw cause;
+      throw new UnavailableError(`${this.label}: no result after ${limitMs / SECOND_MS} s`, {
+        cause,
+      });
+    }
+  }
+
   /** Starts a script whose input stays open. */
   start(script: string): SshProcess {
     const started = this.#ssh(["-o", "ControlMaster=no"], this.#sudo.command + RUN_INPUT);
@@ -129,9 +157,13 @@ export class SshHost {
   }
 
   close(): void {
+    this.#logOut();
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+
+  #logOut(): void {
     this.client.close();
     for (const { child } of this.#running) child.kill();
-    rmSync(this.#folder, { recursive: true, force: true });
   }
 
   /** The input ends after the password, so that `sudo` counts a wrong one only once. */
@@ -158,7 +190,7 @@ export class SshHost {
     const login = loginArguments(parseSshAddress(this.address));
     const args = [
       "-S",
-      join(this.#folder, "ssh"),
+      join(this.#folder, `ssh${this.#logins}`),
       ...options,
       ...SESSION_OPTIONS,
       ...login,

@@ -56,7 +56,8 @@ export function upgradeState(
   };
 }
 
-function managerObstacles({ members }: RaftReport): string[] {
+function managerObstacles(raft: RaftReport): string[] {
+  const { members } = raft;
   const voters = members.filter(({ role }) => role !== "learner");
   const { margin } = quorumOf(members);
   const unreachable = voters.filter(({ reachability }) => reachability === "unreachable");
@@ -69,13 +70,18 @@ function managerObstacles({ members }: RaftReport): string[] {
         : "new features wait for it";
     return `manager ${nameOf(member)} is unreachable, and ${risk}: start it, or remove it with skep node rm --force`;
   });
+  return [...obstacles, ...laggingManagers(raft)];
+}
+
+export function laggingManagers({ members }: RaftReport): string[] {
   const first = Math.max(...members.map(({ match }) => match ?? 0));
-  for (const member of members) {
-    const lag = first - (member.match ?? first);
-    if (unreachable.includes(member) || (member.role !== "learner" && lag <= LAG_LIMIT)) continue;
-    obstacles.push(`manager ${nameOf(member)} is still receiving the state: wait until it has`);
-  }
-  return obstacles;
+  return members
+    .filter(
+      ({ match, reachability, role }) =>
+        role === "learner" ||
+        (reachability !== "unreachable" && first - (match ?? first) > LAG_LIMIT),
+    )
+    .map((member) => `manager ${nameOf(member)} is still receiving the state: wait until it has`);
 }
 
 function diskObstacles(nodes: readonly Node[]): string[] {

@@ -1,7 +1,10 @@
-/** `skep cluster`: sets up, extends, shrinks, upgrades and checks a cluster over SSH. */
+/** `skep cluster`: sets up, extends, shrinks, upgrades, reboots and checks a cluster over SSH. */
 import { MINUTE_NS, NS_PER_MS } from "../../shared/core/time.js";
 import { checkCluster } from "../cluster/check-cluster.js";
-import { Fleet, type Host, messageOf, refuseFor } from "../cluster/fleet.js";
+import { DRAIN_FLAGS, drainOptions } from "../cluster/drain/drain-flags.js";
+import { rebootHosts } from "../cluster/reboot/reboot-hosts.js";
+import { Fleet, type Host, refuseFor } from "../cluster/fleet.js";
+import { messageOf } from "../cluster/progress.js";
 import { Installer } from "../cluster/installer.js";
 import { NODE_CHECKSUM_HELP, NODE_SOURCE_HELP } from "../cluster/package/node-runtime.js";
 import { removeHosts } from "../cluster/remove-hosts.js";
@@ -106,6 +109,8 @@ const removeCommand = defineCommand({
   completion: namesOf("node"),
   flags: {
     ...PLAN_FLAGS,
+    ...DRAIN_FLAGS,
+    "take-volumes": toggle("Move the volumes of these hosts to other nodes first"),
     deadline: positiveDuration(
       "Stop tasks after this time, even if their replacements do not run (default 10m)",
     ),
@@ -121,7 +126,39 @@ const removeCommand = defineCommand({
       references: args,
       force: flags.force === true,
       discardVolumes: flags["discard-volumes"] === true,
-      deadlineMs: (flags.deadline ?? 10 * MINUTE_NS) / NS_PER_MS,
+      ...drainOptions({ deadline: 10 * MINUTE_NS, ...flags }, "all"),
+      accept: (plan) => accept(fleet, plan, flags),
+    });
+  },
+});
+
+const rebootCommand = defineCommand({
+  name: "reboot",
+  summary: "Drain and reboot the hosts, one after the other",
+  synopsis: "[OPTIONS] [HOST...]",
+  arguments: ANY_ARGUMENTS,
+  completion: namesOf("node"),
+  flags: {
+    ...PLAN_FLAGS,
+    ...DRAIN_FLAGS,
+    force: toggle("Go on although services have fewer ready tasks than before", { short: "f" }),
+    "no-rebalance": toggle("Leave the tasks where they are at the end"),
+    run: text("Shell command to run as root on each drained host before its reboot"),
+    "start-over": toggle("Also reboot the hosts that an unfinished run has rebooted"),
+  },
+  async run(context, { args, flags }) {
+    if (flags.run?.trim() === "") throw new UsageError("the command of --run is empty");
+    const known = currentContext(context);
+    using fleet = new Fleet(context);
+    await fleet.open(addressesOf(known), passwords(context, flags));
+    await rebootHosts(fleet, {
+      ...drainOptions(flags),
+      known,
+      references: args,
+      command: flags.run,
+      force: flags.force === true,
+      startsOver: flags["start-over"] === true,
+      rebalances: flags["no-rebalance"] !== true,
       accept: (plan) => accept(fleet, plan, flags),
     });
   },
@@ -302,6 +339,7 @@ function parseName(name: string): string {
 export const CLUSTER_COMMANDS: readonly Command[] = [
   addCommand,
   checkCommand,
+  rebootCommand,
   removeCommand,
   upCommand,
   upgradeCommand,

@@ -50,6 +50,7 @@ import { ImageHandler } from "./images/image-handler.js";
 import { serveImages } from "./images/image-routes.js";
 import type { ListenAddress } from "./listen.js";
 import { serveLogs } from "./logs/log-routes.js";
+import { serveMaintenance } from "./maintenance/maintenance-routes.js";
 import { serveNetworks } from "./networks/network-routes.js";
 import { serveNodes } from "./nodes/node-routes.js";
 import { serveOneOffs } from "./one-offs/one-off-routes.js";
@@ -256,6 +257,7 @@ function serveSubjects(app: FastifyInstance, context: ApiContext): void {
   serveClientCertificates(app, context);
   serveAudit(app, context);
   serveSwarm(app, context);
+  serveMaintenance(app, context);
   serveNodes(app, context);
   serveServices(app, context);
   serveOneOffs(app, context);

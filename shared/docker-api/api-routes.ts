@@ -41,6 +41,7 @@ import type {
 } from "./engine-bodies.js";
 import type { ShownEvent } from "./events.js";
 import type { FileRotateRequest, FileRotateResponse } from "./file-rotation.js";
+import type { DrainPlan, DrainPlanRequest, RebootStatus, RebootUpdate } from "./maintenance.js";
 import type {
   Network,
   NetworkCreateRequest,
@@ -148,6 +149,9 @@ export interface ServedRoutes {
   "POST /nodes/:id/update": { body: UncheckedNodeSpec; response: undefined };
   "DELETE /nodes/:id": { response: undefined };
   "POST /skep/v1/nodes/:id/drain": { body: NodeDrainRequest; response: undefined };
+  "POST /skep/v1/drain/plan": { body: DrainPlanRequest; response: DrainPlan };
+  "GET /skep/v1/reboot": { response: RebootStatus };
+  "POST /skep/v1/reboot": { body: RebootUpdate; response: undefined };
   "POST /skep/v1/nodes/:id/isolate": { body: IsolationRequest; response: undefined };
   "POST /skep/v1/nodes/:id/isolate/plan": { body: IsolationRequest; response: undefined };
   "GET /skep/v1/drill": { response: readonly Loss[] };

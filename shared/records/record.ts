@@ -10,6 +10,7 @@ import { RepositoryFacts } from "./backups.js";
 import { CERTIFICATE_KINDS } from "./certificates.js";
 import { DnsOrder } from "./dns-order.js";
 import { OneOffFacts } from "./one-off.js";
+import { RebootFacts } from "./reboot.js";
 import { RELEASE_KINDS } from "./releases.js";
 import { RouteHealthFacts } from "./route-health.js";
 import { VolumeFacts } from "./volume.js";
@@ -23,6 +24,7 @@ const RECORD_KINDS = {
   ...RELEASE_KINDS,
   "address-job": AddressJobFacts,
   "one-off": OneOffFacts,
+  reboot: RebootFacts,
   repository: RepositoryFacts,
   "route-health": RouteHealthFacts,
   volume: VolumeFacts,

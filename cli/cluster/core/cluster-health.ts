@@ -78,3 +78,19 @@ export function serviceProblem(services: readonly Service[]): string | undefined
   }
   return undefined;
 }
+
+/**
+ * The first service with fewer ready tasks than wanted, unless it was scaled down since.
+ * @param wanted by the ids of services
+ */
+export function missingTasks(
+  services: readonly Service[],
+  wanted: Readonly<Record<string, number>>,
+): string | undefined {
+  for (const { ID, ServiceStatus: status, Spec } of services) {
+    const count = Math.min(wanted[ID] ?? 0, Spec.Mode?.Replicated?.Replicas ?? Infinity);
+    const ready = status?.RunningTasks ?? 0;
+    if (ready < count) return `the service ${Spec.Name ?? ""} has ${ready} of ${count} ready tasks`;
+  }
+  return undefined;
+}

@@ -8,7 +8,13 @@ import type { StoreView } from "./view.js";
 /** The first format that a state can have without any act of a user. */
 const AUTOMATIC_FORMAT = 9;
 
-const AUTOMATIC_KINDS: readonly string[] = ["deployment", "one-off", "release", "volume-operation"];
+const AUTOMATIC_KINDS: readonly string[] = [
+  "deployment",
+  "one-off",
+  "reboot",
+  "release",
+  "volume-operation",
+];
 
 export function backupNeedsKey(view: StoreView, format: number): boolean {
   if (format !== AUTOMATIC_FORMAT) return format > 1;

@@ -111,6 +111,8 @@ function changesOfRecord({ after, before, key, kind, uid }: RecordChange): reado
   if (kind === "one-off" || kind === "route-owners") return [];
   // Leases and notes on earlier releases are bookkeeping: a deployment's entry is that of its release.
   if (kind === "deployment" || (kind === "release" && before && after)) return [];
+  // The entries of its nodes show the progress.
+  if (kind === "reboot" && before && after) return [];
   if (kind === "repository") {
     const [from, to] = [before, after].map((one) => ({
       Repository: one?.kind === kind ? one.facts.settings : undefined,

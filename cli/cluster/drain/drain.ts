@@ -1,0 +1,188 @@
+/**
+ * A drain with a plan, the moves of volumes, and the wait for its end, for `node drain`, `cluster reboot`
+ * and `cluster remove`. Each step can be repeated.
+ */
+import { NS_PER_MS, SECOND_MS } from "../../../shared/core/time.js";
+import type { OperationStatus } from "../../../shared/docker-api/backups.js";
+import type {
+  DrainPlan,
+  DrainPlanRequest,
+  PlannedMove,
+} from "../../../shared/docker-api/maintenance.js";
+import type { Node, NodeDrainRequest } from "../../../shared/docker-api/node-spec.js";
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
+import { routerSettings } from "../../../shared/model/settings/table/router.js";
+import { isTerminal, type ObservedState } from "../../../shared/model/task-state.js";
+import { isUnknownRoute, unless } from "../../optional-answer.js";
+import { omitUndefined } from "../../omit-undefined.js";
+import { missingTasks } from "../core/cluster-health.js";
+import type { Managers } from "../managers.js";
+import type { Progress, Wait } from "../progress.js";
+import { nameOf } from "../running-cluster.js";
+
+/** Each plan is a dry run on a copy of the cluster's state. */
+const PLAN_POLL_MS = 2 * SECOND_MS;
+
+export const NO_PLAN: DrainPlan = { Services: [], Moves: [], Members: [], Obstacles: [] };
+
+export interface DrainOptions {
+  readonly deadlineNs: number | undefined;
+  readonly ignoresMinimum: boolean;
+  readonly volumes: DrainPlanRequest["TakeVolumes"];
+  /** The limit for each wait. */
+  readonly limitMs: number;
+  /** The ids of the nodes that get the volumes if they can. */
+  readonly prefer?: string[];
+  /** Managers of release 0.3 have no plans, and no minimums. They drain all the same. */
+  readonly isPlanOptional?: boolean;
+}
+
+export function drainRequest({ deadlineNs, ignoresMinimum }: DrainOptions): NodeDrainRequest {
+  return omitUndefined({ Within: deadlineNs, IgnoreMinAvailable: ignoresMinimum || undefined });
+}
+
+export class Drain {
+  readonly #progress: Progress;
+  readonly #managers: Managers;
+  readonly #nodes: readonly Node[];
+  readonly #options: DrainOptions;
+  readonly #wait: Wait;
+
+  /** The nodes are drained together, so that nothing moves from one of them to another. */
+  constructor(
+    progress: Progress,
+    managers: Managers,
+    nodes: readonly Node[],
+    options: DrainOptions,
+  ) {
+    this.#progress = progress;
+    this.#managers = managers;
+    this.#nodes = nodes;
+    this.#options = options;
+    this.#wait = {
+      label: nodes.map(nameOf).join(", "),
+      limitMs: options.limitMs,
+      step: "draining",
+    };
+  }
+
+  async plan(): Promise<DrainPlan> {
+    const { deadlineNs, ignoresMinimum, isPlanOptional, prefer = [], volumes } = this.#options;
+    const body = {
+      Nodes: this.#nodes.map(({ ID }) => ID),
+      HasDeadline: deadlineNs !== undefined,
+      IgnoreMinAvailable: ignoresMinimum,
+      Prefer: prefer,
+      ...(volumes && { TakeVolumes: volumes }),
+    };
+    try {
+      return await this.#managers.request("POST /skep/v1/drain/plan", { body });
+    } catch (cause) {
+      if (!isUnknownRoute(cause)) throw cause;
+      if (isPlanOptional === true && volumes === undefined) return NO_PLAN;
+      throw new FailedPreconditionError(
+        "this manager cannot plan a drain yet: run skep cluster upgrade first",
+        { cause },
+      );
+    }
+  }
+
+  /** Waits for a plan without obstacles. */
+  async feasiblePlan(): Promise<DrainPlan> {
+    let plan = NO_PLAN;
+    await this.#progress.waitUntil(
+      { ...this.#wait, pollMs: PLAN_POLL_MS, step: "waiting" },
+      async () => {
+        plan = await this.plan();
+        return plan.Obstacles[0];
+      },
+    );
+    return plan;
+  }
+
+  /** Resolves once the nodes run no task. Volumes go first, because their tasks run during most of a move. */
+  async empty({ Moves }: DrainPlan): Promise<void> {
+    // Each move takes room, so the next one is planned again.
+    for (let [move] = Moves; move !== undefined; [move] = (await this.feasiblePlan()).Moves)
+      await this.#move(move);
+    this.#progress.show(this.#wait.label, "draining");
+    const body = drainRequest(this.#options);
+    for (const { ID: id } of this.#nodes)
+      await this.#managers.request("POST /skep/v1/nodes/:id/drain", { id, body });
+    const { Spec } = await this.#managers.request("GET /swarm");
+    const delayMs = Math.max((body.Within ?? 0) / NS_PER_MS, routerSettings(Spec).drainDelay);
+    const limitMs = delayMs + this.#wait.limitMs;
+    await this.#progress.waitUntil({ ...this.#wait, limitMs }, () => this.remainder());
+  }
+
+  /** Resolves once the tasks that the plan moves are ready on their new nodes. */
+  async waitForReplacements({ Services }: DrainPlan): Promise<void> {
+    const moved = Services.filter(({ Tasks }) => Tasks.some(({ Outcome }) => Outcome === "moves"));
+    const wanted = Object.fromEntries(moved.map(({ After, ID }) => [ID, After]));
+    await this.#progress.waitUntil(this.#wait, async () =>
+      missingTasks(
+        await this.#managers.request("GET /services", { query: { status: true } }),
+        wanted,
+      ),
+    );
+  }
+
+  /** Why the nodes are not drained; undefined if they are. */
+  async remainder(): Promise<string | undefined> {
+    for (const { ID: id } of this.#nodes) {
+      const node = await this.#managers.request("GET /nodes/:id", { id });
+      if (node.Spec.Availability !== "drain")
+        return `another command has ended the drain of ${nameOf(node)}`;
+      if (node.Status.State === "down") continue;
+      if (node.Status.DrainWaits?.[0] !== undefined) return node.Status.DrainWaits[0];
+      const filters = JSON.stringify({ node: [id] });
+      const tasks = await this.#managers.request("GET /tasks", { query: { filters } });
+      const left = tasks.find(({ Status }) => isOnNode(Status.State as ObservedState));
+      if (left === undefined) continue;
+      const service = await unless(
+        "missing",
+        this.#managers.request("GET /services/:id", { id: left.ServiceID ?? "" }),
+      );
+      const name = service?.Spec.Name ?? "a removed service";
+      return left.DesiredState === "running"
+        ? `a task of ${name} may not stop yet (see 'skep service explain ${name}')`
+        : `a task of ${name} has not ended`;
+    }
+    return undefined;
+  }
+
+  async #move({ FromID, Keys: [key = ""], To, ToID }: PlannedMove): Promise<void> {
+    const wait = { ...this.#wait, step: `moving the volume ${key} to ${To}` };
+    const query = {
+      node: FromID,
+      to: ToID,
+      stop: true,
+      ignoreMinAvailable: this.#options.ignoresMinimum,
+    };
+    let id = "";
+    // The move is refused while a backup of the volume runs.
+    await this.#progress.waitUntil({ ...wait, pollMs: PLAN_POLL_MS }, async () => {
+      id = (await this.#managers.request("POST /skep/v1/volumes/:id/move", { id: key, query })).ID;
+      return undefined;
+    });
+    if (id === "") return;
+    const read = (): Promise<OperationStatus> =>
+      this.#managers.request("GET /skep/v1/volume-operations/:id", { id });
+    await this.#progress.waitUntil(wait, async () => {
+      const status = await read();
+      return "Result" in status
+        ? undefined
+        : `${status.Step}\nThe move goes on. To end it: skep volume cancel ${key}`;
+    });
+    const status = await read();
+    if ("Result" in status && status.Result === "failed")
+      throw new FailedPreconditionError(
+        `the move of the volume ${key} to ${To} has failed: ${status.Message}`,
+      );
+  }
+}
+
+/** A task that waits for the node of its volume is listed with that node. */
+function isOnNode(state: ObservedState): boolean {
+  return !isTerminal(state) && state !== "new" && state !== "pending";
+}

@@ -1,0 +1,119 @@
+/** Which volumes of drained nodes move along, and which have replicas on other nodes. */
+import type {
+  DrainPlanRequest,
+  MemberVolume,
+  PlannedMove,
+} from "../../../../shared/docker-api/maintenance.js";
+import { ClusterError } from "../../../../shared/errors/cluster-error.js";
+import { isAvailable, minAvailable } from "../../../../shared/model/availability.js";
+import type { TaskId } from "../../../../shared/model/ids.js";
+import { hasOneCopy } from "../../../../shared/model/local-volumes.js";
+import {
+  isDown,
+  type Node,
+  nodeAvailability,
+  nodeHostname,
+} from "../../../../shared/model/node.js";
+import { isGlobal, type Service } from "../../../../shared/model/service.js";
+import type { Volume } from "../../../../shared/records/volume.js";
+import { slotKey } from "../../../orchestration/orchestrator/core/slot.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { chooseTarget } from "../../../volume-operations/core/choose-node.js";
+import { hasOptions, slotsOf } from "../../../volume-operations/core/copies.js";
+import { describeOptions } from "../../../volume-operations/core/sources.js";
+import { currentCopy } from "../../../volumes/core/current-copy.js";
+import { allVolumes, operationOf } from "../../../volumes/core/read-volumes.js";
+import { groupOf } from "../../../volumes/core/volume-group.js";
+import { tasksOfVolume } from "../../../volumes/core/volume-users.js";
+
+export interface DrainedVolumes {
+  readonly moves: PlannedMove[];
+  readonly members: MemberVolume[];
+  readonly obstacles: string[];
+  /** The tasks that follow a move. */
+  readonly carried: Set<TaskId>;
+}
+
+export function drainedVolumes(
+  view: StoreView,
+  nodes: readonly Node[],
+  { Prefer = [], TakeVolumes }: DrainPlanRequest,
+): DrainedVolumes {
+  const result: DrainedVolumes = { moves: [], members: [], obstacles: [], carried: new Set() };
+  const others = view.nodes().filter((node) => !nodes.some(({ id }) => id === node.id));
+  const seen = new Set<string>();
+  for (const volume of allVolumes(view)) {
+    const home = nodes.find(({ id }) => id === currentCopy(volume)?.nodeId);
+    if (home === undefined || seen.has(volume.key)) continue;
+    const group = [volume, ...groupOf(view, volume.key).filter(({ key }) => key !== volume.key)];
+    const Keys = group.map(({ key }) => key);
+    for (const key of Keys) seen.add(key);
+    const services = slotsOf(view, group).map(({ service }) => service);
+    const isUsed = services.length > 0;
+    if (isUsed && services.every((service) => survivesOn(view, service, group, others))) {
+      result.members.push(
+        ...Keys.map((Key) => ({ Key, ServiceIDs: services.map(({ id }) => id) })),
+      );
+      continue;
+    }
+    const isTaken =
+      TakeVolumes === "all" || (TakeVolumes === "single" && services.some(hasOneCopy));
+    const isPresent = Object.hasOwn(home.description?.Volumes ?? {}, volume.name);
+    if (!isTaken || !isPresent || (isUsed && services.every(isGlobal))) continue;
+    const target = isDown(home) ? "its node is down" : targetOf(view, group, others, Prefer);
+    if (typeof target === "string") {
+      result.obstacles.push(
+        `the volume ${volume.key} cannot be taken along: ${target}\nWithout --take-volumes, all volumes stay.`,
+      );
+      continue;
+    }
+    result.moves.push({ Keys, FromID: home.id, ToID: target.id, To: nodeHostname(target) });
+    for (const { id } of group.flatMap((one) => tasksOfVolume(view, one))) result.carried.add(id);
+  }
+  return result;
+}
+
+/** A minimum, like a policy for replicated data, says that the other replicas can serve without this one's data. */
+function survivesOn(
+  view: StoreView,
+  { frame, id }: Service,
+  group: readonly Volume[],
+  nodes: readonly Node[],
+): boolean {
+  const isReplicated = group.every(({ memberOf }) => memberOf !== undefined);
+  const needed = Math.max(minAvailable(frame), isReplicated ? 1 : 0);
+  const ready = view.tasksOfService(id).filter((task) =>
+    isAvailable(
+      task,
+      nodes.find((node) => node.id === task.nodeId),
+    ),
+  );
+  return needed > 0 && new Set(ready.map(slotKey)).size >= needed;
+}
+
+/** @returns the node, or why there is none */
+function targetOf(
+  view: StoreView,
+  group: readonly Volume[],
+  nodes: readonly Node[],
+  preferredIds: readonly string[],
+): Node | string {
+  const fixed = group.find((volume) => hasOptions(view, volume));
+  if (fixed !== undefined) return describeOptions(fixed.key);
+  const volumes = group.map(({ key }) => key);
+  const running = operationOf(view, volumes[0] ?? "");
+  const begun = running?.operation === "move" && nodes.find(({ id }) => id === running.nodeId);
+  if (begun) return begun;
+  const choose = (among: readonly Node[]): Node | string => {
+    try {
+      const id = chooseTarget(view, { operation: "move", by: "user", volumes }, among);
+      return view.node(id) ?? id;
+    } catch (error) {
+      if (error instanceof ClusterError) return error.message;
+      throw error;
+    }
+  };
+  const active = nodes.filter((node) => nodeAvailability(node) === "active");
+  const preferred = choose(active.filter(({ id }) => preferredIds.includes(id)));
+  return typeof preferred === "string" ? choose(active) : preferred;
+}

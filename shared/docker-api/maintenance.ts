@@ -1,0 +1,102 @@
+/** The plan of a drain, and the progress of `skep cluster reboot`. Extensions to Docker's API. */
+import type { Static } from "@sinclair/typebox";
+
+import { choice, Flag, mapOf, reply, Text, TextList, Uint64 } from "./schema.js";
+
+/** The nodes are drained together. */
+export const DrainPlanRequest = reply(
+  { Nodes: TextList },
+  {
+    HasDeadline: Flag,
+    IgnoreMinAvailable: Flag,
+    /** `single`: those of services with one replica. `all`: all but those of `Members`. */
+    TakeVolumes: choice("single", "all"),
+    /** The ids of the nodes that get the volumes if they can. */
+    Prefer: TextList,
+  },
+);
+export type DrainPlanRequest = Static<typeof DrainPlanRequest>;
+
+export interface DrainPlan {
+  readonly Services: readonly DrainedService[];
+  readonly Moves: readonly PlannedMove[];
+  readonly Members: readonly MemberVolume[];
+  /** Why the drain would not end, each with its remedy. */
+  readonly Obstacles: readonly string[];
+}
+
+export interface DrainedService {
+  readonly ID: string;
+  readonly Name: string;
+  readonly Tasks: readonly DrainedTask[];
+  /** The number of its ready tasks after the drain. */
+  readonly After: number;
+  /** It has no ready task until one has moved (`brief`), or for as long as the drain lasts. */
+  readonly Interruption?: "brief" | "lasting";
+  /** Its primary is on one of the nodes. */
+  readonly HasPrimary: boolean;
+}
+
+export interface DrainedTask {
+  /** Such as `web.2`. */
+  readonly Name: string;
+  /**
+   * `moves`: it is replaced on another node. `waits`: no other node can take it. `ends`: its service is
+   * global. `stops`: it is not replaced. `aborts`: it is a job. `blocks`: it would go on running.
+   */
+  readonly Outcome: "moves" | "waits" | "ends" | "stops" | "aborts" | "blocks";
+  readonly Reason?: string;
+}
+
+/** The move of one group of volumes. */
+export interface PlannedMove {
+  readonly Keys: readonly string[];
+  readonly FromID: string;
+  readonly ToID: string;
+  readonly To: string;
+}
+
+/** The volume of a replica whose service keeps its minimum without it. */
+export interface MemberVolume {
+  readonly Key: string;
+  readonly ServiceIDs: readonly string[];
+}
+
+/** The host whose turn has begun, with what is needed to put it back. */
+export const RebootTurn = reply(
+  {
+    NodeID: Text,
+    Availability: choice("active", "pause", "drain"),
+    /** The number of ready tasks that each service must have again, by its id. */
+    Ready: mapOf(Uint64),
+  },
+  {
+    /** The id of the boot that must end. It is set once the user's command has succeeded. */
+    BootID: Text,
+  },
+);
+export type RebootTurn = Static<typeof RebootTurn>;
+
+/** `Done` has the ids of nodes. `Commands` has the digest of the command that has run on each node. */
+export const RebootProgress = reply(
+  { Done: TextList, Commands: mapOf(Text) },
+  { Turn: RebootTurn },
+);
+export type RebootProgress = Static<typeof RebootProgress>;
+
+export interface RebootStatus {
+  /** Each renewal changes it. It is 0 if no reboot is unfinished. */
+  readonly Version: number;
+  /** A client has begun, and has not released its lease. */
+  readonly IsHeld: boolean;
+  /** The time since the last renewal, by the managers' clocks. */
+  readonly IdleSeconds: number;
+  readonly Progress: RebootProgress;
+}
+
+/** The client chooses `Holder`. `acquire` needs the `Version` that it has read. Each can be repeated. */
+export const RebootUpdate = reply(
+  { Holder: Text, Action: choice("acquire", "renew", "release", "finish") },
+  { Version: Uint64, Progress: RebootProgress },
+);
+export type RebootUpdate = Static<typeof RebootUpdate>;
