@@ -9,6 +9,7 @@ import { N1, N2, OperationWorld } from "../../test/backups/operation-world.js";
 import { labelsOf, volumeMount } from "../../test/backups/policy-store.js";
 import { sampleService, sampleTask } from "../../test/samples/objects.js";
 import { showBackups } from "../api/backups/core/show-backups.js";
+import { explainVolumes } from "../api/explain/core/explain-volumes.js";
 import { checkBackupPolicies } from "../backups/core/check-policies.js";
 import { backupKeyOf } from "../volumes/core/read-volumes.js";
 
@@ -171,6 +172,16 @@ describe("replicated data", () => {
     expect(world.ports.live).toBe("new");
   });
 
+  test("is not in doubt if its first backup precedes the reports of its volumes", async () => {
+    const world = await start(REPLICATED);
+    const disks = world.ports.disks.splice(0);
+    await world.run("backup", GROUP);
+    world.ports.disks = disks;
+    world.ports.onChange();
+    await world.pass(10);
+    expect([...stored(world), ...listed(world)]).toEqual(["old", KEY]);
+  });
+
   test("keeps its lineage while its members are replaced one by one", async () => {
     const world = await withBackup(HOURLY);
     for (const node of [N1, N2]) await emptyDisks(world, node);
@@ -227,6 +238,9 @@ describe("a shared volume", () => {
     world.ports.during("upload", () => running.push(...world.running));
     world.ports.hang("overwrite");
     await world.run("restore");
+    expect(explainVolumes(world.view, world.view.service(APP)!, 0).join()).toContain(
+      'a restore of volume "a" is running',
+    );
     await world.setAvailability(N2, "drain");
     await world.pass(30);
     world.ports.during("overwrite", () => running.push(...world.running));

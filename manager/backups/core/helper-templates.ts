@@ -100,8 +100,6 @@ export function standInTemplate(
     if (mount.Type !== "volume" && mount.Source?.endsWith(".sock") === true) return [];
     const { ReadOnly: _, ...writable } = mount;
     if (mount.Type === "tmpfs") return mount;
-    if (mount.Type === "bind" && mount.ReadOnly !== true && SOCKET_FOLDER.test(mount.Target ?? ""))
-      return { Type: "volume", Target: mount.Target ?? "" };
     if (mount.Type !== "volume") return { ...mount, ReadOnly: true };
     const copy = copies.find(({ source }) => source === mount.Source);
     if (copy === undefined) return { Type: "volume", Target: mount.Target ?? "" };
@@ -114,6 +112,14 @@ export function standInTemplate(
     Networks: [{ Target: "none" }],
     ...once(nodeId),
   };
+}
+
+export function withOwnSocketFolders(template: TaskSpec): TaskSpec {
+  const Mounts = (template.ContainerSpec?.Mounts ?? []).map((mount): Mount => {
+    const { Target = "", Type = "bind" } = mount;
+    return Type === "bind" && SOCKET_FOLDER.test(Target) ? { Type: "volume", Target } : mount;
+  });
+  return { ...template, ContainerSpec: { ...template.ContainerSpec, Mounts } };
 }
 
 /** A member of a replicated service learns from the variable that it must start without the others. */

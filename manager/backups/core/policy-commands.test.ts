@@ -68,3 +68,18 @@ test("a dump that nothing loads does not count as restored", async () => {
   await world.serve("db", [volumeMount("data")], { data: { keep: "1" } });
   expect(() => plan("restore", { data: "dump" })).toThrow("no service has a load command for data");
 });
+
+test("the copy of a service on shared storage reaches neither its shares nor its sockets", async () => {
+  const VolumeOptions = { DriverConfig: { Name: "nas" } };
+  const shares = ["a", "b"].map((name) => ({ ...volumeMount(name), VolumeOptions }));
+  const sockets = { Type: "bind", Source: "/srv/db", Target: "/var/run/db" } as const;
+  await world.serve("db", [...shares, sockets], { a: { dump: "dump", load: "load" } });
+  expect(plan("verify", { a: "dump" })[0]!.template.ContainerSpec).toMatchObject({
+    Env: ["SKEP_VERIFICATION=1"],
+  });
+  expect(plan("verify", { a: "dump" })[0]!.template.ContainerSpec?.Mounts).toEqual([
+    { Type: "volume", Source: "a.scratch", Target: "/a", VolumeOptions: {} },
+    { Type: "volume", Target: "/b" },
+    { Type: "volume", Target: "/var/run/db" },
+  ]);
+});

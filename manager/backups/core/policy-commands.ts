@@ -6,9 +6,9 @@ import type { NodeId } from "../../../shared/model/ids.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { StoreView } from "../../store/core/view.js";
 import { mountedName, sourcesOf } from "../../volumes/core/mounts.js";
-import { findVolume, policyOf } from "../../volumes/core/read-volumes.js";
+import { findDistributed, findVolume, policyOf } from "../../volumes/core/read-volumes.js";
 import { usersOf } from "../../volumes/core/volume-users.js";
-import { forVerification, standInTemplate } from "./helper-templates.js";
+import { forVerification, standInTemplate, withOwnSocketFolders } from "./helper-templates.js";
 import { describeSnapshot } from "./snapshots.js";
 import type { Download } from "./transfers.js";
 
@@ -83,7 +83,8 @@ export function planStandIns(
       const hasCommand = all.some((one) => one.key === key && one.service.id === service.id);
       return source === undefined || name === "" ? [] : { source, name, hasCommand };
     });
-    const template = standInTemplate(templateOf(view, service), nodeId, mounted);
+    const copy = standInTemplate(templateOf(view, service), nodeId, mounted);
+    const template = findDistributed(view, command.key) ? withOwnSocketFolders(copy) : copy;
     standIns.push({
       service,
       template: purpose === "verify" ? forVerification(template) : template,

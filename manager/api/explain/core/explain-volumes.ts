@@ -7,7 +7,8 @@ import { slotKey } from "../../../orchestration/orchestrator/core/slot.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { homeOf } from "../../../volume-operations/core/copies.js";
 import { recoveryOf } from "../../../volume-operations/core/recovery.js";
-import { operationOf } from "../../../volumes/core/read-volumes.js";
+import { declaredSources } from "../../../volumes/core/distributed.js";
+import { findDistributed, operationOf } from "../../../volumes/core/read-volumes.js";
 import { volumesOfSlot } from "../../../volumes/core/volume-users.js";
 
 export function explainVolumes(view: StoreView, service: Service, atMs: number): string[] {
@@ -15,7 +16,10 @@ export function explainVolumes(view: StoreView, service: Service, atMs: number):
   const volumes = new Set(
     [...slots].flatMap((slot) => volumesOfSlot(view, service, slot, service.revision)),
   );
-  return [...volumes].flatMap((volume) => {
+  const distributed = [...declaredSources(service).keys()].flatMap(
+    (key) => findDistributed(view, key)?.volume ?? [],
+  );
+  return [...volumes, ...distributed].flatMap((volume) => {
     const { backups, copies, key } = volume;
     const running = operationOf(view, key);
     if (running)
@@ -35,7 +39,8 @@ export function explainVolumes(view: StoreView, service: Service, atMs: number):
 }
 
 function describeLastBackup(view: StoreView, volume: Volume, atMs: number): string[] {
-  const { backups, key, policy } = volume;
+  const { backups, key, memberOf, policy } = volume;
+  if ((memberOf ?? policy?.distributed) !== undefined) return [];
   if (backups.lastGoodMs === undefined) return policy ? [`volume "${key}" has no backup`] : [];
   const age = `the last backup of volume "${key}" is ${formatDuration(Math.max(0, atMs - backups.lastGoodMs))} old`;
   const command = `\`skep backup restore ${key}\``;

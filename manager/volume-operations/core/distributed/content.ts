@@ -25,7 +25,9 @@ export function planHolders({ view }: Situation, key: string): Step | undefined 
   if (data === undefined || content === undefined) return undefined;
   const present = presentHolders(view, data);
   const isKnown = (holder: string): boolean => content.holders.includes(holder);
-  if (present.some(isKnown) && !present.every(isKnown)) {
+  // The first backup can precede the nodes' reports of the volumes.
+  const hasData = content.holders.length === 0 || present.some(isKnown);
+  if (hasData && !present.every(isKnown)) {
     const holders = [...new Set([...present, ...content.holders])].slice(0, HOLDERS_MAX);
     return change({ volumes: [{ ...data.volume, content: { ...content, holders } }] });
   }
