@@ -34,7 +34,8 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
     ...seedRange(FIRST_SMALL_NETWORK_SEED, 5),
     ...seedRange(FIRST_CANARY_SEED, 5),
     ...seedRange(FIRST_ROUTE_SEED, 5),
-    ...seedRange(FIRST_PRIMARY_SEED, 2),
+    // This one has competing claims.
+    FIRST_PRIMARY_SEED + 4,
     ...seedRange(FIRST_ONE_OFF_SEED, 3),
     ...seedRange(FIRST_ADDRESS_JOB_SEED, 1),
     ...seedRange(FIRST_MINIMUM_SEED, 3),

@@ -20,6 +20,8 @@ import type { ProgramOutcome } from "./shell-session.js";
 
 /** Length of an error output in the log. */
 const ERROR_CHARS = 500;
+/** Each collision ends one of the few deletions that run at once. */
+const DELETE_ATTEMPTS = 5;
 /** A daemon's PATH often lacks the sbin folders. */
 const SYSTEM_FOLDERS = "/usr/sbin:/sbin:/usr/bin:/bin";
 
@@ -126,6 +128,7 @@ export class Kernel {
   async deleteConntrackEntries(
     argv: readonly string[],
     namespace?: Namespace,
+    attempts = DELETE_ATTEMPTS,
   ): Promise<number | "absent"> {
     const { status, stderr, stdout } = await this.run(["conntrack", "-D", ...argv], {
       namespace,
@@ -133,6 +136,9 @@ export class Kernel {
     const deleted = /(\d+) flow entries have been deleted/.exec(stderr)?.[1];
     if (deleted !== undefined) return Number(deleted);
     if (status === 127) return "absent";
+    // The program gives up at an entry that has expired or been deleted since it listed it.
+    if (stderr.includes("such conntrack does") && attempts > 1)
+      return await this.deleteConntrackEntries(argv, namespace, attempts - 1);
     throw refusedError(["conntrack", ...argv], { status, stderr, stdout });
   }
 
