@@ -170,6 +170,10 @@ export class Worker {
     return state.kind === "searching" && state.node === "unknown";
   }
 
+  get serviceWithMinimum(): string | undefined {
+    return this.#agent.serviceWithMinimum;
+  }
+
   get session(): SessionState {
     return this.#agent.state;
   }

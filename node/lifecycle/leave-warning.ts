@@ -1,8 +1,13 @@
-/** The warning for `swarm leave` without `--force` on a manager. */
+/** The warnings for `swarm leave` without `--force`. */
 import type { Manager } from "../../manager/manager.js";
 
 const INTRODUCTION =
   "You are attempting to leave the swarm on a node that is participating as a manager. ";
+
+/** Only the managers know whether the service can spare the task. */
+export function minimumWarning(service: string): string {
+  return `this node has a task of ${service}, which has a minimum of ready tasks: drain the node first, or use \`--force\``;
+}
 
 /** Docker's texts. */
 export function leaveWarning(manager: Pick<Manager, "managers" | "managerStatus">): string {

@@ -4,12 +4,15 @@ import { type AddressInfo, createServer } from "node:net";
 
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 
+import { planServiceCreate, splitSpec } from "../../manager/api/services/core/service-changes.js";
 import type { Transaction } from "../../manager/store/store-access.js";
-import type { SecretId } from "../../shared/model/ids.js";
+import { completeServiceSpec } from "../../shared/docker-api/defaults.js";
+import type { SecretId, ServiceId } from "../../shared/model/ids.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { parseHostPort } from "../../shared/rpc/host-port.js";
 import { createRoot } from "../../test/certificates.js";
 import { patientClock } from "../../test/setup/patient-clock.js";
+import { waitFor } from "../../test/setup/wait-for.js";
 import {
   createHost as createTestHost,
   joinRequest,
@@ -108,6 +111,23 @@ test("the last manager can only leave by force, which removes all state", async 
   await host.leave({ forced: true });
   expect(host.status().state).toBe("inactive");
   expect(await readdir(dataDir)).toEqual([]);
+});
+
+test("a worker with a task of a service with a minimum can only leave by force", async () => {
+  const [first, host] = [createTestHost(await temporaryFolder()), createHost()];
+  await first.init({ Availability: "drain" });
+  await host.join(joinRequest(first));
+  const TaskTemplate = { ContainerSpec: { Image: "none", Command: ["sleep", "60"] } };
+  const spec = splitSpec(
+    completeServiceSpec({ Name: "db", Labels: { "skep.min-available": "1" }, TaskTemplate }),
+  );
+  await first.node!.manager!.store.update((tx) => {
+    tx.apply(planServiceCreate(tx.view, "db" as ServiceId, spec, { atMs: tx.atMs }));
+  });
+  await waitFor(() => expect(host.node?.worker?.serviceWithMinimum).toBe("db"));
+  await expect(host.leave({ forced: false })).rejects.toThrow("has a task of db");
+  await host.leave({ forced: true });
+  expect(host.status().state).toBe("inactive");
 });
 
 test("a restore waits for a join that is in progress and fails", async () => {

@@ -36,7 +36,7 @@ import {
 import { certificateProblem } from "../identity/certificate-problem.js";
 import { managerCallTimeout } from "../manager-calls/first-reachable.js";
 import { localNodeStatus } from "./core/local-node-status.js";
-import { leaveWarning } from "./leave-warning.js";
+import { leaveWarning, minimumWarning } from "./leave-warning.js";
 import { NodeRemoval } from "./node-removal.js";
 
 export interface NodeLifecycleOptions
@@ -227,6 +227,9 @@ export class NodeLifecycle implements SwarmLifecycle {
       if (node.manager !== undefined && !forced) {
         throw new FailedPreconditionError(leaveWarning(node.manager));
       }
+      const needing = node.worker?.serviceWithMinimum;
+      if (needing !== undefined && !forced)
+        throw new FailedPreconditionError(minimumWarning(needing));
       await node.drainRouter();
       const manner = forced ? "forced" : "requested";
       await node.leave({ manner, signal: AbortSignal.timeout(LEAVE_TIMEOUT_MS) });

@@ -5,6 +5,7 @@
 import type { Static } from "@sinclair/typebox";
 
 import { checkShape } from "../docker-api/validate.js";
+import { AbsentTasks } from "./absent-tasks.js";
 import { AddressJobFacts } from "./address-job.js";
 import { RepositoryFacts } from "./backups.js";
 import { CERTIFICATE_KINDS } from "./certificates.js";
@@ -22,6 +23,7 @@ const RECORD_KINDS = {
   ...CERTIFICATE_KINDS,
   "dns-order": DnsOrder,
   ...RELEASE_KINDS,
+  "absent-tasks": AbsentTasks,
   "address-job": AddressJobFacts,
   "one-off": OneOffFacts,
   reboot: RebootFacts,

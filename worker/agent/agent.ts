@@ -19,6 +19,7 @@ import type {
 import type { GenericResource } from "../../shared/docker-api/resources.js";
 import type { TLSInfo } from "../../shared/docker-api/tls-info.js";
 import { assert } from "../../shared/errors/assert.js";
+import { requestedMinimum } from "../../shared/model/availability.js";
 import type { EngineHealth } from "../../shared/model/engine-health.js";
 import { compareFences, LOWEST_FENCE } from "../../shared/model/fence.js";
 import type { TaskId } from "../../shared/model/ids.js";
@@ -119,6 +120,14 @@ export class Agent {
   /** The name of the service of a task that is assigned to this node. */
   serviceOf(taskId: TaskId): string | undefined {
     return this.#assignments.assignments.tasks.get(taskId)?.template?.serviceName;
+  }
+
+  /** The name of a service with a minimum of ready tasks, if one should have a task on this node. */
+  get serviceWithMinimum(): string | undefined {
+    return [...this.#assignments.assignments.tasks.values()].find(
+      ({ task, template }) =>
+        shouldRun(task.desired) && requestedMinimum({ Labels: { ...template?.serviceLabels } }) > 0,
+    )?.template?.serviceName;
   }
 
   /** Whether the managers have ordered the end of a task that is assigned to this node. */

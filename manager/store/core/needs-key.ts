@@ -9,6 +9,7 @@ import type { StoreView } from "./view.js";
 const AUTOMATIC_FORMAT = 9;
 
 const AUTOMATIC_KINDS: readonly string[] = [
+  "absent-tasks",
   "deployment",
   "one-off",
   "reboot",

@@ -26,6 +26,13 @@ export const MINIMUM_MUTANTS: readonly Mutant[] = [
     caughtBy: "test/scenarios/min-available.txt",
   },
   {
+    name: "the task of a host that returns counts at once",
+    file: `${CORE}/availability.ts`,
+    find: " && !(task.id in absent)",
+    replace: "",
+    caughtBy: "test/scenarios/min-available.txt",
+  },
+  {
     name: "a move ignores the minimum",
     file: `${CORE}/volume-stops.ts`,
     find: ' || operation === "move"',

@@ -49,6 +49,7 @@ export function actionReason(action: Action, context: ServiceContext): string {
       return action.rebalance.message;
     case "fail-one-off":
     case "remove-one-off":
+    case "observe-absences":
     case "hand-over":
     case "observe-schedule":
       return "";

@@ -99,6 +99,7 @@ export class PlanRecorder {
       case "observe-schedule":
       case "fail-one-off":
       case "remove-one-off":
+      case "observe-absences":
       case "hand-over":
       case "forget-task":
         return;

@@ -37,7 +37,8 @@ export function summarizeTask(
   if (node.status.state !== "ready")
     return `last reported ${state}; ${nodeHostname(node)} is ${node.status.state}${statusMessage(node)}`;
   if (task.desired === "ready") return `${state}; ${startCondition(task, context)}`;
-  const deadlineInMs = context.drainDeadlineInMs(task);
+  const isNeeded = context.availability?.canSpare([task]) === false;
+  const deadlineInMs = isNeeded ? undefined : context.drainDeadlineInMs(task);
   const until =
     deadlineInMs === undefined ? "" : ` within ${formatDuration(Math.max(0, deadlineInMs))}`;
   const eviction =

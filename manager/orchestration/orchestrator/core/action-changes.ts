@@ -19,6 +19,7 @@ import { missingFiles } from "../../../store/core/missing-files.js";
 import { NO_SLOT } from "../../../store/core/slot-index.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { needsAddresses } from "../../allocator/core/allocate.js";
+import { absenceChanges } from "./absent-tasks.js";
 import type { Action, NewTask } from "./action.js";
 import { addressEnvironment } from "./address-environment.js";
 import { hasStopped, type SlotKey, slotKey, tasksOfSlot } from "./slot.js";
@@ -73,6 +74,8 @@ export function actionChanges(view: StoreView, action: Action, context: CommandC
         ? [{ ...change, serviceId }]
         : [];
     }
+    case "observe-absences":
+      return absenceChanges(view, serviceId, action, context.atMs);
     case "fail-one-off":
       return failOneOff(view, serviceId, action.reason);
     case "remove-one-off":

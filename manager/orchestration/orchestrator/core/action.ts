@@ -6,6 +6,7 @@
 import type { NodeId, TaskId } from "../../../../shared/model/ids.js";
 import type { ScheduleState } from "../../../../shared/model/schedule.js";
 import type { RebalanceProgress, UpdateProgress } from "../../../../shared/model/service.js";
+import type { AbsentTasks } from "../../../../shared/records/absent-tasks.js";
 import type { SlotKey } from "./slot.js";
 
 /**
@@ -74,6 +75,8 @@ export type Action =
     }
   /** Stores the state of a schedule, unless another run has followed the run `basis`. */
   | { readonly kind: "observe-schedule"; readonly basis: number; readonly schedule?: ScheduleState }
+  /** Stores which ready tasks do not count towards the minimum yet. */
+  | ({ readonly kind: "observe-absences" } & AbsentTasks)
   /** Stores why a one-off task is given up. */
   | { readonly kind: "fail-one-off"; readonly reason: string }
   /** Removes the record and the service of a one-off task. */

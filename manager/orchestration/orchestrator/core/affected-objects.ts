@@ -103,7 +103,8 @@ function affectedByNode(before: Node | undefined, after: Node | undefined): Affe
 
 function affectedByRecord(event: StoreEvent, view: StoreView): AffectedObjects {
   const record = recordChange(event);
-  if (record?.kind === "one-off") return { services: [record.key as ServiceId], nodes: [] };
+  if (record?.kind === "one-off" || record?.kind === "absent-tasks")
+    return { services: [record.key as ServiceId], nodes: [] };
   const index = view.index(VolumeIndex);
   const onShares = [record?.before, record?.after]
     .flatMap((one) => (one?.kind === "volume-operation" && one.facts.access ? one.facts : []))

@@ -12,6 +12,7 @@ import type { TaskId } from "../../../../shared/model/ids.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { absentTasks } from "./absent-tasks.js";
 import { type SlotKey, slotKey } from "./slot.js";
 import { usesWrongCopy } from "./volume-node.js";
 import { claimsOfTasks } from "./volume-stops.js";
@@ -32,6 +33,7 @@ export class Availability {
   private constructor(view: StoreView, service: Service) {
     this.minimum = minAvailable(service.frame);
     this.#name = serviceName(service.frame);
+    const absent = absentTasks(view, service.id);
     const claims = claimsOfTasks(view, service.id);
     for (const task of view.tasksOfService(service.id)) {
       const node = task.nodeId && view.node(task.nodeId);
@@ -40,7 +42,7 @@ export class Availability {
         continue;
       if (node?.spec.DrainIgnoresMinAvailable || claims.get(task.id) === "forced") continue;
       this.#protected.add(task.id);
-      if (isAvailable(task, node) && !claims.has(task.id))
+      if (isAvailable(task, node) && !claims.has(task.id) && !(task.id in absent))
         this.#counted.set(slotKey(task), [...this.#countedIn(slotKey(task)), task.id]);
     }
   }

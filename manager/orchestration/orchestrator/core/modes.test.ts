@@ -60,6 +60,7 @@ function describeAction(action: Action): string {
       return `${action.kind} ${action.update.state}`;
     case "fail-one-off":
     case "remove-one-off":
+    case "observe-absences":
     case "observe-schedule":
       return action.kind;
     default:

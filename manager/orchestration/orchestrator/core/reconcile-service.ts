@@ -8,6 +8,7 @@ import { isOneOff } from "../../../../shared/model/one-off.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { findRecord } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { planAbsences } from "./absent-tasks.js";
 import type { Action } from "./action.js";
 import { admitStops } from "./admit-stops.js";
 import { planCanarySlots } from "./canary-slots.js";
@@ -61,8 +62,11 @@ export function reconcileService(
   const limit = historyLimit(view);
   const mayBeOneOff = service === undefined || isOneOff(service.frame);
   const oneOff = mayBeOneOff ? findRecord(view, "one-off", serviceId)?.facts : undefined;
+  const absences = planAbsences(view, serviceId, time.atMs);
   if (service === undefined)
-    return oneOff ? { actions: [{ kind: "remove-one-off" }], timers } : removeService(slots, limit);
+    return oneOff
+      ? { actions: [{ kind: "remove-one-off" }], timers }
+      : removeService(slots, limit, absences.actions);
   const readySince = trackReady(tasks, timers, time);
   const context = new ServiceContext(view, service, time, readySince);
   if (oneOff !== undefined) {
@@ -85,8 +89,9 @@ export function reconcileService(
       .map((slot) => repairSlot(slot, group.context))
       .filter((repair) => repair !== NO_REPAIR),
   );
-  const wakes = [update, rebalance, ...repairs].flatMap(({ wakeInMs }) => wakeInMs ?? []);
+  const wakes = [absences, update, rebalance, ...repairs].flatMap(({ wakeInMs }) => wakeInMs ?? []);
   const planned = [
+    ...absences.actions,
     ...groups.flatMap(({ plan }) => plan.actions),
     ...update.actions,
     ...rebalance.actions,
@@ -122,9 +127,13 @@ function planSlots(view: StoreView, slots: readonly Slot[], context: ServiceCont
 }
 
 /** The service was removed: its tasks are stopped, then deleted. */
-function removeService(slots: readonly Slot[], limit: number): ServicePlan {
+function removeService(
+  slots: readonly Slot[],
+  limit: number,
+  first: readonly Action[],
+): ServicePlan {
   const deleted = slots.flatMap((slot) => reapSlot(slot, limit, () => false));
-  return { actions: [...slots.flatMap(removeSlot), ...deleted], timers: NO_TIMERS };
+  return { actions: [...first, ...slots.flatMap(removeSlot), ...deleted], timers: NO_TIMERS };
 }
 
 function trackReady(
