@@ -134,6 +134,10 @@ export class CurrentCopies {
   #check({ current, mayBeEmpty, usedChoices }: Data, copy: Copy, user: string): void {
     const { chosenBy = "", writes } = copy.content;
     if (mayBeEmpty && writes.length === 0) return;
+    // A restored state has a member's volume on its former node, whose removal lets it start empty.
+    const isLostMember =
+      workloadOf(copy.name).distributed !== undefined && !this.#world.copies.includes(current);
+    if (isLostMember && this.#unheardOf.includes(current)) return;
     // The user has chosen a state, and nothing that the cluster can reach contradicts it.
     if (writes.length > 0 && this.#unheardOf.includes(current) && !this.#isReported(current))
       return;

@@ -1,16 +1,21 @@
 /** What distinguishes a cluster from one in which everything runs and nothing is left over. */
 import { describeAbsence } from "../../../../manager/orchestration/orchestrator/core/volume-node.js";
 import { allOperations, allVolumes } from "../../../../manager/volumes/core/read-volumes.js";
-import type { Service } from "../../../../shared/model/service.js";
+import { isGlobal, type Service } from "../../../../shared/model/service.js";
+import { type Task, waitsForHold } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import { describeCopy } from "../facts.js";
 import type { World } from "../world.js";
 
 export function servicesThatWait(world: World): readonly string[] {
   return world.view.services().flatMap((service) => {
+    // A global service keeps its task on the former node of a host that has joined again.
+    const isLeftBehind = ({ nodeId }: Task): boolean =>
+      isGlobal(service) && world.hosts.every(({ worker }) => worker.nodeId !== nodeId);
     const waiting = world.view
       .tasksOfService(service.id)
       .filter(({ desired, status }) => shouldRun(desired) && !isTerminal(status.state))
+      .filter((task) => !(waitsForHold(task) && isLeftBehind(task)))
       .flatMap((task) => {
         const { error, state } = task.status;
         return state === "running" ? (describeAbsence(world.view, task) ?? []) : (error ?? state);
