@@ -7,9 +7,12 @@ import { chromiumObstacle, launchChromium } from "../../browser/chromium.js";
 import { DESKTOP, reviewPage } from "../../browser/review-page.js";
 import { DrillFixture, HOSTS, mounting } from "../../setup/drill-fixture.js";
 import { describeIf } from "../../setup/requirements.js";
-import { runSkep } from "../../setup/run-skep.js";
+
+/** An API that runs from its sources lacks these files. */
+const BUILT = join(import.meta.dirname, "../../../dist/bundle/dashboard");
 import { once } from "node:events";
-import { PassThrough } from "node:stream";
+import { type AddressInfo, createServer } from "node:net";
+import { basename, join } from "node:path";
 
 describeIf("the dashboard", chromiumObstacle(), () => {
   test("shows the verdict of each stack, with its findings", { timeout: 180_000 }, async () => {
@@ -23,17 +26,17 @@ describeIf("the dashboard", chromiumObstacle(), () => {
     });
     await cluster.run("cache", ["a1"]);
 
-    const [stdio, ended] = [new PassThrough(), new AbortController()];
-    const options = { socketPath: api.socketPath, stdio, interrupted: ended.signal };
-    const command = runSkep(["dashboard", "--no-open"], options);
-    onTestFinished(async () => {
-      ended.abort();
-      await command;
-    });
-    const [url] = /http:\S+dashboard/.exec(String(await once(stdio, "data")))!;
+    const client = { name: "viewer", role: "viewer", address: "127.0.0.1" } as const;
+    const door = createServer((socket) => api.server.accept(socket, () => client));
+    onTestFinished(() => void door.close());
+    await once(door.listen(0, "127.0.0.1"), "listening");
     await using browser = await launchChromium();
     const page = await browser.newPage({ viewport: DESKTOP });
-    await page.goto(url);
+    await page.route(/\/dashboard(\/|$)/, (route) => {
+      const name = basename(route.request().url());
+      return route.fulfill({ path: join(BUILT, name === "dashboard" ? "index.html" : name) });
+    });
+    await page.goto(`http://127.0.0.1:${(door.address() as AddressInfo).port}/dashboard`);
     const table = page.getByRole("group", { name: "verdicts" });
     expect((await table.innerText()).replace(/\s+/g, " ")).toContain(
       "blog stays down without b1 Not in a stack returns after about 7 s without a1 shop survives",
