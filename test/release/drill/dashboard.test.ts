@@ -18,6 +18,8 @@ describeIf("the dashboard", chromiumObstacle(), () => {
   test("shows the verdict of each stack, with its findings", { timeout: 180_000 }, async () => {
     const cluster = await DrillFixture.start();
     await using api = cluster.api;
+    cluster.agent = ({ url = "" }, response) =>
+      response.writeHead(url.includes("image=") ? 200 : 503).end();
     await cluster.runMembers({ [STACK_LABEL]: "shop", [MIN_AVAILABLE_LABEL]: "2" });
     await cluster.setVolumes("b1", { data: "db.3", posts: "blog_db.1" });
     await cluster.run("blog_db", ["b1"], mounting("volume", "posts"), { [STACK_LABEL]: "blog" });
