@@ -1,5 +1,5 @@
 /** The PostgreSQL recipe, with Skep's verdict, under seeded faults. docs/testing.md describes the trial. */
-import { beforeAll, expect, test } from "vitest";
+import { beforeAll, beforeEach, expect, test } from "vitest";
 
 import { useOwnLab } from "../../e2e/cluster/labs.js";
 import { RunningDatabase } from "../../postgres/running-database.js";
@@ -10,6 +10,9 @@ import { patienceMs } from "../../setup/patience.js";
 import { describeWithLab } from "../../setup/requirements.js";
 
 const STEP_TIMEOUT_MS = patienceMs(900_000);
+const PRINT_LOGS = `for task in $(docker ps --format '{{.Names}}'); do
+  echo "the log of $task ends with"; docker logs --timestamps --tail 60 "$task" 2>&1
+done`;
 
 const seed = process.env["SKEP_TRIAL_SEED"] ?? "1";
 const range = process.env["SKEP_TRIAL_FAULTS"] ?? "1-50";
@@ -22,8 +25,17 @@ describeWithLab("PostgreSQL with writers on all hosts", () => {
   let database: RunningDatabase;
 
   beforeAll(async () => {
-    database = await RunningDatabase.start(cluster.lab, { env: { DB_FAST_FAILOVER: "true" } });
+    const env = { DB_FAST_FAILOVER: "true" };
+    database = await RunningDatabase.start(cluster.lab, { env });
   }, STEP_TIMEOUT_MS);
+
+  beforeEach(({ onTestFailed }) => {
+    onTestFailed(async () => {
+      for (const { name } of cluster.lab.hosts)
+        if (cluster.lab.isOn(name) && !cluster.lab.isPaused(name))
+          console.error((await cluster.lab.exec(name, ["sh", "-c", PRINT_LOGS])).stdout);
+    });
+  });
 
   test(
     "loses rows with asynchronous commit",
