@@ -2,7 +2,7 @@
 import { primaryAlias } from "../../../../shared/model/primary-alias.js";
 import type { Observation } from "./count-tasks.js";
 
-/** @returns what is missing; undefined if nothing is */
+/** @returns the reason to wait, if there is one */
 export function awaitedPrimary({
   service: { Spec, UpdateStatus },
   tasks,

@@ -1,4 +1,4 @@
-/** Says which task is the primary of a service, or what is wrong with the claims of its tasks. */
+/** Says which task is the primary of a service, or that it has none or several. */
 import { claimants, roleOf } from "../../../../shared/model/primary.js";
 import { primaryAlias } from "../../../../shared/model/primary-alias.js";
 import type { Service } from "../../../../shared/model/service.js";

@@ -78,7 +78,7 @@ export class NameIndex {
   }
 }
 
-/** The members of a cluster can tell by this answer whether the host of another one is down. */
+/** This answer shows the members of a cluster whether the host of another one is down. */
 function withheldAnswer(name: string, networks: readonly IndexedNetwork[]): DnsAnswer | undefined {
   const tasks = networks.flatMap(({ suffix, withheld }) =>
     withheld.filter((one) => name === one.name || name === one.name + suffix),

@@ -1,17 +1,17 @@
 // Primaries from the flags and Compose files to the state of hosts and to what commands report.
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { EventLog } from "../../../manager/monitoring/events/event-log.js";
-import { NodeNetworksIndex } from "../../../manager/networks/state/core/node-networks.js";
-import { NotificationLog } from "../../../manager/notifications/notification-log.js";
-import { rankedRole } from "../../../shared/model/primary.js";
-import type { TaskRole } from "../../../shared/model/task.js";
-import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
-import { ADD_OLD_MANAGER } from "../../../test/store/old-manager.js";
-import { change } from "../../../test/store/writes.js";
-import { NameIndex } from "../../../worker/network/dns/core/dns-answers.js";
-import { dnsState } from "../../../worker/network/dns/core/dns-state.js";
-import { formerPrimaries } from "../../../worker/network/resets/core/former-primaries.js";
+import { EventLog } from "../../manager/monitoring/events/event-log.js";
+import { NodeNetworksIndex } from "../../manager/networks/state/core/node-networks.js";
+import { NotificationLog } from "../../manager/notifications/notification-log.js";
+import { rankedRole } from "../../shared/model/primary.js";
+import type { TaskRole } from "../../shared/model/task.js";
+import { NameIndex } from "../../worker/network/dns/core/dns-answers.js";
+import { dnsState } from "../../worker/network/dns/core/dns-state.js";
+import { formerPrimaries } from "../../worker/network/resets/core/former-primaries.js";
+import { SimulatedSwarm } from "../setup/simulated-swarm.js";
+import { ADD_OLD_MANAGER } from "../store/old-manager.js";
+import { change } from "../store/writes.js";
 
 const CREATE = "service create --detach --no-resolve-image --network back";
 const CHECK = "--primary-cmd check";
