@@ -25,7 +25,7 @@ export class Progress {
   }
 
   /**
-   * @param obstacle says what is still missing; its ClusterError counts as such a reason
+   * @param obstacle gives the reason to wait; its ClusterError counts as such a reason
    * @throws FailedPreconditionError with the last reason, once the time is over
    */
   async waitUntil(

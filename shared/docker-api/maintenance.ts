@@ -62,7 +62,7 @@ export interface MemberVolume {
   readonly ServiceIDs: readonly string[];
 }
 
-/** The host whose turn has begun, with what is needed to put it back. */
+/** The host whose turn has begun, with the state to which it must return. */
 export const RebootTurn = reply(
   {
     NodeID: Text,

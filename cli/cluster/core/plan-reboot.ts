@@ -1,4 +1,4 @@
-/** The decisions of `cluster reboot`: what is left to do, in which order, and when a host may go. */
+/** The decisions of `cluster reboot`: the remaining hosts, their order, and when a host may go. */
 import { DAY_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type {
   DrainPlan,
