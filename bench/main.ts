@@ -27,6 +27,7 @@ import { benchRoutes } from "./routes.js";
 import { benchSchedule } from "./schedule.js";
 import { benchShells } from "./shells.js";
 import { benchSteady } from "./steady.js";
+import { benchSurvive } from "./survive.js";
 import { benchUpdate } from "./update.js";
 
 type Bench = (progress: Progress, storage: Storage, flags: Flags) => Promise<Report>;
@@ -65,6 +66,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   routes: benchRoutes,
   shells: benchShells,
   steady: benchSteady,
+  survive: benchSurvive,
   update: (progress) => benchUpdate(progress, "installed"),
   "update-newest": (progress) => benchUpdate(progress, "newest"),
 };

@@ -13,11 +13,13 @@ import { DEMO_ENGINES, type DemoEngine, findEngine } from "./find-engine.js";
 import { abandonedDemos, cleanUp } from "./record.js";
 import { demonstrate, type RecoveryFlags } from "./recovery/recovery-demo.js";
 import { type ScenarioName, SCENARIOS } from "./recovery/scenarios.js";
+import { demonstrateShop } from "./shop/shop-demo.js";
 import { StepRunner } from "./step-runner.js";
 import { type DemoContext, MAIN_STEPS, REMOVAL_STEPS } from "./steps.js";
 
 interface Flags extends RecoveryFlags {
   readonly keep?: true;
+  readonly shop?: true;
   readonly stop?: true;
 }
 
@@ -47,6 +49,7 @@ const command = new Command("npm run demo --")
   .option("--auto", "run it without waiting for keys")
   .option("--runs <n>", "repeat it, and report the median and the worst", parseRuns, 1)
   .option("--no-swarm", "do not run it on Docker Swarm, too")
+  .option("--shop", "failover of the example shop and its database; counts lost orders")
   .option("--report <file>", "default: skep-SCENARIO.html")
   .parse();
 const flags = command.opts<Flags>();
@@ -56,6 +59,8 @@ const misplaced = (scenario === undefined ? ["auto", "runs", "swarm", "report"] 
   .map((name) => command.options.find((option) => option.attributeName() === name)?.long);
 if (misplaced.length > 0)
   command.error(`error: ${misplaced.join(", ")}: only ${scenario ? "without" : "with"} a scenario`);
+if (flags.shop === true && scenario !== "failover")
+  command.error("error: --shop: only with the scenario failover");
 
 const reporter = new StepRunner(process.stdout, systemClock);
 const interrupted = new AbortController();
@@ -83,7 +88,10 @@ function parseRuns(text: string): number {
 }
 
 function runScenario(name: ScenarioName): Promise<number> {
-  return demonstrate(name, flags, interrupted.signal).then(
+  const { signal } = interrupted;
+  const demo =
+    flags.shop === true ? demonstrateShop(flags, signal) : demonstrate(name, flags, signal);
+  return demo.then(
     () => EXIT_DONE,
     (error: unknown) => reportFailure(error, undefined),
   );

@@ -4,7 +4,7 @@
 export type Fault = "cut" | "kill" | "partition" | "pause";
 
 export interface Incident {
-  readonly kind: Fault | "isolation" | "overload" | "update";
+  readonly kind: Fault | "isolation" | "off" | "overload" | "update";
   /** Empty if it concerns the whole cluster. */
   readonly host: string;
   readonly wasLeader: boolean;
@@ -54,6 +54,7 @@ export function describeIncident({
     partition: `${name} loses the other hosts, but not its clients`,
     pause: `${name} is paused`,
     isolation: `${name} is isolated`,
+    off: `${name} is switched off`,
     overload: "all cores are busy, and there are five times as many requests",
     update: "the service is updated, two tasks at a time",
   }[kind];

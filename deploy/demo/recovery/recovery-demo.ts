@@ -94,7 +94,7 @@ async function* runAll(
 }
 
 /** @param socket of an intact manager: the dashboard changes to another one with it */
-async function openDashboard(socket: () => string): Promise<Disposable> {
+export async function openDashboard(socket: () => string): Promise<Disposable> {
   const paths = new Map<Socket, string>();
   const following = setInterval(() => {
     for (const [connection, path] of paths) if (path !== socket()) connection.destroy();
@@ -115,7 +115,7 @@ async function openDashboard(socket: () => string): Promise<Disposable> {
 }
 
 /** Packages are installed only if the user asks for Docker. */
-function labObstacle(engine: DemoEngineChoice): string | undefined {
+export function labObstacle(engine: DemoEngineChoice): string | undefined {
   if (engine !== "auto") return engine === "process" ? "as requested" : undefined;
   const missing = ENGINE_PACKAGES.find(({ files }) => !files.some((file) => existsSync(file)));
   const reason = labUnsupportedReason() ?? (missing && `--engine docker installs ${missing.name}`);
@@ -123,7 +123,7 @@ function labObstacle(engine: DemoEngineChoice): string | undefined {
 }
 
 /** Checked first, so that no run is lost. */
-function reportPath(file: string): string {
+export function reportPath(file: string): string {
   // npm has changed to the folder of the package.
   const path = resolve(process.env["INIT_CWD"] ?? ".", file);
   try {
@@ -134,7 +134,7 @@ function reportPath(file: string): string {
   return path;
 }
 
-function printFigures(rows: Table): void {
+export function printFigures(rows: Table): void {
   const width = (column: number): number =>
     Math.max(...rows.map((row) => row[column]?.length ?? 0));
   console.log();

@@ -6,11 +6,13 @@ import { fileURLToPath } from "node:url";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
 
+import { archivesObstacle } from "../../../deploy/demo/shop/archives.js";
 import { chromiumObstacle, launchChromium } from "../../browser/chromium.js";
 import { reviewPage } from "../../browser/review-page.js";
 import { Terminal } from "../../e2e/terminal.js";
 import { commandLine } from "../../setup/command-line.js";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
+import { SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 
 const DEMO = fileURLToPath(new URL("../../../dist/deploy/demo/main.js", import.meta.url));
 
@@ -42,6 +44,8 @@ test.each([
 test.each([
   [["fallover"], "Allowed choices are failover, update, partition, overload"],
   [["update", "--runs=0"], "Expected 1 to 999"],
+  [["update", "--shop"], "--shop: only with the scenario failover"],
+  [["failover", "--shop", "--engine=process"], "cannot run the shop: it needs containers"],
   [["--no-swarm"], "--no-swarm: only with a scenario"],
   [["update", "--report=missing/report.html"], "cannot write the report: ENOENT"],
 ])("%s is refused", async (args, message) => {
@@ -64,6 +68,20 @@ describeWithLab("with a laboratory", () => {
     const printed = await demo("failover", "--auto", "--engine=docker", "--no-swarm");
     expect(printed).toMatch(/failed requests +[1-9].*\nof these, to tasks on intact hosts +0\n/);
     expect(printed).toMatch(/answered elsewhere +[\d.]+ s\n.*by the engines +[\d.]+ s\n/);
+  });
+
+  describeIf("and the shop's images", archivesObstacle(), () => {
+    test("the shop loses its primary, and no order", { timeout: SET_UP_TIMEOUT_MS }, async () => {
+      const printed = await demo("failover", "--shop", "--engine=docker");
+      console.log(printed);
+      expect(printed).toMatch(
+        /The primary is on (host\d).*\1 is switched off.*primary is on (?!\1)/s,
+      );
+      expect(printed).toMatch(
+        /acknowledged orders +[1-9]\d+\nof these, lost +0\n.*\norders stored twice +0\n/,
+      );
+      expect(readFileSync(join(folder, "skep-failover.html"), "utf8")).toContain("of these, lost");
+    });
   });
 
   describeIf("and Chromium", chromiumObstacle(), () => {

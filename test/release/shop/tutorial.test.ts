@@ -6,9 +6,11 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { archivesObstacle, SHOP_FOLDER } from "../../../deploy/demo/shop/archives.js";
+import { buildOnDebian } from "../../../deploy/lab/images/build-on-debian.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { PrivateSystem } from "../../e2e/private-system.js";
 import { SshHosts } from "../../e2e/ssh-hosts.js";
+import { DATABASE_IMAGE, RECIPE_FOLDER } from "../../postgres/images.js";
 import { Pebble } from "../../routes/pebble.js";
 import { CADDY, importRouterImage } from "../../routes/router-image.js";
 import { commandLine } from "../../setup/command-line.js";
@@ -28,11 +30,17 @@ const NAME = "shop.example.com";
 const addressOf = (host: string): string => `192.0.2.${host.slice(-1)}`;
 const DNS = `printf '%s ${NAME}\\n' ${NAMES.map(addressOf).join(" ")} >>/etc/hosts; echo 'multi on' >/etc/host.conf`;
 /** A user types the password, and the laptop cannot download Node.js. */
-const SHELL = `cd /mnt/shop; export CURL_CA_BUNDLE=/mnt/issuer.pem
+const SHELL = `cd /mnt/examples/shop; export DOCKER_BUILDKIT=0 CURL_CA_BUNDLE=/mnt/issuer.pem
 skep() {
   [ "$1" != cluster ] || set -- "$@" --sudo-password-file /mnt/password --node own
   ${process.execPath} /mnt/bundle/cli/main.js "$@"
 }`;
+
+/** In the output of `skep ps db`. */
+function hostsWith(role: string, printed: string): string[] {
+  const rows = printed.split("\n").filter((line) => / db\.\d /.test(line) && line.includes(role));
+  return rows.map((row) => /host\d/.exec(row)![0]);
+}
 
 const obstacle =
   PrivateSystem.obstacle ??
@@ -54,12 +62,14 @@ describeIf("the tutorial", obstacle, () => {
     const { laptop } = hosts;
     for (const name of NAMES) {
       await hosts.on(name, `${DNS}; systemctl start docker`);
-      await importImages(engineOf(hosts.host(name)), ["etcd", "db", "cache"]);
+      await importImages(engineOf(hosts.host(name)), ["cache"]);
       await importRouterImage(hosts.host(name).dockerSocket);
     }
     await laptop.startDocker();
     await importImages(engineOf(laptop), ["node"]);
-    cpSync(SHOP_FOLDER, join(laptop.share, "shop"), { recursive: true });
+    await buildOnDebian([laptop], RECIPE_FOLDER, DATABASE_IMAGE);
+    cpSync(RECIPE_FOLDER, join(laptop.share, "recipes/postgres"), { recursive: true });
+    cpSync(SHOP_FOLDER, join(laptop.share, "examples/shop"), { recursive: true });
     await run(DNS);
     const dns = { all: addressOf("host2") };
     pebble = await Pebble.start({
@@ -78,10 +88,10 @@ describeIf("the tutorial", obstacle, () => {
   });
 
   test(
-    "leads from three empty hosts to a shop that survives one of them",
+    "leads from three empty hosts to a shop that survives that of its primary",
     { timeout: SET_UP_TIMEOUT_MS },
     async () => {
-      expect(STEPS).toHaveLength(7);
+      expect(STEPS).toHaveLength(8);
       expect((await follow(1)).match(/Ready +Active +(Leader|Reachable)/g)).toHaveLength(3);
       await run(
         `skep router update --acme-directory ${pebble.directory} --acme-roots /mnt/roots.pem`,
@@ -94,28 +104,37 @@ describeIf("the tutorial", obstacle, () => {
         expect(await run(`curl --connect-to ::${addressOf(name)}: https://${NAME}/health`)).toBe(
           '{"version":"1"}',
         );
+      const members = await run("skep service ps --quiet shop_db shop_db-etcd");
       expect(await follow(3)).toContain('"version":"2"');
+      expect(await run("skep service ps --quiet shop_db shop_db-etcd")).toBe(members);
 
-      const lost = (await run("skep service ps --format={{.Node}} shop_db")).includes("host1")
-        ? "host2"
-        : "host1";
+      const predicted = await follow(4);
+      console.log(predicted);
+      expect(predicted.match(/shop_db +survives/g)).toHaveLength(3);
+      expect(predicted).toMatch(/shop_cache +returns/);
+      const [lost = ""] = hostsWith("primary", predicted);
       await hosts.on(
         lost,
         "nft 'table inet off { chain in { type filter hook prerouting priority -400; iifname eth0 drop; }; }'",
       );
       await eventuallyPasses(async () => {
-        const printed = await follow(4);
+        const printed = await follow(5);
         expect(printed).toMatch(new RegExp(`${lost} +Down`));
         expect(printed).toMatch(/shop_web +replicated +3\/3/);
-        expect(printed).toContain('"version":"2"');
+        expect(printed).toMatch(/shop_db +replicated +2\/3/);
+        expect(hostsWith("primary", printed)).toEqual([expect.not.stringMatching(lost)]);
+        expect(printed).toMatch(/"version":"2".* honey\n wax\n candle\n/s);
       });
 
       await hosts.on(lost, "nft delete table inet off");
       await eventuallyPasses(async () =>
         expect(await run("skep node ls")).not.toMatch(/Down|Unreachable/),
       );
-      expect(await follow(5)).toMatch(new RegExp(` web.\\d .* ${lost} +Running +Running`));
-      await follow(6);
+      expect(await follow(6)).toMatch(new RegExp(` web.\\d .* ${lost} +Running +Running`));
+      await eventuallyPasses(async () =>
+        expect(hostsWith("standby", await run("skep ps db"))).toContain(lost),
+      );
+      await follow(7);
       await eventuallyPasses(async () => expect(await run("skep service ls --quiet")).toBe(""));
       expect(pebble.orders()).toEqual({ [NAME]: 1 });
     },

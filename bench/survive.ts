@@ -1,0 +1,71 @@
+/**
+ * The shop with its replicated PostgreSQL takes orders while each host in turn is switched off. The peer
+ * is the same shop without Skep's verdict, so that Patroni waits for the primary's lease to expire.
+ */
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import { HOSTS } from "../deploy/demo/recovery/testbed.js";
+import { LabShop } from "../deploy/demo/shop/lab-shop.js";
+import { type HostLoss, loseHost } from "../deploy/demo/shop/lose-host.js";
+import { judgeOrders, type OrdersVerdict } from "../deploy/demo/shop/orders.js";
+import { Laboratory } from "../deploy/lab/laboratory.js";
+import type { Figure, Progress, Report } from "./report.js";
+
+const PEER = "Patroni alone";
+
+export async function benchSurvive(progress: Progress): Promise<Report> {
+  const dir = join(tmpdir(), `skep-survive-${process.pid}`);
+  const size = { hosts: HOSTS.length, managers: HOSTS.length };
+  await using lab = await Laboratory.up({ dir, ...size, log: progress });
+  const shop = await LabShop.prepare(lab, new AbortController().signal);
+
+  progress("deploying the shop with Skep's verdict");
+  await shop.deploy("DB_FAST_FAILOVER=true");
+  const losses: HostLoss[] = [];
+  while (losses.length < HOSTS.length) {
+    const remaining = HOSTS.filter((name) => !losses.some(({ host }) => host === name));
+    losses.push(await loseHost(shop, remaining, progress));
+  }
+  const stored = await shop.storedItems();
+  const own = losses.map(({ orders }) => judgeOrders(orders, stored));
+
+  // The verdict matters only when the primary is lost.
+  progress(`deploying the shop with ${PEER}`);
+  await shop.deploy("DB_FAST_FAILOVER=false");
+  const { orders } = await loseHost(shop, HOSTS, progress);
+  return {
+    bench: "survive",
+    figures: figuresOf(own, judgeOrders(orders, await shop.storedItems())),
+  };
+}
+
+function figuresOf(own: readonly OrdersVerdict[], peer: OrdersVerdict): Figure[] {
+  const total = (count: "acknowledged" | "failed"): number =>
+    own.reduce((sum, verdict) => sum + verdict[count], 0);
+  const gaps = own.map(({ worstGapMs }) => worstGapMs / 1000);
+  return [
+    {
+      name: "lost_rows",
+      value: own.flatMap(({ lost }) => lost).length,
+      unit: "count",
+      target: 0,
+      peers: [{ name: PEER, value: peer.lost.length }],
+      note: `of ${total("acknowledged")} acknowledged orders; ${total("failed")} others got an error`,
+    },
+    {
+      name: "doubled_rows",
+      value: own.flatMap(({ doubled }) => doubled).length,
+      unit: "count",
+      target: 0,
+    },
+    {
+      name: "outage_s",
+      value: Math.max(...gaps),
+      unit: "s",
+      target: 8,
+      peers: [{ name: PEER, value: peer.worstGapMs / 1000 }],
+      note: `the worst of ${gaps.map((gap) => gap.toFixed(1)).join(", ")}`,
+    },
+  ];
+}

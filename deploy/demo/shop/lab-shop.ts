@@ -1,0 +1,133 @@
+/** The example `deploy/examples/shop`, with its replicated database, on the managers of a laboratory. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { systemClock } from "../../../shared/ports/system-clock.js";
+import type { Argv } from "../../lab/host-command.js";
+import { buildOnDebian } from "../../lab/images/build-on-debian.js";
+import type { Laboratory } from "../../lab/laboratory.js";
+import { PREFIX_LENGTH, SWITCH } from "../../lab/layout.js";
+import { pollUntil } from "../../lab/poll-until.js";
+import { runProgram } from "../../lab/run-program.js";
+import { callSocket, ignoreFailure } from "../recovery/call-socket.js";
+import { importImage, SHOP_FOLDER } from "./archives.js";
+import { type Order, STORED_ITEMS, withOrders } from "./orders.js";
+
+const BUILDER = "host1";
+const OFFLINE = { build: { network: "none" } };
+/** Three each of `web`, `db`, `db-etcd` and the router, and the cache. */
+const TASKS = 13;
+const POLL_MS = 200;
+const LIMIT_MS = 180_000;
+
+export interface ShopState {
+  /** The host of the managers' leader. */
+  readonly leader: string | undefined;
+  /** The host of the database's primary. */
+  readonly primary: string | undefined;
+  readonly readyHosts: readonly string[];
+  /** Ids of the ready tasks on the hosts that are on. */
+  readonly running: readonly string[];
+}
+
+export function isWhole({ primary, running }: ShopState): boolean {
+  return primary !== undefined && running.length === TASKS;
+}
+
+export class LabShop {
+  readonly lab: Laboratory;
+  readonly signal: AbortSignal;
+  /** The host that gets commands and requests. Choose another before it fails. */
+  manager = BUILDER;
+
+  /** Gives the hosts what they would pull from registries. It deploys nothing. */
+  static async prepare(lab: Laboratory, signal: AbortSignal): Promise<LabShop> {
+    const shop = new LabShop(lab, signal);
+    const docker = (host: string) => (args: readonly string[]) =>
+      shop.#run(host, ["docker", ...args]);
+    await importImage(docker(BUILDER), "node");
+    for (const { name } of lab.hosts)
+      for (const kind of ["router", "cache"] as const) await importImage(docker(name), kind);
+    await buildOnDebian(
+      [lab.host(BUILDER)],
+      join(SHOP_FOLDER, "../../recipes/postgres"),
+      "postgres-recipe",
+    );
+    // The customers are on the switch.
+    const address = lab.host(BUILDER).address.replace(/\d+$/, `254/${PREFIX_LENGTH}`);
+    await shop.#run(SWITCH, ["ip", "address", "replace", address, "dev", "br0"]);
+    return shop;
+  }
+
+  private constructor(lab: Laboratory, signal: AbortSignal) {
+    this.lab = lab;
+    this.signal = signal;
+  }
+
+  get socket(): string {
+    return this.lab.host(this.manager).skepSocket;
+  }
+
+  /** @param variables for the Compose files, as `NAME=VALUE` */
+  async deploy(...variables: readonly string[]): Promise<void> {
+    const override = join(this.lab.dir, "offline.yaml");
+    writeFileSync(override, JSON.stringify({ services: { web: OFFLINE, migrate: OFFLINE } }));
+    const deploy = ["skep", "deploy", "-c", join(SHOP_FOLDER, "compose.yaml"), "-c", override];
+    await this.#run(BUILDER, [
+      "env",
+      "DOCKER_BUILDKIT=0",
+      "DOMAIN=shop.test",
+      ...variables,
+      ...deploy,
+    ]);
+    await this.waitUntil("all tasks of the shop", isWhole);
+  }
+
+  async withOrders(act: (orders: readonly Order[]) => Promise<unknown>): Promise<readonly Order[]> {
+    const addresses = this.lab.hosts.map(({ address }) => address);
+    const shop = { name: "shop.test", addresses, rootPem: await this.skep("route", "ca") };
+    return withOrders(shop, (command) => this.lab.commandFor(SWITCH, command), act);
+  }
+
+  async storedItems(): Promise<readonly string[]> {
+    const psql = ["psql", "--no-align", "--tuples-only", "--command", STORED_ITEMS, "app"];
+    return (await this.skep("exec", "shop_db", ...psql)).split("\n");
+  }
+
+  skep(...words: readonly string[]): Promise<string> {
+    return this.#run(this.manager, ["skep", ...words]);
+  }
+
+  waitUntil(awaited: string, holds: (state: ShopState) => boolean): Promise<ShopState> {
+    const { signal } = this;
+    return pollUntil(awaited, { clock: systemClock, signal, timeoutMs: LIMIT_MS }, async () => {
+      await systemClock.sleep(POLL_MS, signal);
+      const state = await this.#state().catch(ignoreFailure);
+      return state !== undefined && holds(state) ? state : undefined;
+    });
+  }
+
+  async #state(): Promise<ShopState> {
+    const nodes = await callSocket(this.socket, "GET /nodes");
+    const ready = nodes.filter(({ Status }) => Status.State === "ready");
+    const intact = ready.filter(({ Description }) => this.lab.isOn(Description.Hostname ?? ""));
+    const hosts = new Map<string | undefined, string>(
+      intact.map(({ Description, ID }) => [ID, Description.Hostname ?? ""]),
+    );
+    const tasks = (await callSocket(this.socket, "GET /tasks")).filter(
+      ({ DesiredState, NodeID, Status }) =>
+        hosts.has(NodeID) && DesiredState === "running" && Status.State === "running",
+    );
+    return {
+      leader: hosts.get(nodes.find(({ ManagerStatus }) => ManagerStatus?.Leader === true)?.ID),
+      primary: hosts.get(tasks.find(({ Status }) => Status.Role === "primary")?.NodeID),
+      readyHosts: ready.map(({ Description }) => Description.Hostname ?? ""),
+      running: tasks.filter(({ Status }) => Status.NotReady === undefined).map(({ ID }) => ID),
+    };
+  }
+
+  async #run(host: string, command: Argv): Promise<string> {
+    const options = { env: this.lab.environment(), signal: this.signal };
+    return (await runProgram(this.lab.commandFor(host, command), options)).trim();
+  }
+}
