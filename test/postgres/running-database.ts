@@ -1,5 +1,5 @@
 /** The recipe `deploy/recipes/postgres` in a laboratory, as part of a project that a developer deploys. */
-import { cpSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -11,7 +11,7 @@ import { eventually } from "../e2e/eventually.js";
 import { filtered, requestApi } from "../setup/api-client.js";
 import type { CommandResult } from "../setup/command-line.js";
 import { patienceMs } from "../setup/patience.js";
-import { buildDatabaseImage, RECIPE_FOLDER } from "./images.js";
+import { buildDatabaseImage, DATABASE_IMAGE, RECIPE_FOLDER } from "./images.js";
 
 export interface DatabaseOptions {
   readonly stack?: string;
@@ -20,6 +20,8 @@ export interface DatabaseOptions {
   readonly env?: NodeJS.ProcessEnv;
   /** The project's own Compose file, which includes the recipe and may override it. */
   readonly compose?: object;
+  /** Runs the image that each host has built, which saves its push and its pulls. */
+  readonly isPrebuilt?: boolean;
 }
 
 export interface Member {
@@ -43,6 +45,11 @@ export class RunningDatabase {
     const database = new RunningDatabase(lab, options);
     await buildDatabaseImage(lab.hosts.filter(({ name }) => lab.isOn(name)));
     cpSync(RECIPE_FOLDER, join(database.folder, "postgres"), { recursive: true });
+    if (options.isPrebuilt) {
+      const file = join(database.folder, "postgres/compose.yaml");
+      const image = `image: ${DATABASE_IMAGE}\n  pull_policy: never`;
+      writeFileSync(file, readFileSync(file, "utf8").replace(/build: .*/, image));
+    }
     outputOf(await database.deploy());
     await database.whole();
     return database;

@@ -5,7 +5,7 @@
 x-private-network: &private-network 0-${COMPOSE_PROJECT_NAME:?}_db-private
 
 x-member: &member
-  build: { context: ., x-reuse: true } # built again only when a file here has changed
+  build: { context: ., x-reuse: true } # built again only when its files have changed
   init: true
   x-min-available: 2
   deploy:

@@ -1,0 +1,194 @@
+// The commands of docs/postgres.md, and what it promises of ports and deployments. The tests share one database.
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { beforeAll, describe, expect, test } from "vitest";
+import { parse } from "yaml";
+
+import { importResticImage } from "../../backups/restic-image.js";
+import { useOwnLab } from "../../e2e/cluster/labs.js";
+import { HOSTS } from "../../e2e/cluster/test-cluster.js";
+import { eventuallyPasses } from "../../e2e/eventually.js";
+import { APPLICATION, askAsApplication, inApplication } from "../../postgres/application.js";
+import { isReady, RunningDatabase } from "../../postgres/running-database.js";
+import { describeWithLab } from "../../setup/requirements.js";
+import { expectSuccess, SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
+
+const PAGE = readFileSync(new URL("../../../docs/postgres.md", import.meta.url), "utf8");
+
+function blocksOf(title: string, language: "sh" | "yaml"): string[] {
+  const section = PAGE.split(/^#+ /m).find((text) => text.startsWith(title))!;
+  return [...section.matchAll(/^```(\w+)\n([^`]*)```$/gm)].flatMap(([, kind, text]) =>
+    kind === language ? text! : [],
+  );
+}
+
+describeWithLab("the guide to PostgreSQL", () => {
+  const cluster = useOwnLab({ hosts: 3, managers: 1 });
+  let database: RunningDatabase;
+  const ask = (sql: string) => askAsApplication(database, sql);
+  const shell = (script: string) =>
+    cluster.run("host1", [
+      "bash",
+      "-ec",
+      `cd ${database.folder}; export DOCKER_BUILDKIT=0; ${script}`,
+    ]);
+  const follow = (title: string, block = 0) => shell(blocksOf(title, "sh")[block]!);
+  const allMembers = async () => [
+    ...(await database.members()),
+    ...(await database.members("db-etcd")),
+  ];
+  const taskIds = async () => (await allMembers()).map(({ task }) => task.ID);
+
+  function addToProject(title: string): void {
+    const file = join(database.folder, "compose.yaml");
+    const [project, added] = [readFileSync(file, "utf8"), blocksOf(title, "yaml")[0]!];
+    writeFileSync(
+      file,
+      JSON.stringify({ ...(parse(project) as object), ...(parse(added) as object) }),
+    );
+  }
+
+  async function removeVolumes(hosts: readonly string[]): Promise<void> {
+    await database.skep("service", "rm", "shop_db", "shop_db-etcd");
+    for (const host of hosts)
+      for (const volume of ["shop_db-member", "shop_db-etcd-member"])
+        await eventuallyPasses(async () => {
+          await database.skep("volume", "rm", "--node", host, volume);
+        });
+  }
+
+  beforeAll(async () => {
+    await cluster.skepOn("host1").output(["swarm", "update", "--silence-limit=20s"]);
+    const compose = { services: { web: APPLICATION } };
+    database = await RunningDatabase.start(cluster.lab, { stack: "shop", compose });
+    await ask("create table orders as select 'honey' as item");
+  }, SET_UP_TIMEOUT_MS);
+
+  describe("on three hosts", { timeout: SET_UP_TIMEOUT_MS }, () => {
+    test("the application reaches only port 5432, needs a password, and is no superuser", async () => {
+      expect(await follow("Connecting")).toMatch(/PostgreSQL 17.*Quorum Standby/s);
+      const addresses = (await allMembers()).flatMap(({ task }) =>
+        task.NetworksAttachments!.map(({ Addresses }) => Addresses![0]!.split("/")[0]!),
+      );
+      const connect = `for address; do for port in 2379 2380 2381 5432 8008; do
+        timeout 5 bash -c "< /dev/tcp/$address/$port" 2> /dev/null && echo $port & done; done; wait`;
+      const command = ["bash", "-c", connect, "-", ...addresses];
+      expect(await database.skep("exec", "shop_db", "--", ...command)).toContain("8008");
+      expect((await inApplication(database, ...command)).stdout).toBe("5432\n".repeat(3));
+      for (const user of ["app", "postgres", "replicator"]) {
+        const { stderr } = await inApplication(database, "env", "PGPASSWORD=", "psql", "-wU", user);
+        expect(stderr).toContain("no password supplied");
+      }
+      expect(await ask("show is_superuser")).toBe("off");
+    });
+
+    test("a standby may not be promoted while the other one follows the primary", async () => {
+      const { task } = (await database.members()).find(
+        (one) => one.task.Status.Role !== "primary",
+      )!;
+      const { code, stdout } = await database.run(["exec", task.ID, "--", "db-fence"]);
+      expect([code, stdout]).toEqual([1, expect.stringContaining("does not follow this member")]);
+    });
+
+    test("a deployment of the application keeps the members, also from another builder", async () => {
+      const before = await taskIds();
+      const compose = { services: { web: { ...APPLICATION, hostname: "changed" } } };
+      expectSuccess(await database.deploy(["--build-on=host2"], compose));
+      expect(await taskIds()).toEqual(before);
+    });
+
+    test("an update that breaks replication holds at one standby, and its correction completes", async () => {
+      const file = join(database.folder, "postgres/postgresql.conf");
+      const [before, primary] = [await database.members(), await database.primary()];
+      const settings = readFileSync(file, "utf8");
+      appendFileSync(file, "restore_command = 'sleep 1000'\n");
+      expectSuccess(await database.deploy(["--detach"]));
+      await eventuallyPasses(async () => {
+        expect(await database.skep("service", "ps", "--no-trunc", "shop_db")).toContain(
+          "PostgreSQL: starting",
+        );
+      });
+      expect((await database.deploy(["--timeout=20s"])).code).toBe(1);
+      const ids = await taskIds();
+      expect(before.filter(({ task }) => ids.includes(task.ID))).toHaveLength(2);
+      expect((await database.primary()).task.ID).toBe(primary.task.ID);
+      await ask("update orders set item = item");
+
+      writeFileSync(file, `${settings}work_mem = 5MB\n`);
+      appendFileSync(
+        join(database.folder, "postgres/setup.sql"),
+        "create extension if not exists pageinspect;\n",
+      );
+      expectSuccess(await database.deploy());
+      expect(await ask("show work_mem")).toBe("5MB");
+    });
+
+    test("a setting of Patroni", async () => {
+      await follow("Settings");
+      expect(await ask("show max_connections")).toBe("200");
+    });
+
+    test("a backup is verified, and restored under a connection and after the loss of all volumes", async () => {
+      for (const host of HOSTS) await importResticImage(cluster.engineOn(host));
+      await shell(
+        'mkdir repository; echo secret > password; skep backup setup "$PWD/repository" --password-file password',
+      );
+      await follow("Backups");
+      await ask("delete from orders; create view later as table orders");
+      const connection = inApplication(database, "psql", "-c", "select pg_sleep(1000)");
+      await eventuallyPasses(async () => {
+        expect(await ask("select wait_event from pg_stat_activity")).toContain("PgSleep");
+      });
+      await follow("Backups", 1);
+      expect((await connection).stderr).toContain("terminating connection");
+      expect(await ask("select item, to_regclass('later') from orders")).toBe("honey|");
+
+      await removeVolumes(HOSTS);
+      await shell("skep deploy");
+      expect(await ask("select to_regclass('orders')")).toBe("");
+      await follow("Backups", 1);
+      expect(await ask("table orders")).toBe("honey");
+    });
+
+    test("two empty members wait, until they are told to go on with the third", async () => {
+      // db-1 is among the empty ones, because only it can create a database.
+      await removeVolumes((await database.members()).slice(0, 2).map(({ host }) => host));
+      await expect(shell("skep deploy --timeout=30s")).rejects.toThrow("no progress");
+      expect((await allMembers()).filter(isReady)).toEqual([]);
+      addToProject("When two hosts");
+      await follow("When two hosts");
+      expect(await ask("update orders set item = item returning item")).toBe("honey");
+      expect(await ask("show synchronous_standby_names")).toMatch(/^ANY 1 \("db-/);
+    });
+
+    test("the steps of a major upgrade", async () => {
+      await follow("Major upgrades");
+      addToProject("Major upgrades");
+      await follow("Major upgrades", 1);
+      expect(await ask("table orders")).toBe("honey");
+    });
+
+    test("a dump of another owner is moved in, and a truncated one changes nothing", async () => {
+      await shell(`skep exec db psql -c 'create table old as select generate_series(1, 1000)'`);
+      await follow("Moving a database in");
+      await shell("skep deploy");
+      await expect(shell("head -c -100 old.dump | skep exec -T db db-load")).rejects.toThrow(
+        "end of file",
+      );
+      expect(await ask("table orders")).toBe("honey");
+      await follow("Moving a database in", 1);
+      expect(await ask("alter table old add note text; select count(*) from old")).toBe("1000");
+      expect(await ask("select extname from pg_extension")).toContain("pageinspect");
+    });
+
+    test("both passwords change", async () => {
+      addToProject("Passwords");
+      await follow("Passwords");
+      await database.whole();
+      const { stdout } = await inApplication(database, "cat", "/run/secrets/db_password");
+      expect(stdout).toBe(readFileSync(join(database.folder, "db_password.txt"), "utf8"));
+      expect(await ask("select current_user")).toBe("app");
+    });
+  });
+});

@@ -1,0 +1,131 @@
+// The PostgreSQL recipe returns to three members without a command. host1 is the manager, and has none.
+import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { afterEach, beforeAll, describe, expect, test } from "vitest";
+
+import { useOwnLab } from "../../e2e/cluster/labs.js";
+import { eventuallyPasses } from "../../e2e/eventually.js";
+import { APPLICATION, askAsApplication } from "../../postgres/application.js";
+import { type Member, RunningDatabase } from "../../postgres/running-database.js";
+import { describeWithLab } from "../../setup/requirements.js";
+import { SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
+
+const on = (role: string) => ({ deploy: { placement: { constraints: [`node.role == ${role}`] } } });
+const services = {
+  web: { ...APPLICATION, ...on("manager") },
+  db: on("worker"),
+  "db-etcd": on("worker"),
+};
+
+describeWithLab("the database", () => {
+  const cluster = useOwnLab({ hosts: 5, managers: 1 });
+  let database: RunningDatabase;
+  let rows = 0;
+  const ask = (sql: string) => askAsApplication(database, sql);
+  const write = () =>
+    ask(`insert into numbers values (${++rows}) on conflict (n) do update set n = excluded.n`);
+
+  async function switchOff({ host }: Member): Promise<void> {
+    await cluster.lab.off(host);
+    await eventuallyPasses(async () => {
+      expect(await database.skep("node", "inspect", "--format={{.Status.State}}", host)).toBe(
+        "down",
+      );
+    });
+  }
+
+  async function standby(): Promise<Member> {
+    const primary = await database.primary();
+    return (await database.members()).find(({ name }) => name !== primary.name)!;
+  }
+
+  beforeAll(async () => {
+    await cluster.skepOn("host1").output(["node", "update", "--availability=pause", "host5"]);
+    database = await RunningDatabase.start(cluster.lab, {
+      compose: { services },
+      isPrebuilt: true,
+    });
+    await ask("create table if not exists numbers (n int primary key)");
+    await write();
+  }, SET_UP_TIMEOUT_MS);
+
+  afterEach(async () => {
+    await write();
+    await database.whole();
+    const count = ["psql", "-Atc", "select count(*) from numbers", "app"];
+    await eventuallyPasses(async () => {
+      for (const { task } of await database.members())
+        expect(await database.skep("exec", task.ID, "--", ...count)).toBe(String(rows));
+    });
+  });
+
+  describe("has all rows on three members", { timeout: SET_UP_TIMEOUT_MS }, () => {
+    test("after db-1's host is replaced", async () => {
+      const first = (await database.members())[0]!;
+      await switchOff(first);
+      await write();
+      await database.skep("node", "update", "--availability=active", "host5");
+      await database.skep("node", "rm", "--force", first.host);
+    });
+
+    test("after a primary that was cut off has diverged", async () => {
+      const { host, task } = await database.primary();
+      const { ContainerID } = task.Status.ContainerStatus!;
+      const psql = cluster.engineOn(host).start(["exec", "-i", ContainerID!, "psql", "app"]);
+      psql.send("set synchronous_commit = local;\n");
+      await psql.waitForOutput(/SET/);
+      await cluster.lab.cut(host);
+      psql.send("insert into numbers values (-1);\n");
+      psql.endInput();
+      await psql.waitForOutput(/INSERT/);
+      await write();
+      await cluster.lab.mend(host);
+    });
+
+    test("after a standby has missed more WAL than is kept", async () => {
+      const absent = await standby();
+      await switchOff(absent);
+      await database.sql("alter system set max_slot_wal_keep_size = '16MB'");
+      await database.sql("select pg_reload_conf()");
+      await database.sql("checkpoint; select pg_switch_wal();".repeat(12));
+      const slot = `select wal_status from pg_replication_slots where slot_name = '${absent.name.replace("-", "_")}'`;
+      expect(await database.sql(slot)).toBe("lost");
+      await database.sql("alter system reset max_slot_wal_keep_size");
+      await cluster.lab.on(absent.host);
+    });
+
+    test("after a power failure has left half a clone", async () => {
+      const member = await standby();
+      const inspect = ["volume", "inspect", "--format={{.Mountpoint}}", "pg_db-member"];
+      const volume = await cluster.engineOn(member.host).output(inspect);
+      const mark = join(volume, "incomplete");
+      expect(existsSync(mark)).toBe(false);
+      await switchOff(member);
+      writeFileSync(mark, "");
+      rmSync(join(volume, "postgres/global"), { recursive: true });
+      await cluster.lab.on(member.host);
+    });
+
+    test("after Skep has given up a primary that still runs", async () => {
+      const primary = await database.primary();
+      await database.skep("swarm", "update", "--session-limit=10s");
+      await cluster.lab.stop(primary.host, "skepd");
+      await eventuallyPasses(async () => {
+        expect((await database.primary()).name).not.toBe(primary.name);
+      });
+      await write();
+      await cluster.lab.start(primary.host, "skepd");
+    });
+
+    test("after all hosts have lost power, and the primary's returns last", async () => {
+      const { host: last } = await database.primary();
+      const { lab } = cluster;
+      const hosts = lab.hosts.map(({ name }) => name).filter((name) => lab.isOn(name));
+      await Promise.all(hosts.map((host) => lab.off(host)));
+      await Promise.all(hosts.filter((host) => host !== last).map((host) => lab.on(host)));
+      await write();
+      await lab.on(last);
+    });
+  });
+});
