@@ -10,6 +10,7 @@ import { LabShop } from "../deploy/demo/shop/lab-shop.js";
 import { type HostLoss, loseHost } from "../deploy/demo/shop/lose-host.js";
 import { judgeOrders, type OrdersVerdict } from "../deploy/demo/shop/orders.js";
 import { Laboratory } from "../deploy/lab/laboratory.js";
+import { measureReboot } from "./reboot-gap.js";
 import type { Figure, Progress, Report } from "./report.js";
 
 const PEER = "Patroni alone";
@@ -30,13 +31,16 @@ export async function benchSurvive(progress: Progress): Promise<Report> {
   const stored = await shop.storedItems();
   const own = losses.map(({ orders }) => judgeOrders(orders, stored));
 
+  progress("rebooting all hosts");
+  const ofReboot = await measureReboot(shop);
+
   // The verdict matters only when the primary is lost.
   progress(`deploying the shop with ${PEER}`);
   await shop.deploy("DB_FAST_FAILOVER=false");
   const { orders } = await loseHost(shop, HOSTS, progress);
   return {
     bench: "survive",
-    figures: figuresOf(own, judgeOrders(orders, await shop.storedItems())),
+    figures: [...figuresOf(own, judgeOrders(orders, await shop.storedItems())), ...ofReboot],
   };
 }
 

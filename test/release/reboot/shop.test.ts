@@ -1,0 +1,82 @@
+// The shop takes orders while its hosts reboot and are replaced. Each test goes on from the one before.
+import { beforeAll, expect, test } from "vitest";
+
+import { isWhole, LabShop } from "../../../deploy/demo/shop/lab-shop.js";
+import { isAcknowledged, judgeOrders, type Order } from "../../../deploy/demo/shop/orders.js";
+import { formCluster } from "../../../deploy/lab/form-cluster.js";
+import { systemClock } from "../../../shared/ports/system-clock.js";
+import { RESTIC } from "../../backups/restic-image.js";
+import { useOwnLab } from "../../e2e/cluster/labs.js";
+import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../../e2e/eventually.js";
+import { RebootingHosts } from "../../e2e/rebooting-hosts.js";
+import { FAULTS } from "../../postgres/trial/faults.js";
+import { runTrial } from "../../postgres/trial/run-trial.js";
+import { condaObstacle } from "../../setup/conda.mjs";
+import { patienceMs } from "../../setup/patience.js";
+import { describeIf, describeWithLab } from "../../setup/requirements.js";
+
+const OLD = ["host1", "host2", "host3"];
+const NEW = ["host4", "host5", "host6"];
+const LONG = { timeout: patienceMs(30 * 60_000) };
+
+let shop: LabShop;
+let hosts: RebootingHosts;
+const allOrders: Order[] = [];
+
+async function underOrders(...command: string[]): Promise<void> {
+  const orders = await shop.withOrders(async (ended) => {
+    console.log(await hosts.skep.output(command));
+    const count = ended.length;
+    await shop.waitUntil("another order", () => ended.slice(count).some(isAcknowledged));
+  });
+  allOrders.push(...orders);
+  const stored = await shop.storedItems();
+  const { acknowledged, failed, worstGapMs } = judgeOrders(orders, stored);
+  console.log(`${acknowledged} orders, ${failed} errors, worst gap ${Math.round(worstGapMs)} ms`);
+  expect(judgeOrders(allOrders, stored)).toMatchObject({ lost: [], doubled: [] });
+}
+
+describeWithLab("the shop", () => {
+  describeIf("with SSH", condaObstacle(RESTIC), () => {
+    const cluster = useOwnLab({ hosts: 6, data: "ext4" });
+
+    beforeAll(async () => {
+      const [{ lab }, { signal }] = [cluster, new AbortController()];
+      await formCluster(lab.hosts.slice(0, 3), 3, {
+        clock: systemClock,
+        signal,
+        timeoutMs: WAIT_TIMEOUT_MS,
+      });
+      shop = await LabShop.prepare(lab, signal);
+      await shop.deploy();
+      hosts = await RebootingHosts.start(lab, OLD);
+    }, LONG.timeout);
+
+    test("loses no order in a reboot of all hosts", LONG, async () => {
+      const { primary } = await shop.waitUntil("all tasks", isWhole);
+      await underOrders("cluster", "reboot");
+      expect([hosts.reboots.toSorted(), hosts.reboots.at(-1)]).toEqual([OLD, primary]);
+    });
+
+    test.each(OLD)("loses no order when %s is replaced", LONG, async (old) => {
+      const [{ lab }, index] = [cluster, OLD.indexOf(old)];
+      const token = await shop.skep("swarm", "join-token", "--quiet", "manager");
+      shop.manager = NEW[index]!;
+      await shop.skep("swarm", "join", "--token", token, `${lab.host(old).address}:2377`);
+      await hosts.allowLogins(shop.manager);
+      await eventuallyPasses(async () => {
+        expect((await shop.skep("swarm", "raft")).match(/Follower/g)).toHaveLength(3);
+      });
+      await hosts.useContext([...OLD, ...NEW].slice(index, index + 4));
+      await underOrders("cluster", "remove", old);
+      await lab.off(old);
+      await shop.waitUntil("all tasks", isWhole);
+    });
+
+    // Each wait of the trial has its own limit.
+    test("passes the trial on its new hosts", { timeout: 0 }, async () => {
+      await runTrial(cluster.lab, { stack: "shop", faults: FAULTS.length, hosts: NEW });
+      expect(judgeOrders(allOrders, await shop.storedItems()).lost).toEqual([]);
+    });
+  });
+});
