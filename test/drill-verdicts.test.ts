@@ -1,14 +1,15 @@
 // The verdicts of `skep drill`, against the real API.
 import { once } from "node:events";
 import { createServer } from "node:http";
+
+import { afterEach, beforeEach, expect, test } from "vitest";
+
 import { planRouter } from "../manager/routes/router-service.js";
 import { HOUR_MS } from "../shared/core/time.js";
 import type { Loss, StackSurvey } from "../shared/docker-api/drill.js";
 import { MIN_AVAILABLE_LABEL } from "../shared/model/availability.js";
 import type { ServiceId } from "../shared/model/ids.js";
 import { STACK_LABEL } from "../shared/model/stack.js";
-import { afterEach, beforeEach, expect, test } from "vitest";
-
 import { container, DrillFixture, HOSTS, mounting } from "./setup/drill-fixture.js";
 import { runSkep } from "./setup/run-skep.js";
 
@@ -56,6 +57,14 @@ const NEEDS_TWO = { [MIN_AVAILABLE_LABEL]: "2" };
 const SHOP = { [STACK_LABEL]: "shop" };
 const SURVIVES = /^If \w+ is lost: survives/;
 const RETURNS = /web returns after about 7 s: .*3 s to notice, 4 s to start/;
+
+test.each([
+  [{}, /db is unchecked: [^]*skep\.volumes\.replicated=true/],
+  [{ "skep.volumes.replicated": "true" }, SURVIVES],
+])("volumes survive by a minimum only if declared replicated: %j", async (labels, text) => {
+  await cluster.runMembers({ ...NEEDS_TWO, ...labels });
+  expect(await drill("a1")).toMatchObject(answer(0, text));
+});
 
 test("members survive by their minimum, and the change of the primary is named", async () => {
   await cluster.runMembers(NEEDS_TWO, { Labels: { "skep.primary.port": "8008" } });

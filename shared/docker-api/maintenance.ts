@@ -56,7 +56,7 @@ export interface PlannedMove {
   readonly To: string;
 }
 
-/** The volume of a replica whose service keeps its minimum without it. */
+/** A volume that is declared replicated, and whose service keeps its minimum without it. */
 export interface MemberVolume {
   readonly Key: string;
   readonly ServiceIDs: readonly string[];

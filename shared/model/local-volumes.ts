@@ -30,6 +30,11 @@ export function volumesStay(labels: Labels | undefined): boolean {
   return readSetting(VOLUMES.rows.stay, labels) === true;
 }
 
+/** @param labels of the service */
+export function volumesAreReplicated(labels: Labels | undefined): boolean {
+  return readSetting(VOLUMES.rows.replicated, labels) === true;
+}
+
 /** Whether the service's only task stays with its volumes. Otherwise each host has its own volume. */
 export function hasOneCopy({ frame }: Service): boolean {
   const { Replicated: replicated, ReplicatedJob: job } = frame.Mode ?? {};

@@ -10,6 +10,7 @@ x-member: &member
   x-min-available: 2
   deploy:
     replicas: 3 # the scripts in bin/ count on exactly three
+    labels: { skep.volumes.replicated: "true" } # the others fill a member that starts empty
     placement: { max_replicas_per_node: 1 }
     update_config: { order: stop-first }
 

@@ -20,7 +20,11 @@ describeIf("the dashboard", chromiumObstacle(), () => {
     await using api = cluster.api;
     cluster.agent = ({ url = "" }, response) =>
       response.writeHead(url.includes("image=") ? 200 : 503).end();
-    await cluster.runMembers({ [STACK_LABEL]: "shop", [MIN_AVAILABLE_LABEL]: "2" });
+    await cluster.runMembers({
+      [STACK_LABEL]: "shop",
+      [MIN_AVAILABLE_LABEL]: "2",
+      "skep.volumes.replicated": "true",
+    });
     await cluster.setVolumes("b1", { data: "db.3", posts: "blog_db.1" });
     await cluster.run("blog_db", ["b1"], mounting("volume", "posts"), { [STACK_LABEL]: "blog" });
     await cluster.run("blog_web", HOSTS, mounting("bind", "/srv/uploads"), {

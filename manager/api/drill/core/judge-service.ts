@@ -1,6 +1,6 @@
 /** What a loss means for one service. A service that simply goes on has no finding. */
 import type { LostTask } from "../../../../shared/docker-api/drill.js";
-import { writableVolumes } from "../../../../shared/model/local-volumes.js";
+import { volumesAreReplicated, writableVolumes } from "../../../../shared/model/local-volumes.js";
 import { hasPrimaryCheck } from "../../../../shared/model/primary.js";
 import { isScheduled } from "../../../../shared/model/schedule.js";
 import { isGlobal } from "../../../../shared/model/service.js";
@@ -14,6 +14,7 @@ import {
 } from "../../../../shared/model/verdict.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import { recoveryOf } from "../../../volume-operations/core/recovery.js";
+import { replicatedKey } from "../../../volumes/core/distributed.js";
 import { judgeImage } from "./judge-images.js";
 import { judgeFolders, judgeShares } from "./judge-mounts.js";
 import { judgeReturn } from "./judge-return.js";
@@ -73,6 +74,13 @@ function judgeRemainder(
   }
   const change = former ? `; the primary ${former} is lost, and clients wait for the next` : "";
   if (minimum > 0) {
+    const own = writableVolumes(template).filter((name) => !replicatedKey(service, name));
+    if (own.length > 0 && primary === undefined && !volumesAreReplicated(service.frame.Labels))
+      return unchecked(
+        "volume",
+        `${keeps}, but nothing says that they have the data of the lost volume ${someOf(own)}`,
+        "if its tasks replicate their data, give it the label skep.volumes.replicated=true (docs/availability.md); otherwise see docs/uploads.md",
+      );
     const Reason = `${keeps}, and needs ${minimum}${change}`;
     return { Verdict: "survives", Cause: former ? "primary" : "minimum", Reason };
   }

@@ -7,7 +7,7 @@ import type {
 import { ClusterError } from "../../../../shared/errors/cluster-error.js";
 import { isAvailable, minAvailable } from "../../../../shared/model/availability.js";
 import type { TaskId } from "../../../../shared/model/ids.js";
-import { hasOneCopy } from "../../../../shared/model/local-volumes.js";
+import { hasOneCopy, volumesAreReplicated } from "../../../../shared/model/local-volumes.js";
 import {
   isDown,
   type Node,
@@ -73,22 +73,22 @@ export function drainedVolumes(
   return result;
 }
 
-/** A minimum, like a policy for replicated data, says that the other replicas can serve without this one's data. */
+/** A minimum alone does not say that the other replicas have this one's data: each may hold a part. */
 function survivesOn(
   view: StoreView,
   { frame, id }: Service,
   group: readonly Volume[],
   nodes: readonly Node[],
 ): boolean {
-  const isReplicated = group.every(({ memberOf }) => memberOf !== undefined);
-  const needed = Math.max(minAvailable(frame), isReplicated ? 1 : 0);
+  const isReplicated =
+    volumesAreReplicated(frame.Labels) || group.every(({ memberOf }) => memberOf !== undefined);
   const ready = view.tasksOfService(id).filter((task) =>
     isAvailable(
       task,
       nodes.find((node) => node.id === task.nodeId),
     ),
   );
-  return needed > 0 && new Set(ready.map(slotKey)).size >= needed;
+  return isReplicated && new Set(ready.map(slotKey)).size >= Math.max(1, minAvailable(frame));
 }
 
 /** @returns the node, or why there is none */

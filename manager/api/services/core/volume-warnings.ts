@@ -9,6 +9,7 @@ import {
   hasOneCopy,
   localVolumes,
   VOLUMES_STAY_LABEL,
+  volumesAreReplicated,
   writableVolumes,
 } from "../../../../shared/model/local-volumes.js";
 import type { Node } from "../../../../shared/model/node.js";
@@ -61,6 +62,7 @@ function replicaWarnings(view: StoreView, service: Service, template: TaskSpec):
   );
   if (names.length === 0 || (Mode?.Replicated?.Replicas ?? 0) <= 1) return [];
   const isMeant =
+    volumesAreReplicated(Labels) ||
     Labels?.[VOLUMES_STAY_LABEL] !== undefined ||
     [Hostname, ...Env].some((text) => text.includes(".Task.Slot"));
   if (isMeant || possibleNodes(view, service).length <= 1) return [];

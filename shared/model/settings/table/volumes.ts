@@ -25,6 +25,12 @@ export const VOLUMES = group(
       default: "true",
       role: "operator",
     },
+    replicated: {
+      summary: "A task that starts with empty volumes gets their data from the other tasks",
+      syntax: TRUE_OR_FALSE,
+      default: "false",
+      role: "operator",
+    },
   },
 );
 
