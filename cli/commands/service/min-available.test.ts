@@ -84,3 +84,28 @@ test("a second drain waits, and its override ends with it", async () => {
   expect(await run("node rm --force n2")).toContain(REASON);
   expect(await run("node rm --force --ignore-min-available n2")).toBe("n2\n");
 });
+
+test("an application is deployed and rolled back while its database lacks a spare member", async () => {
+  const deploy = (image: string, replicas = 3) =>
+    swarm.deploy(
+      `volumes: { data: {} }
+services:
+  db: { image: v1, volumes: [data:/data], x-min-available: 2, deploy: { replicas: ${replicas}, placement: { max_replicas_per_node: 1 } } }
+  web: { image: ${image}, depends_on: { db: { condition: service_healthy } } }`,
+      "--detach=false --timeout 8s",
+    );
+  await swarm.report("n1", { Volumes: { shop_data: "shop_db.1" } });
+  await deploy("v1");
+  await swarm.report("n1", {}, "down");
+  await swarm.clock.advance(20_000);
+  expect(await deploy("v2")).toMatchObject({
+    status: 0,
+    stdout: expect.stringMatching(/db: 2 out of 3 tasks: .*shop_data.*keeps its minimum/),
+  });
+  await swarm.report("n1", {}, "ready");
+  await run("node drain n1");
+  expect(await swarm.skep("rollback -p shop")).toMatchObject({ status: 0 });
+  expect((await deploy("v2", 4)).stderr).toContain("2 out of 4 tasks");
+  await swarm.report("n2", {}, "down");
+  expect((await deploy("v2", 4)).stderr).toContain("1 out of 4 tasks");
+});

@@ -17,12 +17,15 @@ import {
 import { countTasks, type Observation } from "../../output/progress/core/count-tasks.js";
 import type { ProgressRow } from "../../output/progress/core/rows.js";
 import type { Condition, Dependency, Dependent } from "./dependencies.js";
+import { withoutSpareTasks } from "./spare-tasks.js";
 
 export type ServiceState =
   | { readonly kind: "waiting" }
   | {
       readonly kind: "deployed";
       readonly convergence: Convergence;
+      /** The service still has this version if the deployment has left it alone. */
+      readonly formerVersion: number | undefined;
       readonly met: readonly Condition[];
       /** `1 out of 2 tasks`, and why not all. */
       readonly progress: string;
@@ -64,6 +67,7 @@ export function justDeployed(
   return {
     kind: "deployed",
     convergence: startConvergence("forward", before),
+    formerVersion: before?.Version.Index,
     met: [],
     progress: "deployed",
     runningMax: 0,
@@ -89,8 +93,10 @@ export function observed(
   const scheduled = describeSchedule(observation.service);
   if (scheduled !== undefined)
     return { kind: "converged", met: ALL_CONDITIONS, progress: scheduled, runningMax: 0 };
-  const { verdict, next } = checkConvergence(observation, state.convergence, nowMs);
-  const met = metConditions(observation);
+  const isUnchanged = observation.service.Version.Index === state.formerVersion;
+  const reduced = isUnchanged ? withoutSpareTasks(observation) : undefined;
+  const { verdict, next } = checkConvergence(reduced ?? observation, state.convergence, nowMs);
+  const met = metConditions(reduced ?? observation);
   const progress = progressText(observation);
   const runningMax = Math.max(state.runningMax, observation.tasks.filter(isRunning).length);
   if (verdict.kind !== "failed" && hasFinalResult(observation, "complete"))
@@ -109,20 +115,19 @@ export function observed(
     case "converged":
       return {
         kind: "converged",
-        progress: `${progress}, ${describeHold(observation.service) ?? "stable"}`,
+        progress: `${progress}, ${describeHold(observation.service) ?? (reduced ? "but it keeps its minimum" : "stable")}`,
         runningMax,
         met: observation.tasks.length === 0 ? ALL_CONDITIONS : met,
       };
     case "waiting":
       return {
-        kind: "deployed",
+        ...state,
         convergence: next,
         met,
         progress,
         runningMax,
         lastError,
         isRepeating,
-        isLongRunning: state.isLongRunning,
         ...countCrashes(observation, repeated, state.earlierFailures),
       };
   }
