@@ -32,3 +32,20 @@ test("a manager of an earlier release prevents a minimum", async () => {
   );
   await world.stop();
 });
+
+test.each([[[2]], [[2, 3]]])(
+  "a lost member does not take the turn of the broken members %j",
+  async (broken) => {
+    const world = await World.start("lost and broken");
+    const create =
+      "create db replicas=3 image=v1 min-available=2 max-per-node=1 order=stop-first parallelism=1 ready=80";
+    const faults = ["down n1", ...broken.map((slot) => `close-port db.${slot}`), "wait 60s"];
+    for (const line of ["nodes 3", create, "wait 1s", ...faults, "update db image=v2", "wait 60s"])
+      await runCommand(world, line);
+    const serving = world.view
+      .tasks()
+      .filter((task) => task.desired === "running" && isReady(task));
+    expect(serving.map(({ nodeId }) => nodeId).sort()).toEqual(["n2", "n3"]);
+    await world.stop();
+  },
+);

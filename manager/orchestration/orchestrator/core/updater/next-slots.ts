@@ -1,6 +1,7 @@
 /** Chooses the slots that an update replaces next: first those that are not ready, and last the primary. */
-import { isReady } from "../../../../../shared/model/task.js";
+import { isPlaced, isReady } from "../../../../../shared/model/task.js";
 import type { Availability } from "../availability.js";
+import { isOnDownNode } from "../node-eligibility.js";
 import type { ServiceContext } from "../service-context.js";
 import { compareSlots, type Slot } from "../slot.js";
 import { isStopped } from "../stop-slot.js";
@@ -45,7 +46,9 @@ export function nextSlots(
   const { availability } = context;
   if (availability === undefined) return { slots: candidates.slice(0, room) };
 
-  const broken = candidates.filter((slot) => !serves(slot, availability));
+  const broken = candidates
+    .filter((slot) => !serves(slot, availability))
+    .sort((a, b) => Number(lacksNode(a, context)) - Number(lacksNode(b, context)));
   const ordered = [...broken, ...candidates.filter((slot) => serves(slot, availability))];
   const spare = availability.ready - availability.minimum;
   const { revision } = context.service;
@@ -78,6 +81,11 @@ export function nextSlots(
 function serves({ active }: Slot, availability: Availability): boolean {
   const newest = active.at(-1);
   return newest !== undefined && availability.protects(newest);
+}
+
+/** Its new task may wait for ever, and so use up the turn of a member that the update can repair. */
+function lacksNode({ active }: Slot, { view }: ServiceContext): boolean {
+  return active.some((task) => !isPlaced(task) || isOnDownNode(view, task));
 }
 
 /** Slots that are not ready come first: replacing them costs no availability. */
