@@ -182,6 +182,18 @@ describe("replicated data", () => {
     expect([...stored(world), ...listed(world)]).toEqual(["old", KEY]);
   });
 
+  test("has no scheduled backup of new members whose volumes are not reported yet", async () => {
+    const world = await withBackup(HOURLY);
+    const disks = world.ports.disks.splice(0);
+    world.ports.onChange();
+    await world.pass(3_900);
+    expect(stored(world)).toEqual(["old"]);
+    world.ports.disks = disks;
+    world.ports.onChange();
+    await world.pass(3_600);
+    expect(stored(world)[0]).toBe("new");
+  });
+
   test("keeps its lineage while its members are replaced one by one", async () => {
     const world = await withBackup(HOURLY);
     for (const node of [N1, N2]) await emptyDisks(world, node);

@@ -1,4 +1,5 @@
 /** Backs up replicated or shared data once, whichever task or node reads it. */
+import { MINUTE_MS } from "../../../../shared/core/time.js";
 import { isDown } from "../../../../shared/model/node.js";
 import type { LiveData, Upload } from "../../../backups/core/transfers.js";
 import { mountOf } from "../../../volumes/core/distributed.js";
@@ -6,9 +7,11 @@ import { newMomentMs, rejectIncomplete } from "../back-up.js";
 import { end } from "../ending.js";
 import { listRepository } from "../listing.js";
 import { claimPruning, prune, pruningProblem } from "../retention.js";
-import { change, changeOnce, fail, perform, type Step } from "../step.js";
+import { change, changeOnce, fail, perform, type Step, waitUpTo } from "../step.js";
 import { type Attempt, orElsewhere, stepName } from "./attempt.js";
-import { contentDoubt, lastBackup, presentContent } from "./content.js";
+import { awaitsHolders, contentDoubt, lastBackup, presentContent } from "./content.js";
+
+const REPORT_LIMIT_MS = 2 * MINUTE_MS;
 
 export function planDistributedBackup(attempt: Attempt): Step {
   const { data, operation } = attempt;
@@ -69,6 +72,7 @@ function acceptContent(attempt: Attempt): Step | undefined {
     : orElsewhere(attempt, () => listRepository(attempt, stepName(attempt, "list")));
   return (
     listing ??
+    untilHoldersKnown(attempt) ??
     changeOnce(attempt, name, () => {
       const doubt = contentDoubt(view, data);
       if (doubt !== undefined && operation.by !== "user") fail(doubt);
@@ -77,6 +81,13 @@ function acceptContent(attempt: Attempt): Step | undefined {
       return { volumes: [{ ...data.volume, content: { ...content, lineage } }] };
     })
   );
+}
+
+function untilHoldersKnown(attempt: Attempt): Step | undefined {
+  const { data, operation, view } = attempt;
+  if (operation.by === "user" || !awaitsHolders(view, data)) return undefined;
+  const lack = "no ready member is known to have the data of the last backup";
+  return waitUpTo(attempt, "holders", REPORT_LIMIT_MS, `waiting: ${lack}`) ?? fail(lack);
 }
 
 function finish(attempt: Attempt, pruning: readonly string[]): Step {

@@ -57,6 +57,12 @@ export function contentDoubt(view: StoreView, data: DistributedData): string | u
   return `it may have started empty since its last backup: ${choice}`;
 }
 
+/** Whether `contentDoubt` cannot tell yet: a member can be ready before its node has reported its volume. */
+export function awaitsHolders(view: StoreView, data: DistributedData): boolean {
+  if (!lastBackup(data) || data.volume.content?.holders.length === 0) return false;
+  return presentHolders(view, data).length === 0;
+}
+
 export function lastBackup({ volume }: DistributedData): Snapshot | undefined {
   return volume.backups.snapshots.find((one) => !isKeptBackup(one));
 }
