@@ -32,7 +32,7 @@ export function beginOperation(tx: Transaction, request: OperationRequest, rando
   const { joins, warnings, ...scope } = previewOperation(view, request);
   const named = [...new Set([...(joins?.named ?? []), ...request.volumes])];
   const operation = joins
-    ? { ...joins, named }
+    ? { ...joins, named, ...(request.ignoresMinimum && { ignoresMinimum: true }) }
     : newOperation(
         { atMs, view, newId: () => newId(random) },
         { ...request, ...scope, by: "user", named },

@@ -32,6 +32,11 @@ test.each(["run", "restore"])("%s of two members is one operation", async (verb)
   });
 });
 
+test("run can ignore the minimum of ready tasks", async () => {
+  await world.skep("backup run -d --ignore-min-available data");
+  expect(world.operations).toMatchObject([{ ignoresMinimum: true }]);
+});
+
 test("run covers the volumes of all replicas, and goes on after a failure", async () => {
   await world.addCopy("data@db.2", "replica2", "host2");
   const { status, stderr, stdout } = await world.skep("backup run -d other data");

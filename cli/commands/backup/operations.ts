@@ -12,6 +12,7 @@ import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
+import { IGNORE_MINIMUM_FLAG } from "../../flags/min-available.js";
 import { toggle } from "../../flags/numbers.js";
 import { isoTime } from "../../flags/unix-time.js";
 import { isUnknownRoute } from "../../optional-answer.js";
@@ -34,7 +35,7 @@ export const runCommand = defineCommand({
   synopsis: "[OPTIONS] [VOLUME...]",
   arguments: ANY_ARGUMENTS,
   completion: namesOf("backup"),
-  flags: DETACH_FLAG,
+  flags: { ...DETACH_FLAG, ...IGNORE_MINIMUM_FLAG },
   async run(context, { args, flags }) {
     const { Volumes } = await listBackups(context.client);
     const all = [
@@ -52,7 +53,7 @@ export const runCommand = defineCommand({
       async ([id, ...others]) => {
         const begun = await context.client.request("POST /skep/v1/backups/:id/run", {
           id,
-          query: { with: others },
+          query: { with: others, ignoreMinAvailable: flags["ignore-min-available"] },
         });
         await report(context, id, begun, flags);
         return begun;

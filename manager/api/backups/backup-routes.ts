@@ -79,7 +79,7 @@ export function serveBackups(app: FastifyInstance, context: ApiContext): void {
   });
 }
 
-/** `?with=VOLUME…&node=NODE&snapshot=ID&until=TIME&discard-current=1` */
+/** `?with=VOLUME…&node=NODE&snapshot=ID&until=TIME&discard-current=1&ignoreMinAvailable=1` */
 function readRequest(
   request: RequestWithId,
   view: StoreView,
@@ -91,6 +91,7 @@ function readRequest(
     return {
       operation,
       volumes,
+      ...(queryFlag(request, "ignoreMinAvailable") && { ignoresMinimum: true }),
       ...(clientOf(request).role !== "admin" && { isByOperator: true }),
     };
   const [reference, snapshotId, until] = ["node", "snapshot", "until"].map((name) =>
