@@ -202,3 +202,38 @@ test("a deployment, and what depends on the service, waits for the primary", asy
   await happen("1:primary");
   expect((await deploy()).status).toBe(0);
 });
+
+const updateOfDb = () => swarm.api.store.committed.serviceByName("db")!.update;
+
+async function updateToStandbys(flags: string): Promise<void> {
+  await createDb();
+  await swarm.skep(`service update --detach --primary-cmd other ${flags} db`);
+  await pass(30_000);
+  await happen("1:standby 2:standby 3:standby");
+  await pass(60_000);
+  expect(updateOfDb()?.state).toBe("updating");
+}
+
+test("an update completes as soon as there is a primary", async () => {
+  await updateToStandbys("--update-monitor 40s");
+  await happen("2:primary");
+  await pass(1_000);
+  expect(updateOfDb()?.state).toBe("completed");
+});
+
+test.each([
+  ["pause", "paused"],
+  ["continue", "paused"],
+  ["rollback", "rolled back"],
+])("an update that leaves no primary fails (%s)", async (action, result) => {
+  await updateToStandbys(`--update-monitor 40s --update-failure-action ${action}`);
+  await pass(180_000);
+  expect(updateOfDb()?.message).toBe(`update ${result} because no task is the primary: no`);
+});
+
+test.each(["db", "--to 1 db"])("rollback %s does not take another service's name", async (args) => {
+  await createDb(`${CHECK} --primary-alias rw`);
+  await swarm.skep("service update --detach --primary-alias main db");
+  await swarm.skep(`${CREATE} --name rw v1`);
+  expect((await swarm.skep(`service rollback --detach ${args}`)).stderr).toContain("also to rw");
+});

@@ -90,7 +90,10 @@ export function readServiceUpdate(
   if (rollback) {
     return {
       changeOf: withOverride(request, (view, atMs) =>
-        planServiceRollback(view, findService(view, id), { expectedVersion, atMs, by }),
+        checkedRollback(
+          view,
+          planServiceRollback(view, findService(view, id), { expectedVersion, atMs, by }),
+        ),
       ),
       credentialChanges: (view) =>
         planServiceCredential(view, findService(view, id).id, "previous"),
@@ -201,8 +204,20 @@ export function readServiceRollback(request: RequestWithId): ServiceRequest["cha
   const by = userAgentOf(request);
   return withOverride(request, (view, atMs) => {
     const service = findService(view, pathId(request));
-    return planRollbackToRevision(view, service, Number(to), { expectedVersion, atMs, by });
+    return checkedRollback(
+      view,
+      planRollbackToRevision(view, service, Number(to), { expectedVersion, atMs, by }),
+    );
   });
+}
+
+/** Another service may have taken a name of the earlier spec since. @throws InvalidArgumentError */
+function checkedRollback(view: StoreView, change: Change): Change {
+  if (change.kind !== "update-service") return change;
+  const { frame, newRevision, revision, serviceId } = change;
+  const { template = {} } = newRevision ?? view.revision(serviceId, revision) ?? {};
+  checkPrimaryAliases(view, serviceId, { frame, template });
+  return change;
 }
 
 function withOverride(

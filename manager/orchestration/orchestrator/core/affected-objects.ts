@@ -90,6 +90,7 @@ function affectedByTask(
 }
 
 function changesReadiness(before: Task, after: Task): boolean {
+  if (before.status.role?.claim !== after.status.role?.claim) return true;
   return isReady(before) !== isReady(after) || after.status.notReady?.isOverdue === true;
 }
 

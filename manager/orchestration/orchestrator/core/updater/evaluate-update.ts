@@ -5,6 +5,7 @@
 import { keepsMessage } from "../../../../../shared/model/rollback.js";
 import type { Service, UpdateProgress } from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
+import type { MissingPrimary } from "./missing-primary.js";
 import type { SlotProgress } from "./slot-progress.js";
 import {
   isRollback,
@@ -25,12 +26,14 @@ export type UpdateDecision =
 /**
  * @param findObstacle why the previous spec cannot be restored; called before a rollback. Undefined
  * if it can.
+ * @param findMissingPrimary called before the completion
  */
 export function evaluateUpdate(
   service: Service,
   progress: readonly SlotProgress[],
   rules: UpdateSettings,
   findObstacle: () => string | undefined,
+  findMissingPrimary?: () => MissingPrimary | undefined,
 ): UpdateDecision {
   const { update } = service;
   if (isUpdatePaused(update)) return { kind: "none" };
@@ -38,9 +41,27 @@ export function evaluateUpdate(
     return progress.some(({ kind }) => kind === "outdated") ? { kind: "start" } : { kind: "none" };
   }
   const failedTask = excessFailure(progress, rules);
-  if (failedTask !== undefined) return afterFailure(failedTask, service, rules, findObstacle);
+  if (failedTask !== undefined)
+    return afterFailure(failureOf(failedTask), service, rules, findObstacle);
   // Only a user ends a hold at canaries that run.
-  return update.canaryFrom === undefined ? completion(progress, rules) : { kind: "continue" };
+  if (update.canaryFrom !== undefined) return { kind: "continue" };
+  const decision = completion(progress, rules);
+  const missing = decision.kind === "complete" ? findMissingPrimary?.() : undefined;
+  if (missing === undefined) return decision;
+  return missing.dueInMs > 0
+    ? { kind: "continue", wakeInMs: missing.dueInMs }
+    : afterFailure({ reason: missing.reason, cause: "not-ready" }, service, rules, findObstacle);
+}
+
+interface Failure {
+  readonly reason: string;
+  readonly cause?: "not-ready";
+}
+
+function failureOf({ id, status: { error = "not ready", notReady } }: Task): Failure {
+  return notReady
+    ? { reason: `because task ${id} is ${error}`, cause: "not-ready" }
+    : { reason: `due to failure or early termination of task ${id}` };
 }
 
 /** The latest failure, if failures exceed the allowed ratio. */
@@ -58,16 +79,12 @@ function excessFailure(progress: readonly SlotProgress[], rules: UpdateSettings)
 
 /** A failed rollback is not rolled back again. Without a previous spec the update is paused. */
 function afterFailure(
-  task: Task,
+  { cause, reason }: Failure,
   { update, previous }: Service,
   rules: UpdateSettings,
   findObstacle: () => string | undefined,
 ): UpdateDecision {
-  const { error = "not ready", notReady } = task.status;
-  const reason = notReady
-    ? `because task ${task.id} is ${error}`
-    : `due to failure or early termination of task ${task.id}`;
-  if (rules.failureAction === "pause") {
+  if (rules.failureAction !== "rollback") {
     return { kind: "pause", message: `update paused ${reason}` };
   }
   if (isRollback(update)) return { kind: "pause", message: `rollback paused ${reason}` };
@@ -77,7 +94,7 @@ function afterFailure(
     ? {
         kind: "roll-back",
         message: `update rolled back ${reason}`,
-        ...(notReady && { cause: "not-ready" }),
+        ...(cause && { cause }),
       }
     : { kind: "pause", message: `update paused ${reason}; it cannot be rolled back: ${obstacle}` };
 }

@@ -13,6 +13,7 @@ import { isOccupied } from "../repair-slot.js";
 import type { ServiceContext } from "../service-context.js";
 import type { Slot, SlotKey } from "../slot.js";
 import { evaluateUpdate, progressAfter, type UpdateDecision } from "./evaluate-update.js";
+import { missingPrimary } from "./missing-primary.js";
 import { nextSlots, type SlotState } from "./next-slots.js";
 import { firstSeenMs, isOutdated, slotProgress } from "./slot-progress.js";
 import {
@@ -62,8 +63,12 @@ export function planUpdate(
     progress: slotProgress(slot, context, { settledMs, rules }),
   }));
   const progress = states.map((state) => state.progress);
-  const decision = evaluateUpdate(context.service, progress, rules, () =>
-    missingForRollback(context),
+  const decision = evaluateUpdate(
+    context.service,
+    progress,
+    rules,
+    () => missingForRollback(context),
+    () => missingPrimary(context, progress, rules),
   );
   return executeDecision(decision, { states, context, rules, settledTimes });
 }
