@@ -1,5 +1,4 @@
 /** The frame of all pages, and the page for the address. */
-import { Verdicts } from "./parts/verdicts.js";
 import type { VNode } from "preact";
 import { useEffect } from "preact/hooks";
 
@@ -14,6 +13,7 @@ import { TaskPage } from "./pages/task-page.js";
 import { Header } from "./parts/header.js";
 import { ServiceList } from "./parts/service-list.js";
 import { Problem } from "./parts/status.js";
+import { Verdicts } from "./parts/verdicts.js";
 import type { Cluster } from "./state/cluster.js";
 import { useRoute } from "./state/route.js";
 import { useCluster } from "./state/use-cluster.js";

@@ -11,8 +11,8 @@ import { type Certificate, certificateProblems, nodeProblem } from "./core/clust
 import { groupProblems, snapProblems, systemProblems } from "./core/host-facts.js";
 import { nodeOf } from "./core/plan-set-up.js";
 import { type Fleet, get, type Host } from "./fleet.js";
-import { messageOf } from "./progress.js";
 import type { Installer } from "./installer.js";
+import { messageOf } from "./progress.js";
 import {
   canBeProbed,
   findCluster,

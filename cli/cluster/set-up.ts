@@ -27,9 +27,9 @@ import {
   type SetUpStep,
 } from "./core/plan-set-up.js";
 import { type Fleet, get, type Host, refuseFor } from "./fleet.js";
-import { messageOf } from "./progress.js";
 import { GRANT_ACCESS, INSTALL_DOCKER, START_DOCKER } from "./host-scripts.js";
 import type { Installer } from "./installer.js";
+import { messageOf } from "./progress.js";
 import { deleteNode, demoteNode } from "./remove-node.js";
 import {
   canBeProbed,

@@ -9,8 +9,8 @@ import { nodeProblem, serviceProblem } from "./core/cluster-health.js";
 import { systemProblems } from "./core/host-facts.js";
 import { formatProblems, nodeOf } from "./core/plan-set-up.js";
 import { type Fleet, get, type Host, refuseFor } from "./fleet.js";
-import { messageOf } from "./progress.js";
 import type { Installer } from "./installer.js";
+import { messageOf } from "./progress.js";
 import { findCluster, type FoundCluster, nameOf } from "./running-cluster.js";
 import { upgradeState } from "./upgrade-state.js";
 

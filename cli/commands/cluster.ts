@@ -2,11 +2,11 @@
 import { MINUTE_NS, NS_PER_MS } from "../../shared/core/time.js";
 import { checkCluster } from "../cluster/check-cluster.js";
 import { DRAIN_FLAGS, drainOptions } from "../cluster/drain/drain-flags.js";
-import { rebootHosts } from "../cluster/reboot/reboot-hosts.js";
 import { Fleet, type Host, refuseFor } from "../cluster/fleet.js";
-import { messageOf } from "../cluster/progress.js";
 import { Installer } from "../cluster/installer.js";
 import { NODE_CHECKSUM_HELP, NODE_SOURCE_HELP } from "../cluster/package/node-runtime.js";
+import { messageOf } from "../cluster/progress.js";
+import { rebootHosts } from "../cluster/reboot/reboot-hosts.js";
 import { removeHosts } from "../cluster/remove-hosts.js";
 import { setUp } from "../cluster/set-up.js";
 import type { AskPassword } from "../cluster/ssh-host.js";

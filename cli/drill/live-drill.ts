@@ -2,12 +2,6 @@
  * A live drill: checks, asks, has a manager isolate the node, measures, and writes the report. The
  * isolation does not depend on this process.
  */
-import { isScheduled } from "../../shared/model/schedule.js";
-import { isJob } from "../../shared/model/service.js";
-import { failsDrill, findingText, verdictText } from "../../shared/model/verdict.js";
-import { chooseUrls } from "./choose-urls.js";
-import { judgeRun } from "./core/judge-run.js";
-import { block, remedyLines, stackName } from "./verdict-text.js";
 import { accessSync, constants, statSync, writeFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { dirname, resolve } from "node:path";
@@ -18,6 +12,9 @@ import type { IsolationRequest, Verdicts } from "../../shared/docker-api/drill.j
 import type { Node } from "../../shared/docker-api/node-spec.js";
 import { assert } from "../../shared/errors/assert.js";
 import { ISOLATION_DELAY_MS, ISOLATION_TABLE, SSH_PORT } from "../../shared/model/isolation.js";
+import { isScheduled } from "../../shared/model/schedule.js";
+import { isJob } from "../../shared/model/service.js";
+import { failsDrill, findingText, verdictText } from "../../shared/model/verdict.js";
 import { printable } from "../../shared/printable-text.js";
 import { confirm } from "../confirm.js";
 import { type CommandContext, printLine } from "../context.js";
@@ -28,10 +25,13 @@ import { PartialFailureError, UsageError } from "../errors.js";
 import { renderTable } from "../output/table.js";
 import type { Incident } from "../report/core/recording.js";
 import { reportPage } from "../report/core/report.js";
+import { chooseUrls } from "./choose-urls.js";
 import { type DrillRecord, drillTables, probedUrls } from "./core/drill-results.js";
+import { judgeRun } from "./core/judge-run.js";
 import { DrillObserver, type DrillSubject } from "./drill-observer.js";
 import { lossPage } from "./loss-page.js";
 import { earlierRelease, predictLosses } from "./predict-losses.js";
+import { block, remedyLines, stackName } from "./verdict-text.js";
 
 const DEFAULT_DURATION_NS = 30 * SECOND_NS;
 /** A host that has failed several times must stay connected for up to a minute before it is ready. */
@@ -85,7 +85,7 @@ export async function runLiveDrill(
     await confirmDrill(telling, loss.Name, body, probedUrls(probes.urls), flags);
     const date = new Date(clock.wallMs()).toISOString().slice(0, 16).replace("T", " ");
     const subject = { ...probes, client: observing, clock, jobIds, loss, node, nodes };
-    // The audit log shows the node as it is named in the path.
+    // The audit log shows the name from the path.
     const record = await isolate(telling, subject, { id: reference, body });
     const setting = `${loss.Name} was isolated for ${Duration / SECOND_NS} s on ${date} UTC.`;
     const verdicts = report(telling, record, setting, path);
@@ -129,7 +129,7 @@ function report(
   return verdicts;
 }
 
-/** After Ctrl-C it returns what was measured until then. */
+/** After Ctrl-C it returns the measurements until then. */
 async function isolate(
   { interrupted, stdout }: CommandContext,
   subject: Omit<DrillSubject, "print">,

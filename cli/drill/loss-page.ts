@@ -8,10 +8,10 @@ import {
   verdictText,
   worstOf,
 } from "../../shared/model/verdict.js";
-import { renderTable } from "../output/table.js";
-import { block, paragraphs, remedyBlock, stackName } from "./verdict-text.js";
 import { humanDuration } from "../output/human.js";
 import { waitingLines } from "../output/plan-page.js";
+import { renderTable } from "../output/table.js";
+import { block, paragraphs, remedyBlock, stackName } from "./verdict-text.js";
 
 /** `--format json` has all of them. */
 const MOVES_SHOWN = 20;

@@ -1,7 +1,7 @@
 /** Asks a manager what the loss of nodes would do. */
-import { unchecked, verdictsOf } from "../../shared/model/verdict.js";
 import type { Finding, JudgedLoss, Loss } from "../../shared/docker-api/drill.js";
 import type { Query } from "../../shared/docker-api/route-request.js";
+import { unchecked, verdictsOf } from "../../shared/model/verdict.js";
 import type { Client } from "../daemon/client.js";
 import { DaemonResponseError, UsageError } from "../errors.js";
 import { compareNaturally } from "../output/human.js";

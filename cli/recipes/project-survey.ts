@@ -1,4 +1,4 @@
-/** Finds where a recipe goes in a project, and what is in its way. */
+/** Finds where a recipe goes in a project, and which of its names are taken. */
 import { join, resolve } from "node:path";
 
 import type { CommandContext } from "../context.js";

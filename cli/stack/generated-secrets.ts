@@ -1,6 +1,6 @@
 /**
  * Secrets with `x-generate`. A volume may depend on such a value, as a database does on its password, and
- * nobody has a copy of it. So it is created once, and lacks the label by which `stack rm` would find it.
+ * the user has no copy of it. So it is created once, and lacks the label by which `stack rm` would find it.
  */
 import { randomBytes } from "node:crypto";
 

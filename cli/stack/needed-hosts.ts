@@ -1,10 +1,10 @@
 /** Says which hosts a stack cannot do without, from the prediction of a drill. */
-import { someOf, verdictText, worstOf } from "../../shared/model/verdict.js";
 import type { Finding, JudgedLoss, Loss } from "../../shared/docker-api/drill.js";
 import type { RouteList } from "../../shared/docker-api/routes.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { isScheduled } from "../../shared/model/schedule.js";
 import { isJob } from "../../shared/model/service.js";
+import { someOf, verdictText, worstOf } from "../../shared/model/verdict.js";
 import { printable } from "../../shared/printable-text.js";
 import type { Client } from "../daemon/client.js";
 import { predictLosses } from "../drill/predict-losses.js";

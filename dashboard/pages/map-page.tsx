@@ -1,5 +1,4 @@
 /** The first page: every node with its tasks, and the services that need attention. */
-import { Verdicts } from "../parts/verdicts.js";
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 
@@ -10,6 +9,7 @@ import { Routes } from "../parts/route-list.js";
 import { ServiceList } from "../parts/service-list.js";
 import { Status } from "../parts/status.js";
 import { UsagePlots } from "../parts/usage-plots.js";
+import { Verdicts } from "../parts/verdicts.js";
 import { Volumes } from "../parts/volume-list.js";
 import type { ClusterProps } from "../state/cluster.js";
 import { hasEnded, nodeHealth, serviceHealth, taskHealth } from "../state/health.js";

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 
 import type { Driver } from "../docker-api/driver.js";
+import { labelsProblem } from "./settings/check-labels.js";
 import { isSharedMount, sharedLabelProblem } from "./shared-volumes.js";
 
 const BIND = { Options: { type: "none", o: "bind", device: "/mnt/share/a" } };
@@ -18,5 +19,6 @@ test.each<[Driver, string | undefined, boolean | "refused"]>([
 ])("a volume of %j with skep.shared=%s is shared: %s", (DriverConfig, label, expected) => {
   const VolumeOptions = { DriverConfig, Labels: { ...(label && { "skep.shared": label }) } };
   const mount = { Type: "volume", Source: "a", VolumeOptions } as const;
-  expect(sharedLabelProblem(mount) ? "refused" : isSharedMount(mount)).toBe(expected);
+  const problem = sharedLabelProblem(mount) ?? labelsProblem("volume", VolumeOptions.Labels);
+  expect(problem ? "refused" : isSharedMount(mount)).toBe(expected);
 });

@@ -2,7 +2,6 @@
 import type { Mount } from "../docker-api/mount.js";
 import type { TaskSpec } from "../docker-api/task-spec.js";
 import { isLocalVolume } from "./local-volumes.js";
-import { labelsProblem } from "./settings/check-labels.js";
 import { readSetting } from "./settings/setting.js";
 import { SHARED } from "./settings/table/volumes.js";
 
@@ -28,7 +27,7 @@ export function sharedLabelProblem(mount: Mount): string | undefined {
   const { Labels } = mount.VolumeOptions ?? {};
   if (readSetting(SHARED.rows.shared, Labels) === true && !canBeShared(mount))
     return "x-shared (skep.shared) needs a volume of another driver, or one whose option device names a share or a folder";
-  return labelsProblem("volume", Labels);
+  return undefined;
 }
 
 function canBeShared({ Source = "", Type, VolumeOptions }: Mount): boolean {

@@ -40,7 +40,7 @@ export async function eventually<T>(
 }
 
 /** As `eventually`, for an assertion. After the timeout its own error is thrown. */
-export async function eventuallyPasses(assertion: () => Promise<void>): Promise<void> {
+export async function eventuallyPasses(assertion: () => Promise<unknown>): Promise<void> {
   const untilMs = performance.now() + WAIT_TIMEOUT_MS;
   for (;;) {
     const startedMs = performance.now();

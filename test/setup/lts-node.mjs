@@ -10,7 +10,7 @@ const { CI: isCi, PATH: path, SKEP_TEST_SUMMARY: summary } = process.env;
 const reason = condaObstacle(nodeOfLine(major));
 if (reason === undefined) {
   const folder = join(await provideConda(nodeOfLine(major)), "bin");
-  // The `openssl` beside it looks for this file where the packages were before they were moved.
+  // The `openssl` in that folder looks for this file where the packages were before they were moved.
   const settings = join(folder, "..", "ssl", "openssl.cnf");
   const env = { ...process.env, OPENSSL_CONF: settings, PATH: [folder, path].join(delimiter) };
   process.exitCode = spawnSync(join(folder, "node"), args, { env, stdio: "inherit" }).status ?? 1;

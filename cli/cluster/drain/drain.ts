@@ -13,8 +13,8 @@ import type { Node, NodeDrainRequest } from "../../../shared/docker-api/node-spe
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { routerSettings } from "../../../shared/model/settings/table/router.js";
 import { isTerminal, type ObservedState } from "../../../shared/model/task-state.js";
-import { isUnknownRoute, unless } from "../../optional-answer.js";
 import { omitUndefined } from "../../omit-undefined.js";
+import { isUnknownRoute, unless } from "../../optional-answer.js";
 import { missingTasks } from "../core/cluster-health.js";
 import type { Managers } from "../managers.js";
 import type { Progress, Wait } from "../progress.js";

@@ -1,4 +1,4 @@
-/** The verdicts of a live drill: what it has measured, and what it could not. */
+/** The verdicts of a live drill, from its measurements and their gaps. */
 import type { Finding, Loss, Verdicts } from "../../../shared/docker-api/drill.js";
 import {
   type Observation,

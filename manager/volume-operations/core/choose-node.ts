@@ -16,7 +16,7 @@ import {
 } from "../../volumes/core/read-volumes.js";
 import { usersOf } from "../../volumes/core/volume-users.js";
 import { homeOf, reports, requireHome, tasksOfUser, volumeOf } from "./copies.js";
-import { eligibleNodes } from "./distributed/access.js";
+import { eligibleNodes } from "./distributed-access.js";
 import { constraintObstacle, imageObstacle, isBoundFor, roomObstacle } from "./service-fit.js";
 import { fail } from "./step.js";
 

@@ -168,7 +168,7 @@ describeIf("backups of distributed data", condaObstacle(RESTIC), () => {
       for (const host of ["host1", "host2"]) await inMember(host, "echo standby >rows");
       await inMember("host3", "touch slow");
       await client.begin("run", "g_rows");
-      await eventuallyPasses(async () => void (await inMember("host3", "test -e dumping")));
+      await eventuallyPasses(() => inMember("host3", "test -e dumping"));
       await cluster.lab.off("host3");
       const { Message, Result } = await client.result(KEY);
       expect(`${Result}: ${Message}`).toMatch(/^completed: .*host3/);
@@ -181,8 +181,8 @@ describeIf("backups of distributed data", condaObstacle(RESTIC), () => {
       cluster.manager = "host4" as Host;
       await client.skep("swarm", "restore", ...repository());
       for (const host of HOSTS)
-        await eventuallyPasses(async () => void (await client.skep("node", "rm", "--force", host)));
-      await eventuallyPasses(async () => void (await inMember("host4", "touch primary")));
+        await eventuallyPasses(() => client.skep("node", "rm", "--force", host));
+      await eventuallyPasses(() => inMember("host4", "touch primary"));
       await expect
         .poll(async () => (await client.status(KEY)).Problems.join(), SOON)
         .toContain("may have started empty");

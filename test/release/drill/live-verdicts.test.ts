@@ -1,12 +1,12 @@
 // The whole command of a live drill, in real time. The agent only pretends to isolate its host.
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { MIN_AVAILABLE_LABEL } from "../../../shared/model/availability.js";
-import { readFileSync } from "node:fs";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
 
+import { MIN_AVAILABLE_LABEL } from "../../../shared/model/availability.js";
 import { DrillFixture } from "../../setup/drill-fixture.js";
 import { runSkep } from "../../setup/run-skep.js";
 

@@ -2,9 +2,6 @@
  * The prediction of `skep drill` against what the real loops and agents do when the hosts are cut off,
  * in random clusters. The outcome is read from the engines.
  */
-import { MIN_AVAILABLE_LABEL, minAvailable } from "../../../shared/model/availability.js";
-import { isJob, serviceName } from "../../../shared/model/service.js";
-import { worstOf } from "../../../shared/model/verdict.js";
 import { expect, test } from "vitest";
 
 import { predictLosses } from "../../../manager/api/drill/core/predict-loss.js";
@@ -16,9 +13,12 @@ import { taskName } from "../../../manager/orchestration/explain/core/task-name.
 import type { Change } from "../../../manager/store/core/change.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { JudgedLoss, Loss } from "../../../shared/docker-api/drill.js";
+import { MIN_AVAILABLE_LABEL, minAvailable } from "../../../shared/model/availability.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
 import { VOLUMES_STAY_LABEL } from "../../../shared/model/local-volumes.js";
+import { isJob, serviceName } from "../../../shared/model/service.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
+import { worstOf } from "../../../shared/model/verdict.js";
 import { type Random, seededRandom } from "../../../shared/ports/random.js";
 import { byTier } from "../../setup/tier.js";
 import { RaftConsensus } from "../agreement/raft-consensus.js";

@@ -1,6 +1,6 @@
 /** The findings of one loss: those of services, of their dependents, of the managers and of the way in. */
-import { canonicalAddress } from "../../../../shared/model/ip-address.js";
 import type { Finding, Loss, Verdicts } from "../../../../shared/docker-api/drill.js";
+import { canonicalAddress } from "../../../../shared/model/ip-address.js";
 import { isRouter } from "../../../../shared/model/router.js";
 import { isAddressJob } from "../../../../shared/model/schedule.js";
 import { routerSettings } from "../../../../shared/model/settings/table/router.js";

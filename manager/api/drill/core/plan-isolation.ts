@@ -2,7 +2,6 @@
  * Decides whether a node may be isolated. A label of the node has the end of its isolation, so that
  * every leader refuses a second one until then, and nothing must be cleaned up after a crash.
  */
-import { minimumObstacles } from "../../../orchestration/orchestrator/core/availability.js";
 import { MINUTE_MS, NS_PER_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import type { IsolationRequest } from "../../../../shared/docker-api/drill.js";
 import type { RaftMemberReport } from "../../../../shared/docker-api/raft-report.js";
@@ -12,6 +11,7 @@ import {
 } from "../../../../shared/errors/cluster-error.js";
 import { ISOLATION_DELAY_MS, ISOLATION_MS } from "../../../../shared/model/isolation.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { minimumObstacles } from "../../../orchestration/orchestrator/core/availability.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { currentCopy } from "../../../volumes/core/current-copy.js";

@@ -1,9 +1,4 @@
 /** What the loss of a node or a zone would do to tasks, volumes, routes and the quorum. */
-import { minAvailable } from "../../../../shared/model/availability.js";
-import { failsDrill } from "../../../../shared/model/verdict.js";
-import { judgeLoss } from "./judge-loss.js";
-import type { Scene } from "./scene.js";
-import { gatherFacts, isDrilled, type ServiceFacts, stacksOf } from "./service-facts.js";
 import type {
   JudgedLoss,
   Loss,
@@ -15,6 +10,7 @@ import type {
 import type { RaftMemberReport } from "../../../../shared/docker-api/raft-report.js";
 import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
+import { minAvailable } from "../../../../shared/model/availability.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { quorumOf } from "../../../../shared/model/quorum.js";
@@ -22,6 +18,7 @@ import { routeUrl } from "../../../../shared/model/route.js";
 import { isGlobal, serviceName } from "../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import { failsDrill } from "../../../../shared/model/verdict.js";
 import { markDown, replaceLostTasks } from "../../../orchestration/explain/core/dry-run-loss.js";
 import { SimulatedState } from "../../../orchestration/explain/core/simulated-state.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
@@ -38,8 +35,11 @@ import type { StoreView } from "../../../store/core/view.js";
 import { findNode } from "../../core/find-object.js";
 import { showWaiting } from "../../explain/core/show-steps.js";
 import { listVolumes } from "../../volumes/core/list-volumes.js";
+import { judgeLoss } from "./judge-loss.js";
 import { lostAddresses } from "./lost-addresses.js";
 import { lostVolume, predictRecovery } from "./lost-volumes.js";
+import type { Scene } from "./scene.js";
+import { gatherFacts, isDrilled, type ServiceFacts, stacksOf } from "./service-facts.js";
 
 export interface DrillRequest {
   /** Each of these is lost alone. Without them and without a label, each node is. */

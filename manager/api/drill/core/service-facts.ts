@@ -1,5 +1,4 @@
 /** What a drill needs to know of each service before any loss. */
-import { slotKey } from "../../../orchestration/orchestrator/core/slot.js";
 import type { Release } from "../../../../shared/docker-api/release.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { isAvailable, minAvailable } from "../../../../shared/model/availability.js";
@@ -12,6 +11,7 @@ import { isRouter } from "../../../../shared/model/router.js";
 import { isScheduled } from "../../../../shared/model/schedule.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
+import { slotKey } from "../../../orchestration/orchestrator/core/slot.js";
 import { hasCompleted, presentLifetime } from "../../../releases/core/migrations.js";
 import { allReleases } from "../../../releases/core/read-releases.js";
 import { stackOf } from "../../../routes/core/claimed-routes.js";

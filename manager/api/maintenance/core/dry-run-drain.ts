@@ -3,9 +3,9 @@
  * ready. A slot that is not ready now stays so, because nothing says that it would recover.
  */
 import type { DrainPlanRequest } from "../../../../shared/docker-api/maintenance.js";
+import { mayBeAvailable } from "../../../../shared/model/availability.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import type { Node } from "../../../../shared/model/node.js";
-import { mayBeAvailable } from "../../../../shared/model/availability.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import { simulateReports } from "../../../orchestration/explain/core/simulate-agents.js";

@@ -28,7 +28,9 @@ export function checkContainer(container: ContainerSpec): void {
   checkEnvironment(container.Env ?? []);
   const problem =
     labelsProblem("container", container.Labels) ??
-    container.Mounts?.map(sharedLabelProblem).find(Boolean);
+    container.Mounts?.map(
+      (mount) => sharedLabelProblem(mount) ?? labelsProblem("volume", mount.VolumeOptions?.Labels),
+    ).find(Boolean);
   if (problem !== undefined) throw new InvalidArgumentError(problem);
   const { selinux = [], tmpfs = [] } = containerOptions(container);
   checkRelabelled(container.Mounts ?? [], selinux);

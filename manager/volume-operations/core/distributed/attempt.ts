@@ -12,7 +12,6 @@ import {
 } from "../../../volumes/core/read-volumes.js";
 import { firstKey, resticObstacle } from "../choose-node.js";
 import { untilConnected } from "../copies.js";
-import { change, fail, type Run, type Situation, type Step, waitUpTo } from "../step.js";
 import {
   type Access,
   checkTasksUseShare,
@@ -20,7 +19,8 @@ import {
   eligibleNodes,
   readyMembers,
   writingMembers,
-} from "./access.js";
+} from "../distributed-access.js";
+import { change, fail, type Run, type Situation, type Step, waitUpTo } from "../step.js";
 
 /** Each can take as long as a whole dump, and the cause may be the same everywhere. */
 const FAILURES_MAX = 3;

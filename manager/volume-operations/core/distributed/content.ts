@@ -12,8 +12,8 @@ import {
   findDistributed,
   namesakesOf,
 } from "../../../volumes/core/read-volumes.js";
+import { eligibleNodes, readyMembers } from "../distributed-access.js";
 import { change, type Situation, type Step } from "../step.js";
-import { eligibleNodes, readyMembers } from "./access.js";
 
 /** One that survives is enough, and a share can have thousands of nodes. */
 const HOLDERS_MAX = 32;

@@ -1,20 +1,20 @@
 /** The tasks and the nodes through which an operation reaches replicated or shared data. */
-import { isAvailable } from "../../../../shared/model/availability.js";
-import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
+import { isAvailable } from "../../../shared/model/availability.js";
+import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import {
   isUnconfirmed,
   type Node,
   nodeAvailability,
   nodeHostname,
-} from "../../../../shared/model/node.js";
-import { hasPrimaryCheck, primaryOf } from "../../../../shared/model/primary.js";
-import { serviceName } from "../../../../shared/model/service.js";
-import type { Task } from "../../../../shared/model/task.js";
-import type { StoreView } from "../../../store/core/view.js";
-import { mountOf, tasksOnShare } from "../../../volumes/core/distributed.js";
-import type { DistributedData } from "../../../volumes/core/read-volumes.js";
-import { reportOf } from "../../../volumes/core/reports.js";
-import { fail } from "../step.js";
+} from "../../../shared/model/node.js";
+import { hasPrimaryCheck, primaryOf } from "../../../shared/model/primary.js";
+import { serviceName } from "../../../shared/model/service.js";
+import type { Task } from "../../../shared/model/task.js";
+import type { StoreView } from "../../store/core/view.js";
+import { mountOf, tasksOnShare } from "../../volumes/core/distributed.js";
+import type { DistributedData } from "../../volumes/core/read-volumes.js";
+import { reportOf } from "../../volumes/core/reports.js";
+import { fail } from "./step.js";
 
 export interface Access {
   /** Where restic runs. */
