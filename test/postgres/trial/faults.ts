@@ -28,9 +28,10 @@ export interface Fault {
   readonly name: string;
   /**
    * `host`: the other two are whole, so their writers must resume while it lasts. `link`: no host is
-   * clearly at fault, so some writers may have to wait for the repair.
+   * clearly at fault, so some writers may have to wait for the repair. `verdict`: no member is
+   * harmed, so the writers of the other two must resume even during an update.
    */
-  readonly breaks: "host" | "link" | "all";
+  readonly breaks: "verdict" | "host" | "link" | "all";
   inject(scene: Scene): Promise<Repair>;
 }
 
@@ -63,7 +64,7 @@ export const FAULTS: readonly Fault[] = [
     breaks: "link",
     inject: splitStandbys,
   },
-  { name: "false verdict by a cut of Skep's port", breaks: "host", inject: blockSkep },
+  { name: "false verdict by a cut of Skep's port", breaks: "verdict", inject: blockSkep },
   { name: "power cut", breaks: "host", inject: ({ lab, target }) => cutPower(lab, [target]) },
   CUT,
   {

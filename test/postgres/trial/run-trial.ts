@@ -76,10 +76,11 @@ async function runFault(trial: Trial, plan: PlannedFault): Promise<string> {
   const lost = lostRows(record, (await database.sql("select name from trial")).split("\n"));
   if (lost.length > 0)
     throw new Error(`${lost.length} acknowledged rows are lost, such as ${lost[0]}`);
+  const elsewhere = record.filter(({ row }) => !row.startsWith(`${scene.target}/`));
   const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
   return [
     `${scene.target} at ${new Date(beganMs).toISOString().slice(11, 19)} for ${seconds(repairedMs - beganMs)}`,
-    `gap ${seconds(worstGapMs(record, beganMs))}`,
+    `gap elsewhere ${seconds(worstGapMs(elsewhere, beganMs))}`,
     `whole ${seconds(Date.now() - repairedMs)} later`,
     ...(update === undefined ? [] : [`update ${update}`]),
     `primary on ${(await database.primary()).host}`,
@@ -147,7 +148,7 @@ async function endure(
   const sinceMs = Date.now();
   const haveResumed = (): boolean => silentWriters(writers.record(), others, sinceMs).length === 0;
   // An update has taken a second member away.
-  if (fault.breaks === "host" && update === undefined)
+  if (fault.breaks === "verdict" || (fault.breaks === "host" && update === undefined))
     await waitFor(`the writers of ${others.join(" and ")} resume during the fault`, haveResumed);
   else while (!haveResumed() && Date.now() < untilMs) await sleep(POLL_MS);
 }

@@ -26,7 +26,7 @@ describeWithLab("PostgreSQL with writers on all hosts", () => {
 
   beforeAll(async () => {
     const env = { DB_FAST_FAILOVER: "true" };
-    database = await RunningDatabase.start(cluster.lab, { env });
+    database = await RunningDatabase.start(cluster.lab, { env, isPrebuilt: true });
   }, STEP_TIMEOUT_MS);
 
   beforeEach(({ onTestFailed }) => {
