@@ -59,6 +59,13 @@ test("a folder without a project gets a Compose file", () => {
   expect(servicesOf(folder)).toEqual(["db", "db-etcd"]);
 });
 
+test("the instructions suit drivers that require TLS by default, and ask for three managers", () => {
+  using folder = new ProjectFolder({ "compose.yaml": WEB });
+  const output = add(folder);
+  expect(output).toContain("PGSSLMODE: disable");
+  expect(output).toContain("three managers");
+});
+
 test("the Compose file keeps its encoding, its mode and its link", () => {
   using folder = new ProjectFolder({ "README.md": "" });
   const real = join(folder.path, "real.yaml");

@@ -16,11 +16,12 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map([
       PGHOST: db
       PGUSER: app
       PGDATABASE: app
+      PGSSLMODE: disable # the database has no TLS, which some drivers require by default
     secrets: [db_password] # the password is in /run/secrets/db_password
     depends_on:
       db: { condition: service_healthy }
 
-A service that lists its networks also needs \`default\`. Then run \`skep deploy\` on a cluster of at least three hosts.
+A service that lists its networks also needs \`default\`. Then run \`skep deploy\` on a cluster with at least three managers.
 The files are yours to read and to change. Skep's docs/postgres.md covers backups, upgrades and failures.`,
       ifTaken:
         'If that is a database with data, first follow "Moving a database in" of Skep\'s docs/postgres.md.',
