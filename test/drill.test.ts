@@ -109,7 +109,7 @@ test("the nodes of a zone are lost together, and the others alone", async () => 
       route https://web.test is lost: no task of web is left
 
     Remedies:
-      api, big, the quorum, web: have at least three managers, of which most are left after a loss: \`skep node promote NODE\` (docs/operations.md#managers)
+      api, big, the quorum, web: have at least three reachable managers, of which most are left after a loss: \`skep node promote NODE\` (docs/operations.md#managers)
 
     STACK        WITHOUT   VERDICT
     (no stack)   zone=a    stays down

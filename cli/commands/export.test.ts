@@ -8,6 +8,8 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../test/setup/api-fixture.js";
 import { runSkep, type SkepRun } from "../../test/setup/run-skep.js";
+import type { ClusterObjects } from "../migration/cluster-objects.js";
+import { exportFiles } from "../migration/export/export-files.js";
 
 const STACK = "com.docker.stack.namespace";
 
@@ -175,4 +177,13 @@ test("--stack selects stacks, and --digests keeps the image that runs", async ()
   expect(exported("shop.yaml")).toContain("image: skep/busybox:1@sha256:000");
   const { status, stderr } = await runExport("--stack", "nope");
   expect([status, stderr]).toEqual([1, "no services in stack: nope\n"]);
+});
+
+test("an image that only this cluster has is named", () => {
+  const spec = { Name: "web", TaskTemplate: { ContainerSpec: { Image: "skep.internal/web:1" } } };
+  const services = [{ spec }] as unknown as ClusterObjects["services"];
+  const cluster = { services, networks: [], secrets: [], configs: [], nodes: [] };
+  expect(exportFiles(cluster, { stacks: [], digests: "removed" }).warnings).toEqual([
+    expect.stringMatching(/^web: the image skep.internal\/web:1, .*push it to a registry/),
+  ]);
 });

@@ -111,3 +111,14 @@ test("a volume counts as a member's only if it is declared replicated, and the o
   await swarm.report("n2", {}, "down");
   expect([await members("n1"), await members("n2")]).toEqual([0, 1]);
 });
+
+test("a drain that returns at once says that a minimum holds it back", async () => {
+  await create(`${EVERYWHERE} --min-available 2`);
+  expect(await swarm.skep("node drain n1")).toMatchObject({ status: 0, stderr: "" });
+  await swarm.clock.advance(10_000);
+  expect(await swarm.skep("node drain n2")).toMatchObject({
+    status: 0,
+    stdout: "n2\n",
+    stderr: expect.stringMatching(/^The drain waits: service app needs 2 ready tasks/),
+  });
+});

@@ -42,6 +42,8 @@ export const drainCommand = defineCommand({
       const effects = await volumeEffects(client, reference, "drain");
       await client.request("POST /skep/v1/nodes/:id/drain", { id: reference, body });
       for (const effect of effects) printLine(stderr, effect);
+      const { Status } = await client.request("GET /nodes/:id", { id: reference });
+      for (const reason of Status.DrainWaits ?? []) printLine(stderr, `The drain waits: ${reason}`);
       printLine(stdout, reference);
     });
   },

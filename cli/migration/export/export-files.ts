@@ -2,6 +2,7 @@
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
+import { STORE_HOST } from "../../../shared/model/stored-image.js";
 import { UsageError } from "../../errors.js";
 import { requestedImage } from "../../stack/specs/image-name.js";
 import { IMAGE_LABEL, scopedName } from "../../stack/specs/stack-names.js";
@@ -50,6 +51,7 @@ export function exportFiles(present: ClusterObjects, options: ExportOptions): Ex
     const lines = [...lost].flatMap(([service, settings]) =>
       settings.map((setting) => `${service}: ${setting}`),
     );
+    lines.push(...specs.flatMap(storedImage));
     warnings.push(...lines);
     files.set(path, `${header(stack, lines)}${written.text}`);
     stacks.set(path, stack);
@@ -74,6 +76,14 @@ export function exportFiles(present: ClusterObjects, options: ExportOptions): Ex
   });
   if (script !== undefined) files.set(SCRIPT, script);
   return { files, stacks, script: script && SCRIPT, warnings };
+}
+
+function storedImage({ Name = "", TaskTemplate }: ServiceSpec): string[] {
+  const image = TaskTemplate?.ContainerSpec?.Image ?? "";
+  if (!image.startsWith(`${STORE_HOST}/`)) return [];
+  return [
+    `${Name}: the image ${image}, which only this cluster has: push it to a registry, and name it in the file`,
+  ];
 }
 
 type Groups = ReadonlyMap<string | undefined, readonly ServiceSpec[]>;

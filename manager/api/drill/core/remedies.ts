@@ -1,6 +1,6 @@
 /** The remedies that several findings share. */
 export const MORE_MANAGERS =
-  "have at least three managers, of which most are left after a loss: `skep node promote NODE` (docs/operations.md#managers)";
+  "have at least three reachable managers, of which most are left after a loss: `skep node promote NODE` (docs/operations.md#managers)";
 
 export const KEEP_DATA =
   "replicate the data: `skep add postgres` for PostgreSQL (docs/postgres.md), or a bucket or a share for files (docs/uploads.md)";
