@@ -26,12 +26,13 @@ const ABSENT: Readonly<Record<string, string>> = {
 
 /** Commands that docker does not have. */
 const ADDED = [
+  "add",
   "audit",
   ...["cancel", "ls", "restore", "run", "setup", "verify"].map((verb) => `backup ${verb}`),
   "client-cert create",
   "client-cert ls",
   "client-cert revoke",
-  ...["add", "check", "remove", "up", "upgrade"].map((verb) => `cluster ${verb}`),
+  ...["add", "check", "reboot", "remove", "up", "upgrade"].map((verb) => `cluster ${verb}`),
   ...["ls", "rm", "use"].map((verb) => `context ${verb}`),
   ...["ls", "push", "rm"].map((verb) => `image ${verb}`),
   "system dial-stdio",

@@ -25,7 +25,7 @@ describe("candidates", () => {
   test.each([
     [
       "_",
-      "audit backup client-cert cluster completion config context cp dashboard deploy drill events exec export history image import info logs network node port-forward ps registry restart rollback route router run secret service stack swarm system task top version volume webhook",
+      "add audit backup client-cert cluster completion config context cp dashboard deploy drill events exec export history image import info logs network node port-forward ps registry restart rollback route router run secret service stack swarm system task top version volume webhook",
     ],
     ["s", "secret service stack swarm system"],
     ["--", "--help --host --version"],

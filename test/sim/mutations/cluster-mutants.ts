@@ -241,8 +241,8 @@ const BUGS: readonly Bug[] = [
   [
     "a failed rollback is rolled back",
     "manager/orchestration/orchestrator/core/updater/evaluate-update.ts",
-    'if (rules.failureAction === "pause") {\n    return { kind: "pause", message: `update paused ${reason}` };\n  }\n  if (isRollback(update)) return { kind: "pause", message: `rollback paused ${reason}` };',
-    'if (rules.failureAction === "pause" && !isRollback(update)) {\n    return { kind: "pause", message: `update paused ${reason}` };\n  }',
+    'if (rules.failureAction !== "rollback") {\n    return { kind: "pause", message: `update paused ${reason}` };\n  }\n  if (isRollback(update)) return { kind: "pause", message: `rollback paused ${reason}` };',
+    'if (rules.failureAction !== "rollback" && !isRollback(update)) {\n    return { kind: "pause", message: `update paused ${reason}` };\n  }',
     "manager/orchestration/orchestrator/core/updater/evaluate-update.test.ts",
   ],
   [
