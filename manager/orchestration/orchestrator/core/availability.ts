@@ -21,7 +21,7 @@ export class Availability {
   readonly minimum: number;
   readonly #name: string;
   /** The tasks that may be serving. All others can always be stopped. */
-  readonly #protected = new Set<TaskId>();
+  readonly #protected = new Map<TaskId, SlotKey>();
   /** Those that are known to serve, and that no operation on volumes is about to stop. A slot counts once. */
   readonly #counted = new Map<SlotKey, readonly TaskId[]>();
 
@@ -41,7 +41,7 @@ export class Availability {
       if (!mayBeAvailable(task, node) || isCanary(service, task) || usesWrongCopy(view, task))
         continue;
       if (node?.spec.DrainIgnoresMinAvailable || claims.get(task.id) === "forced") continue;
-      this.#protected.add(task.id);
+      this.#protected.set(task.id, slotKey(task));
       if (isAvailable(task, node) && !claims.has(task.id) && !(task.id in absent))
         this.#counted.set(slotKey(task), [...this.#countedIn(slotKey(task)), task.id]);
     }
@@ -49,6 +49,11 @@ export class Availability {
 
   get ready(): number {
     return this.#counted.size;
+  }
+
+  /** How many slots the minimum lacks even if all tasks that may be serving do. */
+  get lacking(): number {
+    return this.minimum - new Set(this.#protected.values()).size;
   }
 
   protects({ id }: Task): boolean {

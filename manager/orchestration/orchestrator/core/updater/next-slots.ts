@@ -1,4 +1,5 @@
 /** Chooses the slots that an update replaces next: first those that are not ready, and last the primary. */
+import { canaryRevision } from "../../../../../shared/model/canary.js";
 import { isPlaced, isReady } from "../../../../../shared/model/task.js";
 import type { Availability } from "../availability.js";
 import { isOnDownNode } from "../node-eligibility.js";
@@ -44,7 +45,9 @@ export function nextSlots(
     )
     .sort((a, b) => rankOf(a, context) - rankOf(b, context) || compareSlots(a, b));
   const { availability } = context;
-  if (availability === undefined) return { slots: candidates.slice(0, room) };
+  // Canaries do not count towards the minimum.
+  if (availability === undefined || canaryRevision(context.service) !== undefined)
+    return { slots: candidates.slice(0, room) };
 
   const broken = candidates
     .filter((slot) => !serves(slot, availability))
@@ -57,7 +60,9 @@ export function nextSlots(
   );
   // Members that have lost their quorum become ready only together, whatever the parallelism.
   if (updated.length === 0)
-    return { slots: ordered.slice(0, Math.max(room, Math.min(broken.length, -spare))) };
+    return {
+      slots: ordered.slice(0, Math.max(room, Math.min(broken.length, availability.lacking))),
+    };
   const slots = ordered.slice(0, room);
   if (isForced) return { slots };
   // The others may only lack their quorum, and the new revision may be the cause.
