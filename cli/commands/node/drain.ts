@@ -14,6 +14,7 @@ import { namesOf } from "../../flags/completion-sources.js";
 import type { FlagSet, FlagValues } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { forEachReference } from "../../operations/for-each.js";
+import { unless } from "../../optional-answer.js";
 import { volumeEffects } from "./volume-effects.js";
 
 const FLAGS = {
@@ -42,8 +43,9 @@ export const drainCommand = defineCommand({
       const effects = await volumeEffects(client, reference, "drain");
       await client.request("POST /skep/v1/nodes/:id/drain", { id: reference, body });
       for (const effect of effects) printLine(stderr, effect);
-      const { Status } = await client.request("GET /nodes/:id", { id: reference });
-      for (const reason of Status.DrainWaits ?? []) printLine(stderr, `The drain waits: ${reason}`);
+      const node = await unless("refused", client.request("GET /nodes/:id", { id: reference }));
+      for (const reason of node?.Status.DrainWaits ?? [])
+        printLine(stderr, `The drain waits: ${reason}`);
       printLine(stdout, reference);
     });
   },
