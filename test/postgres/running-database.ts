@@ -42,6 +42,14 @@ export class RunningDatabase {
 
   /** Resolves once all members are ready. */
   static async start(lab: Laboratory, options: DatabaseOptions = {}): Promise<RunningDatabase> {
+    const database = await RunningDatabase.prepare(lab, options);
+    outputOf(await database.deploy());
+    await database.whole();
+    return database;
+  }
+
+  /** Builds the image, and writes the recipe into the project. */
+  static async prepare(lab: Laboratory, options: DatabaseOptions): Promise<RunningDatabase> {
     const database = new RunningDatabase(lab, options);
     await buildDatabaseImage(lab.hosts.filter(({ name }) => lab.isOn(name)));
     cpSync(RECIPE_FOLDER, join(database.folder, "postgres"), { recursive: true });
@@ -50,8 +58,6 @@ export class RunningDatabase {
       const image = `image: ${DATABASE_IMAGE}\n  pull_policy: never`;
       writeFileSync(file, readFileSync(file, "utf8").replace(/build: .*/, image));
     }
-    outputOf(await database.deploy());
-    await database.whole();
     return database;
   }
 

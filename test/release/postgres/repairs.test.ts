@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeAll, describe, expect, test } from "vitest";
 
 import { useOwnLab } from "../../e2e/cluster/labs.js";
-import { eventuallyPasses } from "../../e2e/eventually.js";
+import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
 import { APPLICATION, askAsApplication } from "../../postgres/application.js";
 import { type Member, RunningDatabase } from "../../postgres/running-database.js";
 import { describeWithLab } from "../../setup/requirements.js";
@@ -128,4 +128,28 @@ describeWithLab("the database", () => {
       await lab.on(last);
     });
   });
+
+  test(
+    "a new one is created again if a power failure has interrupted initdb",
+    { timeout: SET_UP_TIMEOUT_MS },
+    async () => {
+      const { lab } = cluster;
+      const options = { stack: "new", compose: { services }, isPrebuilt: true };
+      const fresh = await RunningDatabase.prepare(lab, options);
+      expect(await fresh.deploy(["--detach"])).toMatchObject({ code: 0 });
+      const fileOn = (host: string, name: string) =>
+        join(lab.host(host).dockerData, "volumes/new_db-member/_data/postgres", name);
+      const names = lab.hosts.map(({ name }) => name);
+      const host = await eventually(
+        "initdb runs",
+        () => Promise.resolve(names.find((name) => existsSync(fileOn(name, "PG_VERSION")))),
+        SET_UP_TIMEOUT_MS,
+      );
+      await lab.off(host);
+      expect(existsSync(fileOn(host, "postmaster.opts"))).toBe(false);
+      await lab.on(host);
+      await fresh.whole();
+      await askAsApplication(fresh, "create table if not exists numbers (n int)");
+    },
+  );
 });
