@@ -221,6 +221,18 @@ test("an update completes as soon as there is a primary", async () => {
   expect(updateOfDb()?.state).toBe("completed");
 });
 
+test("an update does not complete while several tasks claim the role", async () => {
+  await updateToStandbys("--update-monitor 40s");
+  await swarm.api.store.update((tx) => {
+    for (const { id, status } of [taskOf(1), taskOf(2)]) {
+      const role = { claim: "primary", rank: 1 } as const;
+      tx.apply({ kind: "observe-task", taskId: id, status: { ...status, role } });
+    }
+  });
+  await pass(180_000);
+  expect(updateOfDb()?.message).toBe("update paused because several tasks claim to be the primary");
+});
+
 test.each([
   ["pause", "paused"],
   ["continue", "paused"],
@@ -236,4 +248,13 @@ test.each(["db", "--to 1 db"])("rollback %s does not take another service's name
   await swarm.skep("service update --detach --primary-alias main db");
   await swarm.skep(`${CREATE} --name rw v1`);
   expect((await swarm.skep(`service rollback --detach ${args}`)).stderr).toContain("also to rw");
+});
+
+test("an automatic rollback does not take another service's name either", async () => {
+  await createDb(`${CHECK} --primary-alias rw`);
+  const flags = "--update-failure-action rollback --update-delay 1m --no-resolve-image";
+  await swarm.skep(`service update --detach ${flags} --primary-alias main --image crash db`);
+  await swarm.skep(`${CREATE} --name rw v1`);
+  await pass(30_000);
+  expect(updateOfDb()?.message).toMatch(/^update paused .* cannot be rolled back: .* also to rw/);
 });

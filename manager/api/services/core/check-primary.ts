@@ -1,20 +1,16 @@
 /** Checks the settings of a service's primary against each other, the other services and the nodes. */
-import type { ServiceFrame, ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
+import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
-import type { NetworkId, ServiceId } from "../../../../shared/model/ids.js";
-import { networkName, overlayTargets } from "../../../../shared/model/network.js";
+import type { ServiceId } from "../../../../shared/model/ids.js";
+import { overlayTargets } from "../../../../shared/model/network.js";
 import { nodeHostname, readableFormat } from "../../../../shared/model/node.js";
 import { hasPrimaryCheck, PRIMARY_FORMAT } from "../../../../shared/model/primary.js";
-import { ownNames, primaryAlias } from "../../../../shared/model/primary-alias.js";
-import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { primaryAlias } from "../../../../shared/model/primary-alias.js";
+import type { Service } from "../../../../shared/model/service.js";
 import { PRIMARY } from "../../../../shared/model/settings/table/primary.js";
+import { aliasConflict, type NamedSpec } from "../../../store/core/alias-conflict.js";
 import type { StoreView } from "../../../store/core/view.js";
-
-interface Spec {
-  readonly frame: ServiceFrame;
-  readonly template: TaskSpec;
-}
 
 /** @throws InvalidArgumentError */
 export function checkPrimary({ TaskTemplate }: ServiceSpec): void {
@@ -31,43 +27,11 @@ export function checkPrimary({ TaskTemplate }: ServiceSpec): void {
     );
 }
 
-/**
- * Services may share a name on a network, but not one that must lead only to a primary.
- * @param spec with the ids of its networks
- * @throws InvalidArgumentError
- */
-export function checkPrimaryAliases(view: StoreView, id: ServiceId, spec: Spec): void {
-  const networkIds = overlayTargets(spec.template);
-  if (networkIds.length === 0) return;
-  for (const { frame, id: otherId, revision } of view.services()) {
-    const template = view.revision(otherId, revision)?.template ?? {};
-    if (otherId === id || !(hasPrimaryCheck(template) || hasPrimaryCheck(spec.template))) continue;
-    for (const networkId of overlayTargets(template).filter((one) => networkIds.includes(one))) {
-      checkPair(view, networkId, spec, { frame, template });
-      checkPair(view, networkId, { frame, template }, spec);
-    }
-  }
-}
-
-function checkPair(view: StoreView, networkId: NetworkId, owner: Spec, other: Spec): void {
-  const alias = primaryAlias(owner.frame, owner.template);
-  if (alias === undefined) return;
-  const reserved = alias.kind === "own" ? namesOn(networkId, owner) : [alias.name];
-  const name = namesOn(networkId, other).find((one) => reserved.includes(one));
-  if (name === undefined) return;
-  const network = networkName(view.network(networkId)?.spec ?? {});
-  throw new InvalidArgumentError(
-    `on the network ${network}, the name ${name} would lead to the primary of ${serviceName(owner.frame)} and also to ${serviceName(other.frame)}: give one of them another name or network`,
-  );
-}
-
-function namesOn(networkId: NetworkId, { frame, template }: Spec): string[] {
-  const own = ownNames(
-    frame,
-    template.Networks?.filter(({ Target }) => Target === networkId),
-  );
-  const alias = primaryAlias(frame, template);
-  return alias === undefined ? own : [...own, alias.name];
+/** @param spec with the ids of its networks @throws InvalidArgumentError */
+export function checkPrimaryAliases(view: StoreView, id: ServiceId, spec: NamedSpec): void {
+  const conflict = aliasConflict(view, id, spec);
+  if (conflict !== undefined)
+    throw new InvalidArgumentError(`${conflict}: give one of them another name or network`);
 }
 
 export function primaryWarnings(view: StoreView, { frame }: Service, template: TaskSpec): string[] {

@@ -7,6 +7,7 @@
 import type { TaskId } from "../../../../../shared/model/ids.js";
 import type { Task } from "../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../shared/model/task-state.js";
+import { aliasConflict } from "../../../../store/core/alias-conflict.js";
 import { missingFiles } from "../../../../store/core/missing-files.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY } from "../action.js";
 import { isOccupied } from "../repair-slot.js";
@@ -67,19 +68,19 @@ export function planUpdate(
     context.service,
     progress,
     rules,
-    () => missingForRollback(context),
+    () => rollbackObstacle(context),
     () => missingPrimary(context, progress, rules),
   );
   return executeDecision(decision, { states, context, rules, settledTimes });
 }
 
-/** Secrets and configs can be removed while only the previous spec uses them. */
-function missingForRollback({
-  view,
-  service: { id, previous },
-}: ServiceContext): string | undefined {
-  const revision = previous && view.revision(id, previous.revision);
-  return revision && missingFiles(view, revision.template);
+/** While only the previous spec has them, its secrets and configs can be removed, and its names taken. */
+function rollbackObstacle({ view, service: { id, previous } }: ServiceContext): string | undefined {
+  const template = previous && view.revision(id, previous.revision)?.template;
+  if (previous === undefined || template === undefined) return undefined;
+  return (
+    missingFiles(view, template) ?? aliasConflict(view, id, { frame: previous.frame, template })
+  );
 }
 
 /** Fast path: most services are not being updated, and some have 100,000 slots. */
