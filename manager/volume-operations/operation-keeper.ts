@@ -33,6 +33,8 @@ export interface OperationKeeperOptions extends EffectOptions {
 interface Work {
   readonly results: Map<string, Result>;
   present?: Memory["present"];
+  /** That of the present step. */
+  text?: string | undefined;
   effect?:
     | { readonly name: string; readonly controller: AbortController; readonly ended: Promise<void> }
     | undefined;
@@ -107,10 +109,12 @@ export class OperationKeeper implements LeaderLoop {
       this.#work.delete(subject);
       return;
     }
-    if (work.present?.name !== step.name) {
-      work.present = { name: step.name, sinceMs: clock.nowMs() };
-      if (step.text !== undefined) showStep(this.#options, idOfSubject(subject), step.text);
-    }
+    const isNew = work.present?.name !== step.name;
+    if (isNew) work.present = { name: step.name, sinceMs: clock.nowMs() };
+    // The reason for a wait may change while it lasts.
+    if (step.text !== undefined && (isNew || (step.kind === "wait" && step.text !== work.text)))
+      showStep(this.#options, idOfSubject(subject), step.text);
+    work.text = step.text;
     this.#loop.enqueueAfter(subject, Math.ceil(Math.min(step.wakeInMs ?? Infinity, WAKE_MAX_MS)));
     if (step.kind === "wait" && followsEveryCommit(subject)) this.#waiting.add(subject);
     if (step.kind === "wait" || work.effect !== undefined) return;

@@ -66,7 +66,7 @@ function untilAdmitted(run: Run, volumes: string[]): Step | undefined {
   if (obstacle === undefined) return change({ operation: { ...operation, claimed: volumes } });
   const limitMs = operation.operation === "backup" ? BACKUP_WAIT_MS : Infinity;
   return (
-    waitUpTo(run, obstacle, limitMs, `waiting: ${obstacle}`) ??
+    waitUpTo(run, "spare task", limitMs, `waiting: ${obstacle}`) ??
     fail(`its tasks cannot be stopped: ${obstacle}`)
   );
 }

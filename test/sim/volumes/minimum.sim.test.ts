@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
 import { allOperations } from "../../../manager/volumes/core/read-volumes.js";
+import { switchOff } from "./random-events.js";
 import { closeScene, openScene, type Scene } from "./scene.js";
 import type { VolumeHost } from "./volume-host.js";
 import { World } from "./world.js";
@@ -59,4 +60,21 @@ test("a move stops only its own slot, and needs no spare for a stopped one or wi
   expect((await user.carryOut(second))?.result).toBe("completed");
   expect((await user.carryOut(first))?.result).toBe("completed");
   expect(stopped.join()).toBe("1,2");
+});
+
+test("a backup gives up after ten minutes, although the reason for its wait changes", async () => {
+  const { user, world } = scene;
+  const [drained, second] = [hostOf(1), hostOf(2)];
+  await user.setAvailability(drained, "drain");
+  const id = await user.begin(backup(3));
+  const operation = () => allOperations(world.view).find((one) => one.id === id);
+  await world.advance(6 * 60_000);
+  const switchOn = switchOff(world, second);
+  await world.advance(60_000);
+  expect(operation()?.step).toBe("waiting: service quorum needs 2 ready tasks, and has 1");
+  await world.advance(4 * 60_000);
+  expect(operation()).toBeUndefined();
+  expect((await user.follow(id))?.result).toBe("failed");
+  switchOn();
+  await user.setAvailability(drained, "active");
 });
