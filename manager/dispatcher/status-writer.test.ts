@@ -72,6 +72,20 @@ test("all reports within a period form one command", async () => {
   expect(sizes).toEqual([3, 3]);
 });
 
+test("a change of the role alone leaves a task its age", async () => {
+  const ages = [];
+  for (const more of [
+    { atMs: 1, role: { claim: "standby" } },
+    { atMs: 2, role: { claim: "primary" } },
+    { atMs: 3, role: { claim: "primary" }, message: "not ready" },
+  ] as const) {
+    await Promise.all([writer.add(NODE, [update(1, "running", more)]), clock.advance(1_000)]);
+    const { atMs, role } = memory.store.committed.task("task1" as TaskId)!.status;
+    ages.push(`${role?.claim} ${atMs}`);
+  }
+  expect(ages).toEqual(["standby 1", "primary 1", "primary 3"]);
+});
+
 test("many reports are split into commands of limited size", async () => {
   const sizes = commands();
   const all = Array.from({ length: TASKS }, (_, index) => update(index + 1, "running"));

@@ -6,7 +6,6 @@ import { pause } from "../../shared/async/signals.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
 import { ClusterError, type ErrorCode, NoLeaderError } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";
-import { rankedRole } from "../../shared/model/primary.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { TaskStatusUpdate } from "../../shared/rpc/dispatcher-messages.js";
@@ -15,6 +14,7 @@ import {
   classifyReport,
   PendingReports,
   type ReportedStatus,
+  statusToStore,
   truncateReport,
 } from "./core/reported-status.js";
 
@@ -123,8 +123,7 @@ export class StatusWriter {
           const { taskId, status } = report;
           const task = tx.view.task(taskId);
           if (task === undefined || classifyReport(report, task) !== "store") continue;
-          const role = status.role && rankedRole(tx.view, task, status.role);
-          tx.apply({ kind: "observe-task", taskId, status: role ? { ...status, role } : status });
+          tx.apply({ kind: "observe-task", taskId, status: statusToStore(tx.view, task, status) });
         }
       });
       return [];

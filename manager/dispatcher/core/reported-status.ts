@@ -3,8 +3,11 @@
  * an agent can observe, and not older than the stored one.
  */
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
+import { rankedRole } from "../../../shared/model/primary.js";
 import { ROLE_CLAIMS, type Task, type TaskStatus } from "../../../shared/model/task.js";
 import { isTerminal, mayFollow, observedRank } from "../../../shared/model/task-state.js";
+import { sameStatus } from "../../store/core/apply/same-status.js";
+import type { StoreView } from "../../store/core/view.js";
 
 export interface ReportedStatus {
   readonly nodeId: NodeId;
@@ -37,6 +40,14 @@ export function classifyReport(report: ReportedStatus, task: Task | undefined): 
   const current = task.status.state;
   if (state === current) return isTerminal(current) ? "stale" : "store";
   return mayFollow(state, current) ? "store" : "stale";
+}
+
+/** Ranks the reported role. The time of a status is that of its state, so a new role alone does not change it. */
+export function statusToStore(view: StoreView, task: Task, reported: TaskStatus): TaskStatus {
+  if (reported.role === undefined) return reported;
+  const role = rankedRole(view, task, reported.role);
+  const { atMs } = sameStatus({ ...task.status, role }, reported) ? task.status : reported;
+  return { ...reported, atMs, role };
 }
 
 /** Truncates the texts to what the store can hold for every task. */
