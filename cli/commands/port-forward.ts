@@ -9,10 +9,10 @@ import { formatHostPort } from "../../shared/rpc/host-port.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../command.js";
 import { type CommandContext, printLine } from "../context.js";
 import { BadValueError, UsageError } from "../errors.js";
-import { namesOf } from "../flags/completion-sources.js";
+import { namesOf, PROJECT_SERVICES } from "../flags/completion-sources.js";
 import { single } from "../flags/flag.js";
 import { type ForwardedPort, parseForwardedPort } from "../flags/forwarded-port.js";
-import { containerReference } from "./task-reference.js";
+import { containerReference, projectTasks, REPLICA_FLAGS } from "./task-reference.js";
 
 /** A UDP client that is silent for this time has ended: UDP has no end of its own. */
 const UDP_IDLE_MS = 60_000;
@@ -26,17 +26,19 @@ interface Forwarding extends ForwardedPort {
 export const portForwardCommand = defineCommand({
   name: "port-forward",
   summary: "Forward local ports to the ports of a task, on any host",
-  synopsis: "[OPTIONS] TASK [LOCAL:]PORT[/udp] [[LOCAL:]PORT[/udp]...]",
+  synopsis: "[OPTIONS] TASK|SERVICE [LOCAL:]PORT[/udp] [[LOCAL:]PORT[/udp]...]",
   arguments: { ...AT_LEAST_ONE_ARGUMENT, min: 2 },
-  completion: { kind: "positions", sources: [namesOf("task")] },
+  completion: { kind: "positions", sources: [{ ...PROJECT_SERVICES, otherwise: namesOf("task") }] },
   flags: {
+    ...REPLICA_FLAGS,
     address: single("ip", "Local address to listen on (default 127.0.0.1)", parseAddress),
   },
   async run(context, { flags, args: [name = "", ...ports] }) {
     const { client, interrupted, stdout } = context;
     const { address = "127.0.0.1" } = flags;
     const forwarded = ports.map(parseForwardedPort);
-    const task = await containerReference(client, name);
+    const [ofProject] = (await projectTasks(context, name, flags)) ?? [];
+    const task = ofProject ?? (await containerReference(client, name));
     // Reports an unknown task now, not at the first connection.
     await client.request("GET /containers/:id/json", { id: task });
     for (const port of forwarded) {

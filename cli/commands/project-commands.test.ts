@@ -83,6 +83,7 @@ test.each([
   ["ps -p other", "stack other is not deployed"],
   ["restart cron", "skep service run shop_cron"],
   ["exec web.3 sh", "shop_web has no running replica 3"],
+  ["port-forward web.3 80", "shop_web has no running replica 3"],
   ["exec migrate sh", "shop_migrate has no running task"],
   ["exec cli sh", "stack shop has no service cli (it has cron, migrate, seed, web)"],
   ["cp - web:/", "choose it with --index"],
