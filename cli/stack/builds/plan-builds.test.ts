@@ -8,7 +8,7 @@ import { BadValueError } from "../../errors.js";
 import { loadProject } from "../project.js";
 import { buildSteps } from "./build-steps.js";
 import { planBuilds } from "./plan-builds.js";
-import { sourcesDigest } from "./reuse.js";
+import { mayKeepImage, sourcesDigest } from "./reuse.js";
 
 async function plan(files: Record<string, string | Buffer>, only?: string[]) {
   const folder = await temporaryFolder();
@@ -204,4 +204,14 @@ test("the sources of a reused image are what a checkout has, and the build's set
   ]).not.toContain(first);
   for (const build of ["context: https://example.test/db.git", "additional_contexts: { a: b }"])
     await expect(digestOf(project(build))).rejects.toThrow("not all in one local folder");
+});
+
+test.each([
+  ["", true],
+  ["pull: true", false],
+  ["no_cache: true", false],
+])("x-reuse with %j keeps the image: %s", async (key, isReusable) => {
+  const file = `services: { db: { build: { x-reuse: true, ${key} } } }`;
+  const { builds } = await plan({ "compose.yaml": file });
+  expect(builds.map(mayKeepImage)).toEqual([isReusable]);
 });

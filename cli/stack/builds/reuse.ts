@@ -9,9 +9,15 @@ import type { Client } from "../../daemon/client.js";
 import { packContext } from "../../images/build-context.js";
 import { ComposeFileError } from "../core/problems.js";
 import type { BuildStep } from "./build-steps.js";
+import type { PlannedBuild } from "./plan-builds.js";
 
 /** An annotation of the image's index. */
 export const SOURCES = "internal.skep.sources";
+
+/** `pull` and `no_cache` ask for what the sources do not show, so they take precedence. */
+export function mayKeepImage({ isReusable, request }: PlannedBuild): boolean {
+  return isReusable && !request.pull && !request.noCache;
+}
 
 /**
  * The same for every checkout of a project.

@@ -13,7 +13,7 @@ import { pushImage, requireImageStore } from "../../images/push-image.js";
 import { createDisplay, NO_DISPLAY } from "../../output/progress/display.js";
 import { type BuildStep, buildSteps, isSameBuild, type Platforms } from "./build-steps.js";
 import type { PlannedBuild } from "./plan-builds.js";
-import { reusableImage, SOURCES, sourcesDigest } from "./reuse.js";
+import { mayKeepImage, reusableImage, SOURCES, sourcesDigest } from "./reuse.js";
 
 /** The image that services get, by the name that they have so far. */
 export type BuiltImages = ReadonlyMap<string, string>;
@@ -37,6 +37,7 @@ export async function shipBuilds(
   for (const build of builds.filter(({ isReusable }) => isReusable)) {
     const sources = await sourcesDigest(buildSteps([build], await platformsFor(context)));
     annotations.set(build.name, { [SOURCES]: sources });
+    if (!mayKeepImage(build)) continue;
     const digest = await reusableImage(client, build.name, sources);
     if (digest === undefined) continue;
     printLine(stdout, `Keeping the image of ${build.service}, whose sources have not changed`);
