@@ -8,6 +8,7 @@ import { applyPlan, type PlannedDeployment } from "./apply-plan.js";
 import { commitOf, withFormerCommit } from "./builds/commits.js";
 import { planBuilds, type PlannedBuild } from "./builds/plan-builds.js";
 import type { BuiltImages } from "./builds/ship-builds.js";
+import { checkNodeCount } from "./check-node-count.js";
 import { removeUnusedFiles } from "./compose/unused-files.js";
 import { moveWarnings } from "./core/route-moves.js";
 import { withDefaultOrders } from "./default-orders.js";
@@ -46,6 +47,7 @@ export async function deploy(
     readFile: (path) => context.readFile(path),
   });
   await checkManager(context);
+  if (flags.detach !== true) await checkNodeCount(context.client, stack);
   const images = await provideImages(context, builds, flags);
   const commit = await commitOf(context, project.workTree);
   const source = { stack, project, flags, report, images, commit };

@@ -109,3 +109,14 @@ services:
   await swarm.report("n2", {}, "down");
   expect((await deploy("v2", 4)).stderr).toContain("1 out of 4 tasks");
 });
+
+test("a deployment refuses a new group of members for which the cluster has too few nodes", async () => {
+  const deploy = "{ replicas: 4, placement: { max_replicas_per_node: 1 } }";
+  const file = `services: { db: { image: v1, x-min-available: 2, deploy: ${deploy} } }`;
+  for (const flags of ["--plan", "--detach=false --timeout 5s"])
+    expect((await swarm.deploy(file, flags)).stderr).toContain(
+      "shop_db needs 4 nodes for its 4 replicas, and the cluster has 3",
+    );
+  expect(swarm.api.store.committed.services()).toEqual([]);
+  expect(await swarm.deploy(file, "--detach")).toMatchObject({ status: 0 });
+});
