@@ -5,7 +5,7 @@
 import type { DrainPlan } from "../../shared/docker-api/maintenance.js";
 import { type Context, requireWritableContexts, storeContext } from "../daemon/contexts.js";
 import { PartialFailureError } from "../errors.js";
-import { managersWarning, serviceProblem, volumeLosses } from "./core/cluster-health.js";
+import { managersWarning, volumeLosses } from "./core/cluster-health.js";
 import { describeDrain } from "./core/describe-drain.js";
 import { Drain, type DrainOptions, NO_PLAN } from "./drain/drain.js";
 import { type Fleet, type Host, refuseFor } from "./fleet.js";
@@ -13,6 +13,7 @@ import { UNINSTALL } from "./host-scripts.js";
 import { Managers } from "./managers.js";
 import { isOutside, type NamedHost, resolveHost, withRejoined } from "./named-hosts.js";
 import { deleteNode, demoteNode } from "./remove-node.js";
+import { servicesWithMembers, waitForMembers } from "./replaced-members.js";
 import { findCluster } from "./running-cluster.js";
 
 const NO_MANAGER_LEFT =
@@ -86,20 +87,26 @@ export async function removeHosts(fleet: Fleet, options: RemoveOptions): Promise
       ]);
   }
   for (const one of leaving) await leave(fleet, rest, one);
-  await uninstall(fleet, known, leaving);
-  if (plan.Members.length > 0) await waitForMembers(fleet, managers, plan, options);
+  await uninstall(fleet, leaving);
+  // The plan cannot name the members of a node that an interrupted command has removed already.
+  const isContinued = rest !== "nothing" && nodes.length < leaving.length;
+  const serviceIds = [
+    ...plan.Members.flatMap(({ ServiceIDs }) => ServiceIDs),
+    ...(isContinued ? await servicesWithMembers(managers) : []),
+  ];
+  await waitForMembers(fleet, managers, serviceIds, options.limitMs);
+  await forget(fleet, known, leaving);
 }
 
-async function uninstall(
-  fleet: Fleet,
-  known: Context,
-  leaving: readonly NamedHost[],
-): Promise<void> {
+async function uninstall(fleet: Fleet, leaving: readonly NamedHost[]): Promise<void> {
   for (const { host, name } of leaving) {
     if (host !== undefined) fleet.show(name, "uninstalling Skep");
     await host?.ssh.run(UNINSTALL);
     fleet.show(name, "removed");
   }
+}
+
+async function forget(fleet: Fleet, known: Context, leaving: readonly NamedHost[]): Promise<void> {
   const hosts = known.hosts.filter(({ nodeId }) => leaving.every((one) => one.nodeId !== nodeId));
   await storeContext(
     fleet.context.env,
@@ -147,31 +154,6 @@ function describe({ host, name, node }: NamedHost, rest: Rest): string {
     host === undefined ? "forget the host" : "uninstall Skep",
   ];
   return `${name}: ${steps.filter(Boolean).join(", ")}`;
-}
-
-/** Afterwards the next host can be removed. A replica that no node takes waits for `cluster add`. */
-async function waitForMembers(
-  fleet: Fleet,
-  managers: Managers,
-  { Members }: DrainPlan,
-  { limitMs }: RemoveOptions,
-): Promise<void> {
-  for (const id of new Set(Members.flatMap(({ ServiceIDs }) => ServiceIDs))) {
-    const { Name: label = id } = (await managers.request("GET /services/:id", { id })).Spec;
-    const filters = JSON.stringify({ service: [id], "desired-state": ["running"] });
-    await fleet.waitUntil({ label, limitMs, step: "replacing its task" }, async () => {
-      const services = await managers.request("GET /services", { query: { status: true } });
-      const tasks = await managers.request("GET /tasks", { query: { filters } });
-      const refusal = tasks.find(({ NodeID, Status }) => !NodeID && Status.Err)?.Status.Err;
-      const problem = serviceProblem(services.filter(({ ID }) => ID === id));
-      if (refusal === undefined && problem !== undefined) return problem;
-      fleet.show(
-        label,
-        refusal === undefined ? "ready" : `a task waits for a new host: ${refusal}`,
-      );
-      return undefined;
-    });
-  }
 }
 
 async function leave(

@@ -6,7 +6,7 @@ import { randomUUID } from "node:crypto";
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { storeContext, useContext } from "../../cli/daemon/contexts.js";
+import { type Context, storeContext, useContext } from "../../cli/daemon/contexts.js";
 import { SKEP } from "../../deploy/lab/built-programs.js";
 import type { Laboratory } from "../../deploy/lab/laboratory.js";
 import { runProgram, SYSTEM_PATH } from "../../deploy/lab/run-program.js";
@@ -47,6 +47,8 @@ export class RebootingHosts {
   whileOff: (host: string) => Promise<void> = () => Promise.resolve();
   /** Resolves once the last reboot has ended. */
   booted = Promise.resolve();
+  /** The one that was stored last, whatever commands have made of it. */
+  context!: Context;
   readonly #lab: Laboratory;
   readonly #home: string;
   #sshd: readonly string[] = [];
@@ -81,7 +83,12 @@ export class RebootingHosts {
       })),
     );
     const clusterId = await info(names[0]!, "Cluster.ID");
-    await storeContext({ HOME: this.#home }, "lab", { name: "lab", clusterId, hosts });
+    await this.store({ name: "lab", clusterId, hosts });
+  }
+
+  async store(context: Context): Promise<void> {
+    this.context = context;
+    await storeContext({ HOME: this.#home }, "lab", context);
     await useContext({ HOME: this.#home }, "lab");
   }
 

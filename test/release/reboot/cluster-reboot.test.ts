@@ -137,9 +137,12 @@ describeWithLab("skep cluster reboot", () => {
         expect((await failure(`cluster remove ${home}`)).match(/the volume \w+/g)).toEqual([
           "the volume files",
         ]);
-        expect(await skep(`cluster remove --take-volumes ${home}`)).toContain(
-          "members: a task waits for a new host",
-        );
+        const remove = () => skep(`cluster remove --take-volumes ${home}`);
+        const { context } = hosts;
+        expect(await remove()).toContain("members: a task waits for a new host");
+        // As after an interruption that has left only the context to do.
+        await hosts.store(context);
+        expect(await remove()).toContain("members: a task waits for a new host");
         expect(await skep("exec files -- cat /files/jar")).toBe("honey");
         const [next = ""] = await nodesOf("files");
         expect(await failure(`cluster remove --discard-volumes ${next}`)).toContain(
