@@ -4,14 +4,14 @@ import type { FastifyInstance } from "fastify";
 import { DrainPlanRequest, RebootUpdate } from "../../../shared/docker-api/maintenance.js";
 import { REBOOT_KEY } from "../../../shared/records/reboot.js";
 import { findRecord } from "../../records/core/read-records.js";
-import { createRecord, removeRecord, updateRecord } from "../../records/write-records.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { disconnection, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
 import { runInSlices } from "../run-in-slices.js";
 import { predictDrain } from "./core/predict-drain.js";
-import { planRebootUpdate, showReboot } from "./core/reboot-lease.js";
+import { showReboot } from "./core/reboot-lease.js";
+import { updateReboot } from "./update-reboot.js";
 
 export function serveMaintenance(app: FastifyInstance, context: ApiContext): void {
   const { clock } = context;
@@ -31,12 +31,6 @@ export function serveMaintenance(app: FastifyInstance, context: ApiContext): voi
 
   serve(app, "POST /skep/v1/reboot", async (request) => {
     const sent = readJson(request, RebootUpdate);
-    await writerFor(request, context).update((tx) => {
-      const record = findRecord(tx.view, "reboot", REBOOT_KEY);
-      const facts = planRebootUpdate(record, sent);
-      if (facts === undefined) removeRecord(tx, "reboot", REBOOT_KEY);
-      else if (record === undefined) createRecord(tx, { kind: "reboot", key: REBOOT_KEY, facts });
-      else updateRecord(tx, record, facts);
-    });
+    await writerFor(request, context).update((tx) => updateReboot(tx, sent));
   });
 }
