@@ -258,3 +258,25 @@ test("an automatic rollback does not take another service's name either", async 
   await pass(30_000);
   expect(updateOfDb()?.message).toMatch(/^update paused .* cannot be rolled back: .* also to rw/);
 });
+
+test("nor does the rollback of a stack, unless it removes that service", async () => {
+  const back = "networks: { default: { name: back, external: true } }";
+  const db = (alias: string) => `db: { image: v1, x-primary: { cmd: check, alias: ${alias} } }`;
+  await swarm.deploy(`{ ${back}, services: { ${db("rw")} } }`, "-d");
+  await swarm.deploy(`{ ${back}, services: { ${db("main")} } }`, "-d");
+  await swarm.skep(`${CREATE} --name rw v1`);
+  expect((await swarm.skep("rollback -p shop --plan 1")).stderr).toContain("also to rw");
+  await swarm.skep("service rm rw");
+  await swarm.deploy(`{ ${back}, services: { ${db("main")}, rw: { image: v1 } } }`, "-d");
+  expect((await swarm.skep("rollback -p shop --plan 1")).stdout).toMatch(
+    /remove service shop_rw\n.*update service shop_db/,
+  );
+});
+
+test("canaries cannot try another alias, which all clients would get at once", async () => {
+  await createDb(`${CHECK} --primary-alias rw --canary 1 --label skep.volumes.stay=false`);
+  const update = (flags: string) => swarm.skep(`service update --detach ${flags} db`);
+  expect((await update("--primary-alias main")).stderr).toContain("would lose the name rw at once");
+  expect(await update("--primary-cmd other")).toMatchObject({ status: 0 });
+  expect(await update("--primary-alias main --canary 0")).toMatchObject({ status: 0 });
+});

@@ -16,6 +16,7 @@ import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { CONFIG, type FileKind, SECRET } from "../../core/file-kind.js";
 import { planFormerVersion, usersOf } from "../../secrets/core/rotation.js";
+import { checkPrimaryAliases } from "../../services/core/check-primary.js";
 import { planServiceCreate, planServiceUpdate } from "../../services/core/service-changes.js";
 import { restoredSpec } from "./restored-spec.js";
 
@@ -66,8 +67,9 @@ export function restoreService(
   const restored = restoredSpec(view, target, spec);
   const { frame } = restored;
   const present = view.serviceByName(serviceName(frame));
+  if (present !== undefined) checkOfStack(present.frame.Labels, target);
+  checkPrimaryAliases(view, present?.id ?? newId, restored);
   if (present === undefined) return [planServiceCreate(view, newId, restored, authorship)];
-  checkOfStack(present.frame.Labels, target);
   // The tasks that a failed update has left are kept only if the template is exactly theirs.
   const digest = templateDigest(restored.template);
   const alike = view.revisions(present.id).filter((one) => templateDigest(one.template) === digest);

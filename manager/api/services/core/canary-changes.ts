@@ -12,6 +12,7 @@ import {
   canarySettings,
 } from "../../../../shared/model/canary.js";
 import { overlayTargets } from "../../../../shared/model/network.js";
+import { primaryAlias } from "../../../../shared/model/primary-alias.js";
 import {
   compareRevisions,
   hashWithoutPlacement,
@@ -65,10 +66,20 @@ export function withCanaries(
   const previous = { frame: { ...base, Mode: frame.Mode ?? {} }, revision: stable.revision };
   if (canarySettings(frame).count === 0) return { ...change, previous, ...promoted(service, atMs) };
   checkReadableByManagers(view, CANARY_FORMAT);
+  checkKeepsAlias(frame, kept, newRevision ?? current);
   const startedAtMs = (newRevision ? undefined : service.update?.startedAtMs) ?? atMs;
   const canaryFrom = from ?? change.revision;
   const update = { state: "updating", message: HOLDING, startedAtMs, canaryFrom } as const;
   return { ...change, previous, update };
+}
+
+/** All clients get the alias of the newest revision. @throws FailedPreconditionError */
+function checkKeepsAlias(frame: ServiceFrame, stable?: Revision, canary?: Revision): void {
+  const [before, after] = [stable, canary].map((one) => primaryAlias(frame, one?.template)?.name);
+  if (before !== undefined && before !== after)
+    throw new FailedPreconditionError(
+      `the primary of ${serviceName(frame)} would lose the name ${before} at once, so canaries cannot try this change: make it with --canary 0`,
+    );
 }
 
 /** The ingress network and the port of a route are nothing to try: all tasks need them at once. */
