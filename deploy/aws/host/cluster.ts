@@ -97,17 +97,28 @@ export class Cluster {
     const services = await this.client.request("GET /services");
     const specs = services.map(({ Spec }) => Spec);
     const all = await this.volumes();
-    return nodes.map((node) => ({
-      ...node,
-      volumes: all
-        .filter(({ NodeID }) => NodeID === node.id)
-        .map((volume) => ({
+    return await Promise.all(
+      nodes.map(async (node) => {
+        const own = all.filter(({ NodeID }) => NodeID === node.id);
+        // The volumes of a live node move, which saves their group the time without a spare member.
+        const members = node.isDown && own.length > 0 ? await this.#replicatedElsewhere(node) : [];
+        const volumes = own.map((volume) => ({
           name: volume.Name,
           isUsed: volume.Tasks.length > 0,
           isKept: isReplaced(volume, all),
-          isDisposable: isDisposable(volume, specs),
-        })),
-    }));
+          isDisposable:
+            isDisposable(volume, specs) ||
+            (volume.Role === "current" && members.includes(volume.Key ?? "")),
+        }));
+        return { ...node, volumes };
+      }),
+    );
+  }
+
+  /** The keys of the volumes that `skep cluster remove` would give up too. */
+  async #replicatedElsewhere({ id }: ClusterNode): Promise<string[]> {
+    const plan = await this.client.request("POST /skep/v1/drain/plan", { body: { Nodes: [id] } });
+    return plan.Members.map(({ Key }) => Key);
   }
 
   async volumes(): Promise<readonly ClusterVolume[]> {

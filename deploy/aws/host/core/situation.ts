@@ -32,7 +32,7 @@ export interface NodeVolume {
   readonly isUsed: boolean;
   /** It was replaced, and stays where it is until a user removes it. */
   readonly isKept: boolean;
-  /** Its tasks do not follow it to another node, so it ends with the instance. */
+  /** It ends with the instance: its tasks do not follow it, or it is out of reach and other replicas have its data. */
   readonly isDisposable: boolean;
 }
 
