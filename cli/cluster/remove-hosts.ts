@@ -89,7 +89,7 @@ export async function removeHosts(fleet: Fleet, options: RemoveOptions): Promise
   for (const one of leaving) await leave(fleet, rest, one);
   await uninstall(fleet, leaving);
   // The plan cannot name the members of a node that an interrupted command has removed already.
-  const isContinued = rest !== "nothing" && nodes.length < leaving.length;
+  const isContinued = rest !== "nothing" && nodes.length < leaving.length && !options.force;
   const serviceIds = [
     ...plan.Members.flatMap(({ ServiceIDs }) => ServiceIDs),
     ...(isContinued ? await servicesWithMembers(managers) : []),

@@ -29,7 +29,8 @@ export async function waitForMembers(
       const tasks = await managers.request("GET /tasks", { query: { filters } });
       const refusal = tasks.find(({ NodeID, Status }) => !NodeID && Status.Err)?.Status.Err;
       const problem = serviceProblem(services.filter(({ ID }) => ID === id));
-      if (refusal === undefined && problem !== undefined) return problem;
+      if (refusal === undefined && problem !== undefined)
+        return `${problem}\nTo finish the removal without it, repeat the command with --force.`;
       fleet.show(
         label,
         refusal === undefined ? "ready" : `a task waits for a new host: ${refusal}`,
