@@ -1,4 +1,8 @@
 // The verdicts of the stacks in Chromium.
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
+import { basename, join } from "node:path";
+
 import { expect, onTestFinished, test } from "vitest";
 
 import { MIN_AVAILABLE_LABEL } from "../../../shared/model/availability.js";
@@ -10,9 +14,6 @@ import { describeIf } from "../../setup/requirements.js";
 
 /** An API that runs from its sources lacks these files. */
 const BUILT = join(import.meta.dirname, "../../../dist/bundle/dashboard");
-import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
-import { basename, join } from "node:path";
 
 describeIf("the dashboard", chromiumObstacle(), () => {
   test("shows the verdict of each stack, with its findings", { timeout: 180_000 }, async () => {

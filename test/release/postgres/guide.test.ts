@@ -124,6 +124,18 @@ describeWithLab("the guide to PostgreSQL", () => {
       expect(await ask("show work_mem")).toBe("5MB");
     });
 
+    test("an error in setup.sql fails the deployment, while the database serves", async () => {
+      const file = join(database.folder, "postgres/setup.sql");
+      const script = readFileSync(file, "utf8");
+      appendFileSync(file, "create extension missing;\n");
+      const { code, stderr } = await database.deploy(["--timeout=90s"]);
+      expect([code, stderr]).toEqual([1, expect.stringContaining('"missing" is not available')]);
+      await ask("update orders set item = item");
+      writeFileSync(file, script);
+      expectSuccess(await database.deploy());
+      await database.whole();
+    });
+
     test("a setting of Patroni", async () => {
       await follow("Settings");
       expect(await ask("show max_connections")).toBe("200");
