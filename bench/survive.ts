@@ -10,6 +10,7 @@ import { LabShop } from "../deploy/demo/shop/lab-shop.js";
 import { type HostLoss, loseHost } from "../deploy/demo/shop/lose-host.js";
 import { judgeOrders, type OrdersVerdict } from "../deploy/demo/shop/orders.js";
 import { Laboratory } from "../deploy/lab/laboratory.js";
+import { measureDatabase } from "./database-usage.js";
 import { measureReboot } from "./reboot-gap.js";
 import type { Figure, Progress, Report } from "./report.js";
 
@@ -23,6 +24,11 @@ export async function benchSurvive(progress: Progress): Promise<Report> {
 
   progress("deploying the shop with Skep's verdict");
   await shop.deploy("DB_FAST_FAILOVER=true");
+  progress("measuring what the database uses");
+  const costs = await measureDatabase(shop);
+
+  // The worst loss comes first: no verdict is possible before the managers have a new leader.
+  await shop.movePrimaryToLeader();
   const losses: HostLoss[] = [];
   while (losses.length < HOSTS.length) {
     const remaining = HOSTS.filter((name) => !losses.some(({ host }) => host === name));
@@ -37,11 +43,10 @@ export async function benchSurvive(progress: Progress): Promise<Report> {
   // The verdict matters only when the primary is lost.
   progress(`deploying the shop with ${PEER}`);
   await shop.deploy("DB_FAST_FAILOVER=false");
+  await shop.movePrimaryToLeader();
   const { orders } = await loseHost(shop, HOSTS, progress);
-  return {
-    bench: "survive",
-    figures: [...figuresOf(own, judgeOrders(orders, await shop.storedItems())), ...ofReboot],
-  };
+  const peer = judgeOrders(orders, await shop.storedItems());
+  return { bench: "survive", figures: [...figuresOf(own, peer), ...ofReboot, ...costs] };
 }
 
 function figuresOf(own: readonly OrdersVerdict[], peer: OrdersVerdict): Figure[] {

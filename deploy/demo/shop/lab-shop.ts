@@ -94,6 +94,17 @@ export class LabShop {
     return (await this.skep("exec", "shop_db", ...psql)).split("\n");
   }
 
+  /** Makes the member on the host of the managers' leader the primary. */
+  async movePrimaryToLeader(): Promise<void> {
+    const { leader = "", primary } = await this.waitUntil("all tasks of the shop", isWhole);
+    if (leader === primary) return;
+    const filters = ["--filter=desired-state=running", `--filter=node=${leader}`];
+    const task = await this.skep("service", "ps", ...filters, "--format={{.Name}}", "shop_db");
+    const candidate = `--candidate=${task.replace("shop_db.", "db-")}`;
+    await this.skep("exec", "shop_db", "patronictl", "switchover", "--force", candidate);
+    await this.waitUntil(`a primary on ${leader}`, (now) => isWhole(now) && now.primary === leader);
+  }
+
   skep(...words: readonly string[]): Promise<string> {
     return this.#run(this.manager, ["skep", ...words]);
   }

@@ -22,7 +22,7 @@ export async function loseHost(
   const { lab, signal } = shop;
   // After an earlier loss, one host has no task of the application to lose.
   await shop.skep("service", "rebalance", "shop_web");
-  const { leader, primary = "" } = await shop.waitUntil("all tasks of the shop", isWhole);
+  const { leader, primary = "", running } = await shop.waitUntil("all tasks of the shop", isWhole);
   const [host = ""] = candidates.includes(primary) ? [primary] : candidates;
   shop.manager = lab.hosts.find(({ name }) => name !== host)?.name ?? host;
   print(`The primary is on ${primary}, and ${leader ?? "no host"} leads the cluster.`);
@@ -43,14 +43,18 @@ export async function loseHost(
     incident.atMs = systemClock.wallMs();
     report(`${host} is switched off`);
     await lab.off(host);
-    await watch(`${host} to be down`, ({ readyHosts }) => !readyHosts.includes(host));
+    const down = await watch(`${host} to be down`, ({ readyHosts }) => !readyHosts.includes(host));
+    // They seem to run again between the host's return and its first report.
+    const lost = running.filter((id) => !down.running.includes(id));
+    const isRepaired = (state: ShopState): boolean =>
+      isWhole(state) && !lost.some((id) => state.running.includes(id));
     report(`${host} is down`);
     const next = await watch("a primary", (state) => state.primary !== undefined);
     report(`the primary is on ${next.primary ?? ""}`);
     await watch(`orders without ${host}`, becomesCalm(ended));
     incident.untilMs = systemClock.wallMs();
     report(`the last ${CALM_ORDERS} orders have succeeded; ${host} is switched on`);
-    await Promise.all([lab.on(host, signal), watch(`the members on ${host}`, isWhole)]);
+    await Promise.all([lab.on(host, signal), watch(`the members on ${host}`, isRepaired)]);
     report("the database has three members again");
     await watch(`orders with ${host}`, becomesCalm(ended));
   });
