@@ -9,7 +9,7 @@ export const MINIMUM_MUTANTS: readonly Mutant[] = [
     file: `${CORE}/admit-stops.ts`,
     find: "if (task) availability.take(task);",
     replace: "",
-    caughtBy: "cluster simulation",
+    caughtBy: "test/scenarios/min-available.txt",
   },
   {
     name: "the last spare task is never taken",
