@@ -70,7 +70,7 @@ export function writeFirstRecord(
   return record;
 }
 
-/** The folder for temporary files of `up`. It is removed with the laboratory. */
+/** The folder for temporary files, such as those of `up`. It is removed with the laboratory. */
 export function scratchFolder(dir: string): string {
   const folder = join(dir, SCRATCH);
   mkdirSync(folder, { recursive: true });

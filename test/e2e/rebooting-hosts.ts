@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { type Context, storeContext, useContext } from "../../cli/daemon/contexts.js";
 import { SKEP } from "../../deploy/lab/built-programs.js";
 import type { Laboratory } from "../../deploy/lab/laboratory.js";
+import { scratchFolder } from "../../deploy/lab/record.js";
 import { runProgram, SYSTEM_PATH } from "../../deploy/lab/run-program.js";
 import { shellWord } from "../../shared/core/shell-word.js";
 import { sshdCommand } from "../backups/sshd-command.js";
@@ -64,7 +65,7 @@ export class RebootingHosts {
 
   private constructor(lab: Laboratory) {
     this.#lab = lab;
-    this.#home = join(lab.dir, "administrator");
+    this.#home = join(scratchFolder(lab.dir), "administrator");
     this.skep = commandLine([process.execPath, SKEP], {
       HOME: this.#home,
       PATH: `${this.#home}:${SYSTEM_PATH}`,

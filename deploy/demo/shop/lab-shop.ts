@@ -8,6 +8,7 @@ import { buildOnDebian } from "../../lab/images/build-on-debian.js";
 import type { Laboratory } from "../../lab/laboratory.js";
 import { PREFIX_LENGTH, SWITCH } from "../../lab/layout.js";
 import { pollUntil } from "../../lab/poll-until.js";
+import { scratchFolder } from "../../lab/record.js";
 import { runProgram } from "../../lab/run-program.js";
 import { callSocket, ignoreFailure } from "../recovery/call-socket.js";
 import { importImage, SHOP_FOLDER } from "./archives.js";
@@ -70,7 +71,7 @@ export class LabShop {
 
   /** @param variables for the Compose files, as `NAME=VALUE` */
   async deploy(...variables: readonly string[]): Promise<void> {
-    const override = join(this.lab.dir, "offline.yaml");
+    const override = join(scratchFolder(this.lab.dir), "offline.yaml");
     writeFileSync(override, JSON.stringify({ services: { web: OFFLINE, migrate: OFFLINE } }));
     const deploy = ["skep", "deploy", "-c", join(SHOP_FOLDER, "compose.yaml"), "-c", override];
     await this.#run(BUILDER, [
