@@ -72,6 +72,11 @@ export class RebootingHosts {
     });
   }
 
+  /** The path of the administrator's `ssh`. */
+  get ssh(): string {
+    return join(this.#home, "ssh");
+  }
+
   /** @param names the first is a manager */
   async useContext(names: readonly string[]): Promise<void> {
     const info = (name: string, field: string) =>

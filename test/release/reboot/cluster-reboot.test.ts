@@ -1,6 +1,5 @@
 // `skep cluster reboot` and `remove` on three locked managers. Each test goes on from the one before.
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
 
 import { beforeAll, expect, test } from "vitest";
 
@@ -62,7 +61,7 @@ describeWithLab("skep cluster reboot", () => {
 
     test("a login has only the stand-ins of this machine's reboot", async () => {
       const script = `grep -c /run/power /bin/systemctl; command -v reboot shutdown; setpriv --dump | grep -c sys_boot; test -w /usr/lib || echo read-only; cat ${BOOT_ID_FILE}`;
-      const output = await runProgram([join(lab.dir, "administrator/ssh"), "host1", script]);
+      const output = await runProgram([hosts.ssh, "host1", script]);
       expect(output).toMatch(/^1\n0\nread-only\n/);
       expect(output).not.toContain(readFileSync(BOOT_ID_FILE, "utf8").trim());
     });
