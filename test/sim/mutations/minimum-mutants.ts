@@ -16,7 +16,7 @@ export const MINIMUM_MUTANTS: readonly Mutant[] = [
     file: `${CORE}/availability.ts`,
     find: "this.ready - lost >= this.minimum",
     replace: "this.ready - lost > this.minimum",
-    caughtBy: "cluster simulation",
+    caughtBy: "test/scenarios/min-available.txt",
   },
   {
     name: "a drain goes on waiting when a task becomes ready",
