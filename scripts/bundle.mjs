@@ -30,6 +30,9 @@ const PROGRAMS = ["cli", "manager", "node", "worker", AWS_FOLDER].flatMap(progra
 /** Hosts get it as one file. */
 const PORT_PROBE = join("cli", "cluster", "port-probe-main.ts");
 
+/** koffi looks for its native code in a folder of its name beside that of the chunks. */
+const NATIVE_PLATFORMS = ["linux_x64", "linux_arm64", "linux_armhf", "musl_x64", "musl_arm64"];
+
 /** @type {import("rolldown").Plugin} */
 const EMBED_PROTOCOL = {
   name: "embed the parsed protocol files",
@@ -48,6 +51,10 @@ if (existsSync(join(ROOT, "dashboard")))
   await buildDashboard(join(OUTPUT, "dashboard"), [libraries.collector()]);
 writeFileSync(join(OUTPUT, "LICENSES.txt"), libraries.licenses());
 writeFileSync(join(OUTPUT, "sbom.cdx.json"), libraries.billOfMaterials());
+for (const platform of NATIVE_PLATFORMS) {
+  const path = join("koffi", platform, "koffi.node");
+  cpSync(join(ROOT, "node_modules", "koffi", "build", path), join(OUTPUT, path));
+}
 cpSync(join(ROOT, "deploy", "recipes"), join(OUTPUT, "recipes"), { recursive: true });
 // `skep cluster` makes the package for hosts from these and the bundle itself.
 cpSync(join(ROOT, "deploy", "debian"), join(OUTPUT, "system"), { recursive: true });
@@ -63,7 +70,8 @@ async function bundle(programs) {
     platform: "node",
     transform: { target: "node20" }, // which lacks `using`
     // Of ES modules, only the parts that are used are bundled.
-    resolve: { mainFields: ["module", "main"] },
+    // The other entry of koffi leaves its native code out.
+    resolve: { mainFields: ["module", "main"], alias: { koffi: "koffi/indirect.js" } },
     // Optional native addons of ws and ssh2, which do without them.
     external: ["bufferutil", "utf-8-validate", "cpu-features", /\/sshcrypto\.node$/],
     plugins: [EMBED_PROTOCOL, libraries.collector()],

@@ -59,7 +59,7 @@ const INODE = 9;
  * the host does not say.
  */
 async function portHolder(protocol: "tcp" | "udp", port: number): Promise<PortHolder | undefined> {
-  const tables = [protocol, `${protocol}6`].map((name) => textOf(`/proc/net/${name}`));
+  const tables = [protocol, `${protocol}6`].map((name) => textOf(`/proc/thread-self/net/${name}`));
   const inodes = (await Promise.all(tables)).flatMap((table) => inodesOf(table, protocol, port));
   if (inodes.length === 0) return undefined;
   const sockets = new Set(inodes.map((inode) => `socket:[${inode}]`));

@@ -47,6 +47,16 @@ export function canonicalAddress(text: string): string {
   return ipaddr.isValid(text) ? ipaddr.parse(text).toString() : text;
 }
 
+/** @param address a valid one, such as any from the store */
+export function addressBytes(address: string): Uint8Array {
+  return Uint8Array.from(ipaddr.parse(address).toByteArray());
+}
+
+/** @param bytes 4 or 16 */
+export function addressOfBytes(bytes: Uint8Array): string {
+  return ipaddr.fromByteArray([...bytes]).toString();
+}
+
 /** Undefined if `address` is invalid or not in the range. */
 export function offsetIn(range: IpRange, address: string): bigint | undefined {
   if (!ipaddr.isValid(address)) return undefined;

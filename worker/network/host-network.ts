@@ -33,7 +33,7 @@ import { IngressReconciler } from "./ingress/ingress-reconciler.js";
 import { HostRoutes } from "./kernel/host-routes.js";
 import { type Kernel, namespaceOf } from "./kernel/kernel.js";
 import { KernelTables } from "./kernel/kernel-tables.js";
-import { TaskMonitors, watchHost } from "./kernel/monitors.js";
+import { watchHost } from "./kernel/monitors.js";
 import type { NetworkPlane, TaskDnsConfig, TaskNetwork } from "./network-plane.js";
 import { NetworkStateFile } from "./network-state-file.js";
 import { OverlayReconciler } from "./overlay/overlay-reconciler.js";
@@ -92,7 +92,6 @@ export class HostNetwork implements NetworkPlane {
   #firewallTimer: Timer | undefined;
   #isFirewallDue = false;
   readonly #checks: DriftCheckSchedule;
-  #monitors: TaskMonitors | undefined;
   #failures = 0;
   #retry: Timer | undefined;
   readonly #requests = new Wakeup();
@@ -168,10 +167,6 @@ export class HostNetwork implements NetworkPlane {
     await this.#tables.raiseLimits(this.#logger);
     await kernel.useNftAlias(folder);
     const watching = { kernel, clock, signal };
-    this.#monitors = new TaskMonitors(watching, (taskId) => {
-      this.#checks.hintTask(taskId);
-      this.#requests.wake();
-    });
     const onHint = (): void => {
       this.#checks.hintHost();
       this.#requests.wake();
@@ -185,10 +180,12 @@ export class HostNetwork implements NetworkPlane {
     this.#isPassDue = true;
     while (!signal.aborted) {
       const waitMs = this.#checks.dueMs - clock.nowMs();
+      const lookMs = this.#checks.lookDueMs - clock.nowMs();
       if (this.#isFirewallDue) await this.#withRetry(() => this.#repairFirewall(), signal);
       else if (waitMs <= 0) await this.#withRetry(() => this.#checkDrift(), signal);
       else if (this.#isDue()) await this.#withRetry(() => this.#applyPending(), signal);
-      else await this.#waitForRequest(waitMs, signal);
+      else if (lookMs <= 0) await this.#lookAtTasks();
+      else await this.#waitForRequest(Math.min(waitMs, lookMs), signal);
     }
     this.#retry?.cancel();
     this.#firewallTimer?.cancel();
@@ -262,13 +259,11 @@ export class HostNetwork implements NetworkPlane {
 
   taskEnded(taskId: TaskId): void {
     this.#tasks.ended(taskId);
-    this.#monitors?.update(this.#addresses.pidsWithRules());
     this.#requestPass(); // the DNS server's sockets keep the namespace alive
   }
 
   async removeTask(taskId: TaskId): Promise<void> {
     if ((await this.#tasks.release(taskId)) === "unknown") return;
-    this.#monitors?.update(this.#addresses.pidsWithRules());
     this.#requestPass();
   }
 
@@ -323,7 +318,6 @@ export class HostNetwork implements NetworkPlane {
     await this.#ingress.applyDeferred(node, [...this.#addresses.pids().values()]);
     this.#passes.wake();
     await this.#addresses.applyDeferred();
-    this.#monitors?.update(this.#addresses.pidsWithRules());
     this.#retry?.cancel();
     if (!this.#tasks.isIncomplete) return;
     this.#retry = this.#options.clock.after(NAMESPACE_RETRY_MS, () => this.#requestPass());
@@ -359,6 +353,10 @@ export class HostNetwork implements NetworkPlane {
   async #repairFirewall(): Promise<void> {
     this.#isFirewallDue = false;
     if (this.#applied !== undefined) await this.#driftRepair.repairFirewall(this.#applied);
+  }
+
+  async #lookAtTasks(): Promise<void> {
+    this.#checks.looked(this.#options.clock.nowMs(), await this.#addresses.suspects());
   }
 
   async #checkDrift(): Promise<void> {

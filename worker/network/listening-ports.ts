@@ -68,7 +68,7 @@ async function portsOf(
 ): Promise<{ key: string; port: number; isIpv6: boolean }[]> {
   // A kernel without IPv6 has no second table.
   const read = (name: string): Promise<string> =>
-    readFile(`/proc/net/${name}`, "latin1").catch(() => "");
+    readFile(`/proc/thread-self/net/${name}`, "latin1").catch(() => "");
   const tables = await Promise.all([read(protocol), read(`${protocol}6`)]);
   return tables.flatMap((table, index) =>
     [...table.matchAll(SOCKETS[protocol])].map(([, hex = ""]) => {

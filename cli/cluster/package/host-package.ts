@@ -23,6 +23,11 @@ export const COMPLETIONS = {
   zsh: "usr/share/zsh/vendor-completions/_skep",
   fish: "usr/share/fish/vendor_completions.d/skep.fish",
 };
+/** The bundle has it for more platforms than a package needs. */
+const NATIVE_CODE: Readonly<Record<Architecture, string>> = {
+  amd64: "koffi/linux_x64/koffi.node",
+  arm64: "koffi/linux_arm64/koffi.node",
+};
 const CONFIG_FILE = "etc/skep/skepd.yaml";
 const BILL_OF_MATERIALS = "usr/share/doc/skep/sbom.cdx.json";
 
@@ -70,12 +75,13 @@ export function buildPackage(options: PackageOptions): Promise<Buffer> {
     : tarArchive(files, "files-only", options);
 }
 
-function installedFiles({ bundle, format, runtime }: PackageOptions): PackageFiles {
+function installedFiles({ architecture, bundle, format, runtime }: PackageOptions): PackageFiles {
   const files: PackageFiles = new Map();
   const add = (path: string, content: Uint8Array | string, kind: "file" | "program" = "file") =>
     files.set(path, { kind, content });
   for (const [path, content] of bundle)
-    add(`${LIBRARY}/dist/bundle/${path}`, withRuntime(path, content), kindOf(path));
+    if (!path.endsWith(".node") || path === NATIVE_CODE[architecture])
+      add(`${LIBRARY}/dist/bundle/${path}`, withRuntime(path, content), kindOf(path));
   for (const [name, path] of Object.entries(PROGRAMS))
     files.set(`usr/bin/${name}`, { kind: "link", target: `../lib/skep/dist/bundle/${path}` });
   add(`${LIBRARY}/node`, runtime.program, "program");

@@ -13,7 +13,7 @@ import { describeWithLab } from "../../setup/requirements.js";
 const TABLE = "add table ip t\nadd set ip t s { type ipv4_addr; }\n";
 
 function rulesetIn(namespace: string, path = PATH): NftRuleset {
-  return new NftRuleset(new Kernel({ path }), { namespace: namespacePath(namespace) });
+  return new NftRuleset(new Kernel({ path, namespace: namespacePath(namespace) }));
 }
 
 function elements(namespace: string): readonly string[] {

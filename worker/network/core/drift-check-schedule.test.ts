@@ -22,7 +22,7 @@ test("without notifications tasks are checked every 15 s in rotation, the whole 
 
 test("a notification triggers a check of its subject, at least 2 s after the previous check", () => {
   const schedule = new DriftCheckSchedule(0);
-  schedule.hintTask(B);
+  schedule.looked(0, [B]);
   expect(schedule.dueMs).toBe(2_000);
   expect(schedule.takeDue(3_000, TASKS)).toEqual({ host: "not-due", taskIds: [B] });
   expect(schedule.dueMs).toBe(15_000);
@@ -35,8 +35,7 @@ test("notifications do not delay the periodic check, and removed tasks are skipp
   const schedule = new DriftCheckSchedule(0);
   schedule.hintHost();
   schedule.takeDue(14_000, TASKS);
-  schedule.hintTask(A);
-  schedule.hintTask("gone" as TaskId);
+  schedule.looked(0, [A, "gone" as TaskId]);
   expect(schedule.dueMs).toBe(15_000);
   expect(schedule.takeDue(15_000, [A, B])).toEqual({ host: "due", taskIds: [A, B] });
 });

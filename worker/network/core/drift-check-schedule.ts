@@ -6,11 +6,13 @@ import type { TaskId } from "../../../shared/model/ids.js";
 
 /** Minimum interval between checks after notifications, so that drift is repaired within 5 s. */
 const MIN_INTERVAL_MS = 2_000;
+/** The namespaces of tasks send no notifications, so they are asked whether their rules have changed. */
+const LOOK_INTERVAL_MS = 1_000;
 /** Interval of periodic checks, for drift that no monitor reports. */
 const FULL_CHECK_INTERVAL_MS = 15_000;
 /** Every so many periodic checks also read what the monitors report on. */
 const ROUNDS_PER_HOST_CHECK = 4;
-/** Each task costs a few milliseconds of CPU time. */
+/** A task with routes costs about a millisecond of CPU time. */
 const TASKS_PER_CHECK = 30;
 
 export interface DueChecks {
@@ -22,6 +24,7 @@ export interface DueChecks {
 export class DriftCheckSchedule {
   #lastCheckMs: number;
   #lastFullCheckMs: number;
+  #lastLookMs: number;
   #round = 0;
   #isHostHinted = false;
   readonly #hinted = new Set<TaskId>();
@@ -30,14 +33,21 @@ export class DriftCheckSchedule {
   constructor(nowMs: number) {
     this.#lastCheckMs = nowMs;
     this.#lastFullCheckMs = nowMs;
+    this.#lastLookMs = nowMs;
   }
 
   hintHost(): void {
     this.#isHostHinted = true;
   }
 
-  hintTask(taskId: TaskId): void {
-    this.#hinted.add(taskId);
+  /** @param changed the tasks whose rules another program has changed */
+  looked(nowMs: number, changed: readonly TaskId[]): void {
+    this.#lastLookMs = nowMs;
+    for (const taskId of changed) this.#hinted.add(taskId);
+  }
+
+  get lookDueMs(): number {
+    return this.#lastLookMs + LOOK_INTERVAL_MS;
   }
 
   /** When the next check is due. */

@@ -8,7 +8,6 @@
  */
 import { readFileSync, statSync, watch } from "node:fs";
 import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
 
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { type ProcessIdentity, signalGroup } from "../../processes/process-identity.js";
@@ -17,6 +16,7 @@ import { Ipv6Proxy, proxyLimits } from "../ipv6/ipv6-proxy.js";
 import { type DnsState, GATEWAY_PORT, parseDnsState, PROCESS_FILE } from "./core/dns-state.js";
 import { DnsServer } from "./dns-server.js";
 import { STATISTICS_SOCKET } from "./dns-statistics.js";
+import { openSockets } from "./namespace-sockets.js";
 import { TaskSockets } from "./task-sockets.js";
 
 /** The period without inotify: name changes must take effect within a second. */
@@ -26,7 +26,6 @@ const WATCHED_POLL_PERIOD_MS = 10_000;
 const DNS_PORT = 53;
 const NEVER_ABORTED = new AbortController().signal;
 const HOST_RESOLVERS = "/etc/resolv.conf";
-const OPEN_SOCKETS = fileURLToPath(new URL("open-sockets-main.js", import.meta.url));
 /**
  * The process releases its ports, and exits after the last connection of its proxy. One of an
  * earlier release has no handler, and exits at once.
@@ -40,9 +39,19 @@ async function serve(path: string, predecessor: ProcessIdentity | undefined): Pr
     hostResolversPath: HOST_RESOLVERS,
     clock: systemClock,
   });
-  const command = [process.execPath, OPEN_SOCKETS] as const;
-  const taskSockets = new TaskSockets({ server, command, clock: systemClock });
-  const proxy = createProxy();
+  const taskSockets = new TaskSockets({
+    server,
+    open: openSockets,
+    clock: systemClock,
+    report: reportOnce("sockets of a task"),
+  });
+  const report = reportOnce("IPv6");
+  const proxy = new Ipv6Proxy({
+    ...proxyLimits(),
+    target: PROXY_TARGET,
+    clock: systemClock,
+    report,
+  });
   let replaced = predecessor;
   let isDraining = false;
   let state: DnsState | undefined;
@@ -80,14 +89,13 @@ async function serve(path: string, predecessor: ProcessIdentity | undefined): Pr
 }
 
 /** Each problem is logged once, because the log is not rotated. */
-function createProxy(): Ipv6Proxy {
+function reportOnce(subject: string): (problem: string) => void {
   const reported = new Set<string>();
-  const report = (problem: string): void => {
+  return (problem) => {
     if (reported.has(problem)) return;
     reported.add(problem);
-    console.error(`${new Date(systemClock.wallMs()).toISOString()} IPv6: ${problem}`);
+    console.error(`${new Date(systemClock.wallMs()).toISOString()} ${subject}: ${problem}`);
   };
-  return new Ipv6Proxy({ ...proxyLimits(), target: PROXY_TARGET, clock: systemClock, report });
 }
 
 function watchFolder(folder: string, onChange: () => void): { readonly isWatched: boolean } {

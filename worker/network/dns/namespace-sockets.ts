@@ -1,22 +1,28 @@
 /**
  * Opens the DNS server's sockets in a task's network namespace and redirects the task's queries to
- * them, so that no firewall and no other program of the host is on the way. Node.js cannot change
- * its own namespace: this part runs as a process in that of the task, and passes the sockets to its
- * parent.
+ * them, so that no firewall and no other program of the host is on the way.
  */
 import { spawn } from "node:child_process";
-import { createSocket, type Socket } from "node:dgram";
+import { createSocket, type Socket as UdpSocket } from "node:dgram";
 import { once } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { type AddressInfo, createServer, type Server } from "node:net";
-import { networkInterfaces } from "node:os";
 
 import { isIpv6 } from "../../../shared/model/node-networks.js";
-import { type NftTable, replaceTable } from "../kernel/core/nft-table.js";
+import type { Family } from "../kernel/core/table-changes.js";
+import { type Namespace, namespaceOf } from "../kernel/kernel.js";
+import { LIST_ADDRESSES, parseAddresses } from "../netlink/core/route-messages.js";
+import type { Rule, TaskTable } from "../netlink/core/task-rules.js";
+import { NetlinkSocket } from "../netlink/netlink-socket.js";
+import { openBound } from "../netlink/system-calls.js";
+import { TaskRuleset } from "../netlink/task-ruleset.js";
 import { ENGINE_RESOLVER } from "./core/dns-state.js";
 
-/** What the process gets as its argument, as JSON. */
+export type TaskSocket = UdpSocket | Server;
+
 export interface SocketRequest {
+  /** The task's first process. */
+  readonly pid: number;
   /** The task's addresses. */
   readonly addresses: readonly string[];
   /** The name servers to answer for. */
@@ -24,74 +30,82 @@ export interface SocketRequest {
 }
 
 /** This chain comes before the chain of virtual addresses at -100. */
-const HOOK = "type nat hook output priority -110; policy accept;";
+const PRIORITY = -110;
 const LOOPBACK = { ip: "127.0.0.1", ip6: "::1" } as const;
-/** The count is that of the namespace of the process that reads it. */
-const FLOW_COUNT = "/proc/sys/net/netfilter/nf_conntrack_count";
+const PROTOCOLS = ["udp", "tcp"] as const;
+const DNS_PORT = 53;
+/** A program that hangs would keep the task's namespace alive. */
+const CONNTRACK_LIMIT_MS = 30_000;
 
-/** @throws Error if this is not the task's namespace, or the kernel refused the rules */
-export async function openSockets({ addresses, gateways }: SocketRequest): Promise<void> {
-  // The process id may have been reused, perhaps by a process of the host.
-  const present = Object.values(networkInterfaces()).flatMap((links) => links ?? []);
-  if (!present.some(({ address }) => addresses.includes(address))) {
-    throw new Error(`this network namespace has none of ${addresses.join(", ")}`);
-  }
-  const tables: string[] = [];
+/**
+ * @param serve gets each socket before a query can reach it, and closes it, also after a failure
+ * @throws Error if the namespace is not the task's, or the kernel refused
+ */
+export async function openSockets(
+  { addresses, gateways, pid }: SocketRequest,
+  serve: (socket: TaskSocket) => void,
+): Promise<void> {
+  const namespace = namespaceOf(pid);
+  using rules = await TaskRuleset.open(namespace);
+  await checkAddresses(namespace, addresses);
   for (const family of ["ip", "ip6"] as const) {
-    const answered = [...gateways, ENGINE_RESOLVER];
-    const own = answered.filter((server) => isIpv6(server) === (family === "ip6"));
+    const own = [...gateways, ENGINE_RESOLVER].filter((one) => isIpv6(one) === (family === "ip6"));
     if (own.length === 0) continue;
-    const ports = { udp: await openUdp(family), tcp: await openTcp(family) };
-    tables.push(replaceTable(redirectTable(family, own, ports)));
+    const ports = { udp: 0, tcp: 0 };
+    for (const protocol of PROTOCOLS) {
+      const socket = await listen(namespace, protocol, family);
+      ports[protocol] = (socket.address() as AddressInfo).port;
+      serve(socket);
+    }
+    await rules.change(undefined, redirectTable(family, own, ports));
   }
-  await applyRules(tables.join(""));
-  await forgetQueries();
+  if (await hasFlows(pid)) await forgetQueries(namespace);
 }
 
-async function openUdp(family: NftTable["family"]): Promise<number> {
-  const socket = createSocket(family === "ip" ? "udp4" : "udp6");
-  socket.bind(0, LOOPBACK[family]);
-  await once(socket, "listening");
-  const { port } = socket.address();
-  await handOver("udp", socket);
-  return port;
+/** The process id may have been reused, perhaps by a process of the host. */
+async function checkAddresses(namespace: Namespace, addresses: readonly string[]): Promise<void> {
+  using socket = await NetlinkSocket.open(namespace, "route");
+  const present = parseAddresses(await socket.dump(LIST_ADDRESSES));
+  if (!addresses.some((address) => present.has(address)))
+    throw new Error("the process is not in the namespace of its task");
 }
 
-async function openTcp(family: NftTable["family"]): Promise<number> {
-  const server = createServer();
-  server.listen(0, LOOPBACK[family]);
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  await handOver("tcp", server);
-  return port;
-}
-
-/** Closes our copy: it would take queries away from the parent until this process ends. */
-function handOver(protocol: "udp" | "tcp", handle: Socket | Server): Promise<void> {
-  return new Promise((resolve, reject) => {
-    process.send?.(protocol, handle, undefined, (error) => {
-      handle.close();
-      if (error === null) resolve();
-      else reject(error);
-    });
-  });
+async function listen(
+  namespace: Namespace,
+  protocol: "tcp" | "udp",
+  family: Family,
+): Promise<TaskSocket> {
+  const fd = await openBound(namespace, protocol, LOOPBACK[family]);
+  const socket =
+    protocol === "tcp" ? createServer() : createSocket(family === "ip" ? "udp4" : "udp6");
+  const listening = once(socket, "listening");
+  if ("listen" in socket) socket.listen({ fd });
+  else socket.bind({ fd });
+  await listening;
+  return socket;
 }
 
 function redirectTable(
-  family: NftTable["family"],
+  family: Family,
   gateways: readonly string[],
   ports: Readonly<Record<"udp" | "tcp", number>>,
-): NftTable {
-  const rules = (["udp", "tcp"] as const).map(
-    (protocol) =>
-      `${family} daddr { ${gateways.join(", ")} } ${protocol} dport 53 redirect to :${ports[protocol]}`,
+): TaskTable {
+  const rules = gateways.flatMap((address) =>
+    PROTOCOLS.map((protocol): Rule => [
+      { kind: "daddr", address },
+      { kind: "meta l4proto", protocol },
+      { kind: "dport", port: DNS_PORT },
+      { kind: "redirect to", port: ports[protocol] },
+    ]),
   );
-  return {
-    family,
-    name: "skep_dns",
-    sets: new Map(),
-    chains: new Map([["output", { hook: HOOK, rules }]]),
-  };
+  const chain = { output: { type: "nat", priority: PRIORITY }, rules } as const;
+  return { family, name: "skep_dns", sets: new Map(), chains: new Map([["output", chain]]) };
+}
+
+/** Each line of the statistics begins with the number of flows in the namespace. */
+async function hasFlows(pid: number): Promise<boolean> {
+  const statistics = await readFile(`/proc/${pid}/net/stat/nf_conntrack`, "utf8").catch(() => "");
+  return !/^0+ /m.test(statistics);
 }
 
 /**
@@ -99,18 +113,10 @@ function redirectTable(
  * dropped would be repeated the same way until the client gives up. Redirected flows stay, or the
  * answers on their way would come from a port that the client did not ask.
  */
-async function forgetQueries(): Promise<void> {
-  // `conntrack` walks the table of the whole host, which takes longer than all the rest.
-  if (existsSync(FLOW_COUNT) && Number(readFileSync(FLOW_COUNT, "utf8")) === 0) return;
+async function forgetQueries(namespace: Namespace): Promise<void> {
   const notRedirected = ["-p", "udp", "--dport", "53", "--reply-port-src", "53"];
-  const program = spawn("conntrack", ["-D", ...notRedirected], { stdio: "ignore" });
+  const command = [`--net=${namespace}`, "--", "conntrack", "-D", ...notRedirected];
+  const program = spawn("nsenter", command, { stdio: "ignore", timeout: CONNTRACK_LIMIT_MS });
   // Without the program the client's next query is answered.
   await once(program, "exit").catch(() => undefined);
-}
-
-/** The rules are an argument, because nftables 0.9.8 cannot open a socket as its standard input. */
-async function applyRules(text: string): Promise<void> {
-  const nft = spawn("nft", [text], { stdio: ["ignore", "ignore", "inherit"] });
-  const [code] = (await once(nft, "exit")) as [number | null];
-  if (code !== 0) throw new Error("nft refused the redirection of DNS queries");
 }

@@ -2,23 +2,12 @@
  * The DNS server's sockets in the network namespaces of tasks. Until they are open, a task's queries
  * go to the gateway address, where the host's firewall may drop them.
  */
-import { type ChildProcess, spawn } from "node:child_process";
-import type { Socket as UdpSocket } from "node:dgram";
-import { writeFileSync } from "node:fs";
-import type { Server } from "node:net";
-import { constants, setPriority } from "node:os";
-
 import { backOffMs } from "../../../shared/core/back-off.js";
 import type { Clock } from "../../../shared/ports/clock.js";
-import { namespaceOf } from "../kernel/kernel.js";
 import type { ClientProcess, DnsClient } from "./core/dns-state.js";
 import type { DnsServer } from "./dns-server.js";
-import type { SocketRequest } from "./namespace-sockets.js";
+import type { openSockets, TaskSocket } from "./namespace-sockets.js";
 
-/** Processes that open sockets at the same time. */
-const CONCURRENCY = 2;
-/** Opening takes some tenths of a second; a process that hangs would keep others from starting. */
-const OPEN_LIMIT_MS = 60_000;
 /** Delay before a failed namespace is tried again, doubled each time. */
 const RETRY = { firstMs: 500, limitMs: 60_000 };
 /** An attempt opens up to four, and all attempts fail where the kernel refuses the rules. */
@@ -26,8 +15,8 @@ const SOCKETS_MAX = 16;
 
 export interface TaskSocketsOptions {
   readonly server: DnsServer;
-  /** Runs `openSockets`; its argument is appended. */
-  readonly command: readonly [string, ...string[]];
+  readonly open: typeof openSockets;
+  readonly report: (problem: string) => void;
   readonly clock: Clock;
 }
 
@@ -42,13 +31,10 @@ interface TaskListener {
   failures: number;
 }
 
-type TaskSocket = UdpSocket | Server;
-
 export class TaskSockets {
   readonly #options: TaskSocketsOptions;
   /** The listeners, by the task's process. */
   readonly #listeners = new Map<number, TaskListener>();
-  #opening = 0;
 
   constructor(options: TaskSocketsOptions) {
     this.#options = options;
@@ -83,43 +69,26 @@ export class TaskSockets {
   }
 
   #openWaiting(): void {
-    for (const listener of this.#listeners.values()) {
-      if (this.#opening >= CONCURRENCY) return;
-      if (listener.state === "waiting") this.#open(listener);
-    }
+    for (const listener of this.#listeners.values())
+      if (listener.state === "waiting") void this.#open(listener);
   }
 
-  #open(listener: TaskListener): void {
+  async #open(listener: TaskListener): Promise<void> {
     const { client } = listener;
-    const { addresses, process } = client;
-    const request: SocketRequest = { addresses, gateways: process.gateways };
-    const command = [...this.#options.command, JSON.stringify(request)];
-    const namespace = `--net=${namespaceOf(process.pid)}`;
-    const child = spawn("nsenter", [namespace, "--", ...command], {
-      detached: true, // with a priority of its own, see `yieldProcessor`
-      stdio: ["ignore", "ignore", "inherit", "ipc"],
-      timeout: OPEN_LIMIT_MS,
-      killSignal: "SIGKILL",
-    });
     const opened: TaskSocket[] = [];
     listener.state = "opening";
-    this.#opening++;
-    // On a busy host, a process with a low priority may never finish in time.
-    if (listener.failures === 0) yieldProcessor(child);
-    child.on("message", (_protocol, handle) => {
-      if (handle === undefined) return;
-      opened.push(handle as TaskSocket);
-      this.#serve(listener, handle as TaskSocket);
-    });
-    const onEnd = (code: number | null): void => {
-      if (listener.state !== "opening") return;
-      this.#opening--;
-      if (code === 0) this.#replaceSockets(listener, client, opened);
-      else this.#retryLater(listener, opened);
+    try {
+      await this.#options.open({ ...client.process, addresses: client.addresses }, (socket) => {
+        opened.push(socket);
+        this.#serve(listener, socket);
+      });
+      this.#replaceSockets(listener, client, opened);
       this.#openWaiting();
-    };
-    child.on("error", () => onEnd(null));
-    child.on("close", onEnd);
+    } catch (error) {
+      const { code, message } = error as NodeJS.ErrnoException;
+      if (code !== "ENOENT") this.#options.report(message); // else the task has ended
+      this.#retryLater(listener, opened);
+    }
   }
 
   #serve({ client }: TaskListener, socket: TaskSocket): void {
@@ -175,19 +144,4 @@ function isSame(one: RunningClient, other: RunningClient): boolean {
 
 function closeAll(sockets: readonly TaskSocket[]): void {
   for (const socket of sockets) socket.close();
-}
-
-/**
- * Starting tasks matter more: their queries are answered on the gateway address meanwhile. Between
- * sessions Linux compares the priorities of these only, see sched(7).
- */
-function yieldProcessor({ pid }: ChildProcess): void {
-  if (pid === undefined) return;
-  const { PRIORITY_LOW: priority } = constants.priority;
-  try {
-    setPriority(pid, priority);
-    writeFileSync(`/proc/${pid}/autogroup`, String(priority));
-  } catch {
-    // it has ended already, or the kernel has no such groups
-  }
 }

@@ -7,7 +7,7 @@ import type { NodeId } from "../../../shared/model/ids.js";
 import { hasIpv6, isIpv6, type NodeNetworks } from "../../../shared/model/node-networks.js";
 import { type ProxiedPort, proxiedPorts } from "../ipv6/core/proxied-ports.js";
 import { bridgeName } from "../kernel/core/link-names.js";
-import type { NftTable } from "../kernel/core/nft-table.js";
+import { type NftTable, removeTable } from "../kernel/core/nft-table.js";
 import type { Kernel } from "../kernel/kernel.js";
 import { NftRuleset } from "../kernel/nft-ruleset.js";
 import { NftTableReconciler, type Repairs } from "../kernel/nft-table-reconciler.js";
@@ -25,7 +25,7 @@ export class IngressReconciler {
   readonly #nodeId: NodeId;
   readonly #ownPorts: readonly string[];
   readonly #rules: NftRuleset;
-  readonly #tables: Readonly<Record<NftTable["family"], NftTableReconciler>>;
+  readonly #tables: Readonly<Record<NftTable["family"], NftTableReconciler<NftTable>>>;
   /** Families whose table we created. */
   #families: readonly NftTable["family"][] = [];
   #ports: NodeNetworks["ports"] = [];
@@ -110,14 +110,15 @@ export class IngressReconciler {
   }
 
   #hasIp6(): Promise<boolean> {
-    return this.#rules.list({ family: "ip6", name: HOST_TABLE }).then(
+    return this.#rules.read({ family: "ip6", name: HOST_TABLE }).then(
       (listing) => listing !== undefined,
       () => false, // no IPv6, so no table either
     );
   }
 
   #remove(family: NftTable["family"]): Promise<void> {
-    return this.#tables[family].remove({ family, name: HOST_TABLE });
+    this.#tables[family].forget();
+    return this.#rules.apply(removeTable({ family, name: HOST_TABLE }));
   }
 
   /** UDP only, because its flows do not end by themselves. */

@@ -2,7 +2,7 @@
  * Runs changes through `nft`, `ip` or `bridge`: small ones in a process that stays open, large ones
  * in a process of their own, which frees its memory when it ends.
  */
-import { type Kernel, KernelRefusedError, type Namespace } from "./kernel.js";
+import { type Kernel, KernelRefusedError } from "./kernel.js";
 import { ProcessSession } from "./process-session.js";
 
 /** `nft -i` reads byte by byte; a larger text is faster in a process that reads a file. */
@@ -19,39 +19,25 @@ export interface InteractiveCommand {
   readonly separator: "; " | "\n";
 }
 
-export interface InteractiveProcessOptions {
-  /** Default: the host's. */
-  readonly namespace?: Namespace;
-  /** `per-change`: a process for each change, which is slower and saves about 1.5 MB. */
-  readonly mode?: "kept-open" | "per-change";
-}
-
 export class InteractiveProcess {
   readonly #kernel: Kernel;
   readonly #command: InteractiveCommand;
-  readonly #namespace: Namespace | undefined;
-  #mode: "kept-open" | "per-change";
+  /** `per-change` for a program without an interactive mode. */
+  #mode: "kept-open" | "per-change" = "kept-open";
   #session: ProcessSession | undefined;
 
-  constructor(
-    kernel: Kernel,
-    command: InteractiveCommand,
-    { namespace, mode = "kept-open" }: InteractiveProcessOptions = {},
-  ) {
+  constructor(kernel: Kernel, command: InteractiveCommand) {
     this.#kernel = kernel;
     this.#command = command;
-    this.#namespace = namespace;
-    this.#mode = mode;
   }
 
   /** One change at a time. @param text one command per line @throws KernelRefusedError */
   async execute(text: string): Promise<void> {
     if (text === "") return;
-    const program = text.length > SMALL_MAX_CHARS ? undefined : this.open();
+    const program = text.length > SMALL_MAX_CHARS ? undefined : this.#open();
     if (program === undefined) {
       await this.#kernel.runOrThrow(this.#command.oneShot, {
         input: text,
-        namespace: this.#namespace,
       });
       return;
     }
@@ -67,14 +53,11 @@ export class InteractiveProcess {
     );
   }
 
-  /** Starts the process ahead of the next change. */
-  open(): ProcessSession | undefined {
+  #open(): ProcessSession | undefined {
     if (this.#mode === "per-change") return undefined;
     if (this.#session?.state === "expired") this.close();
     if (this.#session?.state !== "open") {
-      this.#session = new ProcessSession(
-        this.#kernel.spawnInteractive(this.#command.interactive, this.#namespace),
-      );
+      this.#session = new ProcessSession(this.#kernel.spawnInteractive(this.#command.interactive));
     }
     return this.#session;
   }

@@ -10,7 +10,6 @@ import type {
   FdbEntry,
   IpLink,
   IpRoute,
-  IpRule,
   NeighbourEntry,
   OverlayListing,
 } from "./core/parse-overlay.js";
@@ -25,10 +24,7 @@ const DELETE_ATTEMPTS = 5;
 /** A daemon's PATH often lacks the sbin folders. */
 const SYSTEM_FOLDERS = "/usr/sbin:/sbin:/usr/bin:/bin";
 
-/**
- * Monitors are killed with this process, however it ends: one left in a container's namespace would
- * keep the namespace alive.
- */
+/** Monitors are killed with this process, however it ends. */
 const KILL_WITH_PARENT = ["setpriv", "--pdeathsig", "KILL", "--"] as const;
 
 /** The kernel, or the program that configures it, refused a change. */
@@ -79,10 +75,10 @@ export class Kernel {
   }
 
   /** @throws KernelRefusedError if any line failed */
-  async ipBatch(lines: readonly string[], namespace?: Namespace): Promise<void> {
+  async ipBatch(lines: readonly string[]): Promise<void> {
     if (lines.length === 0) return;
     const input = lines.map((line) => `${line}\n`).join("");
-    await this.runOrThrow(["ip", "-force", "-batch", "-"], { input, namespace });
+    await this.runOrThrow(["ip", "-force", "-batch", "-"], { input });
   }
 
   /** @param families whose routes are listed */
@@ -104,10 +100,6 @@ export class Kernel {
 
   links(namespace?: Namespace): Promise<readonly IpLink[]> {
     return this.#listJson(["ip", "-details", "-json", "address", "show"], namespace);
-  }
-
-  routingRules(namespace: Namespace): Promise<readonly IpRule[]> {
-    return this.#listJson(["ip", "-json", "rule", "show"], namespace);
   }
 
   async #listJson<Shown>(
@@ -179,9 +171,8 @@ export class Kernel {
   async *streamLines(
     argv: readonly [string, ...string[]],
     signal: AbortSignal,
-    namespace?: Namespace,
   ): AsyncIterable<string> {
-    const [program, ...args] = [...KILL_WITH_PARENT, ...this.#commandIn(argv, namespace)] as const;
+    const [program, ...args] = [...KILL_WITH_PARENT, ...this.#commandIn(argv)] as const;
     const child = spawn(program, args, {
       env: this.#env,
       stdio: ["ignore", "pipe", "ignore"],
@@ -206,9 +197,8 @@ export class Kernel {
    */
   spawnInteractive(
     argv: readonly [string, ...string[]],
-    namespace?: Namespace,
   ): ChildProcessByStdio<Writable, null, Readable> {
-    const [program, ...args] = this.#commandIn(argv, namespace);
+    const [program, ...args] = this.#commandIn(argv);
     return spawn(program, args, { env: this.#env, stdio: ["pipe", "ignore", "pipe"] });
   }
 
@@ -224,7 +214,7 @@ export class Kernel {
 
   #commandIn(
     argv: readonly [string, ...string[]],
-    namespace: Namespace | undefined,
+    namespace?: Namespace,
   ): readonly [string, ...string[]] {
     const target = namespace ?? this.#host;
     const [program, ...args] = argv;

@@ -1,11 +1,10 @@
-/** The nftables ruleset of one network namespace, accessed through `nft`. */
-import type { NftTable } from "./core/nft-table.js";
-import {
-  type InteractiveCommand,
-  InteractiveProcess,
-  type InteractiveProcessOptions,
-} from "./interactive-process.js";
-import { type Kernel, type Namespace, refusedError } from "./kernel.js";
+/** The nftables ruleset of the host, accessed through `nft`. */
+import { diffTable, type NftTable, replaceTable } from "./core/nft-table.js";
+import { parseNftTable } from "./core/parse-nft-table.js";
+import type { PresentTable } from "./core/table-changes.js";
+import { type InteractiveCommand, InteractiveProcess } from "./interactive-process.js";
+import { type Kernel, refusedError } from "./kernel.js";
+import type { Ruleset } from "./nft-table-reconciler.js";
 
 const NFT: InteractiveCommand = {
   interactive: ["nft", "-i"],
@@ -14,15 +13,13 @@ const NFT: InteractiveCommand = {
   separator: "; ",
 };
 
-export class NftRuleset {
+export class NftRuleset implements Ruleset<NftTable> {
   readonly #kernel: Kernel;
-  readonly #namespace: Namespace | undefined;
   readonly #nft: InteractiveProcess;
 
-  constructor(kernel: Kernel, options: InteractiveProcessOptions = {}) {
+  constructor(kernel: Kernel) {
     this.#kernel = kernel;
-    this.#namespace = options.namespace;
-    this.#nft = new InteractiveProcess(kernel, NFT, options);
+    this.#nft = new InteractiveProcess(kernel, NFT);
   }
 
   /** Applies the text as one transaction. One call at a time. @throws KernelRefusedError */
@@ -30,19 +27,20 @@ export class NftRuleset {
     await this.#nft.execute(text);
   }
 
-  /** `nft`'s JSON output; undefined if there is no such table. @throws KernelRefusedError */
-  async list({ family, name }: Pick<NftTable, "family" | "name">): Promise<unknown> {
-    // Numeric, because the names of protocols depend on the host's /etc/protocols.
-    const command = ["nft", "-n", "-j", "list", "table", family, name] as const;
-    const answer = await this.#kernel.run(command, { namespace: this.#namespace });
-    if (answer.status === 0) return JSON.parse(answer.stdout);
-    if (/No such file or directory/.test(answer.stderr)) return undefined;
-    throw refusedError(command, answer);
+  change(present: PresentTable | undefined, wanted: NftTable): Promise<void> {
+    return this.apply(present === undefined ? replaceTable(wanted) : diffTable(present, wanted));
   }
 
-  /** Starts the process ahead of the next change. */
-  open(): void {
-    this.#nft.open();
+  async read({
+    family,
+    name,
+  }: Pick<NftTable, "family" | "name">): Promise<PresentTable | undefined> {
+    // Numeric, because the names of protocols depend on the host's /etc/protocols.
+    const command = ["nft", "-n", "-j", "list", "table", family, name] as const;
+    const answer = await this.#kernel.run(command);
+    if (answer.status === 0) return parseNftTable(JSON.parse(answer.stdout));
+    if (/No such file or directory/.test(answer.stderr)) return undefined;
+    throw refusedError(command, answer);
   }
 
   /** Closes the process until the next change. */

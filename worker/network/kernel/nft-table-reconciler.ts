@@ -3,39 +3,38 @@
  * written last, so that a small change is a small transaction; a drift check reads the table and
  * repairs it.
  */
-import {
-  diffTable,
-  digestTable,
-  type NftTable,
-  type PresentTable,
-  removeTable,
-  replaceTable,
-} from "./core/nft-table.js";
-import { parseNftTable } from "./core/parse-nft-table.js";
+import { digestTable, type PresentTable, type Table, tableChanges } from "./core/table-changes.js";
 import { KernelRefusedError } from "./kernel.js";
-import type { NftRuleset } from "./nft-ruleset.js";
 
 /** Drift that was repaired, as commands; empty if there was none. */
 export type Repairs = readonly string[];
 
-export class NftTableReconciler {
-  readonly #rules: NftRuleset;
+/** The tables of a namespace. Both methods throw KernelRefusedError. */
+export interface Ruleset<Wanted extends Table> {
+  /** @returns undefined if there is no such table */
+  read(table: Wanted): Promise<PresentTable | undefined>;
+  /** One transaction. Without `present`, it replaces any table of that name. */
+  change(present: PresentTable | undefined, wanted: Wanted): Promise<void>;
+}
+
+export class NftTableReconciler<Wanted extends Table> {
+  readonly #rules: Ruleset<Wanted>;
   #known: PresentTable | undefined;
 
-  constructor(rules: NftRuleset) {
+  constructor(rules: Ruleset<Wanted>) {
     this.#rules = rules;
   }
 
   /** @throws KernelRefusedError after which the table is read again */
-  async apply(wanted: NftTable): Promise<void> {
+  async apply(wanted: Wanted): Promise<void> {
     const believed = this.#known;
     if (believed === undefined || !(await this.#tryChange(believed, wanted))) {
-      await this.#change(await this.#read(wanted), wanted);
+      await this.#change(await this.#rules.read(wanted), wanted);
     }
   }
 
   /** False if the kernel refused, because someone else changed the table. */
-  async #tryChange(believed: PresentTable, wanted: NftTable): Promise<boolean> {
+  async #tryChange(believed: PresentTable, wanted: Wanted): Promise<boolean> {
     try {
       await this.#change(believed, wanted);
       return true;
@@ -46,50 +45,31 @@ export class NftTableReconciler {
   }
 
   /** Reads the table and repairs drift. @throws KernelRefusedError */
-  async repair(wanted: NftTable): Promise<Repairs> {
-    const present = await this.#read(wanted);
+  async repair(wanted: Wanted): Promise<Repairs> {
+    const present = await this.#rules.read(wanted);
     await this.#change(present, wanted);
-    if (present === undefined) return [`add table ${wanted.family} ${wanted.name}`];
-    return diffTable(present, wanted).split("\n").slice(0, -1);
+    const at = `${wanted.family} ${wanted.name}`;
+    if (present === undefined) return [`add table ${at}`];
+    return tableChanges(present, wanted).map(({ kind, name }) => `${kind} ${at} ${name}`);
   }
 
-  /** Does nothing if the table does not exist. */
-  async remove(table: Pick<NftTable, "family" | "name">): Promise<void> {
+  /** Call it when the table is removed. */
+  forget(): void {
     this.#known = undefined;
-    await this.#rules.apply(removeTable(table));
   }
 
-  async #read(wanted: NftTable): Promise<PresentTable | undefined> {
-    const listing = await this.#rules.list(wanted);
-    return listing === undefined ? undefined : parseNftTable(listing);
-  }
-
-  async #change(present: PresentTable | undefined, wanted: NftTable): Promise<void> {
+  async #change(present: PresentTable | undefined, wanted: Wanted): Promise<void> {
     this.#known = undefined;
-    await this.#rules.apply(
-      present === undefined ? replaceTable(wanted) : cachedChange(present, wanted),
-    );
-    this.#known = cachedForm(wanted);
+    await this.#rules.change(present, wanted);
+    this.#known = sharedForm(wanted);
   }
 }
 
-/**
- * Many tasks share the same table object and change it in the same way, so that each change is
- * computed once.
- */
-const forms = new WeakMap<NftTable, PresentTable>();
-const changes = new WeakMap<PresentTable, WeakMap<NftTable, string>>();
+/** Tasks on the same networks share a table. With one form of it, they also share each change. */
+const forms = new WeakMap<Table, PresentTable>();
 
-function cachedForm(wanted: NftTable): PresentTable {
+function sharedForm(wanted: Table): PresentTable {
   const form = forms.get(wanted) ?? digestTable(wanted);
   forms.set(wanted, form);
   return form;
-}
-
-function cachedChange(present: PresentTable, wanted: NftTable): string {
-  const cached = changes.get(present) ?? new WeakMap<NftTable, string>();
-  changes.set(present, cached);
-  const text = cached.get(wanted) ?? diffTable(present, wanted);
-  cached.set(wanted, text);
-  return text;
 }

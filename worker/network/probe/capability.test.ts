@@ -30,9 +30,9 @@ describeIf("on a host that supports networks", OBSTACLE?.text, () => {
     for (const [, name] of devices) expect(links).not.toMatch(new RegExp(`: ${name}[:@]`));
   });
 
-  test("an nft that refuses maps of virtual addresses makes them unavailable", async () => {
+  test("an nft that refuses the rules of published ports makes them unavailable", async () => {
     const folder = mkdtempSync(join(tmpdir(), "skep-nft-"));
-    const script = `#!/bin/sh\nif grep -q "ct mark"; then echo "Error: syntax error" >&2; exit 1; fi\n`;
+    const script = `#!/bin/sh\nif grep -q "numgen"; then echo "Error: syntax error" >&2; exit 1; fi\n`;
     writeFileSync(join(folder, "nft"), script, { mode: 0o755 });
     const network = await probeNetwork(folder);
     rmSync(folder, { recursive: true });

@@ -14,10 +14,12 @@ import {
   NETWORK_PROGRAMS,
   type NetworkCapability,
 } from "../core/network-capability.js";
+import { TaskRuleset } from "../netlink/task-ruleset.js";
 import {
   encryptionProbe,
   type ProbeConfiguration,
   probeConfiguration,
+  probeTaskTable,
 } from "./core/probe-configuration.js";
 
 /**
@@ -43,7 +45,7 @@ export async function probeNetwork(path: string): Promise<NetworkCapability> {
   return assessNetwork({
     effectiveCapabilities: await effectiveCapabilities(),
     missingPrograms,
-    refusal,
+    refusal: refusal ?? (missingPrograms.length > 0 ? undefined : await refusalOfTaskRules()),
     encryptionRefusal,
   });
 }
@@ -84,6 +86,17 @@ function refusalBy(
       else resolve(firstLine(stderr) ?? firstLine(error.message) ?? "no answer");
     });
   });
+}
+
+/** This also fails on a processor for which Skep has no native code. */
+async function refusalOfTaskRules(): Promise<string | undefined> {
+  try {
+    using rules = await TaskRuleset.open({ kind: "new" });
+    await rules.change(undefined, probeTaskTable());
+    return undefined;
+  } catch (error) {
+    return `the rules of tasks: ${(error as Error).message}`;
+  }
 }
 
 /** Strips the position in the input. */

@@ -1,16 +1,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
-import {
-  diffTable,
-  digestTable,
-  type NftChain,
-  type NftSet,
-  type NftTable,
-  type PresentTable,
-  replaceTable,
-} from "./nft-table.js";
+import { diffTable, type NftChain, type NftSet, type NftTable, replaceTable } from "./nft-table.js";
 import { parseNftTable } from "./parse-nft-table.js";
+import { digestTable, type PresentTable } from "./table-changes.js";
 
 /** Executes commands one by one and fails on invalid ones, as the kernel does. */
 class NaiveTable {

@@ -3,7 +3,7 @@
  * sets and maps, and the rules of each chain. Rules are identified by the digest in their comment;
  * a rule without one is not ours.
  */
-import { FOREIGN_RULE, type PresentTable } from "./nft-table.js";
+import { FOREIGN_RULE, type PresentTable } from "./table-changes.js";
 
 type Json = Readonly<Record<string, unknown>>;
 

@@ -185,8 +185,3 @@ function tunnelOf(link: IpLink): TunnelLink {
     isUp: link.flags.includes("UP"),
   };
 }
-
-/** An entry of `ip -json rule show`. */
-export interface IpRule {
-  readonly priority?: number;
-}

@@ -7,6 +7,7 @@ import type { NodeNetworks } from "../../../../shared/model/node-networks.js";
 import { desiredXfrm, diffXfrm, KEY_BYTES, NO_XFRM } from "../../encryption/core/xfrm-state.js";
 import { hostTable } from "../../ingress/core/ingress-rules.js";
 import { replaceTable } from "../../kernel/core/nft-table.js";
+import type { TaskTable } from "../../netlink/core/task-rules.js";
 import { desiredOverlay, diffOverlay, NO_OVERLAY } from "../../overlay/core/overlay-state.js";
 import { vipTable } from "../../vip/core/vip-rules.js";
 
@@ -72,6 +73,10 @@ export function probeConfiguration(): ProbeConfiguration {
   return { links: textOf(linksOf(NETWORKS)), rules: rulesOf(NETWORKS) };
 }
 
+export function probeTaskTable(): TaskTable {
+  return vipTable("ip", [SERVICE]);
+}
+
 /** The same with encryption, which fewer kernels accept. */
 export function encryptionProbe(): ProbeConfiguration {
   const { additions } = diffXfrm(
@@ -88,8 +93,7 @@ function linksOf(node: NodeNetworks): readonly string[] {
 }
 
 function rulesOf(node: NodeNetworks): string {
-  const tables = [hostTable(node, NODE), vipTable("ip", [SERVICE])];
-  return tables.map(replaceTable).join("");
+  return replaceTable(hostTable(node, NODE));
 }
 
 function textOf(lines: readonly string[]): string {

@@ -7,16 +7,32 @@
 import type { TaskId } from "../../../../shared/model/ids.js";
 import { isIpv6, type NodeNetworks } from "../../../../shared/model/node-networks.js";
 import { type Attachment, attachmentsOf, subnetsOf } from "../../core/task-attachments.js";
-import type { IpLink, IpRule } from "../../kernel/core/parse-overlay.js";
+import {
+  addRoutingRule,
+  MAIN_TABLE,
+  replaceDefaultRoute,
+  replaceDirectRoute,
+} from "../../netlink/core/route-messages.js";
 
-export interface TaskRoute {
+export interface TaskLinks {
+  readonly routes: readonly TaskRoute[];
+  readonly macs: readonly RequiredMac[];
+  readonly replies: readonly ReplyRoute[];
+}
+
+export function linksOf(node: NodeNetworks, taskId: TaskId): TaskLinks {
+  const attachments = attachmentsOf(node, taskId);
+  return {
+    routes: attachments.flatMap(routesOn),
+    macs: requiredMacs(attachments),
+    replies: replyRoutesOf(attachments),
+  };
+}
+
+interface TaskRoute {
   readonly cidr: string;
   /** The task's address; the route uses the interface that has it. */
   readonly from: string;
-}
-
-export function routesOf(node: NodeNetworks, taskId: TaskId): readonly TaskRoute[] {
-  return attachmentsOf(node, taskId).flatMap(routesOn);
 }
 
 function routesOn({ network, endpoint }: Attachment): readonly TaskRoute[] {
@@ -30,7 +46,7 @@ function routesOn({ network, endpoint }: Attachment): readonly TaskRoute[] {
 }
 
 /** The interface with this address must have this MAC address. */
-export interface RequiredMac {
+interface RequiredMac {
   readonly address: string;
   readonly mac: string;
 }
@@ -40,38 +56,20 @@ export interface RequiredMac {
  * a random one for a container that is connected after its creation, and ignore the one in the
  * request below API 1.54. Tasks get theirs when they are created.
  */
-export function requiredMacs(node: NodeNetworks, taskId: TaskId): readonly RequiredMac[] {
-  return attachmentsOf(node, taskId).flatMap(({ endpoint: { kind, addresses, mac } }) =>
+function requiredMacs(attachments: readonly Attachment[]): readonly RequiredMac[] {
+  return attachments.flatMap(({ endpoint: { kind, addresses, mac } }) =>
     kind === "attachment" ? addresses.slice(0, 1).map((address) => ({ address, mac })) : [],
   );
 }
 
-/** The commands for `ip -batch`. @param links of the namespace */
-export function macCommands(macs: readonly RequiredMac[], links: readonly IpLink[]): string[] {
-  return macs.flatMap(({ address, mac }) => {
-    const link = linkWith(links, address);
-    if (link === undefined || link.address === mac) return [];
-    return [`link set dev ${link.ifname} address ${mac}`];
-  });
-}
-
-/** The commands for `ip -batch`. @param links of the namespace */
-export function routeCommands(routes: readonly TaskRoute[], links: readonly IpLink[]): string[] {
-  return routes.flatMap(({ cidr, from }) => {
-    const link = linkWith(links, from);
-    return link === undefined ? [] : [`route replace ${cidr} dev ${link.ifname} src ${from}`];
-  });
-}
-
 /** Replies from this address leave through this gateway. */
-export interface ReplyRoute {
+interface ReplyRoute {
   readonly from: string;
   readonly gateway: string;
 }
 
 /** Empty for a task on one network only. */
-export function replyRoutesOf(node: NodeNetworks, taskId: TaskId): readonly ReplyRoute[] {
-  const attachments = attachmentsOf(node, taskId);
+function replyRoutesOf(attachments: readonly Attachment[]): readonly ReplyRoute[] {
   if (attachments.length < 2) return [];
   const ingress = attachments.filter(({ network }) => network.kind === "ingress");
   return ingress.flatMap(({ network, endpoint }) => {
@@ -84,26 +82,29 @@ export function replyRoutesOf(node: NodeNetworks, taskId: TaskId): readonly Repl
 /** Number of the routing table and priority of the rules, before those of the main table. */
 const REPLY_TABLE = 4_096;
 
-/** The commands for `ip -batch`. @param links, rules of the namespace */
-export function replyCommands(
-  routes: readonly ReplyRoute[],
-  links: readonly IpLink[],
-  rules: readonly IpRule[],
-): string[] {
-  return routes.flatMap(({ from, gateway }) => {
-    const link = linkWith(links, from);
+/** @param indexes of the namespace's links, by their addresses */
+export function routeRequests(
+  { replies, routes }: TaskLinks,
+  indexes: ReadonlyMap<string, number>,
+): Uint8Array[] {
+  const direct = routes.flatMap(({ cidr, from }) => {
+    const link = indexes.get(from);
+    return link === undefined ? [] : [replaceDirectRoute(cidr, link, from)];
+  });
+  const ofReplies = replies.flatMap(({ from, gateway }) => {
+    const link = indexes.get(from);
     if (link === undefined) return [];
-    const route = `route replace default via ${gateway} dev ${link.ifname} table ${REPLY_TABLE}`;
-    if (rules.some(({ priority }) => priority === REPLY_TABLE)) return [route];
     return [
-      route,
+      replaceDefaultRoute(gateway, link, REPLY_TABLE),
       // All routes of the main table come first, except the default one.
-      `rule add pref ${REPLY_TABLE - 1} from ${from} table main suppress_prefixlength 0`,
-      `rule add pref ${REPLY_TABLE} from ${from} table ${REPLY_TABLE}`,
+      addRoutingRule({
+        priority: REPLY_TABLE - 1,
+        from,
+        table: MAIN_TABLE,
+        skipsDefaultRoute: true,
+      }),
+      addRoutingRule({ priority: REPLY_TABLE, from, table: REPLY_TABLE }),
     ];
   });
-}
-
-function linkWith(links: readonly IpLink[], address: string): IpLink | undefined {
-  return links.find(({ addr_info: ips = [] }) => ips.some(({ local }) => local === address));
+  return [...direct, ...ofReplies];
 }

@@ -5,11 +5,11 @@
 import type { TaskId } from "../../../../shared/model/ids.js";
 import { isIpv6, type NodeNetworks } from "../../../../shared/model/node-networks.js";
 import { attachmentsOf, isIngressOnly } from "../../core/task-attachments.js";
-import type { NftTable } from "../../kernel/core/nft-table.js";
+import type { TaskTable } from "../../netlink/core/task-rules.js";
 import { type RemovedBackend, removedBackends, vipTable } from "./vip-rules.js";
 
 /** One table for each address family of the networks. */
-export type TaskTables = readonly NftTable[];
+export type TaskTables = readonly TaskTable[];
 
 /** Keyed by the ids of the networks. */
 export type TablesByNetworks = ReadonlyMap<string, TaskTables>;

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
-import { diffTable, digestTable } from "../../kernel/core/nft-table.js";
+import { digestTable, tableChanges } from "../../kernel/core/table-changes.js";
 import { removedBackends, vipTable } from "./vip-rules.js";
 
 function elementsOf(table: ReturnType<typeof vipTable>, name: string): Record<string, string> {
@@ -62,7 +62,8 @@ test("maps and chains without services are kept empty, so that no rule is delete
   const after = vipTable("ip", [{ vips: ["10.0.0.2"], backends: ["10.0.0.9"] }], before);
   expect([...after.chains.keys()]).toEqual(["output", "refuse", "n2", "n1"]);
   expect(elementsOf(after, "b2")).toEqual({});
-  expect(diffTable(digestTable(before), after)).not.toMatch(/flush|delete (chain|set)/);
+  const kinds = tableChanges(digestTable(before), after).map(({ kind }) => kind);
+  expect(kinds.join()).not.toMatch(/flush|delete (chain|set)/);
 });
 
 test("UDP flows to removed backends are lost", () => {

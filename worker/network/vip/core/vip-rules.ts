@@ -9,7 +9,8 @@
  * following packets.
  */
 import { isIpv6, type NetworkService } from "../../../../shared/model/node-networks.js";
-import type { NftChain, NftSet, NftTable } from "../../kernel/core/nft-table.js";
+import type { Family } from "../../kernel/core/table-changes.js";
+import type { Rule, TaskChain, TaskSet, TaskTable } from "../../netlink/core/task-rules.js";
 
 const VIP_TABLE = "skep_vip";
 
@@ -21,13 +22,13 @@ const UNUSED_COUNTS_MAX = 64;
 /**
  * @param services of all networks that the task is on
  * @param before the previous table. Its maps and chains are kept, empty, when no service has that
- * number of backends any more. Our changes thus never delete a rule, and a deleted rule is drift.
+ * number of backends any more, so that most changes concern only elements.
  */
 export function vipTable(
-  family: NftTable["family"],
+  family: Family,
   services: readonly Pick<NetworkService, "vips" | "backends">[],
-  before?: NftTable,
-): NftTable {
+  before?: TaskTable,
+): TaskTable {
   const verdicts = new Map<string, string>();
   const withoutBackends = new Map<string, string>();
   const byCount = new Map(
@@ -47,36 +48,46 @@ export function vipTable(
       byCount.set(count, elements);
     }
   }
-  const address = `type ${family === "ip" ? "ipv4_addr" : "ipv6_addr"}`;
+  const counts = [...byCount];
   return {
     family,
     name: VIP_TABLE,
-    sets: new Map<string, NftSet>([
-      ["services", { kind: "map", definition: `${address} : verdict`, elements: verdicts }],
-      ["refused", { kind: "set", definition: address, elements: withoutBackends }],
-      ...[...byCount].map(
-        ([count, elements]) => [mapOf(count), choices(family, elements)] as const,
-      ),
+    sets: new Map<string, TaskSet>([
+      ["services", { key: "address", value: "verdict", elements: verdicts }],
+      ["refused", { key: "address", elements: withoutBackends }],
+      ...counts.map(([count, elements]) => [mapOf(count), choices(elements)] as const),
     ]),
-    chains: new Map<string, NftChain>([
-      ["output", { hook: DNAT_HOOK, rules: [`${family} daddr vmap @services`] }],
-      ["refuse", { hook: REJECT_HOOK, rules: rejectRules(family) }],
-      ...[...byCount.keys()].map(
-        (count) => [chainOf(count), balancingChain(family, count)] as const,
-      ),
+    chains: new Map<string, TaskChain>([
+      ["output", TRANSLATION],
+      ["refuse", REFUSAL],
+      ...counts.map(([count]) => [chainOf(count), balancingChain(count)] as const),
     ]),
   };
 }
 
-const DNAT_HOOK = "type nat hook output priority -100; policy accept;";
-/** This comes after DNAT, so that only connections to the virtual address itself match. */
-const REJECT_HOOK = "type filter hook output priority 0; policy accept;";
+const TRANSLATION: TaskChain = {
+  output: { type: "nat", priority: -100 },
+  rules: [[{ kind: "daddr vmap @", set: "services" }]],
+};
 
-/** Connections to a service without backends fail at once instead of timing out. */
-function rejectRules(family: NftTable["family"]): string[] {
-  const match = `ct state new ${family} daddr @refused`;
-  return [`${match} meta l4proto tcp reject with tcp reset`, `${match} reject`];
-}
+const WITHOUT_BACKENDS: Rule = [{ kind: "ct state new" }, { kind: "daddr @", set: "refused" }];
+
+/**
+ * Connections to a service without backends fail at once instead of timing out. This comes after
+ * DNAT, so that only connections to the virtual address itself match.
+ */
+const REFUSAL: TaskChain = {
+  output: { type: "filter", priority: 0 },
+  rules: [
+    [
+      ...WITHOUT_BACKENDS,
+      { kind: "meta l4proto", protocol: "tcp" },
+      { kind: "reject with tcp reset" },
+    ],
+    [...WITHOUT_BACKENDS, { kind: "reject" }],
+  ],
+};
+
 function chainOf(count: number): string {
   return `n${count}`;
 }
@@ -85,22 +96,23 @@ function mapOf(count: number): string {
   return `b${count}`;
 }
 
+function choices(elements: ReadonlyMap<string, string>): TaskSet {
+  return { key: "address . mark", value: "address", elements };
+}
+
 /**
- * The random number passes through the connection's mark, because nftables before 1.0.3 has no maps
+ * The random number passes through the connection's mark, because `nft` before 1.0.3 knows no map
  * whose key is computed by `numgen`. Marks of connections are local to the task's namespace.
  */
-function choices(family: NftTable["family"], elements: ReadonlyMap<string, string>): NftSet {
-  const address = family === "ip" ? "ipv4_addr" : "ipv6_addr";
-  return { kind: "map", definition: `type ${address} . mark : ${address}`, elements };
+function balancingChain(count: number): TaskChain {
+  const rule: Rule = [
+    { kind: "ct mark set numgen random mod", count },
+    { kind: "dnat to daddr . ct mark map @", set: mapOf(count) },
+  ];
+  return { rules: [rule] };
 }
 
-function balancingChain(family: NftTable["family"], count: number): NftChain {
-  const choose = `ct mark set numgen random mod ${count}`;
-  const rule = `${choose} dnat to ${family} daddr . ct mark map @${mapOf(count)}`;
-  return { hook: "", rules: [rule] };
-}
-
-function previousCounts(before: NftTable | undefined): number[] {
+function previousCounts(before: TaskTable | undefined): number[] {
   const counts = [...(before?.sets.keys() ?? [])].flatMap((name) => countOf(name) ?? []);
   return counts.length > UNUSED_COUNTS_MAX ? [] : counts;
 }
@@ -111,7 +123,7 @@ function countOf(name: string): number | undefined {
   return digits === undefined ? undefined : Number(digits);
 }
 
-function isOf(family: NftTable["family"], address: string): boolean {
+function isOf(family: Family, address: string): boolean {
   return isIpv6(address) === (family === "ip6");
 }
 
@@ -125,7 +137,7 @@ export interface RemovedBackend {
  * UDP has no end of connection: a client that keeps sending stays with its backend, alive or not,
  * until the conntrack entry is deleted.
  */
-export function removedBackends(before: NftTable | undefined, after: NftTable): RemovedBackend[] {
+export function removedBackends(before: TaskTable | undefined, after: TaskTable): RemovedBackend[] {
   const lost = new Map<string, RemovedBackend>();
   for (const [name, { elements }] of before?.sets ?? []) {
     if (countOf(name) === undefined) continue;
@@ -139,7 +151,7 @@ export function removedBackends(before: NftTable | undefined, after: NftTable): 
   return [...lost.values()];
 }
 
-function backendsOf({ sets }: NftTable, vip: string): ReadonlySet<string> {
+function backendsOf({ sets }: TaskTable, vip: string): ReadonlySet<string> {
   const chain = sets.get("services")?.elements.get(vip) ?? "";
   const count = Number(/^goto n(\d+)$/.exec(chain)?.[1] ?? 0);
   const elements = sets.get(mapOf(count))?.elements;

@@ -1,0 +1,121 @@
+/** Reads and changes links, routes and routing rules with the messages of rtnetlink(7). */
+import { addressBytes, addressOfBytes } from "../../../../shared/model/ip-address.js";
+import { isIpv6 } from "../../../../shared/model/node-networks.js";
+import { attribute, attributesOf, FLAGS, message, uint32, viewOf } from "./netlink.js";
+
+const TYPES = { getLink: 18, setLink: 19, getAddress: 22, newRoute: 24, newRule: 32 } as const;
+const [INET, INET6] = [2, 10];
+const [ADDRESS_HEADER_BYTES, LINK_HEADER_BYTES] = [8, 16];
+/** Where the headers of addresses and links have the index of the link. */
+const INDEX_OFFSET = 4;
+const ADDRESS = { peer: 1, local: 2 } as const;
+const LINK = { mac: 1 } as const;
+const ROUTE = { destination: 1, link: 4, gateway: 5, source: 7, table: 15 } as const;
+const RULE = { source: 2, priority: 6, suppressPrefixLength: 14, table: 15 } as const;
+const [PROTOCOL_BOOT, UNICAST, SCOPE_LINK, TO_TABLE] = [3, 1, 253, 1];
+
+export const MAIN_TABLE = 254;
+
+export const LIST_ADDRESSES = message(
+  TYPES.getAddress,
+  FLAGS.dump,
+  new Uint8Array(ADDRESS_HEADER_BYTES),
+);
+
+/** @returns the index of the link that has each address */
+export function parseAddresses(replies: readonly Uint8Array[]): Map<string, number> {
+  const links = new Map<string, number>();
+  for (const reply of replies) {
+    const fields = attributesOf(reply, ADDRESS_HEADER_BYTES);
+    const address = fields.get(ADDRESS.local) ?? fields.get(ADDRESS.peer);
+    if (address?.length === 4 || address?.length === 16)
+      links.set(addressOfBytes(address), viewOf(reply).getUint32(INDEX_OFFSET, true));
+  }
+  return links;
+}
+
+export function getLink(index: number): Uint8Array {
+  return message(TYPES.getLink, FLAGS.acknowledge, linkHeader(index));
+}
+
+export function parseMac([link]: readonly Uint8Array[]): string {
+  const bytes = attributesOf(link, LINK_HEADER_BYTES).get(LINK.mac) ?? [];
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join(":");
+}
+
+export function setMac(index: number, mac: string): Uint8Array {
+  const bytes = Uint8Array.from(mac.split(":"), (hex) => Number.parseInt(hex, 16));
+  return message(TYPES.setLink, FLAGS.acknowledge, linkHeader(index), attribute(LINK.mac, bytes));
+}
+
+function linkHeader(index: number): Uint8Array {
+  const header = new Uint8Array(LINK_HEADER_BYTES);
+  header.set(uint32(index), INDEX_OFFSET);
+  return header;
+}
+
+/** `ip route replace CIDR dev LINK src SOURCE` */
+export function replaceDirectRoute(cidr: string, link: number, source: string): Uint8Array {
+  const [destination = "", bits] = cidr.split("/");
+  const scope = isIpv6(source) ? 0 : SCOPE_LINK;
+  return replaceRoute(
+    { family: familyOf(source), bits: Number(bits), scope, link, table: MAIN_TABLE },
+    [
+      attribute(ROUTE.destination, addressBytes(destination)),
+      attribute(ROUTE.source, addressBytes(source)),
+    ],
+  );
+}
+
+/** `ip route replace default via GATEWAY dev LINK table TABLE` */
+export function replaceDefaultRoute(gateway: string, link: number, table: number): Uint8Array {
+  return replaceRoute({ family: familyOf(gateway), bits: 0, scope: 0, link, table }, [
+    attribute(ROUTE.gateway, addressBytes(gateway)),
+  ]);
+}
+
+function replaceRoute(
+  {
+    bits,
+    family,
+    link,
+    scope,
+    table,
+  }: Readonly<Record<"bits" | "family" | "link" | "scope" | "table", number>>,
+  attributes: readonly Uint8Array[],
+): Uint8Array {
+  const header = Uint8Array.of(family, bits, 0, 0, 0, PROTOCOL_BOOT, scope, UNICAST, ...uint32(0));
+  const place = [attribute(ROUTE.link, uint32(link)), attribute(ROUTE.table, uint32(table))];
+  const flags = FLAGS.acknowledge | FLAGS.create | FLAGS.replace;
+  return message(TYPES.newRoute, flags, header, ...place, ...attributes);
+}
+
+export interface RoutingRule {
+  readonly priority: number;
+  readonly from: string;
+  readonly table: number;
+  readonly skipsDefaultRoute?: boolean;
+}
+
+/** `ip rule add`; the kernel answers `EEXIST` if it has the rule. */
+export function addRoutingRule({
+  from,
+  priority,
+  skipsDefaultRoute,
+  table,
+}: RoutingRule): Uint8Array {
+  const source = addressBytes(from);
+  return message(
+    TYPES.newRule,
+    FLAGS.acknowledge | FLAGS.create | FLAGS.exclusive,
+    Uint8Array.of(familyOf(from), 0, 8 * source.length, 0, 0, 0, 0, TO_TABLE, ...uint32(0)),
+    attribute(RULE.source, source),
+    attribute(RULE.priority, uint32(priority)),
+    attribute(RULE.table, uint32(table)),
+    ...(skipsDefaultRoute === true ? [attribute(RULE.suppressPrefixLength, uint32(0))] : []),
+  );
+}
+
+function familyOf(address: string): number {
+  return isIpv6(address) ? INET6 : INET;
+}

@@ -1,0 +1,134 @@
+/**
+ * Opens sockets in other network namespaces, with the system calls that Node.js lacks. koffi calls them in the
+ * C library. A socket stays in its namespace, and keeps it alive until it is closed.
+ *
+ * A namespace belongs to a thread, and this one is back in its own before any other code runs. Meanwhile
+ * `/proc/net` shows the other namespace to the whole process, so read `/proc/thread-self/net` instead.
+ */
+import { closeSync, openSync } from "node:fs";
+import { getSystemErrorName } from "node:util";
+
+import { addressBytes } from "../../../shared/model/ip-address.js";
+import { KernelRefusedError, type Namespace } from "../kernel/kernel.js";
+import { joined, uint32 } from "./core/netlink.js";
+
+const CLONE_NEWNET = 0x40_00_00_00;
+const DOMAINS = { inet: 2, inet6: 10, netlink: 16 } as const;
+const TYPES = { tcp: 1, udp: 2, raw: 3 } as const;
+const [NONBLOCK, CLOEXEC] = [0x8_00, 0x8_00_00];
+const NETLINK_PROTOCOLS = { route: 0, netfilter: 12 } as const;
+const [SOL_SOCKET, SO_SNDBUF, SO_SNDBUFFORCE] = [1, 7, 32];
+const [SOL_NETLINK, NETLINK_CAP_ACK] = [270, 10];
+/** A transaction is one datagram. This is only a limit, which allows a million elements. */
+const DATAGRAM_BYTES_MAX = 64 * 2 ** 20;
+
+export type NetlinkProtocol = keyof typeof NETLINK_PROTOCOLS;
+
+/** `new` stands for a namespace that ends with the socket. */
+export type Place = Namespace | { readonly kind: "new" };
+
+interface Libc {
+  readonly errno: () => number;
+  readonly setns: (fd: number, type: number) => number;
+  readonly unshare: (type: number) => number;
+  readonly socket: (domain: number, type: number, protocol: number) => number;
+  readonly bind: (fd: number, address: Uint8Array, length: number) => number;
+  readonly setsockopt: (
+    fd: number,
+    level: number,
+    name: number,
+    value: Uint8Array,
+    length: number,
+  ) => number;
+}
+
+let loading: Promise<Libc> | undefined;
+
+/** Not before the first use: a host without networks needs no native code, and may have none that fits. */
+async function loadLibc(): Promise<Libc> {
+  const { default: koffi } = await import("koffi");
+  // The process has the functions of its C library, whichever that is.
+  const library = koffi.load(null);
+  return {
+    errno: () => koffi.errno(),
+    setns: library.func("int setns(int, int)"),
+    unshare: library.func("int unshare(int)"),
+    socket: library.func("int socket(int, int, int)"),
+    bind: library.func("int bind(int, void *, uint32_t)"),
+    setsockopt: library.func("int setsockopt(int, int, int, void *, uint32_t)"),
+  };
+}
+
+/** @returns a descriptor that does not block @throws KernelRefusedError, or that the namespace is gone */
+export async function openNetlink(place: Place, protocol: NetlinkProtocol): Promise<number> {
+  const libc = await (loading ??= loadLibc());
+  const fd = openSocket(libc, place, [DOMAINS.netlink, TYPES.raw, NETLINK_PROTOCOLS[protocol]]);
+  const set = (level: number, name: number, value: number): boolean =>
+    libc.setsockopt(fd, level, name, uint32(value), 4) === 0;
+  // In a user namespace, only the host's limit is allowed.
+  if (!set(SOL_SOCKET, SO_SNDBUFFORCE, DATAGRAM_BYTES_MAX))
+    set(SOL_SOCKET, SO_SNDBUF, DATAGRAM_BYTES_MAX);
+  set(SOL_NETLINK, NETLINK_CAP_ACK, 1); // an error need not repeat its request
+  return fd;
+}
+
+/** @returns a descriptor that is bound to a free port @throws KernelRefusedError, or that the namespace is gone */
+export async function openBound(
+  namespace: Namespace,
+  protocol: "tcp" | "udp",
+  address: string,
+): Promise<number> {
+  const libc = await (loading ??= loadLibc());
+  const bytes = addressBytes(address);
+  const domain = bytes.length === 4 ? DOMAINS.inet : DOMAINS.inet6;
+  // `sockaddr_in` and `sockaddr_in6`, which begin with the domain and the port.
+  const rest = domain === DOMAINS.inet ? [bytes, new Uint8Array(8)] : [uint32(0), bytes, uint32(0)];
+  const name = joined([uint32(domain), ...rest]);
+  const fd = openSocket(libc, namespace, [domain, TYPES[protocol], 0]);
+  try {
+    checked(libc, `bind to ${address}`, libc.bind(fd, name, name.length));
+    return fd;
+  } catch (error) {
+    closeSync(fd);
+    throw error;
+  }
+}
+
+function openSocket(
+  libc: Libc,
+  place: Place,
+  [domain, type, protocol]: readonly [number, number, number],
+): number {
+  const own = openSync("/proc/thread-self/ns/net", "r");
+  try {
+    // A process that may not return to its namespace must not leave it.
+    checked(libc, "setns", libc.setns(own, CLONE_NEWNET));
+    enter(libc, place);
+    try {
+      return checked(libc, "socket", libc.socket(domain, type | NONBLOCK | CLOEXEC, protocol));
+    } finally {
+      // Going on would give a task the connections of this process.
+      if (libc.setns(own, CLONE_NEWNET) !== 0) process.abort();
+    }
+  } finally {
+    closeSync(own);
+  }
+}
+
+function enter(libc: Libc, place: Place): void {
+  if (typeof place !== "string") {
+    checked(libc, "unshare", libc.unshare(CLONE_NEWNET));
+    return;
+  }
+  const other = openSync(place, "r");
+  try {
+    checked(libc, "setns", libc.setns(other, CLONE_NEWNET));
+  } finally {
+    closeSync(other);
+  }
+}
+
+function checked(libc: Libc, call: string, result: number): number {
+  if (result >= 0) return result;
+  throw new KernelRefusedError(`${call} failed: ${getSystemErrorName(-libc.errno())}`);
+}
