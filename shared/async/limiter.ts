@@ -9,7 +9,7 @@ export class Limiter {
   }
 
   /** @throws the signal's reason if it aborts while waiting; running work is not affected. */
-  async run<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T> {
+  async run<T>(work: () => Promise<T>, signal = new AbortController().signal): Promise<T> {
     await this.#acquire(signal);
     try {
       return await work();

@@ -18,18 +18,26 @@ const BYTE_MAX = 0xffn;
 
 /** Undefined if `cidr` is invalid. Host bits are ignored. */
 export function parseRange(cidr: string): IpRange | undefined {
-  if (!ipaddr.isValidCIDR(cidr)) return undefined;
-  const [address, bits] = ipaddr.parseCIDR(cidr);
+  // The library would try IPv6 first, which costs an exception.
+  const parser = cidr.includes(":") ? ipaddr.IPv6 : ipaddr.IPv4;
+  if (!parser.isValidCIDR(cidr)) return undefined;
+  const [address, bits] = parser.parseCIDR(cidr);
   const family = address.kind();
   const size = 1n << BigInt(WIDTH_BITS[family] - bits);
   const first = (valueOf(address) / size) * size;
   return { family, first, last: first + size - 1n, bits };
 }
 
+/** A new network is compared with the subnets of all others, and parsing them took most of its time. */
+const parsedRanges = new Map<string, IpRange>();
+const PARSED_RANGES_MAX = 20_000;
+
 /** @param cidr a valid subnet, such as any from the store */
 export function rangeOf(cidr: string): IpRange {
-  const range = parseRange(cidr);
+  const range = parsedRanges.get(cidr) ?? parseRange(cidr);
   if (range === undefined) throw new TypeError(`${cidr} is not a subnet`);
+  if (parsedRanges.size >= PARSED_RANGES_MAX) parsedRanges.clear();
+  parsedRanges.set(cidr, range);
   return range;
 }
 

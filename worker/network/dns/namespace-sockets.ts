@@ -5,16 +5,16 @@
 import { spawn } from "node:child_process";
 import { createSocket, type Socket as UdpSocket } from "node:dgram";
 import { once } from "node:events";
-import { readFile } from "node:fs/promises";
 import { type AddressInfo, createServer, type Server } from "node:net";
 
+import { Limiter } from "../../../shared/async/limiter.js";
 import { isIpv6 } from "../../../shared/model/node-networks.js";
 import type { Family } from "../kernel/core/table-changes.js";
 import { type Namespace, namespaceOf } from "../kernel/kernel.js";
 import { LIST_ADDRESSES, parseAddresses } from "../netlink/core/route-messages.js";
 import type { Rule, TaskTable } from "../netlink/core/task-rules.js";
 import { NetlinkSocket } from "../netlink/netlink-socket.js";
-import { openBound } from "../netlink/system-calls.js";
+import { openBound, readSysctl } from "../netlink/system-calls.js";
 import { TaskRuleset } from "../netlink/task-ruleset.js";
 import { ENGINE_RESOLVER } from "./core/dns-state.js";
 
@@ -36,6 +36,8 @@ const PROTOCOLS = ["udp", "tcp"] as const;
 const DNS_PORT = 53;
 /** A program that hangs would keep the task's namespace alive. */
 const CONNTRACK_LIMIT_MS = 30_000;
+/** Each walks the flows of the whole host, and a new DNS server needs one for every busy task. */
+const conntracks = new Limiter(2);
 
 /**
  * @param serve gets each socket before a query can reach it, and closes it, also after a failure
@@ -59,7 +61,8 @@ export async function openSockets(
     }
     await rules.change(undefined, redirectTable(family, own, ports));
   }
-  if (await hasFlows(pid)) await forgetQueries(namespace);
+  const flows = await readSysctl(namespace, "netfilter/nf_conntrack_count").catch(() => "unknown");
+  if (flows !== "0") await conntracks.run(() => forgetQueries(namespace));
 }
 
 /** The process id may have been reused, perhaps by a process of the host. */
@@ -100,12 +103,6 @@ function redirectTable(
   );
   const chain = { output: { type: "nat", priority: PRIORITY }, rules } as const;
   return { family, name: "skep_dns", sets: new Map(), chains: new Map([["output", chain]]) };
-}
-
-/** Each line of the statistics begins with the number of flows in the namespace. */
-async function hasFlows(pid: number): Promise<boolean> {
-  const statistics = await readFile(`/proc/${pid}/net/stat/nf_conntrack`, "utf8").catch(() => "");
-  return !/^0+ /m.test(statistics);
 }
 
 /**

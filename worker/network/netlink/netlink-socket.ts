@@ -49,8 +49,8 @@ export class NetlinkSocket implements Disposable {
     return this.#exchange((fd) => writeLater(fd, request), receiveNow);
   }
 
-  /** The same without another thread, for a request that takes no lock. */
-  ask(request: Uint8Array): Promise<Uint8Array[]> {
+  /** The same without another thread, for a request that is brief and takes no lock of the whole host. */
+  sendNow(request: Uint8Array): Promise<Uint8Array[]> {
     return this.#exchange((fd) => writeSync(fd, request), receiveNow);
   }
 

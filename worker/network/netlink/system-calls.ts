@@ -5,7 +5,7 @@
  * A namespace belongs to a thread, and this one is back in its own before any other code runs. Meanwhile
  * `/proc/net` shows the other namespace to the whole process, so read `/proc/thread-self/net` instead.
  */
-import { closeSync, openSync } from "node:fs";
+import { closeSync, openSync, readFileSync } from "node:fs";
 import { getSystemErrorName } from "node:util";
 
 import { addressBytes } from "../../../shared/model/ip-address.js";
@@ -94,18 +94,31 @@ export async function openBound(
   }
 }
 
+/** Reads a setting or a counter under `/proc/sys/net`. @throws KernelRefusedError, and the errors of files */
+export async function readSysctl(namespace: Namespace, name: string): Promise<string> {
+  const libc = await (loading ??= loadLibc());
+  return inside(libc, namespace, () => readFileSync(`/proc/sys/net/${name}`, "utf8").trim());
+}
+
 function openSocket(
   libc: Libc,
   place: Place,
   [domain, type, protocol]: readonly [number, number, number],
 ): number {
+  return inside(libc, place, () =>
+    checked(libc, "socket", libc.socket(domain, type | NONBLOCK | CLOEXEC, protocol)),
+  );
+}
+
+/** @param work is synchronous */
+function inside<Result>(libc: Libc, place: Place, work: () => Result): Result {
   const own = openSync("/proc/thread-self/ns/net", "r");
   try {
     // A process that may not return to its namespace must not leave it.
     checked(libc, "setns", libc.setns(own, CLONE_NEWNET));
     enter(libc, place);
     try {
-      return checked(libc, "socket", libc.socket(domain, type | NONBLOCK | CLOEXEC, protocol));
+      return work();
     } finally {
       // Going on would give a task the connections of this process.
       if (libc.setns(own, CLONE_NEWNET) !== 0) process.abort();

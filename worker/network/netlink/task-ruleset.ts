@@ -18,6 +18,9 @@ import type { TaskTable } from "./core/task-rules.js";
 import { NetlinkSocket } from "./netlink-socket.js";
 import type { Place } from "./system-calls.js";
 
+/** Such a change of an existing table takes less time than handing it to another thread. */
+const BRIEF_BYTES_MAX = 8_192;
+
 export class TaskRuleset implements Ruleset<TaskTable>, Disposable {
   readonly #socket: NetlinkSocket;
   /** The one that the kernel has unless another program has changed the ruleset. */
@@ -43,7 +46,7 @@ export class TaskRuleset implements Ruleset<TaskTable>, Disposable {
   /** Whether another program has changed any table since the last call. Not during a change. */
   async takeForeignChange(): Promise<boolean> {
     const expected = this.#generation;
-    this.#generation = generationOf(await this.#socket.ask(GET_GENERATION));
+    this.#generation = generationOf(await this.#socket.sendNow(GET_GENERATION));
     return this.#generation !== expected;
   }
 
@@ -68,7 +71,8 @@ export class TaskRuleset implements Ruleset<TaskTable>, Disposable {
   async change(present: PresentTable | undefined, wanted: TaskTable): Promise<void> {
     const request = present ? sharedTransaction(present, wanted) : transaction(undefined, wanted);
     if (request === undefined) return;
-    await this.#socket.send(request);
+    const isBrief = present !== undefined && request.length <= BRIEF_BYTES_MAX;
+    await (isBrief ? this.#socket.sendNow(request) : this.#socket.send(request));
     this.#generation++;
   }
 

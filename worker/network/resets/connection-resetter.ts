@@ -8,7 +8,6 @@
  *   host opens a connection with the same addresses and ports. The client answers with the number
  *   that it expects, and our kernel resets that (RFC 9293, 3.5.1).
  */
-import { readFile } from "node:fs/promises";
 import { connect } from "node:net";
 
 import { Limiter } from "../../../shared/async/limiter.js";
@@ -17,6 +16,7 @@ import { isIpv6, type NodeNetworks } from "../../../shared/model/node-networks.j
 import type { Clock, Timer } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import { type Kernel, namespaceOf } from "../kernel/kernel.js";
+import { readNetworkTable } from "../kernel/network-tables.js";
 import {
   type Flow,
   type GoneAddress,
@@ -120,7 +120,7 @@ export class ConnectionResetter {
   }
 
   async #resetInside(pid: number, gone: readonly string[]): Promise<void> {
-    const snmp = await readFile(`/proc/${pid}/net/snmp`, "utf8").catch(() => undefined);
+    const snmp = readNetworkTable(pid, "snmp");
     if (snmp === undefined || !hasConnections(snmp)) return;
     const { kernel } = this.#options;
     const namespace = namespaceOf(pid);

@@ -1,8 +1,7 @@
 /** The network namespace of one task: its tables of virtual addresses, its routes and its MAC addresses. */
-import { readFile } from "node:fs/promises";
-
 import type { Family } from "../kernel/core/table-changes.js";
 import { type Kernel, namespaceOf } from "../kernel/kernel.js";
+import { readNetworkTable } from "../kernel/network-tables.js";
 import { NftTableReconciler, type Repairs } from "../kernel/nft-table-reconciler.js";
 import {
   getLink,
@@ -66,7 +65,7 @@ export class TaskNamespace {
   async dropStaleFlows(kernel: Kernel): Promise<void> {
     const applied = this.#applied;
     const lost = removedBackendsBetween(this.#flushed, applied);
-    if (lost.length > 0 && (await hasUdpSockets(this.pid)))
+    if (lost.length > 0 && hasUdpSockets(this.pid))
       for (const { vip, backend } of lost) {
         const match = ["-p", "udp", "--orig-dst", vip, "--reply-src", backend];
         await kernel.deleteConntrackEntries(match, namespaceOf(this.pid));
@@ -114,11 +113,10 @@ function unlessPresent(error: unknown): void {
  * stale UDP flows exist. Reading `/proc` is much cheaper than running `conntrack` in each
  * namespace.
  */
-async function hasUdpSockets(pid: number): Promise<boolean> {
-  for (const table of ["udp", "udp6"]) {
-    const sockets = await readFile(`/proc/${pid}/net/${table}`, "utf8").catch(() => undefined);
+function hasUdpSockets(pid: number): boolean {
+  return ["udp", "udp6"].some((table) => {
+    const sockets = readNetworkTable(pid, table);
     // Unreadable counts as having sockets.
-    if (sockets === undefined ? table === "udp" : hasNonLoopbackSockets(sockets)) return true;
-  }
-  return false;
+    return sockets === undefined ? table === "udp" : hasNonLoopbackSockets(sockets);
+  });
 }

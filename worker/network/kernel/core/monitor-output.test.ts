@@ -22,6 +22,8 @@ test.each([
   { line: "[NEIGH]10.240.0.5 dev skep4097 lladdr 02:42:0a:f0:00:05 STALE ", hint: false },
   { line: "[NEIGH]192.0.2.2 dev eth0 lladdr 02:42:0a:f0:00:05 STALE ", hint: false },
   { line: "[LINK]9: veth1a2b@if8: <BROADCAST,UP> mtu 1450 master skep4097 state UP", hint: false },
+  { line: "[LINK]4: skep4097: <BROADCAST,UP> mtu 1450 state UP event FEATURE CHANGE", hint: false },
+  { line: "[LINK]4: skep4097: <BROADCAST> mtu 1450 state DOWN", hint: true },
   { line: "[LINK]Deleted 3: skvx4097: <BROADCAST> mtu 1450", hint: true },
   { line: "[ROUTE]Deleted 10.240.0.0/24 dev skep4097 proto kernel scope link", hint: true },
 ])("ip monitor, $line: $hint", ({ line, hint }) => {

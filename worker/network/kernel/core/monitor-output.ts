@@ -12,8 +12,8 @@ const OURS = /\bskep\d|\bskvx\d/;
 const NEIGHBOUR =
   /^\[NEIGH\](?<gone>Deleted )?(?<key>\S+) dev (?<device>\S+)(?: lladdr (?<value>\S+))?(?<rest>.*)/;
 const FORWARDING = /^(?<gone>Deleted )?(?<key>\S+) dev (?<device>\S+) dst (?<value>\S+)/;
-/** A container's port names our bridge as its master, whenever the container starts or ends. */
-const OF_CONTAINER = /^\[LINK\](?:Deleted )?\d+: veth|^\[NEIGH\].*\bdev veth/;
+/** Whenever a container starts or ends, its port names our bridge, and the bridge recomputes its features. */
+const OF_CONTAINER = /^\[LINK\](?:Deleted )?\d+: veth|^\[NEIGH\].*\bdev veth|event FEATURE CHANGE/;
 /** IPv4 only, as in the node's description: every container brings link-local IPv6 routes. */
 const HOST_ROUTE = /^\[ROUTE\](?=.*\d\.\d)(?!.* table local\b)(?!.*\b(?:skep|skvx)\d)/m;
 const HOST_ADDRESS = /^\[ADDR\](?=.* scope global\b)(?!.*\b(?:skep|skvx)\d)/m;
