@@ -93,6 +93,7 @@ export class Client {
   readonly #connector: Connector;
   readonly #failover: Failover | undefined;
   #socketWait: Promise<void> | undefined;
+  #daemonTimeMs: number | undefined;
 
   /** @param parent shares its connections */
   constructor(options: ClientOptions, parent?: Client) {
@@ -116,6 +117,11 @@ export class Client {
 
   get apiVersion(): string {
     return this.#options.apiVersion;
+  }
+
+  /** The daemon's wall clock at its latest answer, rounded down to a second. */
+  get daemonTimeMs(): number | undefined {
+    return this.#daemonTimeMs;
   }
 
   get #versionPrefix(): string {
@@ -272,8 +278,9 @@ export class Client {
     this.#connector.close();
   }
 
-  /** The manager may be cut off from the others, or be none any more. */
-  #observe({ statusCode }: IncomingMessage): void {
+  #observe({ headers: { date = "" }, statusCode }: IncomingMessage): void {
+    this.#daemonTimeMs = Date.parse(date) || undefined;
+    // The manager may be cut off from the others, or be none any more.
     if (statusCode === HTTP_UNAVAILABLE) this.#connector.link?.suspect();
   }
 

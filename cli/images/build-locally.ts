@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
-import type { CommandContext } from "../context.js";
+import { type CommandContext, printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { IGNORE_FILE, packContext, PACKED_DOCKERFILE } from "./build-context.js";
 import type { BuildRequest } from "./build-request.js";
@@ -28,6 +28,8 @@ interface BuildOptions {
   readonly builder: Builder;
   readonly isQuiet: boolean;
   readonly what: string;
+  /** For one of several builds at a time: it begins each line of the output. */
+  readonly label?: string | undefined;
 }
 
 /** Where Docker finds the Dockerfile and the context. `-` is the input. */
@@ -71,7 +73,7 @@ async function runBuild(
   context: CommandContext,
   build: BuildRequest,
   { file, input, place }: Sources,
-  { builder, isQuiet, what }: BuildOptions,
+  { builder, isQuiet, label, what }: BuildOptions,
 ): Promise<void> {
   const each = (flag: string, values: readonly (string | undefined)[]): string[] =>
     values.flatMap((value) => (value === undefined ? [] : `--${flag}=${value}`));
@@ -107,7 +109,8 @@ async function runBuild(
     // An attestation has the time of the build, so the same source would give another digest.
     BUILDX_NO_DEFAULT_ATTESTATIONS: "1",
   };
-  const options = { what, isQuiet, input };
+  const onLine = (line: string): void => printLine(context.stderr, `${label ?? ""} | ${line}`);
+  const options = { what, isQuiet, input, ...(label !== undefined && { onLine }) };
   await runProgram({ ...context, env }, ["docker", ...args, "--", place], options);
 }
 

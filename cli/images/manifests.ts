@@ -3,29 +3,37 @@ import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 
 import { fromJson } from "../../shared/docker-api/json-text.js";
-import type { Blob } from "../../shared/model/stored-image.js";
 import type { Client } from "../daemon/client.js";
 
-export interface Descriptor extends Blob {
-  readonly mediaType: string;
-}
-
 /** @param name `repository:tag` @returns its digest */
-export async function putManifest(
+export function putManifest(
   client: Client,
   name: string,
   manifest: { readonly mediaType: string } & Readonly<Record<string, unknown>>,
 ): Promise<string> {
-  const bytes = Buffer.from(JSON.stringify({ schemaVersion: 2, ...manifest }));
+  const text = JSON.stringify({ schemaVersion: 2, ...manifest });
+  return putDocument(client, name, { mediaType: manifest.mediaType, text });
+}
+
+/** The same for a manifest or an index as its text. */
+export async function putDocument(
+  client: Client,
+  name: string,
+  { mediaType, text }: { readonly mediaType: string; readonly text: string },
+): Promise<string> {
   const [repository = "", reference = ""] = name.split(":");
   await client.repeatAfterLoss(() =>
     client.request("PUT /v2/*name/manifests/*reference", {
       name: repository,
       reference,
-      upload: { content: Readable.from([bytes]), type: manifest.mediaType },
+      upload: { content: Readable.from([Buffer.from(text)]), type: mediaType },
     }),
   );
-  return `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
+  return digestOf(text);
+}
+
+export function digestOf(text: string): string {
+  return `sha256:${createHash("sha256").update(text).digest("hex")}`;
 }
 
 /**

@@ -1,11 +1,12 @@
-/** Runs the programs of the user's machine that builds need: `docker`, `git` and `tar`. */
+/** Runs the programs of the user's machine that builds need: `docker` and `git`. */
 import { execFile, spawn, type StdioOptions } from "node:child_process";
+import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { CommandContext } from "../context.js";
 
-type Caller = Pick<CommandContext, "env" | "interrupted">;
+export type Caller = Pick<CommandContext, "env" | "interrupted">;
 type Words = readonly [program: string, ...args: string[]];
 
 /** @returns its output; undefined if it is missing or fails */
@@ -22,25 +23,29 @@ export function askProgram(
   });
 }
 
-/**
- * The program writes to the user's standard error itself, so it can draw its own progress.
- * @param what names the work in an error
- * @throws FailedPreconditionError
- */
+interface RunOptions {
+  /** Names the work in an error. */
+  readonly what: string;
+  readonly input?: string | AsyncIterable<Buffer> | undefined;
+  readonly isQuiet?: boolean;
+  /** Gets its standard output. What it throws ends the program. */
+  readonly onOutput?: (chunk: Buffer) => void;
+  /** Gets its messages. Without it, the program writes to the user's standard error, and can draw its own progress. */
+  readonly onLine?: (line: string) => void;
+}
+
+/** @throws FailedPreconditionError */
 export function runProgram(
   { env, interrupted: signal }: Caller,
   [program, ...args]: Words,
-  {
-    input,
-    isQuiet,
-    what,
-  }: {
-    readonly what: string;
-    readonly input?: string | AsyncIterable<Buffer> | undefined;
-    readonly isQuiet?: boolean;
-  },
+  { input, isQuiet, onLine, onOutput, what }: RunOptions,
 ): Promise<void> {
-  const stdio: StdioOptions = ["pipe", isQuiet === true ? "ignore" : 2, 2];
+  const messages = onLine ? "pipe" : 2;
+  const stdio: StdioOptions = [
+    "pipe",
+    onOutput ? "pipe" : isQuiet === true ? "ignore" : messages,
+    messages,
+  ];
   return new Promise((resolve, reject) => {
     const fail = (reason: string): void =>
       reject(
@@ -49,11 +54,23 @@ export function runProgram(
           : new FailedPreconditionError(`${what} has failed: ${reason}`),
       );
     const child = spawn(program, args, { env: { ...env }, signal, stdio });
-    const source = Readable.from(input ?? [], { objectMode: false }).on("error", (error) => {
-      // The program must not take a part of its input for all of it.
+    const abandon = (error: Error): void => {
       child.kill();
+      child.stdout?.destroy();
       reject(error);
-    });
+    };
+    // The program must not take a part of its input for all of it.
+    const source = Readable.from(input ?? [], { objectMode: false }).on("error", abandon);
+    if (onOutput)
+      child.stdout?.on("data", (chunk: Buffer) => {
+        try {
+          onOutput(chunk);
+        } catch (error) {
+          abandon(error as Error);
+        }
+      });
+    for (const output of onOutput ? [child.stderr] : [child.stdout, child.stderr])
+      if (onLine && output) createInterface(output).on("line", onLine);
     child.stdin?.on("error", () => source.destroy()); // the exit status says more
     if (child.stdin !== null) source.pipe(child.stdin);
     child.on("error", ({ message }) => fail(message));
@@ -61,4 +78,27 @@ export function runProgram(
       status === 0 ? resolve() : fail(`${program} has ended with ${String(status ?? ended)}`),
     );
   });
+}
+
+export interface LocalImage {
+  /** The digest of its configuration, or with the containerd image store that of its manifest. */
+  readonly id: string;
+  /** Absent for an image of the containerd image store that BuildKit has not built. */
+  readonly configDigest: string | undefined;
+  /** The digests of its layers without compression. */
+  readonly diffIds: readonly string[];
+}
+
+/** @returns undefined if the user's Docker does not have it */
+export async function inspectImage(caller: Caller, image: string): Promise<LocalImage | undefined> {
+  const text = await askProgram(caller, ["docker", "image", "inspect", "--", image]);
+  const [found] = JSON.parse(text || "[]") as readonly {
+    readonly Id: string;
+    readonly Descriptor?: { readonly annotations?: Readonly<Record<string, string>> };
+    readonly RootFS?: { readonly Layers?: readonly string[] };
+  }[];
+  if (found === undefined) return undefined;
+  const { Descriptor, Id: id, RootFS } = found;
+  const configDigest = Descriptor ? Descriptor.annotations?.["config.digest"] : id;
+  return { id, configDigest, diffIds: RootFS?.Layers ?? [] };
 }

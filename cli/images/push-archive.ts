@@ -1,45 +1,62 @@
 /** Pushes an image from the archive of `docker save`, for an engine that does not reach this process. */
 import { createHash } from "node:crypto";
 import { createReadStream, createWriteStream } from "node:fs";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
 
-import type { EngineProgress } from "../../shared/docker-api/engine-bodies.js";
+import type { EngineProgress, ImageDescriptor } from "../../shared/docker-api/engine-bodies.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { Blob } from "../../shared/model/stored-image.js";
 import type { CommandContext } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { unless } from "../optional-answer.js";
-import { type Descriptor, putManifest } from "./manifests.js";
-import { runProgram } from "./programs.js";
+import { storedLayers } from "./former-image.js";
+import { putManifest } from "./manifests.js";
+import { inspectImage } from "./programs.js";
+import { required, saveImage } from "./saved-image.js";
 
 const OCI = "application/vnd.oci.image";
 /** By their first two bytes. The containerd image store keeps layers as it has got them. */
 const COMPRESSIONS: Readonly<Record<string, string>> = { "1f8b": "gzip", "28b5": "zstd" };
 
+export interface ArchivePush {
+  readonly image: string;
+  readonly name: string;
+  /** Other images of the cluster that may have some of its layers. */
+  readonly relatives?: readonly string[];
+}
+
 /** Yields what an engine would. @throws ClusterError */
 export async function* pushArchive(
   context: CommandContext,
-  { image, name }: { readonly image: string; readonly name: string },
+  { image, name, relatives = [] }: ArchivePush,
 ): AsyncIterable<EngineProgress> {
   const { client } = context;
   const [repository = ""] = name.split(":");
   const folder = await mkdtemp(join(tmpdir(), "skep-image-"));
   try {
-    const { Config, Layers } = await save(context, image, folder);
-    const layers: Descriptor[] = [];
-    for (const file of Layers) {
-      const { compression, path } = await compressed(join(folder, file));
-      const blob = await blobAt(path);
-      const id = blob.digest.slice("sha256:".length).slice(0, 12);
-      layers.push({ mediaType: `${OCI}.layer.v1.tar+${compression}`, ...blob });
-      yield* upload(client, { ...blob, id, path, repository });
+    const { diffIds = [], id = image } = (await inspectImage(context, image)) ?? {};
+    const stored = await storedLayers(client, diffIds, [name, ...relatives]);
+    const reused = diffIds.map((diffId) => asOci(stored.get(diffId)));
+    const unneeded = new Set(
+      reused.flatMap((layer, at) => (layer ? [layer.digest, diffIds[at] ?? ""] : [])),
+    );
+    // By its id, because a build may give the name to another image meanwhile.
+    const { config: path, layers: files } = await saveImage(context, {
+      image: id,
+      folder,
+      unneeded,
+    });
+    const layers: ImageDescriptor[] = [];
+    for (const [at, file] of files.entries()) {
+      const known = reused[at];
+      if (known) yield { id: shortId(known), status: "Layer already exists" };
+      layers.push(known ?? (yield* pushLayer(client, repository, required(file))));
     }
-    const path = join(folder, Config);
     const config = { mediaType: `${OCI}.config.v1+json`, ...(await blobAt(path)) };
     yield* upload(client, { ...config, id: "configuration", path, repository });
     const manifest = { mediaType: `${OCI}.manifest.v1+json`, config, layers };
@@ -53,19 +70,29 @@ export async function* pushArchive(
   }
 }
 
-interface SavedImage {
-  readonly Config: string;
-  readonly Layers: readonly string[];
+/** An engine pushes layers with Docker's media types. @returns undefined for a compression that we never use */
+function asOci(layer: ImageDescriptor | undefined): ImageDescriptor | undefined {
+  const compression = Object.values(COMPRESSIONS).find((one) => layer?.mediaType.endsWith(one));
+  return layer && compression ? layerDescriptor(layer, compression) : undefined;
 }
 
-async function save(context: CommandContext, image: string, folder: string): Promise<SavedImage> {
-  const archive = join(folder, "archive.tar");
-  const what = `reading the image ${image}`;
-  await runProgram(context, ["docker", "save", "--output", archive, "--", image], { what });
-  await runProgram(context, ["tar", "-xf", archive, "-C", folder], { what });
-  await rm(archive);
-  const [saved] = JSON.parse(await readFile(join(folder, "manifest.json"), "utf8")) as [SavedImage];
-  return saved;
+function layerDescriptor({ digest, size }: Blob, compression: string): ImageDescriptor {
+  return { mediaType: `${OCI}.layer.v1.tar+${compression}`, digest, size };
+}
+
+async function* pushLayer(
+  client: Client,
+  repository: string,
+  file: string,
+): AsyncGenerator<EngineProgress, ImageDescriptor> {
+  const { compression, path } = await compressed(file);
+  const blob = await blobAt(path);
+  yield* upload(client, { ...blob, id: shortId(blob), path, repository });
+  return layerDescriptor(blob, compression);
+}
+
+function shortId({ digest }: Blob): string {
+  return digest.slice("sha256:".length).slice(0, 12);
 }
 
 /** The same layer always gives the same bytes, so the cluster recognizes it. */

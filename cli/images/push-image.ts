@@ -8,10 +8,10 @@ import type { Client } from "../daemon/client.js";
 import { DaemonResponseError, UsageError } from "../errors.js";
 import type { ProgressDisplay } from "../output/progress/display.js";
 import { askProgram } from "./programs.js";
-import { pushArchive } from "./push-archive.js";
+import { type ArchivePush, pushArchive } from "./push-archive.js";
 import { followPush } from "./push-progress.js";
 
-export interface PushRequest {
+export interface PushRequest extends ArchivePush {
   /** As its engine knows it. */
   readonly image: string;
   /** `repository:tag` in the cluster. */

@@ -13,8 +13,10 @@ export async function printAddresses(
   { client, stdout }: CommandContext,
   stack: string,
 ): Promise<void> {
-  const services = await client.request("GET /services", ofStack(stack));
-  const nodes = await client.request("GET /nodes");
+  const [services, nodes] = await Promise.all([
+    client.request("GET /services", ofStack(stack)),
+    client.request("GET /nodes"),
+  ]);
   const hostsOf = (some: readonly Node[]): string[] =>
     some.flatMap(({ Status }) => (Status.State === "ready" ? (Status.Addr ?? []) : [])).sort();
   for (const { Endpoint, ID, Spec } of services.toSorted((a, b) =>

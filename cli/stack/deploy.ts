@@ -48,8 +48,10 @@ export async function deploy(
   });
   await checkManager(context);
   if (flags.detach !== true) await checkNodeCount(context.client, stack);
-  const images = await provideImages(context, builds, flags);
-  const commit = await commitOf(context, project.workTree);
+  const [images, commit] = await Promise.all([
+    provideImages(context, builds, flags),
+    commitOf(context, project.workTree),
+  ]);
   const source = { stack, project, flags, report, images, commit };
   if (flags.plan === true) {
     const { changes, plan } = await planDeployment(context, source);
@@ -117,12 +119,15 @@ async function planDeployment(
 ): Promise<PlannedDeployment> {
   const { client, stderr } = context;
   const { flags, images, project } = source;
-  const existing = await client.request("GET /services", ofStack(source.stack.name));
-  const stack = withSource(
-    await withDefaultOrders(client, await withGeneratedSecrets(client, source.stack), project),
-    source,
-    existing,
-  );
+  const { name, networks: named } = source.stack;
+  const [existing, completed, networks] = await Promise.all([
+    client.request("GET /services", ofStack(name)),
+    withGeneratedSecrets(client, source.stack).then((one) =>
+      withDefaultOrders(client, one, project),
+    ),
+    missingNetworks(client, name, named),
+  ]);
+  const stack = withSource(completed, source, existing);
   const deployer = new ServiceDeployer(context, {
     existing,
     localImages: project.localImages ?? [],
@@ -131,7 +136,6 @@ async function planDeployment(
     registryAuth: flags["with-registry-auth"] === true ? "sent" : "omitted",
   });
   const unused = flags.prune === true ? unusedServices(stack, existing) : [];
-  const networks = await missingNetworks(client, stack.name, stack.networks);
   const change = {
     before: existing.map(({ Spec }) => Spec),
     after: stack.services.map(({ spec }) => spec),

@@ -31,6 +31,8 @@ export interface DeployedService {
   readonly id: string;
   /** Undefined for a new service. */
   readonly before: Service | undefined;
+  /** Nothing was written. */
+  readonly isKept?: boolean;
 }
 
 export type Ordered = Omit<ServiceRequest, "spec">;
@@ -96,25 +98,33 @@ class Rollout<T extends Ordered> {
     for (;;) {
       const { next, verdict, rows } = nextStep(services, this.#states);
       if (next.length > 0) {
-        await this.#deploy(next);
+        // Otherwise the managers need a moment to create tasks.
+        if ((await this.#deploy(next)) === "kept") await this.#observe();
         continue;
       }
       this.#show(rows);
       if (verdict === "converged") return;
       if (verdict === "failed") throw await this.#failure([]);
       await this.#checkTimeout();
-      await this.#poller.wait();
+      const states = [...this.#states.values()];
+      const ends = states.flatMap((state) =>
+        state.kind === "deployed" ? (state.untilMs ?? []) : [],
+      );
+      await this.#poller.wait(Math.min(...ends.filter((ms) => ms > this.#context.clock.nowMs())));
       await this.#observe();
     }
   }
 
-  async #deploy(services: readonly T[]): Promise<void> {
+  async #deploy(services: readonly T[]): Promise<"kept" | "changed"> {
     this.#display.leave();
+    let result: "kept" | "changed" = "kept";
     for (const service of services) {
-      const { id, before } = await this.#options.deploy(service);
+      const { id, before, isKept = false } = await this.#options.deploy(service);
       this.#ids.set(service.name, id);
       this.#states.set(service.name, justDeployed(before, service));
+      if (!isKept) result = "changed";
     }
+    return result;
   }
 
   #show(rows: readonly ProgressRow[]): void {
@@ -138,7 +148,7 @@ class Rollout<T extends Ordered> {
       const next: ServiceState =
         observation === undefined
           ? { kind: "failed", reason: "the service was removed" }
-          : observed(state, observation, clock.nowMs());
+          : observed(state, observation, clock.nowMs(), client.daemonTimeMs);
       this.#states.set(name, next);
     }
     for (const [name, state] of withoutCrashing(awaitingRepairs(this.#states)))

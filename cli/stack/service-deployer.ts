@@ -49,9 +49,9 @@ export class ServiceDeployer {
     const { client, stdout } = this.#context;
     const { Name: name = "" } = spec;
     const registryAuth = this.#registryAuth(spec);
-    const id = this.existing(spec)?.ID;
+    const existing = this.existing(spec);
     const replaced = this.inOtherMode(spec);
-    if (id === undefined || replaced !== undefined) {
+    if (existing === undefined || replaced !== undefined) {
       const body = await this.complete(spec);
       if (replaced !== undefined) await removeAndWait(this.#context, replaced);
       printLine(stdout, `Creating service ${name}`);
@@ -59,12 +59,13 @@ export class ServiceDeployer {
       const created = await client.request("POST /services/create", { body, headers });
       return { id: created.ID, before: undefined };
     }
+    const { ID: id } = existing;
     // An update with the same spec would become the target of a rollback.
     const isKept = step.Do === "keep" && registryAuth === undefined;
     printLine(stdout, `${isKept ? "Keeping" : "Updating"} service ${name} (id: ${id})`);
+    if (isKept) return { id, before: existing, isKept };
     // Read again, because the service may have waited for others.
     const before = await inspectService(client, id);
-    if (isKept) return { id, before };
     const { TaskTemplate: task = {}, ...frame } = await this.complete(spec, before);
     const ForceUpdate = (task.ForceUpdate ?? 0) + (step.Forced ? 1 : 0);
     const update = {

@@ -20,7 +20,12 @@ import type { Logger } from "../../shared/ports/logger.js";
 import { checkReadableByManagers } from "../store/core/manager-formats.js";
 import { isDigest, parseManifest } from "./core/manifest.js";
 import { referrerTag } from "./core/referrers.js";
-import { checkedDigest, parseRegistryRoute, type RegistryRoute } from "./core/registry-route.js";
+import {
+  checkedDigest,
+  COPIED_HEADER,
+  parseRegistryRoute,
+  type RegistryRoute,
+} from "./core/registry-route.js";
 import { DOCUMENT_BYTES_MAX } from "./image-content.js";
 import type { ImageRecords } from "./image-records.js";
 import {
@@ -94,8 +99,8 @@ export class Registry {
   }
 
   async #answer(exchange: Exchange): Promise<void> {
-    const { replicator, uploads } = this.#options;
-    const { action, nodeId, query, reference, request, response } = exchange;
+    const { uploads } = this.#options;
+    const { action, query, reference, request, response } = exchange;
     switch (action) {
       case "read-blob": {
         await this.#reader.readBlob(exchange);
@@ -134,11 +139,16 @@ export class Registry {
         reply(response, 204, {});
         return;
       case "copy":
-        if (nodeId === undefined) throw new PermissionDeniedError("only managers copy blobs");
-        await this.#whileWorking(exchange, replicator.fetch(reference, [nodeId]));
-        reply(response, 204, {});
+        await this.#whileWorking(exchange, this.#copy(exchange));
         return;
     }
+  }
+
+  async #copy({ nodeId, query, reference, response }: Exchange): Promise<void> {
+    if (nodeId === undefined) throw new PermissionDeniedError("only managers copy blobs");
+    const digests = [reference, ...query.getAll("also").map(checkedDigest)];
+    for (const digest of digests) await this.#options.replicator.fetch(digest, [nodeId]);
+    reply(response, 204, { [COPIED_HEADER]: digests.length });
   }
 
   /** A manifest without a tag or a subject is only a blob, to which an index can refer. */

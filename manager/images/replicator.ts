@@ -17,13 +17,16 @@ import type { Logger } from "../../shared/ports/logger.js";
 import type { IdentitySource } from "../../shared/rpc/tls-identity.js";
 import type { ManagerAddress } from "../consensus/membership/manager-list.js";
 import type { BlobFolder, BlobWriter } from "./blob-folder.js";
-import { PEER_REPOSITORY } from "./core/registry-route.js";
+import { COPIED_HEADER, PEER_REPOSITORY } from "./core/registry-route.js";
 import { forwardUpload } from "./forward-upload.js";
 
 /** Each has buffers of a few MiB. */
 const COPIES_AT_ONCE = 4;
 /** A smaller blob is copied within a moment after its upload. */
 const FORWARDED_BYTES = 2 * MIB;
+
+/** Each request costs a handshake of TLS, and Node.js accepts 16 KiB of headers. */
+const BLOBS_PER_REQUEST = 100;
 
 interface Forwarding {
   readonly nodeId: NodeId;
@@ -86,7 +89,7 @@ export class Replicator {
   /** Lets the others begin to copy a layer while the next ones are pushed. */
   offer({ digest }: Blob): void {
     for (const manager of this.#others)
-      this.#askToCopy(manager, digest).catch((error: unknown) => {
+      this.#askToCopy(manager, [digest]).catch((error: unknown) => {
         this.#options.logger.debug({ digest, error }, "a manager has not copied a blob");
       });
   }
@@ -110,7 +113,9 @@ export class Replicator {
         }
       };
       const copyAll = async (manager: ManagerAddress): Promise<void> => {
-        for (const { digest } of blobs) await this.#askToCopy(manager, digest);
+        const left = blobs.map(({ digest }) => digest);
+        while (left.length > 0)
+          left.splice(0, await this.#askToCopy(manager, left.slice(0, BLOBS_PER_REQUEST)));
       };
       for (const manager of others)
         void copyAll(manager)
@@ -154,10 +159,14 @@ export class Replicator {
     );
   }
 
-  async #askToCopy(manager: ManagerAddress, digest: string): Promise<void> {
+  /** @returns how many of them it has copied: a manager of an earlier release reads only the first */
+  async #askToCopy(manager: ManagerAddress, digests: readonly string[]): Promise<number> {
     for (const { ended, nodeId, upload } of this.#forwardings)
-      if (nodeId === manager.nodeId && upload.digest === digest) await ended;
-    (await this.#ask(manager, "POST", `copies/${digest}`)).resume();
+      if (nodeId === manager.nodeId && digests.includes(upload.digest ?? "")) await ended;
+    const [first = "", ...others] = digests;
+    const query = others.map((digest) => `also=${digest}`).join("&");
+    const answer = await this.#ask(manager, "POST", `copies/${first}?${query}`);
+    return Number(answer.resume().headers[COPIED_HEADER]) || 1;
   }
 
   async #ask({ address }: ManagerAddress, method: string, path: string): Promise<IncomingMessage> {

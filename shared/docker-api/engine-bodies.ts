@@ -55,8 +55,16 @@ export interface DistributionInspect {
 export interface ImageManifest {
   readonly mediaType: string;
   /** Only an index has them. */
-  readonly manifests?: readonly object[];
+  readonly manifests?: readonly ImageDescriptor[];
+  readonly config?: ImageDescriptor;
+  readonly layers?: readonly ImageDescriptor[];
   readonly annotations?: Readonly<Record<string, string>>;
+}
+
+export interface ImageDescriptor {
+  readonly mediaType: string;
+  readonly digest: string;
+  readonly size: number;
 }
 
 /** A line of the answer to a pull, a push or a build. */

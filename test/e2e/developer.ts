@@ -5,9 +5,7 @@ import { join } from "node:path";
 import { SKEP } from "../../deploy/lab/built-programs.js";
 import type { Laboratory } from "../../deploy/lab/laboratory.js";
 import { type CommandLine, commandLine } from "../setup/command-line.js";
-import { provideConda } from "../setup/conda.mjs";
-
-export const BUILDX = { name: "docker-buildx", packages: ["docker-cli=29", "docker-buildx"] };
+import { BUILDX, provideConda } from "../setup/conda.mjs";
 
 export interface Workplace {
   /** The host whose engine is the developer's Docker. */

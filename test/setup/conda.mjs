@@ -8,6 +8,7 @@ import { cachedFolder, provideCached } from "../../deploy/provision/cache.mjs";
 /** @typedef {{ readonly name: string, readonly packages: readonly string[] }} CondaPrograms */
 
 export const DOCKER_29 = { name: "docker-cli-29", packages: ["docker-cli=29", "docker-compose=5"] };
+export const BUILDX = { name: "docker-buildx", packages: ["docker-cli=29", "docker-buildx"] };
 
 /**
  * @param {string} major

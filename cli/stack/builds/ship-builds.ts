@@ -6,14 +6,13 @@ import { canonicalArchitecture } from "../../../shared/model/constraint.js";
 import { STORE_HOST } from "../../../shared/model/stored-image.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
-import { buildLocally, findBuilder } from "../../images/build-locally.js";
-import { buildOnNode } from "../../images/build-on-node.js";
+import { findBuilder } from "../../images/build-locally.js";
 import { putIndex } from "../../images/manifests.js";
-import { pushImage, requireImageStore } from "../../images/push-image.js";
-import { createDisplay, NO_DISPLAY } from "../../output/progress/display.js";
-import { type BuildStep, buildSteps, isSameBuild, type Platforms } from "./build-steps.js";
+import { requireImageStore } from "../../images/push-image.js";
+import { type BuildStep, buildSteps, type Platforms } from "./build-steps.js";
 import type { PlannedBuild } from "./plan-builds.js";
 import { mayKeepImage, reusableImage, SOURCES, sourcesDigest } from "./reuse.js";
+import { pushBuilds, runBuilds } from "./run-builds.js";
 
 /** The image that services get, by the name that they have so far. */
 export type BuiltImages = ReadonlyMap<string, string>;
@@ -67,34 +66,21 @@ async function buildAndPush(
   { isQuiet, node }: ShipOptions,
 ): Promise<Map<string, Map<string, string>>> {
   if (builds.length === 0) return new Map();
-  const { client, stdout } = context;
-  const builder = node === undefined ? await findBuilder(context) : "classic";
-  const steps = await stepsFor(context, builds);
+  const [builder, steps] = await Promise.all([
+    node === undefined ? findBuilder(context) : ("classic" as const),
+    stepsFor(context, builds),
+  ]);
   if (builder === "classic") requireClassic(steps, node);
+  const options = { builder, node, isQuiet, platform: platformOf(machine()) };
+  await runBuilds(context, steps, options);
   const pushed = new Map(builds.map(({ name }) => [name, new Map<string, string>()]));
-  for (const step of steps) {
-    const { build: planned, isPushed, name, request } = step;
-    const image = `${STORE_HOST}/${name}`;
-    const same = steps.filter((other) => isSameBuild(step, other));
-    if (same[0] === step) {
-      const subject = `${same.map((one) => one.build.service).join(", ")} for ${request.platform}`;
-      // The developer's own names must not get an image that this machine cannot run.
-      const isOwn = node !== undefined || request.platform === platformOf(machine());
-      const tags = same.flatMap((one) => [
-        `${STORE_HOST}/${one.name}`,
-        ...(isOwn ? one.request.tags : []),
-      ]);
-      const [build, what] = [{ ...request, tags }, `the build of ${subject}`];
-      printLine(stdout, `Building ${subject}`);
-      if (node === undefined) await buildLocally(context, build, { builder, isQuiet, what });
-      else await client.repeatAfterLoss(() => buildOnNode(context, build, { node, isQuiet, what }));
-    }
-    if (!isPushed) continue;
-    printLine(stdout, `Pushing ${image}`);
-    const display = isQuiet ? NO_DISPLAY : createDisplay(stdout);
-    const digest = await pushImage(context, { image, name, node, display });
-    pushed.get(planned.name)?.set(request.platform, digest);
-  }
+  const digests = await pushBuilds(
+    context,
+    steps.filter(({ isPushed }) => isPushed),
+    options,
+  );
+  for (const [{ build, request }, digest] of digests)
+    pushed.get(build.name)?.set(request.platform, digest);
   return pushed;
 }
 

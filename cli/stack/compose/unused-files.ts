@@ -8,19 +8,17 @@ import { ofStack } from "../stack-objects.js";
 /** A failure is printed, and the next deployment tries again. */
 export async function removeUnusedFiles(context: CommandContext, stack: string): Promise<void> {
   const { client, stderr } = context;
-  const releases = await unless(
-    "missing",
-    client.request("GET /skep/v1/stacks/:id/releases", { id: stack }),
-  );
+  const [releases, secret, config] = await Promise.all([
+    unless("missing", client.request("GET /skep/v1/stacks/:id/releases", { id: stack })),
+    client.request("GET /secrets", ofStack(stack)),
+    client.request("GET /configs", ofStack(stack)),
+  ]);
   const used = new Set<string | undefined>(
     releases?.flatMap(({ Files }) => Files.map(({ ID }) => ID)),
   );
-  const stored = {
-    secret: await client.request("GET /secrets", ofStack(stack)),
-    config: await client.request("GET /configs", ofStack(stack)),
-  };
-  const all = [...stored.secret, ...stored.config];
-  if (all.every(({ Spec }) => Spec.Labels?.[SHIPPED_LABEL] === undefined)) return;
+  const stored = { secret, config };
+  if ([...secret, ...config].every(({ Spec }) => Spec.Labels?.[SHIPPED_LABEL] === undefined))
+    return;
   for (const { ID } of await client.request("GET /services", ofStack(stack))) {
     const revisions = await client.request("GET /skep/v1/services/:id/history", { id: ID });
     for (const {

@@ -89,3 +89,34 @@ test("a rollback that has ended still says why", () => {
   const after = observed(observed(during, rolledBack, 1000), rolledBack, 10_000);
   expect(after).toMatchObject({ kind: "failed", reason: expect.stringMatching(/: exit code 1$/) });
 });
+
+describe("a service that the deployment leaves alone", () => {
+  const CHANGED = "2026-01-01T00:00:10Z";
+  const service = {
+    ID: "s",
+    Version: { Index: 1 },
+    CreatedAt: "2026-01-01T00:00:00Z",
+    Spec: { Name: "web", Mode: { Replicated: { Replicas: 1 } } },
+  } as Service;
+
+  test.each<[string, Partial<Service>, number | undefined, number]>([
+    ["is not monitored again", {}, 60_000, 0],
+    ["is monitored for the rest of the period if its task is young", {}, 2_000, 3_000],
+    ["is monitored while it is updated", { UpdateStatus: { State: "updating" } }, 60_000, 5_000],
+    ["is monitored if the daemon does not tell its time", {}, undefined, 5_000],
+    ["is monitored if someone else has changed it", { Version: { Index: 2 } }, 60_000, 5_000],
+  ])("%s", (_what, now, ageMs, convergesAtMs) => {
+    const tasks = [{ ...taskOf("running"), UpdatedAt: CHANGED }];
+    const observation = { service: { ...service, ...now }, tasks, liveNodes: new Set<string>() };
+    const first = observed(
+      justDeployed(service),
+      observation,
+      0,
+      ageMs && Date.parse(CHANGED) + ageMs,
+    );
+    const kindAt = (atMs: number): string =>
+      (atMs === 0 ? first : observed(first, observation, atMs)).kind;
+    const times = [0, 2_999, 3_000, 4_999, 5_000];
+    expect(times.find((atMs) => kindAt(atMs) === "converged")).toBe(convergesAtMs);
+  });
+});

@@ -24,6 +24,8 @@ export type ServiceState =
   | {
       readonly kind: "deployed";
       readonly convergence: Convergence;
+      /** When the display changes next, or the service converges, without a change in the cluster. */
+      readonly untilMs?: number | undefined;
       /** The service still has this version if the deployment has left it alone. */
       readonly formerVersion: number | undefined;
       readonly met: readonly Condition[];
@@ -79,10 +81,12 @@ export function justDeployed(
   };
 }
 
+/** @param daemonTimeMs the wall clock of the manager */
 export function observed(
   state: ServiceState,
   observation: Observation,
   nowMs: number,
+  daemonTimeMs?: number,
 ): ServiceState {
   if (state.kind === "converged") {
     // Others may wait for its completion.
@@ -95,7 +99,13 @@ export function observed(
     return { kind: "converged", met: ALL_CONDITIONS, progress: scheduled, runningMax: 0 };
   const isUnchanged = observation.service.Version.Index === state.formerVersion;
   const reduced = isUnchanged ? withoutSpareTasks(observation) : undefined;
-  const { verdict, next } = checkConvergence(reduced ?? observation, state.convergence, nowMs);
+  const stableMs = isUnchanged ? stableTimeMs(observation, daemonTimeMs) : 0;
+  const { verdict, next } = checkConvergence(
+    reduced ?? observation,
+    state.convergence,
+    nowMs,
+    stableMs,
+  );
   const met = metConditions(reduced ?? observation);
   const progress = progressText(observation);
   const runningMax = Math.max(state.runningMax, observation.tasks.filter(isRunning).length);
@@ -123,6 +133,7 @@ export function observed(
       return {
         ...state,
         convergence: next,
+        untilMs: verdict.untilMs,
         met,
         progress,
         runningMax,
@@ -131,6 +142,16 @@ export function observed(
         ...countCrashes(observation, repeated, state.earlierFailures),
       };
   }
+}
+
+/** The time in which no task has changed. It counts as monitored, so a task that keeps crashing is still noticed. */
+function stableTimeMs({ service, tasks }: Observation, daemonTimeMs: number | undefined): number {
+  const changedMs = tasks.reduce(
+    (last, { UpdatedAt }) => Math.max(last, Date.parse(UpdatedAt)),
+    Date.parse(service.CreatedAt),
+  );
+  const isUpdating = ["updating", "rollback_started"].includes(service.UpdateStatus?.State ?? "");
+  return daemonTimeMs === undefined || isUpdating ? 0 : Math.max(0, daemonTimeMs - changedMs);
 }
 
 /** A service without tasks holds up no other. */

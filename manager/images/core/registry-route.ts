@@ -67,3 +67,6 @@ export function checkedDigest(text: string | null): string {
   if (text !== null && isDigest(text)) return text;
   throw new RegistryError("DIGEST_INVALID", `"${text ?? ""}" is no SHA-256 digest`);
 }
+
+/** In the answer to a request for copies: how many of its blobs the manager now has. */
+export const COPIED_HEADER = "x-skep-copied";

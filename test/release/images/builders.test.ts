@@ -9,11 +9,11 @@ import { beforeAll, expect, test } from "vitest";
 import { provideDebianPackages } from "../../../deploy/provision/debian-packages.mjs";
 import { LoopbackRegistry, relayTo } from "../../../shared/images/loopback-registry.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
-import { BUILDX, developerOn, provideBuildx } from "../../e2e/developer.js";
+import { developerOn, provideBuildx } from "../../e2e/developer.js";
 import { IGNORE_CASES } from "../../samples/ignore-rules.js";
 import { askRegistry } from "../../samples/images.js";
 import { type CommandLine, commandLine } from "../../setup/command-line.js";
-import { condaObstacle } from "../../setup/conda.mjs";
+import { BUILDX, condaObstacle } from "../../setup/conda.mjs";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
 
 const RULES = IGNORE_CASES.map(([rules]) => rules).join("\n");

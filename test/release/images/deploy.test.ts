@@ -8,10 +8,10 @@ import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 
 import { useOwnLab } from "../../e2e/cluster/labs.js";
-import { BUILDX, developerOn, provideBuildx } from "../../e2e/developer.js";
+import { developerOn, provideBuildx } from "../../e2e/developer.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import type { CommandLine, CommandResult } from "../../setup/command-line.js";
-import { condaObstacle } from "../../setup/conda.mjs";
+import { BUILDX, condaObstacle } from "../../setup/conda.mjs";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
 
 /** The first is the manager. The second has the containerd image store. */
@@ -116,7 +116,7 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
       git("commit --quiet -am two");
       const output = await deploy(on("host1"));
       expect(output).toContain("Keeping service site_web");
-      expect(output).not.toContain("Pushed");
+      expect(output).toContain("The cluster already has skep.internal/site/web");
       expect(await inspect(".Version.Index")).toBe(before);
     });
 
@@ -150,12 +150,34 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
       );
     });
 
-    test("ships from an engine that has another loopback", async () => {
-      const developer = developerOn(cluster.lab, { engine: "host1", network: "apart" });
-      write("page.txt", "apart");
-      await deploy(developer);
-      await expectOnAll("cat /site/page.txt", "apart");
-      expect(await deploy(developer)).toContain("Keeping service site_web");
+    test.each(HOSTS)(
+      "ships only what has changed from %s with another loopback",
+      async (engine) => {
+        const developer = developerOn(cluster.lab, { engine, network: "apart", env: withBuildx });
+        write("page.txt", "together");
+        await deploy(on(engine, withBuildx));
+        write("page.txt", "apart");
+        expect((await deploy(developer)).match(/^\w{12}: Pushed/gm)).toHaveLength(1);
+        await expectOnAll("cat /site/page.txt", "apart");
+        expect(await deploy(developer)).toMatch(/cluster already has .*Keeping service site_web/s);
+      },
+    );
+
+    test("builds at the same time, with a name on each line, and ends all after a failure", async () => {
+      const service = (step: string) => ({
+        build: { dockerfile_inline: `FROM skep/busybox:1\nRUN ${step}\n` },
+      });
+      const services = { slow: service("sleep 600"), wrong: service("sleep 1; echo oh; false") };
+      write("both.yaml", JSON.stringify({ name: "both", services }));
+      const { code, stderr } = await on("host2", withBuildx).run([
+        "deploy",
+        "-c",
+        join(folder, "both.yaml"),
+      ]);
+      expect(code).toBe(1);
+      expect(stderr).toMatch(/^slow \| .*RUN sleep 600/m);
+      expect(stderr).toMatch(/^wrong \| .* oh$/m);
+      expect(stderr).toMatch(/the build of wrong for linux\/\w+ has failed.*\n$/);
     });
 
     test("a failed build changes nothing", async () => {

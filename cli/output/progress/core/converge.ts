@@ -54,10 +54,12 @@ export function startConvergence(
   };
 }
 
+/** @param stableMs how long the tasks are known to have been as they are */
 export function checkConvergence(
   observation: Observation,
   last: Convergence,
   nowMs: number,
+  stableMs = 0,
 ): ConvergenceCheck {
   const { service } = observation;
   const unready = unreadyTasks(observation);
@@ -110,7 +112,7 @@ export function checkConvergence(
   // A global job without tasks has no eligible node, or has only just been created.
   const isEmpty = service.Spec.Mode?.GlobalJob !== undefined && observation.tasks.length === 0;
   if (service.JobStatus !== undefined && !isEmpty) return jobComplete(shownRows, before);
-  return stable(service, { rows: shownRows, status, before, nowMs });
+  return stable(service, { rows: shownRows, status, before, nowMs, stableMs });
 }
 
 /**
@@ -228,13 +230,14 @@ interface StabilityCheck {
   readonly status: UpdateStatus | undefined;
   readonly before: Convergence;
   readonly nowMs: number;
+  readonly stableMs: number;
 }
 
 function stable(
   service: Service,
-  { rows, status, before, nowMs }: StabilityCheck,
+  { rows, status, before, nowMs, stableMs }: StabilityCheck,
 ): ConvergenceCheck {
-  const since = before.completeSinceMs ?? nowMs;
+  const since = before.completeSinceMs ?? nowMs - stableMs;
   const next = { ...before, completeSinceMs: since };
   const monitorMs = monitorOf(service);
   const leftMs = since + monitorMs - nowMs;

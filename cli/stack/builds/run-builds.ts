@@ -1,0 +1,106 @@
+/** Runs the steps of builds, at the same time where the builder allows it, and pushes their images. */
+import { Limiter } from "../../../shared/async/limiter.js";
+import { runConcurrently } from "../../../shared/async/run-concurrently.js";
+import { STORE_HOST } from "../../../shared/model/stored-image.js";
+import { type CommandContext, printLine } from "../../context.js";
+import { type Builder, buildLocally } from "../../images/build-locally.js";
+import { buildOnNode } from "../../images/build-on-node.js";
+import { isRemoteContext } from "../../images/build-request.js";
+import { confirmImage } from "../../images/former-image.js";
+import { inspectImage } from "../../images/programs.js";
+import { pushImage } from "../../images/push-image.js";
+import { createDisplay, NO_DISPLAY } from "../../output/progress/display.js";
+import { type BuildStep, isSameBuild } from "./build-steps.js";
+
+/** More would mostly compete for memory. */
+const BUILDS_AT_ONCE = 4;
+
+export interface RunOptions {
+  readonly builder: Builder;
+  /** Undefined for the user's own Docker. */
+  readonly node: string | undefined;
+  /** That of this machine. */
+  readonly platform: string;
+  readonly isQuiet: boolean;
+}
+
+/** @param steps each after those of its bases @throws ClusterError after the other builds have ended */
+export async function runBuilds(
+  context: CommandContext,
+  steps: readonly BuildStep[],
+  options: RunOptions,
+): Promise<void> {
+  const distinct = steps.filter((step) => steps.find((other) => isSameBuild(step, other)) === step);
+  // The classic builder pulls a base image for each platform under the same name.
+  const limit = options.builder === "buildx" ? Math.min(BUILDS_AT_ONCE, distinct.length) : 1;
+  const builds = new Limiter(limit);
+  const begun: Promise<void>[] = [];
+  const loops = distinct.map((step) => (interrupted: AbortSignal) => {
+    const same = steps.filter((other) => isSameBuild(step, other));
+    const run = (): Promise<void> =>
+      build({ ...context, interrupted }, step, same, { ...options, isAlone: limit === 1 });
+    // Only the builder knows the bases of a Dockerfile behind a URL.
+    const mayHaveBases = step.request.hasBases || isRemoteContext(step.request.context);
+    const bases = Promise.all(mayHaveBases ? begun : []);
+    const done = bases.then(() => builds.run(run, interrupted));
+    begun.push(done);
+    return done;
+  });
+  await runConcurrently(context.interrupted, loops);
+}
+
+/** @param same the steps that get their image from this build */
+async function build(
+  context: CommandContext,
+  { name, request }: BuildStep,
+  same: readonly BuildStep[],
+  { builder, isAlone, isQuiet, node, platform }: RunOptions & { readonly isAlone: boolean },
+): Promise<void> {
+  const subject = `${same.map((one) => one.build.service).join(", ")} for ${request.platform}`;
+  // The developer's own names must not get an image that this machine cannot run.
+  const isOwn = node !== undefined || request.platform === platform;
+  const tags = same.flatMap((one) => [
+    `${STORE_HOST}/${one.name}`,
+    ...(isOwn ? one.request.tags : []),
+  ]);
+  const [tagged, what] = [{ ...request, tags }, `the build of ${subject}`];
+  const label = isAlone ? undefined : name.replace(/^.*\/|:latest/g, "");
+  printLine(context.stdout, `Building ${subject}`);
+  if (node === undefined) await buildLocally(context, tagged, { builder, isQuiet, what, label });
+  else
+    await context.client.repeatAfterLoss(() =>
+      buildOnNode(context, tagged, { node, isQuiet, what }),
+    );
+}
+
+/**
+ * One after the other, so that layers which they share are compressed and sent once.
+ * @returns the digest of each step's image
+ * @throws ClusterError
+ */
+export async function pushBuilds(
+  context: CommandContext,
+  steps: readonly BuildStep[],
+  { isQuiet, node }: RunOptions,
+): Promise<Map<BuildStep, string>> {
+  const { client, stdout } = context;
+  const confirm = ({ name }: BuildStep): Promise<string | undefined> =>
+    confirmImage(client, name, inspectImage(context, `${STORE_HOST}/${name}`));
+  const unchanged = node === undefined ? await Promise.all(steps.map(confirm)) : [];
+  const digests = new Map<BuildStep, string>();
+  for (const [at, step] of steps.entries()) {
+    const { name } = step;
+    const [image, known] = [`${STORE_HOST}/${name}`, unchanged[at]];
+    printLine(
+      stdout,
+      known === undefined ? `Pushing ${image}` : `The cluster already has ${image}`,
+    );
+    const display = isQuiet ? NO_DISPLAY : createDisplay(stdout);
+    const relatives = steps.flatMap((other) => (other === step ? [] : other.name));
+    digests.set(
+      step,
+      known ?? (await pushImage(context, { image, name, node, display, relatives })),
+    );
+  }
+  return digests;
+}
