@@ -5,6 +5,8 @@ import type { DispatcherConfig } from "../docker-api/swarm-spec.js";
 export interface LivenessLimits {
   /** The limit without any message; at least three heartbeat periods are always allowed. */
   readonly silenceMs: number;
+  /** The same limit as the size of the cluster requires it. The longer one applies. */
+  readonly ofSizeMs?: number;
   /** The limit after the daemon ended its session, or before its first one. */
   readonly closedMs: number;
   /** While the node's engine is unavailable. */

@@ -14,6 +14,7 @@ import {
   type LivenessLimits,
 } from "../../../../shared/model/liveness-limits.js";
 import type { NodeState } from "../../../../shared/model/node.js";
+import { silenceLimitOfSizeMs } from "./heartbeat-period.js";
 import { type ContactSummary, MassFailureGuard } from "./mass-failure-guard.js";
 import {
   type Contact,
@@ -43,11 +44,14 @@ export class Liveness {
   /** Whether an awaited node has connected since the last check. */
   #hasArrivals = false;
 
-  readonly #limits: () => LivenessLimits;
+  readonly #readLimits: () => LivenessLimits;
+  #currentLimits: LivenessLimits;
+  readonly #limits = (): LivenessLimits => this.#currentLimits;
 
   /** @param limits read at every check, so that changed cluster settings apply immediately */
   constructor(nowMs: number, limits: () => LivenessLimits = () => DEFAULT_LIVENESS_LIMITS) {
-    this.#limits = limits;
+    this.#readLimits = () => ({ ...limits(), ofSizeMs: silenceLimitOfSizeMs(this.#nodes.size) });
+    this.#currentLimits = this.#readLimits();
     this.#clock = new StallCompensatedClock(nowMs);
   }
 
@@ -66,6 +70,7 @@ export class Liveness {
     nowMs: number,
   ): void {
     if (this.#nodes.has(nodeId)) return;
+    this.#currentLimits = this.#readLimits();
     const limitMs = Math.max(
       silenceLimitMs(initial.periodMs, this.#limits()),
       initial.expectedSessions * SESSION_START_MS,
@@ -166,6 +171,7 @@ export class Liveness {
    */
   check(nowMs: number, quorum: "fresh" | "stale"): readonly NodeId[] {
     const atMs = this.#clock.tick(nowMs);
+    this.#currentLimits = this.#readLimits();
     if (this.#hasArrivals && this.#nodes.size >= LARGE_CLUSTER_NODES)
       for (const node of this.#nodes.values()) node.keepAwaiting(atMs);
     this.#hasArrivals = false;

@@ -8,10 +8,9 @@ import type { EngineHealth } from "../../../../shared/model/engine-health.js";
 import { type LivenessLimits, SILENCE_LIMIT_MS } from "../../../../shared/model/liveness-limits.js";
 import type { NodeState } from "../../../../shared/model/node.js";
 import { FailureHistory } from "./failure-history.js";
+import { SILENCE_LIMIT_PERIODS } from "./heartbeat-period.js";
 import { SilenceEvidence } from "./witnesses.js";
 
-/** With a longer heartbeat period a node may still miss two heartbeats. */
-const SILENCE_LIMIT_PERIODS = 3;
 /** Maximum length of the engine's error in a node's status. */
 const REASON_LIMIT_CHARACTERS = 300;
 /**
@@ -25,6 +24,8 @@ const DISCONNECTED_AFTER_MS = 1_000;
 const FRESH_PERIODS = 2;
 /** This holds even with a short heartbeat period: a shorter outage must move no task. */
 const SUSPECTED_AFTER_MS = 1_000;
+/** Witnesses are asked once a heartbeat is so late, whatever the period. */
+const LATE_HEARTBEAT_MS = 500;
 
 export interface LivenessStatus {
   readonly state: NodeState;
@@ -234,9 +235,11 @@ export class NodeLiveness {
     const phase = this.#phase;
     if (phase.kind !== "connected" && phase.kind !== "awaited") return "not-expected";
     const silenceMs = atMs - phase.lastMessageMs;
-    const { limitMs, periodMs } = expectedContact(phase, this.#limits());
+    const limits = this.#limits();
+    const { limitMs, periodMs } = expectedContact(phase, limits);
     // A user who has raised the limit wants to wait that long.
-    const isUnreachable = this.#evidence?.isUnreachable === true && limitMs <= SILENCE_LIMIT_MS;
+    const isRaised = limitMs > Math.max(SILENCE_LIMIT_MS, limits.ofSizeMs ?? 0);
+    const isUnreachable = this.#evidence?.isUnreachable === true && !isRaised;
     if (silenceMs >= limitMs || isUnreachable) return "due";
     if (silenceMs >= limitMs - periodMs) return "silent";
     return silenceMs <= FRESH_PERIODS * periodMs ? "fresh" : "late";
@@ -247,7 +250,7 @@ export class NodeLiveness {
     const phase = this.#phase;
     if (phase.kind === "down") return Number.POSITIVE_INFINITY;
     if (phase.kind !== "connected" || this.#status?.state !== "ready") return 0;
-    return phase.lastMessageMs + FRESH_PERIODS * phase.periodMs - atMs;
+    return phase.lastMessageMs + overdueAfterMs(phase.periodMs) - atMs;
   }
 
   /** @param down `suppress`: a silent node keeps its status for now. @returns whether it changed. */
@@ -290,7 +293,9 @@ export class NodeLiveness {
     if (phase.kind === "absent")
       return atMs - phase.sinceMs >= this.#limits().closedMs - SILENCE_LIMIT_MS;
     if (phase.kind === "down") return false;
-    return atMs - phase.lastMessageMs >= SUSPECTED_AFTER_MS && this.contact(atMs) !== "fresh";
+    const silenceMs = atMs - phase.lastMessageMs;
+    const isLate = phase.kind === "connected" && silenceMs > overdueAfterMs(phase.periodMs);
+    return silenceMs >= SUSPECTED_AFTER_MS && (isLate || this.contact(atMs) !== "fresh");
   }
 
   #timeOut(status: LivenessStatus, silentSinceMs: number, atMs: number): LivenessStatus {
@@ -336,8 +341,15 @@ function expectedContact(
 }
 
 /** Silence after which a node with this heartbeat period is down. */
-export function silenceLimitMs(periodMs: number, { silenceMs }: LivenessLimits): number {
-  return Math.max(silenceMs, SILENCE_LIMIT_PERIODS * periodMs);
+export function silenceLimitMs(
+  periodMs: number,
+  { ofSizeMs = 0, silenceMs }: LivenessLimits,
+): number {
+  return Math.max(silenceMs, ofSizeMs, SILENCE_LIMIT_PERIODS * periodMs);
+}
+
+function overdueAfterMs(periodMs: number): number {
+  return periodMs + Math.min(periodMs, LATE_HEARTBEAT_MS);
 }
 
 function firstPhase(

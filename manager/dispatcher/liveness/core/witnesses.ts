@@ -24,8 +24,8 @@ const WITNESSES_MIN = 2;
 const ROUND_MS = 1_000;
 /** Silent nodes whose round starts per check, in turns. Bounds the sockets of a witness. */
 const SUSPECTS_AT_ONCE = 16;
-/** Working nodes that are probed per check, in turns. */
-const BASELINES_AT_ONCE = 8;
+/** Working nodes that are probed per check, in turns; more in a cluster that would need further turns. */
+const BASELINES = { atOnce: 8, turns: 32 };
 /** The time until a witness that did not reach a working node tries again. */
 const RETRY_MS = 60_000;
 /** The same for one that did: firewalls change. */
@@ -88,13 +88,14 @@ export class Witnesses {
     const witnesses = [...working.filter(({ role }) => role === "manager"), ...workers]
       .slice(0, WITNESSES_MAX)
       .map(({ nodeId }) => nodeId);
-    const from = (this.#turn++ % Math.ceil(workers.length / BASELINES_AT_ONCE)) * BASELINES_AT_ONCE;
+    const atOnce = Math.max(BASELINES.atOnce, Math.ceil(workers.length / BASELINES.turns));
+    const from = (this.#turn++ % Math.ceil(workers.length / atOnce)) * atOnce;
     return [
       ...this.#nextSuspects(suspects, nowMs).flatMap((node) =>
         this.#ask(witnesses, node, "suspicion", nowMs),
       ),
       ...workers
-        .slice(from, from + BASELINES_AT_ONCE)
+        .slice(from, from + atOnce)
         .flatMap((node) => this.#completeBaseline(witnesses, node, nowMs)),
     ];
   }
